@@ -36,7 +36,7 @@ func (s *Server) record(ctx context.Context, c caller, method string, req any) e
 		_, err := s.recordHere(ctx, action)
 		return err
 	}
-	conn, err := s.leaderConn()
+	conn, err := s.leaderConn("")
 	if err != nil {
 		return err
 	}

@@ -280,16 +280,16 @@ func (q *sequencer) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStream
 	if err = stream.SendHeader(nil); err != nil { // tells the caller that the watch has begun
 		return err
 	}
-	send := func(u *bookUpdate) (told bool, err error) {
+	send := func(u *bookUpdate) (err error) {
 		for _, m := range u.messages() {
 			if err = stream.SendMsg(&m); err != nil {
-				return false, err
+				return err
 			}
 		}
-		return true, nil
+		return nil
 	}
 	if first != nil {
-		if _, err = send(first); err != nil {
+		if err = send(first); err != nil {
 			return err
 		}
 	}

@@ -2,7 +2,7 @@ package server
 
 import (
 	"context"
-	"time"
+	"strings"
 
 	"google.golang.org/grpc"
 )
@@ -67,26 +67,60 @@ func (e entry) message(ctx context.Context, req any, take func(b *share, ctx con
 	return nil
 }
 
-// guardedStream checks every message that a stream receives, and ends the connection of a caller that does not read its
-// answers.
+// run runs the call's handler. A method that reads L1 or the archive waits for one of its places first.
+func (e entry) run(ctx context.Context, handler func() error) error {
+	if p := e.server.outside[e.method]; p != nil {
+		return p.do(ctx, party(ctx), handler)
+	}
+	return handler()
+}
+
+// guardedStream checks every message that a stream receives, counts messages in both directions, and paces watchers.
 type guardedStream struct {
 	grpc.ServerStream
-	ctx   context.Context //nolint:containedctx // the stream's own, with its caller
-	entry entry
+	ctx     context.Context //nolint:containedctx // the stream's own, with its caller
+	entry   entry
+	call    *call
+	watcher *watcher
+	mayIdle bool // the caller may send any number of requests, or none
+}
+
+func (e entry) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *guardedStream {
+	ctx := e.context(stream.Context())
+	g := &guardedStream{ServerStream: stream, ctx: ctx, entry: e, call: callOf(ctx), mayIdle: info.IsClientStream}
+	g.call.got(0) // the handler may wait for other things first
+	if strings.Contains(e.method, "/Watch") {
+		g.watcher = &watcher{pace: e.server.watchers, who: party(ctx), http: g.call == nil, used: longestTurn} // it has had no turn yet
+		g.ctx = context.WithValue(ctx, watcherKey{}, g.watcher)
+	}
+	return g
 }
 
 func (g *guardedStream) Context() context.Context { return g.ctx }
 
 func (g *guardedStream) RecvMsg(req any) error {
-	if err := g.entry.server.decode(g.entry.method, req, g.ServerStream.RecvMsg); err != nil {
+	if err := g.entry.server.decode(g.entry.method, req, g.receive); err != nil {
 		return err
 	}
 	return g.entry.message(g.ctx, req, (*share).wait)
 }
 
-// SendMsg waits while the caller has unread answers, up to AnswerPatience.
+// receive receives a request in its encoded form.
+func (g *guardedStream) receive(raw any) error {
+	g.call.awaits(g.mayIdle)
+	if err := g.ServerStream.RecvMsg(raw); err != nil {
+		g.call.got(0)
+		return err
+	}
+	g.call.got(messageHead + sizeOf(raw))
+	return nil
+}
+
 func (g *guardedStream) SendMsg(answer any) error {
-	impatient := time.AfterFunc(AnswerPatience, func() { g.entry.server.conns.end(g.ctx, "an answer was not read in time") })
-	defer impatient.Stop()
+	size := sizeOf(answer)
+	if err := g.watcher.send(g.ctx, size); err != nil {
+		return err
+	}
+	g.call.answer(size)
 	return g.ServerStream.SendMsg(answer)
 }

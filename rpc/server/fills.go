@@ -105,16 +105,16 @@ func (q *sequencer) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStre
 		return err
 	}
 	skipped := 0 // fills of other accounts since the last message
-	return q.fills.watch(stream.Context(), q.contact.cutOff(), next, from, func(f *markedFill) (told bool, err error) {
+	return q.fills.watch(stream.Context(), q.contact.cutOff(), next, from, func(f *markedFill) error {
 		if a := req.GetAccount(); a == 0 || f.maker == a || f.taker == a {
 			skipped = 0
-			return true, stream.SendMsg(f.response)
+			return stream.SendMsg(f.response)
 		}
 		if skipped++; skipped < q.fills.capacity/16 {
-			return false, nil
+			return nil
 		}
 		skipped = 0
-		return true, stream.Send(&pb.WatchFillsResponse{Mark: f.proto(lineage)}) // a mark that is new enough to resume from
+		return stream.Send(&pb.WatchFillsResponse{Mark: f.proto(lineage)}) // a mark that is new enough to resume from
 	})
 }
 

@@ -25,42 +25,42 @@ import (
 // forwardedKey marks a call that a follower passed on; its value is the follower's name.
 const forwardedKey = "holdfast-forwarded-by"
 
-// forwarder keeps one connection for each leader that it has forwarded calls to.
+// forwarder keeps connections to the leaders that it has forwarded calls to. Each identity has its own, because a
+// connection has a limit of calls, and the leader closes one whose answers are not read.
 type forwarder struct {
 	maxBytes    int
 	credentials *mtls.Store // nil for plaintext
 
 	mu     sync.Mutex // guards conns
-	conns  map[replicaAt]*grpc.ClientConn
+	conns  map[route]*grpc.ClientConn
 	closed bool
 }
 
-// replicaAt is a replica and its address. Each connection is to exactly one.
-type replicaAt struct{ id, addr string }
+// route is a replica, its address, and the identity whose calls go there.
+type route struct{ id, addr, who string }
 
 func newForwarder(maxBytes int, own *mtls.Store) *forwarder {
-	return &forwarder{maxBytes: maxBytes, credentials: own, conns: map[replicaAt]*grpc.ClientConn{}}
+	return &forwarder{maxBytes: maxBytes, credentials: own, conns: map[route]*grpc.ClientConn{}}
 }
 
-func (f *forwarder) conn(id, addr string) (*grpc.ClientConn, error) {
+func (f *forwarder) conn(at route) (*grpc.ClientConn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
 		return nil, cluster.ErrClosed
 	}
-	at := replicaAt{id, addr}
 	if c := f.conns[at]; c != nil {
 		return c, nil
 	}
 	transport := insecure.NewCredentials()
 	if f.credentials != nil {
-		transport = f.credentials.ClientCredentials(mtls.IsNode(id))
+		transport = f.credentials.ClientCredentials(mtls.IsNode(at.id))
 	}
-	c, err := grpc.NewClient("passthrough:///"+addr,
+	c, err := grpc.NewClient("passthrough:///"+at.addr,
 		grpc.WithTransportCredentials(transport),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 5 * time.Second}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(f.maxBytes)),
-		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
+		grpc.WithInitialWindowSize(receiveWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 			MinConnectTimeout: time.Second,
@@ -92,7 +92,7 @@ func (s *Server) passOn(ctx context.Context) (context.Context, *grpc.ClientConn,
 		id, addr := s.cfg.Cluster.Leader()
 		return nil, nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
 	}
-	conn, err := s.leaderConn()
+	conn, err := s.leaderConn(callerOf(ctx).who)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,13 +102,13 @@ func (s *Server) passOn(ctx context.Context) (context.Context, *grpc.ClientConn,
 	return ctx, conn, nil
 }
 
-// leaderConn returns the connection to the leader, if another replica leads.
-func (s *Server) leaderConn() (*grpc.ClientConn, error) {
+// leaderConn returns an identity's connection to the leader, if another replica leads.
+func (s *Server) leaderConn(who string) (*grpc.ClientConn, error) {
 	id, addr := s.cfg.Cluster.Leader()
 	if addr == "" || id == s.cfg.NodeID {
 		return nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
 	}
-	return s.peers.conn(id, addr)
+	return s.peers.conn(route{id, addr, who})
 }
 
 // forwardError translates the error of a forwarded call. Unless the leader itself gave

@@ -128,8 +128,8 @@ func (q *sequencer) WatchHeads(req *pb.WatchHeadsRequest, stream grpc.ServerStre
 	if after != nil {
 		from = behind(*after)
 	}
-	return q.heads.watch(stream.Context(), q.contact.cutOff(), next, from, func(c *headChange) (told bool, err error) {
-		return true, stream.Send(c.proto(q.cfg.Machine.Position().Lineage))
+	return q.heads.watch(stream.Context(), q.contact.cutOff(), next, from, func(c *headChange) error {
+		return stream.Send(c.proto(q.cfg.Machine.Position().Lineage))
 	})
 }
 

@@ -3,11 +3,8 @@ package server
 import (
 	"context"
 	"math"
-	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -33,7 +30,6 @@ func (m mark) before(o mark) bool {
 // gaps.
 type history[T interface{ at() mark }] struct {
 	capacity int
-	watchers atomic.Int64
 
 	mu      sync.Mutex // guards the fields below; held only to copy or change them
 	entries []T
@@ -99,35 +95,24 @@ func (h *history[T]) read(next uint64, into []T) (entries []T, wake <-chan struc
 }
 
 // watch passes to send every entry from number next on that is after the mark from. The mark may be from a replica that
-// was ahead of this one. send reports whether it sent a message to the watcher. The watch ends with ctx, when send fails,
-// or when the replica is cut off.
-func (h *history[T]) watch(ctx context.Context, cutOff <-chan struct{}, next uint64, from mark, send func(*T) (told bool, err error)) error {
-	h.watchers.Add(1)
-	defer h.watchers.Add(-1)
-	buffer := make([]T, 0, 256)
+// was ahead of this one. The watch ends with ctx, when send fails, or when the replica is cut off.
+func (h *history[T]) watch(ctx context.Context, cutOff <-chan struct{}, next uint64, from mark, send func(*T) error) error {
+	buffer := make([]T, 0, 32)
 	for {
 		entries, wake, err := h.read(next, buffer)
 		if err != nil {
 			return err
 		}
 		next += uint64(len(entries))
-		count := 0
 		for i := range entries {
 			if !from.before(entries[i].at()) {
 				continue
 			}
-			told, err := send(&entries[i])
-			if err != nil {
+			if err := send(&entries[i]); err != nil {
 				return err
-			}
-			if told {
-				count++
 			}
 		}
-		if len(entries) > 0 {
-			if err := rest(ctx, h.share(count)); err != nil {
-				return err
-			}
+		if len(entries) == cap(buffer) {
 			continue
 		}
 		select {
@@ -137,30 +122,9 @@ func (h *history[T]) watch(ctx context.Context, cutOff <-chan struct{}, next uin
 			return errCutOff
 		case <-wake:
 		}
-	}
-}
-
-// watchCost is about the processor time for sending one entry to one watcher. All watchers of a history together get a
-// quarter of the processor. So each one pauses after the entries that it got, and longer if there are more watchers.
-const watchCost = 4 * time.Microsecond
-
-// share returns how long a watcher pauses after it got this many entries.
-func (h *history[T]) share(entries int) time.Duration {
-	return time.Duration(4*int64(entries)*h.watchers.Load()) * watchCost / time.Duration(runtime.GOMAXPROCS(0))
-}
-
-// rest waits for d, unless d is too short for a timer.
-func rest(ctx context.Context, d time.Duration) error {
-	if d < time.Millisecond {
-		return nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-timer.C:
-		return nil
+		if err := watcherOf(ctx).turn(ctx); err != nil {
+			return err
+		}
 	}
 }
 

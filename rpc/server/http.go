@@ -1,13 +1,13 @@
 package server
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Package web serves the same services over HTTP. Its calls pass the same interceptors. Their bodies count towards the
-// same limits as the unfinished requests of gRPC.
+// Package web serves the same services over HTTP. Its calls pass the same interceptors. They count towards the
+// same budget as those of gRPC.
 
 // Backend returns a gRPC server without a listener, for the calls that package web receives over HTTP, and the names of
 // its services.
@@ -41,79 +41,124 @@ func (s *Server) bodyLimit(path string) int {
 	return textFactor * SmallRequest
 }
 
-// ReadBody reads the whole body of a request before any of it is decoded, within RequestPatience. The body counts as
-// its caller's memory until letGo is called. Call letGo after every ReadBody that returned no error.
-func (s *Server) ReadBody(w http.ResponseWriter, r *http.Request) (body []byte, letGo func(), err error) {
-	defer func() { err = statusError(err) }()
-	control := http.NewResponseController(w)
-	_ = control.SetReadDeadline(time.Now().Add(RequestPatience))
-	most := s.bodyLimit(r.URL.Path)
+// bodyCopies is how often a message is in memory while the transcoder has it: as text, decoded, and encoded again.
+const bodyCopies = 4
+
+// Exchange is one request of the API over HTTP. It is the writer of the answer, and gives the caller AnswerPatience to read
+// each part.
+type Exchange struct {
+	http.ResponseWriter
+	// Body is the whole body of the request.
+	Body []byte
+
+	control *http.ResponseController
+	holder  *holder
+
+	mu   sync.Mutex // guards over, and the setting of deadlines
+	over bool       // the deadlines are final: the exchange was aborted, or its connection may serve the next request
+}
+
+// Begin reads the whole body of a request before any of it is decoded, within RequestPatience. Request and answer count
+// as their caller's memory. Call End after every Begin that returned no error.
+func (s *Server) Begin(w http.ResponseWriter, r *http.Request) (*Exchange, error) {
+	x := &Exchange{ResponseWriter: w, control: http.NewResponseController(w)}
+	x.holder = s.conns.budget.join(callerByHTTP(r), r.RemoteAddr, x.abort)
+	err := x.holder.roomForCall()
+	if err == nil {
+		x.holder.count(1, 0)
+		err = x.readBody(r, s.bodyLimit(r.URL.Path))
+	}
+	if err != nil {
+		x.End()
+		return nil, statusError(err)
+	}
+	return x, nil
+}
+
+func (x *Exchange) readBody(r *http.Request, most int) (err error) {
+	x.deadline(x.control.SetReadDeadline, time.Now().Add(RequestPatience))
 	tooLarge := &wire.FieldError{Field: "(request)", Problem: fmt.Sprintf("has more than %d bytes, which is what this method takes over HTTP", most)}
 	if r.ContentLength > int64(most) {
-		return nil, nil, tooLarge
+		return tooLarge
 	}
-	held := s.conns.hold(callerByHTTP(r))
-	defer func() {
-		if err != nil {
-			held.letGo()
-		}
-	}()
-	var b bytes.Buffer
-	switch _, err = b.ReadFrom(io.LimitReader(&heldReader{from: r.Body, held: held}, int64(most)+1)); {
+	switch x.Body, err = io.ReadAll(io.LimitReader(heldReader{from: r.Body, holder: x.holder}, int64(most)+1)); {
 	case errors.As(err, new(*cluster.OverloadError)):
-		return nil, nil, err
+		return err
 	case err != nil:
-		return nil, nil, &wire.FieldError{Field: "(request)", Problem: fmt.Sprintf("did not arrive whole: %v", err)}
-	case b.Len() > most:
-		return nil, nil, tooLarge
+		return &wire.FieldError{Field: "(request)", Problem: fmt.Sprintf("did not arrive whole: %v", err)}
+	case len(x.Body) > most:
+		return tooLarge
 	}
-	_ = control.SetReadDeadline(time.Time{}) // later reads only detect the end of the connection
-	return b.Bytes(), held.letGo, nil
-}
-
-// heldBody counts the memory of one HTTP request towards its caller's share.
-type heldBody struct {
-	all    *connections
-	who    string
-	caller *holding
-	bytes  int64
-}
-
-// hold begins to count a request that comes without a metered connection.
-func (c *connections) hold(who string) *heldBody {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return &heldBody{all: c, who: who, caller: c.join(who)}
-}
-
-func (h *heldBody) take(n int) error {
-	h.bytes += int64(n)
-	caller, total := h.caller.bytes.Add(int64(n)), h.all.total.Add(int64(n))
-	if caller > UnfinishedBytes || total > UnfinishedTotal {
-		return &cluster.OverloadError{RetryAfter: time.Second, Reason: "the unfinished requests of " + h.who + ", or of all callers together, take too much memory"}
-	}
+	x.deadline(x.control.SetReadDeadline, time.Time{}) // later reads only detect the end of the connection
 	return nil
 }
 
-func (h *heldBody) letGo() {
-	h.caller.bytes.Add(-h.bytes)
-	h.all.total.Add(-h.bytes)
-	h.all.mu.Lock()
-	defer h.all.mu.Unlock()
-	h.all.leave(h.who)
-}
-
+// heldReader counts a body while it is read.
 type heldReader struct {
-	from io.Reader
-	held *heldBody
+	from   io.Reader
+	holder *holder
 }
 
-func (r *heldReader) Read(p []byte) (int, error) {
+func (r heldReader) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p)
-	if full := r.held.take(n); full != nil {
-		return n, full
+	held := int64(bodyCopies * n)
+	if caller := r.holder.caller; caller.bytes.Load()+held > CallerHeldBytes {
+		return n, &cluster.OverloadError{RetryAfter: time.Second, Reason: "the requests of " + caller.who + " take too much memory"}
 	}
+	r.holder.count(0, held)
 	return n, err
+}
+
+// WriteHeader tells the caller of a stream at once that the stream has begun. The transcoder would wait for the first
+// message.
+func (x *Exchange) WriteHeader(code int) {
+	x.ResponseWriter.WriteHeader(code)
+	if x.Header().Get("Content-Length") == "" {
+		x.Flush()
+	}
+}
+
+// Write implements io.Writer.
+func (x *Exchange) Write(b []byte) (int, error) {
+	held := int64(min(bodyCopies*len(b), largestAnswer))
+	x.holder.count(0, held)
+	defer x.holder.count(0, -held)
+	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience))
+	return x.ResponseWriter.Write(b)
+}
+
+// Flush implements http.Flusher. It leaves no deadline, because over HTTP/2 that would end a stream that has no news.
+func (x *Exchange) Flush() {
+	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience))
+	_ = x.control.Flush()
+	x.deadline(x.control.SetWriteDeadline, time.Time{})
+}
+
+// End stops counting the exchange. The handler must call it before it returns.
+func (x *Exchange) End() {
+	x.holder.leave()
+	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience)) // for the end of the answer
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.over = true
+}
+
+func (x *Exchange) deadline(set func(time.Time) error, at time.Time) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if !x.over {
+		_ = set(at)
+	}
+}
+
+// abort makes every read and write of the exchange fail.
+func (x *Exchange) abort() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if past := time.Unix(1, 0); !x.over {
+		_, _ = x.control.SetReadDeadline(past), x.control.SetWriteDeadline(past)
+	}
+	x.over = true
 }
 
 // httpPeerKey is the context key for the identity of an HTTP caller.

@@ -18,6 +18,8 @@ import (
 func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 	start := time.Now()
 	defer func() { err = s.leave(ctx, info.FullMethod, start, err, recover()) }()
+	call := callOf(ctx)
+	call.got(0) // the request stays in memory until the call ends
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.cfg.CallTimeout)
@@ -27,10 +29,18 @@ func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo,
 	if err != nil {
 		return nil, err
 	}
-	if err := e.message(ctx, req, (*share).take); err != nil {
+	if err = e.message(ctx, req, (*share).take); err != nil {
 		return nil, err
 	}
-	return handler(e.context(ctx), req)
+	ctx = e.context(ctx)
+	err = e.run(ctx, func() (failed error) {
+		resp, failed = handler(ctx, req)
+		return failed
+	})
+	if err == nil {
+		call.answer(sizeOf(resp))
+	}
+	return resp, err
 }
 
 func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
@@ -40,7 +50,8 @@ func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerIn
 	if err != nil {
 		return err
 	}
-	return handler(srv, &guardedStream{ServerStream: ss, ctx: e.context(ss.Context()), entry: e})
+	guarded := e.guard(ss, info)
+	return e.run(guarded.ctx, func() error { return handler(srv, guarded) })
 }
 
 func (s *Server) leave(ctx context.Context, method string, start time.Time, err error, panicked any) error {

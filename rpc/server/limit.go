@@ -105,7 +105,7 @@ func tooMuch(who, units string, retry time.Duration) error {
 	return &cluster.OverloadError{RetryAfter: retry, Reason: fmt.Sprintf("%s takes more %s per second than one identity may", who, units)}
 }
 
-// sizeOf returns the size of a decoded request, in bytes.
+// sizeOf returns the size of a message in its encoded form, in bytes.
 func sizeOf(req any) int {
 	switch m := req.(type) {
 	case *wire.Raw:

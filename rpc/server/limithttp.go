@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// A caller over HTTP has the same limits of time and connections as one over gRPC. ReadBody limits the time of the
-// API's requests, and PatientWriter that of their answers. A stream may last for ever, but it ends if the caller does
-// not read a part of it.
+// A caller over HTTP has the same limits of time and connections as one over gRPC. An Exchange limits the time of the
+// API's requests and answers. A stream may last for ever, but it ends if the caller does not read a part of it.
 
 const (
 	// HeaderPatience is the longest time for the headers of an HTTP request. For the first request it includes the TLS
@@ -31,34 +30,19 @@ func HTTPServer(h http.Handler) *http.Server {
 	}
 }
 
-// PatientWriter gives a caller AnswerPatience to read each part of an answer.
-func PatientWriter(w http.ResponseWriter) http.ResponseWriter {
-	return &patientWriter{ResponseWriter: w, control: http.NewResponseController(w)}
-}
+// MaxScrapes is how often a replica gathers its metrics in a second. Further scrapes wait.
+const MaxScrapes = 20
 
-type patientWriter struct {
-	http.ResponseWriter
-	control *http.ResponseController
+// LimitScrapes makes the hosts that ask for metrics take turns.
+func (s *Server) LimitScrapes(metrics http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := s.scrapes.turn(r.Context(), callerByHTTP(r), time.Second/MaxScrapes); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		metrics.ServeHTTP(w, r)
+	})
 }
-
-// WriteHeader tells the caller of a stream at once that the stream has begun. The transcoder would wait for the first
-// message.
-func (w *patientWriter) WriteHeader(code int) {
-	w.ResponseWriter.WriteHeader(code)
-	if w.Header().Get("Content-Length") == "" {
-		_ = w.control.SetWriteDeadline(time.Now().Add(AnswerPatience))
-		_ = w.control.Flush()
-	}
-}
-
-// Write implements io.Writer.
-func (w *patientWriter) Write(b []byte) (int, error) {
-	_ = w.control.SetWriteDeadline(time.Now().Add(AnswerPatience))
-	return w.ResponseWriter.Write(b)
-}
-
-// Unwrap is for http.ResponseController.
-func (w *patientWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // LimitConnections returns a listener that closes a new connection at once if MaxConnections are open, or
 // CallerConnections from its host. So one host cannot take the connections of all others.

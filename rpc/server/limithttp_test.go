@@ -18,9 +18,9 @@ import (
 func tryBody(t *testing.T, s *Server, method string, n int) string {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, method, io.LimitReader(zeros{}, int64(n)))
-	_, letGo, err := s.ReadBody(httptest.NewRecorder(), r)
+	x, err := s.Begin(httptest.NewRecorder(), r)
 	if err == nil {
-		letGo()
+		x.End()
 	}
 	return reason(err)
 }
@@ -36,11 +36,11 @@ func tryBodies(t *testing.T, s *Server, n int) string {
 	for n > 0 {
 		part := min(n, s.bodyLimit(method))
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, method, bytes.NewReader(make([]byte, part)))
-		_, letGo, err := s.ReadBody(httptest.NewRecorder(), r)
+		x, err := s.Begin(httptest.NewRecorder(), r)
 		if err != nil {
 			return reason(err)
 		}
-		defer letGo()
+		defer x.End()
 		n -= part
 	}
 	return ""
@@ -89,14 +89,14 @@ func tryPatience(t *testing.T, s *Server, request string, readUpTo, seconds int)
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		site := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			_, letGo, err := s.ReadBody(w, r)
+			x, err := s.Begin(w, r)
 			if err != nil {
 				w.Header().Set("Connection", "close")
 				http.Error(w, err.Error(), http.StatusBadRequest)
 				return
 			}
-			defer letGo()
-			_, _ = PatientWriter(w).Write(make([]byte, answerBytes))
+			defer x.End()
+			_, _ = x.Write(make([]byte, answerBytes))
 		}))
 		l := make(pipes, 1)
 		go func() { _ = site.Serve(l) }()

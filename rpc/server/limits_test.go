@@ -10,7 +10,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,7 +19,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
@@ -129,29 +127,18 @@ func limitsOf(t *testing.T) []limitRow {
 			_, _, err := b.read(first, make([]bookUpdate, 0, 1))
 			return reason(err)
 		}},
-		{"Connections of a replica", MaxConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string {
-			all := quiet()
-			return inWords("closed", inOneMoment(n, func() error {
-				_, err := all.add(&fakeConn{port: len(all.open)}, strconv.Itoa(len(all.open)%3))
-				return err
-			}))
+		{"Connections of a replica", MaxConnections, "", "", false, "closed", false, tryConnections(3)},
+		{"Connections of one identity or host", CallerConnections, "", "", false, "closed", false, tryConnections(1)},
+		{"Open calls of a replica; each connection may always have four", MaxCalls, "", "", false, "OVERLOADED", false, tryCalls(5)},
+		{"Open calls of one identity or host", CallerCalls, "", "", false, "OVERLOADED", false, tryCalls(1)},
+		{"Unanswered requests and unread answers of a replica", MaxHeldBytes, "bytes", "", false, "closed", false, tryHeld(3)},
+		{"Unanswered requests and unread answers of one identity or host", CallerHeldBytes, "bytes", "", false, "closed", false, tryHeld(1)},
+		{"Time for a request to arrive whole", int(RequestPatience / time.Second), "seconds", "", false, "closed", false, tryStalls(unfinishedRequests()...)},
+		{"Time for an answer to be read", int(AnswerPatience / time.Second), "seconds", "", false, "closed", false, tryStalls(unreadAnswers()...)},
+		{"Transitions in flight of one identity: three quarters of the room that others leave", s.inFlight.most * 3 / 4, "", "raft.max_in_flight", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
+			f := newInFlight(s.inFlight.most)
+			return reason(inOneMoment(n, func() error { return f.admit(caller{who: "client/a", proven: true}, 1) }))
 		}},
-		{"Connections of one identity or host", CallerConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string {
-			all := quiet()
-			return inWords("closed", inOneMoment(n, func() error { _, err := all.add(&fakeConn{port: len(all.open)}, ""); return err }))
-		}},
-		{"Unfinished requests of one identity or host", UnfinishedBytes, "bytes", "", false, "closed", false, func(t *testing.T, n int) string {
-			t.Helper()
-			c, raw := testConnection(t, quiet(), 1)
-			for i := 0; n > 0 && !raw.closed.Load(); i++ {
-				part := min(n, 1<<20)
-				c.see(frame(frameData, 0, uint32(2*i+1), message(4<<20, part)[:part]))
-				n -= part
-			}
-			return inWords("closed", errorIf(raw.closed.Load()))
-		}},
-		{"Time for a request to arrive whole", int(RequestPatience / time.Second), "seconds", "", false, "closed", false, tryHalfRequest},
-		{"Time for an answer to be read", int(AnswerPatience / time.Second), "seconds", "", false, "closed", false, tryUnread},
 		{"Receipts that a stream's caller has not read", UnreadReceipts, "", "", false, "waits", false, tryUnreadReceipts},
 		{"Open sessions", table.MaxSessions, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, func(_ *testing.T, n int) string {
 			sessions := session.New(table)
@@ -203,10 +190,11 @@ func httpLimitsOf(t *testing.T) []limitRow {
 			"Body of SubmitOne or VerifyProof, twice as much as over gRPC", textFactor * s.cfg.MaxMessageBytes, "bytes", "rpc.max_message_bytes", false, "INVALID", false,
 			body(pb.SequencerService_SubmitOne_FullMethodName),
 		},
-		{"Bodies of one identity or host that are not answered", UnfinishedBytes, "bytes", "", false, "OVERLOADED", false, func(t *testing.T, n int) string {
+		{"Bodies of one identity or host that are not answered", CallerHeldBytes / bodyCopies, "bytes", "", false, "OVERLOADED", false, func(t *testing.T, n int) string {
 			t.Helper()
 			return tryBodies(t, s, n)
 		}},
+		{"Scrapes of metrics in a second", MaxScrapes, "", "", false, "waits", false, tryScrapes},
 		{"Headers of a request", maxHeaderBytes, "bytes", "", false, "status 431", true, tryHTTPHeaders},
 		{"Time for the headers to arrive", int(HeaderPatience / time.Second), "seconds", "", false, "closed", false, last(whole[:20], everything)},
 		{"Time for the body to arrive", int(RequestPatience / time.Second), "seconds", "", false, "closed", false, last(whole[:len(whole)-1], everything)},
@@ -331,7 +319,7 @@ func tryRange(t *testing.T, n int) string {
 func tryReads(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(0)
+		p := newPlaces(0, MaxWaitingReads)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		for range min(n, MaxWaitingReads) {
@@ -389,27 +377,6 @@ func usedIDs(t *testing.T, accounts int) func(*testing.T, int) string {
 		}
 		return ""
 	}
-}
-
-// tryHalfRequest leaves a request unfinished for so many seconds.
-func tryHalfRequest(t *testing.T, seconds int) (answer string) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		all := quiet()
-		ctx, cancel := context.WithCancel(t.Context())
-		go func() { _ = all.run(ctx) }()
-		c, raw := testConnection(t, all, 1)
-		c.see(frame(frameData, 0, 1, message(100, 10)))
-		wait := time.Duration(seconds)*time.Second - time.Millisecond
-		if wait > RequestPatience {
-			wait += RequestPatience / 5 // it is closed a little later than promised
-		}
-		time.Sleep(wait)
-		answer = inWords("closed", errorIf(raw.closed.Load()))
-		cancel()
-		synctest.Wait()
-	})
-	return answer
 }
 
 // flow is a Submit stream that sends groups and reads no answer.
@@ -470,30 +437,6 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 		}
 		cancel()
 		synctest.Wait()
-	})
-	return answer
-}
-
-// deaf is a stream whose caller reads nothing for a time.
-type deaf struct {
-	grpc.ServerStream
-	wait time.Duration
-}
-
-func (d deaf) SendMsg(any) error { time.Sleep(d.wait); return nil }
-
-func tryUnread(t *testing.T, seconds int) (answer string) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		s := &Server{conns: quiet()}
-		_, raw := testConnection(t, s.conns, 7)
-		ctx := peer.NewContext(t.Context(), &peer.Peer{Addr: raw.RemoteAddr()})
-		g := &guardedStream{ServerStream: deaf{wait: time.Duration(seconds)*time.Second - time.Millisecond}, ctx: ctx, entry: entry{server: s}}
-		if err := g.SendMsg(nil); err != nil {
-			t.Error(err)
-		}
-		synctest.Wait()
-		answer = inWords("closed", errorIf(raw.closed.Load()))
 	})
 	return answer
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
@@ -18,14 +19,20 @@ import (
 // give way to submissions. Callers take turns: one that asks for much waits
 // only for itself.
 
-// MaxWaitingReads is how many reads may wait for a place.
-const MaxWaitingReads = 1024
+// MaxWaitingReads is how many reads may wait for a place. Beyond it each caller may still have sureReads, so that one
+// caller cannot keep the others out.
+const (
+	MaxWaitingReads = 1024
+	sureReads       = 4
+)
 
 // busyReads is the delay after which a refused read may try again.
 const busyReads = 200 * time.Millisecond
 
 // places limits how many reads use the processor at the same time.
 type places struct {
+	mostWaiting int
+
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	free    int
 	waiting map[string][]chan struct{} // by caller, in order; a read has the place when its channel is closed
@@ -33,7 +40,9 @@ type places struct {
 	waits   int
 }
 
-func newPlaces(n int) *places { return &places{free: n, waiting: map[string][]chan struct{}{}} }
+func newPlaces(n, mostWaiting int) *places {
+	return &places{mostWaiting: mostWaiting, free: n, waiting: map[string][]chan struct{}{}}
+}
 
 // do runs work in a place, on behalf of a caller.
 func (p *places) do(ctx context.Context, who string, work func() error) error {
@@ -51,9 +60,9 @@ func (p *places) take(ctx context.Context, who string) error {
 		p.free--
 		p.mu.Unlock()
 		return nil
-	case p.waits == MaxWaitingReads:
+	case p.waits >= p.mostWaiting && len(p.waiting[who]) >= sureReads:
 		p.mu.Unlock()
-		return &cluster.OverloadError{RetryAfter: busyReads, Reason: fmt.Sprintf("%d reads wait for this replica's processor", MaxWaitingReads)}
+		return &cluster.OverloadError{RetryAfter: busyReads, Reason: fmt.Sprintf("%d reads wait for this replica's processor", p.mostWaiting)}
 	}
 	turn := make(chan struct{})
 	if len(p.waiting[who]) == 0 {
@@ -118,8 +127,24 @@ func party(ctx context.Context) string {
 	if c := callerOf(ctx); c.proven {
 		return c.who
 	}
+	if c := callOf(ctx); c != nil {
+		return c.conn.holder.address
+	}
 	if p, ok := peer.FromContext(ctx); ok {
 		return p.Addr.String()
 	}
 	return ""
+}
+
+// outsidePlaces returns places for each method by which a reader makes the replica read L1 or the archive. Anchoring needs
+// the same endpoints.
+func outsidePlaces() map[string]*places {
+	of := map[string]*places{}
+	for _, method := range []string{
+		pb.VerifyService_VerifyAnchor_FullMethodName, pb.VerifyService_ProveWithdrawal_FullMethodName,
+		pb.OperationsService_Verify_FullMethodName, pb.RecoveryService_ListCheckpoints_FullMethodName,
+	} {
+		of[method] = newPlaces(2, MaxWaitingReads)
+	}
+	return of
 }

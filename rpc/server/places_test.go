@@ -12,7 +12,7 @@ import (
 // Callers take turns for the only place, however many reads one of them has waiting.
 func TestReadsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(1)
+		p := newPlaces(1, MaxWaitingReads)
 		if err := p.take(t.Context(), "busy"); err != nil {
 			t.Fatal(err)
 		}
@@ -60,14 +60,18 @@ func TestReadsTakeTurns(t *testing.T) {
 // Beyond the limit a read is refused at once, and may be tried again.
 func TestWaitingReadsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(0)
+		p := newPlaces(0, MaxWaitingReads)
 		ctx, cancel := context.WithCancel(t.Context())
 		for range MaxWaitingReads {
 			go func() { _ = p.take(ctx, "busy") }()
 		}
 		synctest.Wait()
-		if full, ok := errors.AsType[*cluster.OverloadError](p.take(ctx, "another")); !ok || full.RetryAfter <= 0 {
+		if full, ok := errors.AsType[*cluster.OverloadError](p.take(ctx, "busy")); !ok || full.RetryAfter <= 0 {
 			t.Errorf("beyond the limit: %v", full)
+		}
+		go func() { _ = p.take(ctx, "another") }()
+		if synctest.Wait(); len(p.waiting["another"]) != 1 {
+			t.Error("one caller keeps another out")
 		}
 		cancel()
 		synctest.Wait()

@@ -1,9 +1,11 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -37,7 +39,7 @@ func (s *Server) read(ctx context.Context, o *pb.ReadOptions, fn func(src source
 		}
 		return s.readBatch(ctx, n, o.GetWithProof(), fn)
 	}
-	return s.cfg.Machine.Read(func(r *fsm.Reader) error {
+	return s.readLocked(ctx, func(r *fsm.Reader) error {
 		return fn(source{state: r.Records(), open: r, position: r.Position()})
 	})
 }
@@ -50,7 +52,22 @@ func (s *Server) readOpen(ctx context.Context, o *pb.ReadOptions, fn func(r *fsm
 	if err := s.freshen(ctx, o); err != nil {
 		return err
 	}
-	return s.cfg.Machine.Read(fn)
+	return s.readLocked(ctx, fn)
+}
+
+// readShare is the part of the time for which readers may keep the state machine waiting.
+const readShare = 1. / 8
+
+// readLocked calls fn under the machine's read lock, at the caller's turn.
+func (s *Server) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (err error) {
+	refused := s.readers.do(ctx, party(ctx), func() (held time.Duration) {
+		err = s.cfg.Machine.Read(func(r *fsm.Reader) error {
+			defer func(start time.Time) { held = time.Since(start) }(time.Now())
+			return fn(r)
+		})
+		return held
+	})
+	return cmp.Or(refused, err)
 }
 
 // readBatch calls fn with the state of batch n, once the caller has a place on the processor (places.go).

@@ -121,6 +121,7 @@ type Config struct {
 	MaxMessageBytes   int // of one request
 	MaxStreams        uint32
 	StreamWindow      int // unanswered requests of one Submit stream
+	MaxInFlight       int // transitions that the cluster takes at a time
 	FillHistory       int // fills that are kept for watchers
 	CallTimeout       time.Duration
 	KeepaliveInterval time.Duration
@@ -145,10 +146,17 @@ type Server struct {
 	codec    *wire.Codec
 	rules    map[string]rule // by method; never changed
 	shares   *shares
-	places   *places // for reads of sealed batches
 	conns    *connections
 	prover   *prover // one for gRPC and HTTP, which share its limit of inputs
 
+	// Each kind of work beside the order flow has its own places or pace.
+	places   *places            // reads of sealed batches
+	outside  map[string]*places // reads of L1 and the archive, by method; never changed
+	readers  *pace              // reads of the open state
+	watchers *pace
+	scrapes  *pace
+
+	inFlight  *inFlight
 	withdrawn *withdrawn
 
 	expiredLook atomic.Int64 // when the sessions were last searched for expired ones (once.go), in log time
@@ -185,10 +193,16 @@ func New(cfg Config) (*Server, error) {
 		peers:   newForwarder(cfg.MaxMessageBytes, cfg.Credentials),
 		rules:   rules(),
 		shares:  newShares(cfg.Rate, cfg.MaxMessageBytes),
-		places:  newPlaces(aside.Spare()),
 		conns:   newConnections(cfg.Logger),
 		health:  health.NewServer(),
 		codec:   wire.NewCodec(),
+
+		places:   newPlaces(aside.Spare(), MaxWaitingReads),
+		outside:  outsidePlaces(),
+		readers:  newPace(aside.Processors(), readShare),
+		watchers: newPace(1, watchShare*float64(aside.Processors())),
+		scrapes:  newPace(1, 1),
+		inFlight: newInFlight(orDefault(cfg.MaxInFlight, 65536)),
 	}
 	s.prover = newProver(s)
 	return s, nil
@@ -211,6 +225,8 @@ const (
 	maxHandshakes  = 256
 	handshakeLimit = 5 * time.Second
 	maxHeaderBytes = 16 << 10
+	// receiveWindow is how many bytes of a stream may arrive before the replica takes them: some groups of the largest size.
+	receiveWindow = 256 << 10
 	// idleLimit is how long a connection without calls stays open. A client opens another one when it needs it.
 	idleLimit = 15 * time.Minute
 )
@@ -221,15 +237,13 @@ func (s *Server) Options() []grpc.ServerOption {
 	if s.cfg.Credentials != nil {
 		transport = s.cfg.Credentials.ServerCredentials(s.welcome, maxHandshakes, handshakeLimit)
 	}
-	return append(s.limits(), grpc.Creds(meteredCredentials{TransportCredentials: transport, conns: s.conns}))
-}
-
-func (s *Server) limits() []grpc.ServerOption {
 	return []grpc.ServerOption{
+		grpc.Creds(meteredCredentials{TransportCredentials: transport, conns: s.conns}),
+		grpc.ReadBufferSize(0), grpc.InTapHandle(beginCall), // see meteredConn
 		grpc.ForceServerCodecV2(s.codec),
 		grpc.MaxRecvMsgSize(s.cfg.MaxMessageBytes),
 		grpc.MaxConcurrentStreams(s.cfg.MaxStreams),
-		grpc.InitialWindowSize(wire.StreamWindow), grpc.InitialConnWindowSize(wire.ConnWindow),
+		grpc.InitialWindowSize(receiveWindow), grpc.InitialConnWindowSize(wire.ConnWindow),
 		grpc.NumStreamWorkers(streamWorkers),
 		grpc.ConnectionTimeout(handshakeLimit), grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.KeepaliveParams(keepalive.ServerParameters{

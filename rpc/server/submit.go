@@ -137,10 +137,19 @@ func newGroup(req wire.Request) (*group, error) {
 
 // submit hands g to the cluster. If it returns no error, an outcome follows.
 func (q *sequencer) submit(ctx context.Context, g *group) error {
-	return q.cfg.Cluster.SubmitAsync(ctx, g.subs, g.acks, func(o cluster.Outcome) {
+	from := callerOf(ctx)
+	if err := q.inFlight.admit(from, g.count); err != nil {
+		return err
+	}
+	err := q.cfg.Cluster.SubmitAsync(ctx, g.subs, g.acks, func(o cluster.Outcome) {
+		q.inFlight.release(from, g.count)
 		g.subs = nil
 		g.outcome <- o
 	})
+	if err != nil {
+		q.inFlight.release(from, g.count)
+	}
+	return err
 }
 
 // submitPatiently submits g. While the cluster is overloaded it tries again, for up to streamPatience.
@@ -231,6 +240,7 @@ func (q *sequencer) serveStream(stream grpc.ServerStream) error {
 			return err
 		}
 		room.Release(g.unread())
+		callOf(ctx).keeps(-g.count * receiptBytes)
 	}
 	return <-ended
 }
@@ -238,6 +248,9 @@ func (q *sequencer) serveStream(stream grpc.ServerStream) error {
 // UnreadReceipts is how many receipts of a stream may wait for the caller to read them. At this limit the server takes no
 // more requests.
 const UnreadReceipts = 4 * wire.MaxGroup
+
+// receiptBytes is about the memory of a submission or its receipt.
+const receiptBytes = 128
 
 // unread is how many receipts g counts towards UnreadReceipts. A group that waits for a head counts as none, because it
 // may wait longer than many other groups.
@@ -284,6 +297,7 @@ func (q *sequencer) receive(ctx context.Context, stream grpc.ServerStream, windo
 		if room.Acquire(ctx, g.unread()) != nil {
 			return context.Cause(ctx)
 		}
+		callOf(ctx).keeps(g.count * receiptBytes)
 		g.started = time.Now()
 		select {
 		case window <- g:

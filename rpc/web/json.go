@@ -1,11 +1,16 @@
 package web
 
 import (
+	"bytes"
+	"fmt"
+
 	"connectrpc.com/connect"
 	"connectrpc.com/vanguard"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // jsonCodec writes every number and list, so that a reader need not know defaults. It refuses a field that does not
@@ -21,12 +26,29 @@ func newJSONCodec(types vanguard.TypeResolver) vanguard.Codec {
 
 // Unmarshal implements vanguard.Codec.
 func (c jsonCodec) Unmarshal(text []byte, m proto.Message) error {
+	if err := countValues(text); err != nil {
+		return err
+	}
 	return invalid(c.JSONCodec.Unmarshal(text, m))
 }
 
 // UnmarshalField implements vanguard.RESTCodec.
 func (c jsonCodec) UnmarshalField(text []byte, m proto.Message, field protoreflect.FieldDescriptor) error {
+	if err := countValues(text); err != nil {
+		return err
+	}
 	return invalid(c.JSONCodec.UnmarshalField(text, m, field))
+}
+
+// maxCommas bounds the values of a request, because three bytes of a list can take a hundred in memory. A request within
+// the limits of its lists and texts has fewer.
+const maxCommas = 4 * wire.MaxText
+
+func countValues(text []byte) error {
+	if n := bytes.Count(text, []byte(",")); n > maxCommas {
+		return invalid(fmt.Errorf("the request has %d commas, so a list or text in it is too long; at most %d", n, maxCommas))
+	}
+	return nil
 }
 
 // invalid marks an error as the caller's fault, not the replica's.

@@ -98,17 +98,17 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r = r.WithContext(ctx)
-	body, letGo, err := h.api.ReadBody(w, r)
+	exchange, err := h.api.Begin(w, r)
 	if err != nil {
 		h.refuse(w, r, err)
 		return
 	}
-	defer letGo()
-	if err = h.prepare(r, body); err != nil {
+	defer exchange.End()
+	if err = h.prepare(r, exchange.Body); err != nil {
 		h.refuse(w, r, err)
 		return
 	}
-	h.transcoder.ServeHTTP(server.PatientWriter(w), r)
+	h.transcoder.ServeHTTP(exchange, r)
 }
 
 // admit adds the caller's identity to the request's context, or refuses a request that no role could permit.

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// HTTP/2 windows in bytes, of a stream and of a connection, at both ends. They are fixed, because gRPC finds its own by a
+// HTTP/2 windows in bytes, of a client's stream and of a connection. They are fixed, because gRPC finds its own by a
 // ping beside the messages of every call.
 const (
 	StreamWindow = 1 << 20

@@ -138,8 +138,8 @@ func shapeOf(d protoreflect.MessageDescriptor) *shape {
 // check walks over the fields of an encoded message. Unknown fields come from newer clients, and take no more memory
 // than their length.
 func (s *shape) check(b []byte) *FieldError {
-	var counts map[protowire.Number]int     // elements of lists
-	var parts map[protowire.Number][][]byte // of messages that are no list: protocol buffers join them
+	var counts map[protowire.Number]int   // elements of lists
+	var parts map[protowire.Number][]byte // of messages that are no list: protocol buffers join them
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
 		if n < 0 || kind == protowire.StartGroupType {
@@ -177,16 +177,16 @@ func (s *shape) check(b []byte) *FieldError {
 			}
 		default:
 			if parts == nil {
-				parts = map[protowire.Number][][]byte{}
+				parts = map[protowire.Number][]byte{}
 			}
-			parts[number] = append(parts[number], content)
+			if len(parts[number]) == 0 {
+				parts[number] = slices.Clip(content)
+			} else {
+				parts[number] = append(parts[number], content...)
+			}
 		}
 	}
-	for number, p := range parts {
-		whole := p[0]
-		if len(p) > 1 {
-			whole = slices.Concat(p...)
-		}
+	for number, whole := range parts {
 		if fault := s.fields[number].message.check(whole); fault != nil {
 			return fault.Under(s.fields[number].name)
 		}

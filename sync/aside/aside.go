@@ -10,6 +10,9 @@ import "runtime"
 // lanes limits how much work Do runs at one time, to the number of places that the process had at its start.
 var lanes = make(chan struct{}, runtime.GOMAXPROCS(0))
 
+// Processors returns how many processors the process had at its start. After [MakeRoom], GOMAXPROCS is higher.
+func Processors() int { return cap(lanes) }
+
 // Spare returns how many calls of Run may be under way at one time: half as many as there are lanes, but one at least.
 func Spare() int { return max(1, cap(lanes)/2) }
 

@@ -43,7 +43,7 @@ const (
 // site serves a replica's HTTP.
 type site struct {
 	profiles    bool
-	registry    *prometheus.Registry
+	metrics     http.Handler
 	machine     fataler
 	ready       readier
 	may         permitter
@@ -57,7 +57,8 @@ func newSite(cfg *config.Config, registry *prometheus.Registry, machine fataler,
 		runtime.SetMutexProfileFraction(contentionsPerSample)
 		runtime.SetBlockProfileRate(int(blockedPerSample))
 	}
-	s := &site{profiles: cfg.HTTP.Profiles, registry: registry, machine: machine, ready: api, may: api, leader: leader}
+	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry}))
+	s := &site{profiles: cfg.HTTP.Profiles, metrics: metrics, machine: machine, ready: api, may: api, leader: leader}
 	if cfg.HTTP.TLS {
 		s.credentials = credentials
 	}
@@ -101,7 +102,7 @@ func (s *site) serve(ctx context.Context, l net.Listener) error {
 
 func (s *site) mux() *http.ServeMux {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.guard(server.RoleReader, promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry})))
+	mux.Handle("GET /metrics", s.guard(server.RoleReader, s.metrics))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := s.machine.Fatal(); err != nil {
 			http.Error(w, "broken: see the log", http.StatusInternalServerError)

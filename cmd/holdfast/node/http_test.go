@@ -38,7 +38,7 @@ func startSite(t *testing.T, credentials *mtls.Store) (addr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &site{profiles: true, registry: prometheus.NewRegistry(), machine: healthy{}, ready: healthy{}, may: healthy{}, credentials: credentials}
+	s := &site{profiles: true, metrics: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), machine: healthy{}, ready: healthy{}, may: healthy{}, credentials: credentials}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.serve(ctx, l) }()

@@ -332,7 +332,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		ConfigYAML: yaml, Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
 		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
-		FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
+		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
 		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 	}

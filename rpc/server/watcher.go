@@ -1,0 +1,70 @@
+package server
+
+import (
+	"context"
+	"time"
+)
+
+// All watchers of a replica share one pace. A few of them never wait. Many wait for their turns, and each then gets all its
+// news in one write. So more watchers make each other later, and not the orders.
+
+// watchShare is the part of the processors that watchers get.
+const watchShare = 1. / 8
+
+// Processor time of the replica, as profiles of `holdfast bench beside` show it.
+const (
+	wakeCost     = 3 * time.Microsecond  // of looking for news
+	writeCost    = 20 * time.Microsecond // of a write to a connection
+	messageCost  = time.Microsecond
+	byteCost     = time.Nanosecond
+	textByteCost = 50 * time.Nanosecond // over HTTP, where each message is transcoded, and written by itself
+
+	// longestTurn is the cost after which a watcher waits for another turn.
+	longestTurn = 300 * time.Microsecond
+)
+
+// watcher paces one stream. Only the stream's handler uses it. A nil watcher is not paced.
+type watcher struct {
+	pace *pace
+	who  string
+	http bool
+	used time.Duration // by messages in this turn
+}
+
+type watcherKey struct{}
+
+func watcherOf(ctx context.Context) *watcher {
+	w, _ := ctx.Value(watcherKey{}).(*watcher)
+	return w
+}
+
+// turn waits until the watcher may look for news.
+func (w *watcher) turn(ctx context.Context) error {
+	if w == nil {
+		return nil
+	}
+	w.used = 0
+	return w.pace.turn(ctx, w.who, wakeCost)
+}
+
+// send waits until the watcher may send a message of so many bytes.
+func (w *watcher) send(ctx context.Context, bytes int) error {
+	if w == nil {
+		return nil
+	}
+	if w.used >= longestTurn {
+		if err := w.turn(ctx); err != nil {
+			return err
+		}
+	}
+	cost := messageCost + time.Duration(bytes)*byteCost
+	switch {
+	case w.http:
+		cost += writeCost + time.Duration(bytes)*textByteCost
+	case w.used == 0:
+		cost += writeCost
+	}
+	w.used += cost
+	w.pace.spend(cost)
+	return nil
+}
