@@ -45,7 +45,7 @@ type carelessFlags struct {
 }
 
 func newBenchCareless(a *app) *cobra.Command {
-	f := carelessFlags{load: benchFlags{clients: 1, conns: 1, mode: modeUnary, group: 1, window: 1, seed: 1, accounts: 1000, markets: 4}}
+	f := carelessFlags{load: benchFlags{clients: 1, conns: 1, mode: modeUnary, group: 1, window: 1, seed: 1, accounts: provedRecords, markets: 4}}
 	f.load.start = startFlags{replicas: 3, logStore: "wal", executor: config.ExecutorRun, blockTime: 2 * time.Second}
 	c := &cobra.Command{
 		Use: "careless", Short: "Watch the memory of replicas whose clients are careless", Args: noArgs,

@@ -16,7 +16,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -39,7 +38,7 @@ var carelessKinds = []struct {
 	run   func(ctx context.Context, at devnet.Endpoint) error
 }{
 	{"answers that nobody reads", 20 * time.Second, connected(unreadAnswers)},
-	{"half a request", 2 * time.Second, halfRequest},
+	{"half a request", 2 * time.Second, func(ctx context.Context, at devnet.Endpoint) error { return halfRequest(ctx, at, 256<<10) }},
 	{"half a request over HTTP", 2 * time.Second, halfHTTP},
 	{"watcher that reads slowly", 2 * time.Second, connected(slowWatcher)},
 	{"watcher that does not read", 2 * time.Second, connected(idleWatcher)},
@@ -47,6 +46,7 @@ var carelessKinds = []struct {
 	{"connection for nothing", 500 * time.Millisecond, vainConnection},
 	{"session for nothing", time.Second, connected(vainSession)},
 	{"ten large proofs at once", 10 * time.Second, connected(manyProofs)},
+	{"proofs that nobody reads", 10 * time.Second, connected(func(ctx context.Context, conn *grpc.ClientConn) error { return unreadProofs(ctx, conn, 10) })},
 	{"session of two programs", 2 * time.Second, sharedSession},
 }
 
@@ -169,18 +169,17 @@ func (m *mute) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func halfRequest(ctx context.Context, at devnet.Endpoint) error {
-	const size = 512 << 10
+// halfRequest sends only so many bytes of a longer request.
+func halfRequest(ctx context.Context, at devnet.Endpoint, sent int) error {
 	conn, err := stranger(at, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		return &mute{Conn: c, left: size / 2}, err
+		return &mute{Conn: c, left: sent}, err
 	}))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	request := wire.Raw(make([]byte, size))
-	return conn.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, &request, &wire.Raw{}, grpc.ForceCodecV2(wire.NewCodec()))
+	return conn.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, new(make(wire.Raw, sent)), &wire.Raw{}, grpc.ForceCodecV2(wire.NewCodec()))
 }
 
 func halfHTTP(ctx context.Context, at devnet.Endpoint) error {
@@ -243,11 +242,10 @@ func vainSession(ctx context.Context, conn *grpc.ClientConn) error {
 }
 
 func manyProofs(ctx context.Context, conn *grpc.ClientConn) error {
-	all := &pb.KeyRange{From: state.AppendBalanceKey(nil, 1, 0), To: state.AppendBalanceKey(nil, 1<<40, 0)}
 	ends := make(chan error, 10)
 	for range cap(ends) {
 		go func() {
-			_, end := pb.NewVerifyServiceClient(conn).Prove(ctx, &pb.ProveRequest{Head: pb.Head_HEAD_SEALED, Range: all}, grpc.MaxCallRecvMsgSize(64<<20))
+			_, end := pb.NewVerifyServiceClient(conn).Prove(ctx, largeProof())
 			ends <- end
 		}()
 	}

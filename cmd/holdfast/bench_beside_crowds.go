@@ -1,0 +1,148 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// provedRecords is the size of the largest range that a replica proves.
+const provedRecords = 10_000
+
+// crowd is a number of clients of one kind, each with a connection of its own.
+type crowd struct {
+	name    string
+	clients int
+	// step is what a client does again and again. If it returns errShown, the client is gone.
+	step func(ctx context.Context, c visitor) error
+}
+
+// visitor is one client of a crowd.
+type visitor struct {
+	at     devnet.Endpoint
+	conn   *grpc.ClientConn
+	served *atomic.Int64
+}
+
+func crowds() []crowd {
+	return []crowd{
+		{"slow-watchers", 2000, func(ctx context.Context, c visitor) error {
+			return c.listen(ctx, pb.SequencerService_WatchFills_FullMethodName, &pb.WatchFillsRequest{}, time.Second)
+		}},
+		{"book-watchers", 2000, func(ctx context.Context, c visitor) error {
+			return c.listen(ctx, pb.SequencerService_WatchBook_FullMethodName, &pb.WatchBookRequest{Market: 1}, 0)
+		}},
+		{"proofs", 10, func(ctx context.Context, c visitor) error {
+			_, err := pb.NewVerifyServiceClient(c.conn).Prove(ctx, largeProof())
+			return err
+		}},
+		{"depths", 10, func(ctx context.Context, c visitor) error {
+			_, err := pb.NewStateServiceClient(c.conn).GetDepth(ctx, &pb.GetDepthRequest{Market: 1, Levels: 1000})
+			return err
+		}},
+		{"scrapes", 10, func(ctx context.Context, c visitor) error {
+			return fetch(ctx, "http://"+c.at.HTTP+"/metrics", io.Discard)
+		}},
+		{"checkpoints", 1, func(ctx context.Context, c visitor) error {
+			return c.listen(ctx, pb.RecoveryService_CreateCheckpoint_FullMethodName, &pb.CreateCheckpointRequest{}, time.Second)
+		}},
+		{"long-lists", 10, longestList()},
+		{"half-requests", 200, func(ctx context.Context, c visitor) error {
+			return errors.Join(errShown, halfRequest(ctx, c.at, 3_900_000))
+		}},
+		{"unread-proofs", 1, func(ctx context.Context, c visitor) error { return unreadProofs(ctx, c.conn, 1000) }},
+		{"unread-receipts", 25, func(ctx context.Context, c visitor) error { return unreadAnswers(ctx, c.conn) }},
+	}
+}
+
+func crowdNames() (names []string) {
+	for _, c := range crowds() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// stay is one client of the crowd, until ctx ends.
+func (c crowd) stay(ctx context.Context, at devnet.Endpoint, served *atomic.Int64) error {
+	conn, err := stranger(at)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	for err == nil {
+		if err = c.step(ctx, visitor{at, conn, served}); ctx.Err() != nil {
+			return nil //nolint:nilerr // the slice is over
+		}
+		served.Add(1)
+	}
+	if errors.Is(err, errShown) {
+		return nil
+	}
+	return err
+}
+
+// request begins a call with one request. Its answers are read in their encoded form.
+func request(ctx context.Context, conn *grpc.ClientConn, method string, req any) (grpc.ClientStream, error) {
+	stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, method, grpc.ForceCodecV2(wire.NewCodec()))
+	if err != nil {
+		return nil, err
+	}
+	return stream, stream.SendMsg(req)
+}
+
+// listen reads a stream to its end, and rests after each message.
+func (c visitor) listen(ctx context.Context, method string, req any, rest time.Duration) error {
+	stream, err := request(ctx, c.conn, method, req)
+	for err == nil {
+		if err = stream.RecvMsg(new(wire.Raw)); err == nil {
+			c.served.Add(1)
+			pause(ctx, rest)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// largeProof asks for the records of as many accounts as a replica proves at once.
+func largeProof() *pb.ProveRequest {
+	return &pb.ProveRequest{Range: &pb.KeyRange{From: state.AppendAccountKey(nil, 1), To: state.AppendAccountKey(nil, 1+provedRecords)}}
+}
+
+// unreadProofs asks for n large proofs and reads none.
+func unreadProofs(ctx context.Context, conn *grpc.ClientConn, n int) error {
+	for range n {
+		if _, err := request(ctx, conn, pb.VerifyService_Prove_FullMethodName, largeProof()); err != nil {
+			return errors.Join(errShown, err)
+		}
+	}
+	return linger(ctx, conn)
+}
+
+// longestList returns a step that asks for a proof of two million empty keys.
+func longestList() func(context.Context, visitor) error {
+	list := sync.OnceValue(func() *wire.Raw {
+		one, _ := proto.Marshal(&pb.ProveRequest{Keys: []*pb.RecordKey{{}}}) // cannot fail
+		return new(wire.Raw(bytes.Repeat(one, 2_000_000)))
+	})
+	return func(ctx context.Context, c visitor) error {
+		if end := carelessEnd(c.listen(ctx, pb.VerifyService_Prove_FullMethodName, list(), 0)); end != string(wire.ReasonInvalid) {
+			return fmt.Errorf("a list of two million keys ended as %q, and must be refused as invalid", end)
+		}
+		return nil
+	}
+}
