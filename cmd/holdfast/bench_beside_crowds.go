@@ -106,7 +106,7 @@ func request(ctx context.Context, conn *grpc.ClientConn, method string, req any)
 // listen reads a stream to its end, and rests after each message.
 func (c visitor) listen(ctx context.Context, method string, req any, rest time.Duration) error {
 	stream, err := request(ctx, c.conn, method, req)
-	for err == nil {
+	for err == nil && ctx.Err() == nil {
 		if err = stream.RecvMsg(new(wire.Raw)); err == nil {
 			c.served.Add(1)
 			pause(ctx, rest)

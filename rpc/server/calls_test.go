@@ -200,6 +200,9 @@ func TestBytesInFlightAreBounded(t *testing.T) {
 				for _, closed := range []bool{false, true} {
 					for range CallerHeldBytes / c.holds * 2 / 3 {
 						r.open(hog, c.method, c.request)
+						if len(c.request) > receiveWindow {
+							time.Sleep(longestPause) // for its turn
+						}
 					}
 					if err := r.ask(other); err != nil || wasClosed(hog) != closed {
 						t.Errorf("closed: %t, want %t; the other connection: %v", wasClosed(hog), closed, err)

@@ -99,7 +99,7 @@ func (e entry) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *gua
 func (g *guardedStream) Context() context.Context { return g.ctx }
 
 func (g *guardedStream) RecvMsg(req any) error {
-	if err := g.entry.server.decode(g.entry.method, req, g.receive); err != nil {
+	if err := g.entry.server.decode(g.ctx, g.entry.method, req, g.receive); err != nil {
 		return err
 	}
 	return g.entry.message(g.ctx, req, (*share).wait)

@@ -65,7 +65,7 @@ func limitsOf(t *testing.T) []limitRow {
 	return []limitRow{
 		{"Request of a method that needs no more", SmallRequest, "bytes", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
-			return reason(s.decode(pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, &pb.HaltRequest{}, n)))
+			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, &pb.HaltRequest{}, n)))
 		}},
 		{"Request of Submit, SubmitOne or VerifyProof", s.cfg.MaxMessageBytes, "bytes", "rpc.max_message_bytes", false, "RESOURCE_EXHAUSTED", false, tryMessage},
 		{"Headers of a call", maxHeaderBytes, "bytes", "", false, "refused by gRPC", true, tryHeaders},
@@ -81,7 +81,7 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Text of a request", wire.MaxText, "bytes", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
 			req := &pb.HaltRequest{Reason: strings.Repeat("x", n)}
-			return reason(s.decode(pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, req, 0)))
+			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, req, 0)))
 		}},
 		{"Reason of a halt", maxHaltReason, "bytes", "", false, "INVALID", false, func(_ *testing.T, n int) string {
 			_, err := scopeIn(pb.HaltScope_HALT_SCOPE_INTAKE, strings.Repeat("x", n), maxHaltReason)
@@ -93,7 +93,7 @@ func limitsOf(t *testing.T) []limitRow {
 			for range n {
 				req.Keys = append(req.Keys, &pb.RecordKey{Record: &pb.RecordKey_Account{Account: 1}})
 			}
-			return reason(s.decode(pb.VerifyService_Prove_FullMethodName, &pb.ProveRequest{}, encoded(t, req, 0)))
+			return reason(s.decode(t.Context(), pb.VerifyService_Prove_FullMethodName, &pb.ProveRequest{}, encoded(t, req, 0)))
 		}},
 		{"Records of a proved range", maxProveRange, "", "", false, "INVALID", false, tryRange},
 		{"Entries of a list", maxList, "", "", false, "INVALID", false, func(_ *testing.T, n int) string {

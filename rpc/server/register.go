@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
@@ -28,25 +29,43 @@ func (r registrar) RegisterService(d *grpc.ServiceDesc, impl any) {
 		m := &checked.Methods[i]
 		handle, name := m.Handler, "/"+d.ServiceName+"/"+m.MethodName
 		m.Handler = func(srv any, ctx context.Context, receive func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
-			resp, err := handle(srv, ctx, func(req any) error { return r.to.decode(name, req, receive) }, interceptor)
+			resp, err := handle(srv, ctx, func(req any) error { return r.to.decode(ctx, name, req, receive) }, interceptor)
 			return resp, statusError(err)
 		}
 	}
 	r.Server.RegisterService(&checked, impl)
 }
 
-// decode receives a request in its encoded form, and decodes it if it is within limits.
-func (s *Server) decode(method string, req any, receive func(any) error) error {
-	m, ok := req.(proto.Message)
-	if !ok { // a *wire.Raw, which its handler decodes
-		return receive(req)
+// A request longer than receiveWindow is a large proof or a mistake. gRPC has received it before the server can refuse it, so
+// the server delays the answer: such requests get bulkShare of one processor.
+const (
+	bulkShare    = 1. / 32
+	bulkByteCost = time.Nanosecond
+)
+
+// decode receives a request in its encoded form, and decodes it if it is within limits. The handler of a *wire.Raw decodes it
+// by itself.
+func (s *Server) decode(ctx context.Context, method string, req any, receive func(any) error) error {
+	raw, stays := req.(*wire.Raw)
+	if !stays {
+		raw = new(wire.Raw)
 	}
-	var raw wire.Raw
-	if err := receive(&raw); err != nil {
+	if err := receive(raw); err != nil {
 		return err
 	}
-	if size := len(raw); !s.rules[method].large && size > SmallRequest {
+	size := len(*raw)
+	if size > receiveWindow {
+		callOf(ctx).keeps(size) // the copy in raw
+		defer callOf(ctx).keeps(-size)
+		if err := s.bulk.turn(ctx, party(ctx), time.Duration(size)*bulkByteCost); err != nil {
+			return err
+		}
+	}
+	if stays {
+		return nil
+	}
+	if !s.rules[method].large && size > SmallRequest {
 		return &wire.FieldError{Field: "(request)", Problem: fmt.Sprintf("has %d bytes; this method takes %d", size, SmallRequest)}
 	}
-	return wire.Unmarshal(raw, m)
+	return wire.Unmarshal(*raw, req.(proto.Message))
 }

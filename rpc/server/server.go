@@ -155,6 +155,7 @@ type Server struct {
 	readers  *pace              // reads of the open state
 	watchers *pace
 	scrapes  *pace
+	bulk     *pace // long requests
 
 	inFlight  *inFlight
 	withdrawn *withdrawn
@@ -202,6 +203,7 @@ func New(cfg Config) (*Server, error) {
 		readers:  newPace(aside.Processors(), readShare),
 		watchers: newPace(1, watchShare*float64(aside.Processors())),
 		scrapes:  newPace(1, 1),
+		bulk:     newPace(1, bulkShare),
 		inFlight: newInFlight(orDefault(cfg.MaxInFlight, 65536)),
 	}
 	s.prover = newProver(s)
