@@ -36,6 +36,9 @@ type Config struct {
 	NodeID   string         // for log messages only
 	OnSeal   func(SealInfo) // on the FSM goroutine; must not block
 	OnFatal  func(error)    // once, when the machine poisons itself; must not block
+
+	// Aside runs the writing of a snapshot so that it makes way for Apply; nil runs it as it is.
+	Aside func(work func() error) error
 }
 
 func (c Config) withDefaults() Config {

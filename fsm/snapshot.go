@@ -94,7 +94,25 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stats.Snapshots.Add(1)
-	return m.r.capture()
+	c, err := m.r.capture()
+	if err != nil {
+		return nil, err
+	}
+	if m.config.Aside != nil {
+		return asideSnapshot{c, m.config.Aside}, nil
+	}
+	return c, nil
+}
+
+// asideSnapshot is written through Config.Aside.
+type asideSnapshot struct {
+	*capture
+	aside func(work func() error) error
+}
+
+// Persist implements raft.FSMSnapshot.
+func (s asideSnapshot) Persist(sink raft.SnapshotSink) error {
+	return s.aside(func() error { return s.capture.Persist(sink) })
 }
 
 func (r *replica) capture() (*capture, error) {

@@ -13,7 +13,7 @@ var lanes = make(chan struct{}, runtime.GOMAXPROCS(0))
 // Processors returns how many processors the process had at its start. After [MakeRoom], GOMAXPROCS is higher.
 func Processors() int { return cap(lanes) }
 
-// Spare returns how many calls of Run may be under way at one time: half as many as there are lanes, but one at least.
+// Spare returns how many calls of Run may serve readers at one time: half as many as there are lanes, but one at least.
 func Spare() int { return max(1, cap(lanes)/2) }
 
 // MakeRoom adds a place for each lane, and for each call of Run that [Spare] allows, to those that the process had at its

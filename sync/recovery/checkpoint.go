@@ -24,6 +24,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -190,11 +191,18 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	}
 	skim := make(chan skimmed, 1)
 	go func() {
-		summary, serr := fsm.InspectSnapshot(pr)
+		var summary fsm.SnapshotSummary
+		serr := aside.Run(func() (failed error) {
+			summary, failed = fsm.InspectSnapshot(pr)
+			return failed
+		})
 		_ = pr.CloseWithError(errors.Join(serr, errSkimmed))
 		skim <- skimmed{summary, serr}
 	}()
-	t, err = c.store(ctx, m, s, io.TeeReader(s.Snapshot, &lenient{pw}))
+	err = aside.Run(func() (failed error) {
+		t, failed = c.store(ctx, m, s, io.TeeReader(s.Snapshot, &lenient{pw}))
+		return failed
+	})
 	_ = pw.CloseWithError(errors.Join(err, io.EOF))
 	seen := <-skim
 	if err != nil {

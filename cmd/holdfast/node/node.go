@@ -242,7 +242,7 @@ func newMachine(log *slog.Logger, feed *cluster.SealFeed, fatal func(error)) *fs
 	return fsm.New(fsm.Config{
 		Seed: binary.BigEndian.Uint64(seed[:]), Hasher: fast.Hash, Parallel: fast.Parallel,
 		Memory: new(fast.Memory).Take, Logger: log, // the logger has the node's name already
-		OnSeal: feed.Add, OnFatal: fatal,
+		OnSeal: feed.Add, OnFatal: fatal, Aside: aside.Run,
 	})
 }
 
