@@ -44,6 +44,7 @@ func newNode(a *app) *cobra.Command {
 			started := func(r *node.Replica) {
 				told.Go(func() { newSupervisor(a.env, os.Getpid(), log).follow(ctx, r.Cluster.Alive) })
 			}
+			node.LimitHeap()
 			return node.Run(ctx, node.Options{Config: cfg, Version: programVersion(), Logger: log, LogLevel: level, ExecutorCommand: executor, Ready: started})
 		},
 	}

@@ -1,5 +1,13 @@
 package node
 
+import (
+	"math"
+	"os"
+	"runtime/debug"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+)
+
 // heapFloor keeps the garbage collector from running many times a second while the state is small and tens of thousands
 // of transitions arrive each second. The collector runs when the heap has doubled, and heapFloor counts as heap from
 // the start.
@@ -8,3 +16,20 @@ const heapFloor = 256 << 20
 // reserveHeap returns memory that is never touched. The collector counts it as live for as long as the caller keeps it
 // alive, but it never becomes resident.
 func reserveHeap() []byte { return make([]byte, heapFloor) }
+
+// executorRoom is the memory that the executor of a bounded batch may take.
+const executorRoom = 512 << 20
+
+// LimitHeap tells the garbage collector the memory limit of the container or unit, unless GOMEMLIMIT is set. Otherwise the
+// garbage of clients' requests could double a heap that fits, and the kernel would end the replica. It is for a process
+// that runs one replica.
+func LimitHeap() {
+	if most, err := memlimit.FromCgroup(); err == nil && os.Getenv("GOMEMLIMIT") == "" { // an error means that no limit is known
+		debug.SetMemoryLimit(int64(min(heapWithin(most), math.MaxInt64)))
+	}
+}
+
+// heapWithin leaves a tenth to a quarter of a limit to executors and the kernel.
+func heapWithin(most uint64) uint64 {
+	return most - min(most/4, max(most/10, executorRoom)) + heapFloor
+}
