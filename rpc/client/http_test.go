@@ -260,6 +260,9 @@ func TestHTTPAsksForRoles(t *testing.T) {
 	if a := s.post(pb.AdminService_Status_FullMethodName, `{}`); a.status != http.StatusUnauthorized {
 		t.Errorf("nobody asks for the status: %+v", a)
 	}
+	if event := s.events("/v1/watch/heads", "")(); event["event"] != "failure" || !strings.Contains(event["data"], "unauthenticated") {
+		t.Errorf("nobody watches: %v", event)
+	}
 	const status, resume = pb.AdminService_Status_FullMethodName, pb.AdminService_Resume_FullMethodName
 	const order = `{"scope":"HALT_SCOPE_INTAKE","reason":"test"}`
 	for _, c := range []struct {

@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"connectrpc.com/connect"
@@ -13,14 +14,14 @@ import (
 
 // The transcoder answers an unknown parameter of a REST path with an internal error. So the handler checks parameters first.
 
-// parameters finds the request message of a REST path.
+// parameters finds the method of a REST path.
 type parameters struct {
-	paths    *http.ServeMux // has the patterns; its handlers never run
-	requests map[string]protoreflect.MessageDescriptor
+	paths   *http.ServeMux // has the patterns; its handlers never run
+	methods map[string]protoreflect.MethodDescriptor
 }
 
 func newParameters(rules []*annotations.HttpRule) (*parameters, error) {
-	p := &parameters{paths: http.NewServeMux(), requests: map[string]protoreflect.MessageDescriptor{}}
+	p := &parameters{paths: http.NewServeMux(), methods: map[string]protoreflect.MethodDescriptor{}}
 	for _, rule := range rules {
 		d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(rule.GetSelector()))
 		if err != nil {
@@ -32,41 +33,69 @@ func newParameters(rules []*annotations.HttpRule) (*parameters, error) {
 				pattern = "POST " + r.GetPost()
 			}
 			p.paths.Handle(pattern, http.NotFoundHandler())
-			p.requests[pattern] = d.(protoreflect.MethodDescriptor).Input()
+			p.methods[pattern] = d.(protoreflect.MethodDescriptor)
 		}
 	}
 	return p, nil
 }
 
+// method returns the method of a request's REST path, or nil.
+func (p *parameters) method(r *http.Request) protoreflect.MethodDescriptor {
+	_, pattern := p.paths.Handler(r)
+	return p.methods[pattern]
+}
+
 // check refuses a parameter that is not a field of the path's request.
 func (p *parameters) check(r *http.Request) error {
-	_, pattern := p.paths.Handler(r)
-	request := p.requests[pattern]
-	if request == nil {
+	method := p.method(r)
+	if method == nil {
 		return nil // an unknown path: the transcoder refuses it
 	}
 	for name := range r.URL.Query() {
-		if !hasField(request, name) {
+		if fieldsOf(method.Input(), name) == nil {
 			return connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("%s has no parameter %q; /openapi.json lists those that it has", r.URL.Path, name))
 		}
 	}
 	return nil
 }
 
-// hasField reports whether a path of field names, separated by dots, leads to a field.
-func hasField(m protoreflect.MessageDescriptor, path string) bool {
+// fieldsOf returns the fields along a path of names, separated by dots; nil if it leads to no field.
+func fieldsOf(m protoreflect.MessageDescriptor, path string) (fields []protoreflect.FieldDescriptor) {
 	for name := range strings.SplitSeq(path, ".") {
 		if m == nil {
-			return false
+			return nil
 		}
 		f := m.Fields().ByName(protoreflect.Name(name))
 		if f == nil {
 			f = m.Fields().ByJSONName(name)
 		}
 		if f == nil {
-			return false
+			return nil
 		}
-		m = f.Message()
+		fields, m = append(fields, f), f.Message()
 	}
-	return true
+	return fields
+}
+
+// requestOf returns checked parameters as the JSON of a request. That JSON takes a string for every scalar but a boolean.
+func requestOf(m protoreflect.MessageDescriptor, query url.Values) (map[string]any, error) {
+	request := map[string]any{}
+	for name, values := range query {
+		fields, object := fieldsOf(m, name), request
+		last := fields[len(fields)-1]
+		if len(values) > 1 || last.Message() != nil {
+			return nil, connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("the parameter %q must be given once, and name a single value", name))
+		}
+		for _, f := range fields[:len(fields)-1] {
+			if object[f.JSONName()] == nil {
+				object[f.JSONName()] = map[string]any{}
+			}
+			object = object[f.JSONName()].(map[string]any)
+		}
+		object[last.JSONName()] = values[0]
+		if last.Kind() == protoreflect.BoolKind && (values[0] == "true" || values[0] == "false") {
+			object[last.JSONName()] = values[0] == "true"
+		}
+	}
+	return request, nil
 }

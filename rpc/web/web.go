@@ -108,6 +108,15 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.refuse(w, r, err)
 		return
 	}
+	if method := h.parameters.method(r); method != nil && method.IsStreamingServer() {
+		stream, err := asStream(r, method)
+		if err != nil {
+			h.refuse(w, r, err)
+			return
+		}
+		h.transcoder.ServeHTTP(&eventWriter{ResponseWriter: exchange}, stream)
+		return
+	}
 	h.transcoder.ServeHTTP(exchange, r)
 }
 
