@@ -177,7 +177,7 @@ func readerMethods() []string {
 
 		pb.UpgradeService_Versions_FullMethodName,
 
-		pb.AdminService_Status_FullMethodName,
+		pb.AdminService_Status_FullMethodName, pb.AdminService_SubmitLatency_FullMethodName,
 		pb.AdminService_ListAnchors_FullMethodName,
 
 		reflectionpb.ServerReflection_ServerReflectionInfo_FullMethodName,

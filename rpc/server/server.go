@@ -102,6 +102,8 @@ type Config struct {
 	Observe    Observer   // nil for none
 	Logger     *slog.Logger
 
+	// SubmitLatency reads the histogram that Observe keeps of successful submissions; nil for none.
+	SubmitLatency func() (count uint64, buckets []*pb.LatencyBucket)
 	// LogLevel is the level of the replica's log; nil if it cannot be changed.
 	LogLevel *slog.LevelVar
 	// Withdrawals is the file in which the replica notes the batches of withdrawals; empty for none.

@@ -70,6 +70,9 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 		return nil, err
 	}
 	resp := &pb.ProveResponse{}
+	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
+		resp.Header = sealed.Header.Append(nil)
+	}
 	err = v.readBatch(ctx, n, true, func(src source) error {
 		resp.Position = positionProto(src.position)
 		resp.Proof, err = prove(src, keys, req.GetRange())

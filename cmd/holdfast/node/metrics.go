@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"math/big"
 	"strconv"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
@@ -16,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
@@ -106,6 +109,16 @@ func (m *metrics) Submitted(transitions int, ok bool, took time.Duration) {
 	}
 	to.took.Observe(took.Seconds())
 	to.count.Add(float64(transitions))
+}
+
+// submitLatency reads the histogram of the groups that got their receipts.
+func (m *metrics) submitLatency() (count uint64, buckets []*pb.LatencyBucket) {
+	var read dto.Metric
+	_ = m.receipts.took.(prometheus.Histogram).Write(&read) // a histogram returns no error
+	for _, b := range read.GetHistogram().GetBucket() {
+		buckets = append(buckets, &pb.LatencyBucket{WithinUs: uint32(math.Round(b.GetUpperBound() * 1e6)), Count: b.GetCumulativeCount()})
+	}
+	return read.GetHistogram().GetSampleCount(), buckets
 }
 
 // Describe implements prometheus.Collector. It describes nothing, because each

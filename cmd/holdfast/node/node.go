@@ -328,7 +328,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		return nil, err
 	}
 	sc := server.Config{
-		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, Logger: p.log,
+		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, SubmitLatency: p.metrics.submitLatency, Logger: p.log,
 		ConfigYAML: yaml, Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
 		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,

@@ -29,6 +29,7 @@ import (
 	"github.com/ethereum/go-ethereum/p2p"
 	"github.com/ethereum/go-ethereum/params"
 	"github.com/ethereum/go-ethereum/rpc"
+	"github.com/rs/cors"
 )
 
 // DefaultChainID is the chain id of development chains; the contract's
@@ -147,7 +148,8 @@ func Start(ctx context.Context, cfg Config) (*Chain, error) {
 	}
 	c.gate, c.blobs = NewGate(server), NewGate(BeaconAPI(c))
 	mux := http.NewServeMux()
-	mux.Handle("/", c.gate)
+	// Pages of this machine may ask the chain, as the console does to check a balance.
+	mux.Handle("/", cors.New(cors.Options{AllowedOrigins: []string{"http://127.0.0.1:*", "http://localhost:*"}}).Handler(c.gate))
 	mux.Handle("/eth/v1/", c.blobs)
 	c.server = &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 	c.url = "http://" + ln.Addr().String()

@@ -2099,6 +2099,163 @@ func (x *SetLogLevelResponse) GetBefore() string {
 	return ""
 }
 
+// SubmitLatencyRequest has no options.
+type SubmitLatencyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitLatencyRequest) Reset() {
+	*x = SubmitLatencyRequest{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitLatencyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitLatencyRequest) ProtoMessage() {}
+
+func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
+func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+}
+
+// SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
+// process started. The difference between two answers of one leader describes the time between them.
+type SubmitLatencyResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the leader.
+	Leader string `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
+	// Groups that got their receipts.
+	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// By rising bound.
+	Buckets       []*LatencyBucket `protobuf:"bytes,3,rep,name=buckets,proto3" json:"buckets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitLatencyResponse) Reset() {
+	*x = SubmitLatencyResponse{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitLatencyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitLatencyResponse) ProtoMessage() {}
+
+func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
+func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *SubmitLatencyResponse) GetLeader() string {
+	if x != nil {
+		return x.Leader
+	}
+	return ""
+}
+
+func (x *SubmitLatencyResponse) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *SubmitLatencyResponse) GetBuckets() []*LatencyBucket {
+	if x != nil {
+		return x.Buckets
+	}
+	return nil
+}
+
+// LatencyBucket counts the groups that took no longer than a bound.
+type LatencyBucket struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The bound, in microseconds.
+	WithinUs uint32 `protobuf:"varint,1,opt,name=within_us,json=withinUs,proto3" json:"within_us,omitempty"`
+	// Groups, those of the buckets before included.
+	Count         uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LatencyBucket) Reset() {
+	*x = LatencyBucket{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LatencyBucket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LatencyBucket) ProtoMessage() {}
+
+func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
+func (*LatencyBucket) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *LatencyBucket) GetWithinUs() uint32 {
+	if x != nil {
+		return x.WithinUs
+	}
+	return 0
+}
+
+func (x *LatencyBucket) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 var File_holdfast_v1_admin_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_admin_proto_rawDesc = "" +
@@ -2234,7 +2391,15 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x12SetLogLevelRequest\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\"-\n" +
 	"\x13SetLogLevelResponse\x12\x16\n" +
-	"\x06before\x18\x01 \x01(\tR\x06before*X\n" +
+	"\x06before\x18\x01 \x01(\tR\x06before\"\x16\n" +
+	"\x14SubmitLatencyRequest\"{\n" +
+	"\x15SubmitLatencyResponse\x12\x16\n" +
+	"\x06leader\x18\x01 \x01(\tR\x06leader\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x124\n" +
+	"\abuckets\x18\x03 \x03(\v2\x1a.holdfast.v1.LatencyBucketR\abuckets\"B\n" +
+	"\rLatencyBucket\x12\x1b\n" +
+	"\twithin_us\x18\x01 \x01(\rR\bwithinUs\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count*X\n" +
 	"\tHaltScope\x12\x1a\n" +
 	"\x16HALT_SCOPE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11HALT_SCOPE_INTAKE\x10\x01\x12\x18\n" +
@@ -2249,7 +2414,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x15ANCHOR_STATUS_PENDING\x10\x01\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_INCLUDED\x10\x02\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_AT_DEPTH\x10\x03\x12\x18\n" +
-	"\x14ANCHOR_STATUS_FAILED\x10\x042\xed\x06\n" +
+	"\x14ANCHOR_STATUS_FAILED\x10\x042\xc5\a\n" +
 	"\fAdminService\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12e\n" +
 	"\x12TransferLeadership\x12&.holdfast.v1.TransferLeadershipRequest\x1a'.holdfast.v1.TransferLeadershipResponse\x12;\n" +
@@ -2261,7 +2426,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x06Config\x12\x1a.holdfast.v1.ConfigRequest\x1a\x1b.holdfast.v1.ConfigResponse\x12S\n" +
 	"\fListSessions\x12 .holdfast.v1.ListSessionsRequest\x1a!.holdfast.v1.ListSessionsResponse\x12P\n" +
 	"\vEndSessions\x12\x1f.holdfast.v1.EndSessionsRequest\x1a .holdfast.v1.EndSessionsResponse\x12P\n" +
-	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponse\x12V\n" +
+	"\rSubmitLatency\x12!.holdfast.v1.SubmitLatencyRequest\x1a\".holdfast.v1.SubmitLatencyResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_admin_proto_rawDescOnce sync.Once
@@ -2276,7 +2442,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -2310,26 +2476,29 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*EndSessionsResponse)(nil),        // 29: holdfast.v1.EndSessionsResponse
 	(*SetLogLevelRequest)(nil),         // 30: holdfast.v1.SetLogLevelRequest
 	(*SetLogLevelResponse)(nil),        // 31: holdfast.v1.SetLogLevelResponse
-	(*Heads)(nil),                      // 32: holdfast.v1.Heads
-	(*Position)(nil),                   // 33: holdfast.v1.Position
-	(*Disk)(nil),                       // 34: holdfast.v1.Disk
+	(*SubmitLatencyRequest)(nil),       // 32: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 33: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 34: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 35: holdfast.v1.Heads
+	(*Position)(nil),                   // 36: holdfast.v1.Position
+	(*Disk)(nil),                       // 37: holdfast.v1.Disk
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	32, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	33, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	35, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	36, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
 	7,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	34, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	37, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	6,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
 	0,  // 6: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	33, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	36, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
 	0,  // 8: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	33, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	36, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
 	1,  // 10: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
 	2,  // 11: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
 	14, // 12: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
 	15, // 13: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	33, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	36, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
 	1,  // 15: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
 	15, // 16: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
 	1,  // 17: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
@@ -2337,34 +2506,37 @@ var file_holdfast_v1_admin_proto_depIdxs = []int32{
 	24, // 19: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
 	25, // 20: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
 	24, // 21: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	33, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	3,  // 23: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	8,  // 24: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	10, // 25: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	12, // 26: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	16, // 27: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	18, // 28: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	20, // 29: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	22, // 30: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	26, // 31: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	28, // 32: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	30, // 33: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	5,  // 34: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	9,  // 35: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	11, // 36: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	13, // 37: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	17, // 38: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	19, // 39: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	21, // 40: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	23, // 41: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	27, // 42: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	29, // 43: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	31, // 44: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	34, // [34:45] is the sub-list for method output_type
-	23, // [23:34] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	36, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	34, // 23: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 24: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	8,  // 25: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	10, // 26: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	12, // 27: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	16, // 28: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	18, // 29: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	20, // 30: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	22, // 31: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	26, // 32: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	28, // 33: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	30, // 34: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	32, // 35: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 36: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	9,  // 37: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	11, // 38: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	13, // 39: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	17, // 40: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	19, // 41: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	21, // 42: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	23, // 43: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	27, // 44: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	29, // 45: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	31, // 46: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	33, // 47: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	36, // [36:48] is the sub-list for method output_type
+	24, // [24:36] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -2380,7 +2552,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   29,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,7 @@ const (
 	AdminService_ListSessions_FullMethodName       = "/holdfast.v1.AdminService/ListSessions"
 	AdminService_EndSessions_FullMethodName        = "/holdfast.v1.AdminService/EndSessions"
 	AdminService_SetLogLevel_FullMethodName        = "/holdfast.v1.AdminService/SetLogLevel"
+	AdminService_SubmitLatency_FullMethodName      = "/holdfast.v1.AdminService/SubmitLatency"
 )
 
 // AdminServiceClient is the client API for AdminService service.
@@ -63,6 +64,8 @@ type AdminServiceClient interface {
 	EndSessions(ctx context.Context, in *EndSessionsRequest, opts ...grpc.CallOption) (*EndSessionsResponse, error)
 	// SetLogLevel changes how much this replica logs, until it is started again.
 	SetLogLevel(ctx context.Context, in *SetLogLevelRequest, opts ...grpc.CallOption) (*SetLogLevelResponse, error)
+	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
+	SubmitLatency(ctx context.Context, in *SubmitLatencyRequest, opts ...grpc.CallOption) (*SubmitLatencyResponse, error)
 }
 
 type adminServiceClient struct {
@@ -183,6 +186,16 @@ func (c *adminServiceClient) SetLogLevel(ctx context.Context, in *SetLogLevelReq
 	return out, nil
 }
 
+func (c *adminServiceClient) SubmitLatency(ctx context.Context, in *SubmitLatencyRequest, opts ...grpc.CallOption) (*SubmitLatencyResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SubmitLatencyResponse)
+	err := c.cc.Invoke(ctx, AdminService_SubmitLatency_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility.
@@ -214,6 +227,8 @@ type AdminServiceServer interface {
 	EndSessions(context.Context, *EndSessionsRequest) (*EndSessionsResponse, error)
 	// SetLogLevel changes how much this replica logs, until it is started again.
 	SetLogLevel(context.Context, *SetLogLevelRequest) (*SetLogLevelResponse, error)
+	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
+	SubmitLatency(context.Context, *SubmitLatencyRequest) (*SubmitLatencyResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -256,6 +271,9 @@ func (UnimplementedAdminServiceServer) EndSessions(context.Context, *EndSessions
 }
 func (UnimplementedAdminServiceServer) SetLogLevel(context.Context, *SetLogLevelRequest) (*SetLogLevelResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetLogLevel not implemented")
+}
+func (UnimplementedAdminServiceServer) SubmitLatency(context.Context, *SubmitLatencyRequest) (*SubmitLatencyResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SubmitLatency not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 func (UnimplementedAdminServiceServer) testEmbeddedByValue()                      {}
@@ -476,6 +494,24 @@ func _AdminService_SetLogLevel_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_SubmitLatency_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SubmitLatencyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).SubmitLatency(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_SubmitLatency_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).SubmitLatency(ctx, req.(*SubmitLatencyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AdminService_ServiceDesc is the grpc.ServiceDesc for AdminService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -526,6 +562,10 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetLogLevel",
 			Handler:    _AdminService_SetLogLevel_Handler,
+		},
+		{
+			MethodName: "SubmitLatency",
+			Handler:    _AdminService_SubmitLatency_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

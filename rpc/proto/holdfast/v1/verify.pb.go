@@ -518,7 +518,9 @@ type ProveResponse struct {
 	// State it is of.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Hash of the batch's header, 32 bytes.
-	HeaderHash    []byte `protobuf:"bytes,3,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
+	HeaderHash []byte `protobuf:"bytes,3,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
+	// The header, 274 bytes; empty if it is released. It has the root, and one call to L1 confirms its hash.
+	Header        []byte `protobuf:"bytes,4,opt,name=header,proto3" json:"header,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -570,6 +572,13 @@ func (x *ProveResponse) GetPosition() *Position {
 func (x *ProveResponse) GetHeaderHash() []byte {
 	if x != nil {
 		return x.HeaderHash
+	}
+	return nil
+}
+
+func (x *ProveResponse) GetHeader() []byte {
+	if x != nil {
+		return x.Header
 	}
 	return nil
 }
@@ -1909,12 +1918,13 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\x04head\x18\x01 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12*\n" +
 	"\x04keys\x18\x03 \x03(\v2\x16.holdfast.v1.RecordKeyR\x04keys\x12+\n" +
-	"\x05range\x18\x04 \x01(\v2\x15.holdfast.v1.KeyRangeR\x05range\"\x8d\x01\n" +
+	"\x05range\x18\x04 \x01(\v2\x15.holdfast.v1.KeyRangeR\x05range\"\xa5\x01\n" +
 	"\rProveResponse\x12(\n" +
 	"\x05proof\x18\x01 \x01(\v2\x12.holdfast.v1.ProofR\x05proof\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x1f\n" +
 	"\vheader_hash\x18\x03 \x01(\fR\n" +
-	"headerHash\">\n" +
+	"headerHash\x12\x16\n" +
+	"\x06header\x18\x04 \x01(\fR\x06header\">\n" +
 	"\x12VerifyProofRequest\x12(\n" +
 	"\x05proof\x18\x01 \x01(\v2\x12.holdfast.v1.ProofR\x05proof\"P\n" +
 	"\fProvenRecord\x12\x10\n" +
