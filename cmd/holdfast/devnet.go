@@ -37,14 +37,17 @@ It deploys the contract, starts the replicas, and runs an order flow through the
 public API until --duration has passed, the flow ends, or you interrupt it. Then it
 waits until every sealed batch is final, audits the run against L1 and the archive,
 and prints a summary. At the start it prints how to work with the cluster from
-another shell.
+another shell. With --stay, L1 and replicas run on after the flow until you interrupt
+them: --duration 5s --stay gives books in which only you trade.
 
 With --book the history begins with an order book, as with ` + "`holdfast init --book`" + `.
 The book must have the markets from 1 to --markets, with asset 1 as quote and asset
 N+1 as base of market N, and the accounts from 1 to --accounts. A book that
 ` + "`holdfast book export`" + ` makes of such a run has them.
 
-The exit status is 5 if an invariant broke.`,
+The exit status is 5 if an invariant broke. It is 7 if nothing broke but the run is not
+final yet: a longer --drain gives it more time. A run that fails keeps its logs and
+says where.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			perSecond, err := parseSpeed(speed, o.Flow)
 			if err != nil {
@@ -56,7 +59,7 @@ The exit status is 5 if an invariant broke.`,
 	}
 	f := c.Flags()
 	f.IntVar(&o.Replicas, "replicas", 3, "number of replicas: 1, 3 or 5")
-	f.StringVar(&o.Dir, "dir", "", "empty directory for all files of the run; kept afterwards (default: a temporary one, removed)")
+	f.StringVar(&o.Dir, "dir", "", "empty directory for all files of the run; kept afterwards (default: a temporary one, removed unless the run fails)")
 	f.StringVar(&o.LogStore, "log-store", "wal", "Raft log of the replicas: boltdb or wal")
 	f.StringVar(&o.L1, "l1", "", "JSON-RPC URL of a development chain (default: a chain in this process)")
 	f.Uint64Var(&o.ChainID, "chain-id", 1337, "chain id of --l1")
@@ -74,6 +77,8 @@ The exit status is 5 if an invariant broke.`,
 	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
 	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.DurationVar(&o.Duration, "duration", 0, "how long the flow runs (default: until it ends or is interrupted)")
+	f.BoolVar(&o.Stay, "stay", false, "after the flow, keep L1 and replicas running until interrupted")
+	f.StringSliceVar(&o.Origins, "allow-origin", nil, "origins of your own web pages that may call the replicas, such as http://127.0.0.1:8000")
 	f.DurationVar(&o.Drain, "drain", time.Minute, "how long to wait afterwards until everything is final")
 	f.StringVar(&o.BookOut, "book-out", "", "with a recorded flow: CSV file for the final book, proved against L1's root")
 	f.BoolVar(&o.Processes, "processes", false, "run the replicas as processes")
@@ -143,9 +148,17 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 	})
 	defer stop()
 	summary, err := devnet.Run(ctx, o)
+	if errors.Is(err, devnet.ErrSlow) {
+		return &exitError{exitNotFinal, fmt.Errorf("devnet: not final yet; a longer --drain gives it more time: %w", err)}
+	}
 	if err != nil {
 		return err
 	}
+	return a.audited(summary, o.Drain)
+}
+
+// audited prints the summary of a run, and returns the error that it stands for.
+func (a *app) audited(summary *devnet.Summary, drain time.Duration) error {
 	if a.format == "json" {
 		if err := a.documents().Encode(summary); err != nil {
 			return err
@@ -158,9 +171,20 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 		}
 	}
 	if len(summary.Broken) > 0 {
-		return inconsistent("devnet: %s", strings.Join(summary.Broken, "; "))
+		return inconsistent("devnet: %s%s", strings.Join(summary.Broken, "; "), keptLogs(summary.Logs))
+	}
+	if !summary.Drained {
+		return &exitError{exitNotFinal, fmt.Errorf("devnet: not final yet after %v, and nothing is lost; a longer --drain gives it more time%s", drain, keptLogs(summary.Logs))}
 	}
 	return nil
+}
+
+// keptLogs returns a line that says where the logs of a failed run are, or nothing if there are none.
+func keptLogs(pattern string) string {
+	if pattern == "" {
+		return ""
+	}
+	return "\nthe logs are kept: " + pattern
 }
 
 // liveView repaints itself on a terminal. Elsewhere it writes a line every few seconds.

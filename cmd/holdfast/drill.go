@@ -46,7 +46,7 @@ The exit status is 5 if an invariant broke.`,
 	f.IntVar(&o.Rounds, "rounds", 3, "how often to cause the fault")
 	f.IntVar(&o.Replicas, "replicas", 3, "number of replicas of the devnet: 3 or 5")
 	f.StringVar(&o.LogStore, "log-store", "wal", "Raft log of the replicas: boltdb or wal")
-	f.StringVar(&o.Dir, "dir", "", "empty directory for all files of the drill; kept afterwards (default: a temporary one, removed)")
+	f.StringVar(&o.Dir, "dir", "", "empty directory for all files of the drill; kept afterwards (default: a temporary one, removed unless the drill fails)")
 	f.DurationVar(&o.BlockTime, "block-time", time.Second, "time between blocks of the L1")
 	f.IntVar(&o.Speed, "speed", 500, "transitions per second during the drill")
 	f.DurationVar(&o.Settle, "settle", 2*time.Minute, "how long to wait after a fault until the layers agree again")
@@ -111,7 +111,7 @@ func (a *app) drilled(report *devnet.DrillReport) error {
 		return err
 	}
 	if len(report.Broken) > 0 {
-		return inconsistent("drill %s: %s", report.Drill, strings.Join(report.Broken, "; "))
+		return inconsistent("drill %s: %s%s", report.Drill, strings.Join(report.Broken, "; "), keptLogs(report.Logs))
 	}
 	return nil
 }

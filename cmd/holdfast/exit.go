@@ -28,6 +28,7 @@ const (
 	exitUnknown      = 4
 	exitInconsistent = 5
 	exitNotFound     = 6
+	exitNotFinal     = 7
 )
 
 // exitError is an error with its exit status.

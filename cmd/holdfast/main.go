@@ -14,6 +14,7 @@
 //	4  the outcome is unknown: the request may or may not have taken effect
 //	5  something is inconsistent: a divergence, a proof that does not hold, an invariant that broke
 //	6  the named thing does not exist
+//	7  a devnet is not final yet, and nothing is lost
 package main
 
 import (

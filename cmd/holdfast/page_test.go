@@ -23,6 +23,8 @@ const commandsPageHead = "# Command line\n\n" +
 	"- Every command prints a table for people. With `-o json` it prints one JSON document on standard output: the names of the\n" +
 	"  protocol in snake case, 64-bit numbers as numbers, bytes as hexadecimal digits, enumerations by their short names in lower case.\n" +
 	"  Logs and progress go to standard error.\n" +
+	"- JavaScript's `JSON.parse`, jq before 1.7, arithmetic in any jq, and Go's decoding into `any` lose digits of numbers above 2^53.\n" +
+	"  Python's `json` keeps them. [The API over HTTP](../rpc/web/web.md) writes these numbers as strings.\n" +
 	"- `holdfast completion bash` (or `zsh`, `fish`, `powershell`) prints the completion script. It completes values of flags, and names of\n" +
 	"  members and of checkpoints as the cluster and the archive have them.\n\n" +
 	"| exit status | means |\n| --- | --- |\n" +
@@ -32,7 +34,8 @@ const commandsPageHead = "# Command line\n\n" +
 	"| 3 | the cluster cannot be reached, or has no leader |\n" +
 	"| 4 | the outcome is unknown: the request may or may not have taken effect |\n" +
 	"| 5 | something is inconsistent: a divergence, a proof that does not hold, an invariant that broke |\n" +
-	"| 6 | the named thing does not exist |\n\n" +
+	"| 6 | the named thing does not exist |\n" +
+	"| 7 | a devnet is not final yet, and nothing is lost |\n\n" +
 	"## Overview\n\n```\n"
 
 // cmd/README.md is the program's own help.

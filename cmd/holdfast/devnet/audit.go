@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
@@ -35,12 +36,15 @@ type audited struct {
 	envelopeBytes       uint64
 	payloadBytes        uint64
 	lost                uint64 // acknowledged transitions that are missing
+	pending             uint64 // acknowledged transitions behind the last one on L1 that the replicas have
+	last                uint64 // the newest accepted sequence on L1
 	root                [32]byte
 	genesis             [32]byte          // the root before batch 1
 	byProvider          map[string]uint64 // number of batches by the provider that returned the payload, which is the one that L1 names
 }
 
-func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load) (_ audited, err error) {
+// audit looks for every acknowledged transition. applied is the newest accepted sequence that the replicas have.
+func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied uint64) (_ audited, err error) {
 	a := audited{byProvider: map[string]uint64{}}
 	contract := layer1.NewContract(chain.client, chain.contract)
 	head, err := contract.Inspect(ctx, 0, layer1.Latest)
@@ -84,10 +88,12 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load) (_ audit
 		}
 		a.envelopeBytes += uint64(e.Ref.Bytes)
 		a.byProvider[fetched.Provider]++
-		a.root = e.PostRoot
+		a.root, a.last = e.PostRoot, object.Header.LastSequence
 	}
 	for _, ack := range l.accepted {
-		if held, ok := prints[ack.sequence]; !ok || held != ack.print {
+		if ack.sequence > a.last && ack.sequence <= applied {
+			a.pending++
+		} else if held, ok := prints[ack.sequence]; !ok || held != ack.print {
 			a.lost++
 		}
 	}
@@ -128,6 +134,9 @@ func rootsEqual(ctx context.Context, c *client.Client, number uint64, root [32]b
 	for _, addr := range c.Endpoints() {
 		req := &pb.GetRootRequest{Number: number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL}}
 		resp, err := client.AskAt(ctx, c, addr, pb.NewStateServiceClient, pb.StateServiceClient.GetRoot, req)
+		if wire.ErrorDetails(err).Reason == wire.ReasonNotSealed {
+			continue // a slow replica has no root of the batch yet
+		}
 		if err != nil {
 			return false, fmt.Errorf("root of batch %d at %s: %w", number, addr, err)
 		}

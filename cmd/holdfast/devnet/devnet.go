@@ -12,8 +12,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +21,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/web"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
@@ -30,7 +30,7 @@ import (
 // Options of a run.
 type Options struct {
 	Replicas int
-	Dir      string // directory for all files of the run; empty for a temporary one that is removed
+	Dir      string // directory for all files of the run; empty for a temporary one that is removed unless the run fails
 	LogStore string // "boltdb" or "wal"
 	// TLS turns on mutual TLS, with an authority of this run's own, for a Cluster.
 	TLS     bool
@@ -57,6 +57,7 @@ type Options struct {
 	Markets  int
 	Speed    int           // transitions a second; 0 for as many as the cluster takes
 	Duration time.Duration // of the flow; 0 to run until the flow or the context ends
+	Stay     bool          // after the flow, keep L1 and replicas running until the context ends
 	Drain    time.Duration // how long to wait after the flow until everything is final
 	BookOut  string        // CSV file for the final book of a recorded flow
 
@@ -65,6 +66,7 @@ type Options struct {
 	Executable      string        // with Processes: the holdfast binary
 	Executor        string        // for a Cluster: the value of zkvm.executor; empty for the default
 	Profiles        bool          // replicas serve Go's profiles over HTTP
+	Origins         []string      // the value of http.allow_origins
 
 	Logger *slog.Logger
 	// Ready is called once, before the flow begins; nil for none. With it the replicas serve HTTP on the usual ports.
@@ -132,6 +134,9 @@ func (o *Options) Validate() error {
 	if o.KillLeaderEvery > 0 && (!o.Processes || o.Replicas == 1) {
 		bad("--kill-leader-every needs --processes and more than one replica")
 	}
+	for _, origin := range o.Origins {
+		errs = append(errs, web.CheckOrigin(origin))
+	}
 	if o.BookOut != "" && o.Flow == workload.FlowMarket {
 		bad("--book-out is only for a recorded flow (--flow bitstamp:FILE)")
 	}
@@ -171,6 +176,7 @@ type Summary struct {
 	GenesisRoot            string            `json:"genesis_root,omitempty"` // the root on L1 of the book that the history began with
 	Divergences            int               `json:"divergences"`
 	AcknowledgedLost       uint64            `json:"acknowledged_lost"`
+	AcknowledgedPending    uint64            `json:"acknowledged_pending"` // at the replicas, and not on L1 yet
 	AnchorsDuplicated      uint64            `json:"anchors_duplicated"`
 	BytesPerTransition     float64           `json:"bytes_per_transition"`         // envelopes
 	PayloadBytesTransition float64           `json:"payload_bytes_per_transition"` // columns, before the envelope
@@ -179,12 +185,13 @@ type Summary struct {
 	LeaderKills            int               `json:"leader_kills"`
 	TimeToFirstWriteMs     *Failovers        `json:"time_to_first_write_ms,omitempty"`
 	Recording              *workload.Mapping `json:"recording,omitempty"`
-	Drained                bool              `json:"drained"`
+	Drained                bool              `json:"drained"` // whether everything is final; if not, and nothing is broken, the run was slow
 	Broken                 []string          `json:"broken"`
+	Logs                   string            `json:"logs,omitempty"` // pattern of the replicas' logs, if the run is broken or not final
 }
 
 // Run does one run. However the flow ends, even by the end of ctx, Run then drains and audits.
-func Run(ctx context.Context, o Options) (_ *Summary, err error) {
+func Run(ctx context.Context, o Options) (s *Summary, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -192,7 +199,12 @@ func Run(ctx context.Context, o Options) (_ *Summary, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, remove()) }()
+	defer func() {
+		var logs string
+		if logs, err = leave(dir, remove, s == nil || !s.Drained || len(s.Broken) > 0, err); s != nil {
+			s.Logs = logs
+		}
+	}()
 	r := newRun(o)
 	defer func() { err = errors.Join(err, r.close()) }()
 	if err = r.start(ctx, dir); err != nil {
@@ -201,30 +213,15 @@ func Run(ctx context.Context, o Options) (_ *Summary, err error) {
 	if err = r.submit(ctx); err != nil {
 		return nil, err
 	}
+	if o.Stay {
+		r.watch(ctx, nil)
+	}
 	life := context.WithoutCancel(ctx) // for the drain and the audit
 	drained, err := r.drain(life)
 	if err != nil {
 		return nil, err
 	}
 	return r.summarize(life, drained)
-}
-
-// directory makes the run's directory. An existing one must be empty, because a run always begins a new cluster.
-func directory(dir string) (path string, remove func() error, err error) {
-	if dir == "" {
-		dir, err = os.MkdirTemp("", "holdfast-devnet-")
-		return dir, func() error { return os.RemoveAll(dir) }, err
-	}
-	if dir, err = filepath.Abs(dir); err != nil {
-		return "", nil, err
-	}
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return "", nil, fmt.Errorf("make the directory: %w", err)
-	}
-	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
-		return "", nil, cmp.Or(err, fmt.Errorf("%s is not empty: a devnet begins a new cluster, so name another directory", dir))
-	}
-	return dir, func() error { return nil }, nil
 }
 
 // run holds the parts of one run, in the order in which they start.
@@ -273,7 +270,7 @@ func (r *run) close() error {
 	return errors.Join(errs...)
 }
 
-// startLimit bounds the first election.
+// startLimit bounds the first election. Receipts get at least as long.
 const startLimit = 2 * time.Minute
 
 // start starts all parts. ctx bounds the start alone.
@@ -345,7 +342,7 @@ func (r *run) submit(ctx context.Context) error {
 	r.load.open(life, session)
 	r.began = time.Now()
 	flowErr := r.runFlow(ctx)
-	heads, err := r.heads(life)
+	heads, err := patiently(life, r.heads)
 	if err == nil {
 		r.atEnd = heads.GetSealed() - heads.GetExecuted()
 	}
@@ -365,19 +362,27 @@ func interrupted(ctx context.Context, err error) error {
 	return err
 }
 
+// ErrSlow says that the time of Options.Drain ended before all receipts had arrived.
+var ErrSlow = errors.New("receipts are still on their way")
+
 // closeStream waits for the receipts of all sent transitions.
 func (r *run) closeStream(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, r.o.Drain)
+	ctx, cancel := context.WithTimeout(ctx, max(r.o.Drain, startLimit))
 	defer cancel()
 	err := r.load.stream.Close(ctx)
 	if r.load.renew != nil && errors.Is(err, client.ErrSessionLost) {
 		return nil // pending transitions do not count as acknowledged
 	}
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w: %w", ErrSlow, err)
+	}
 	return err
 }
 
 func (r *run) runFlow(ctx context.Context) error {
+	var half <-chan time.Time
 	if r.o.Duration > 0 {
+		half = time.After(r.o.Duration / 2)
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, r.o.Duration)
 		defer cancel()
@@ -401,7 +406,7 @@ func (r *run) runFlow(ctx context.Context) error {
 			return r.drill.rounds(beside)
 		})
 	}
-	g.Go(func() error { r.watch(beside); return nil })
+	g.Go(func() error { r.watch(beside, half); return nil })
 	g.Go(func() error {
 		select {
 		case err := <-r.replicas.failed:
@@ -436,7 +441,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	if r.killer != nil {
 		s.LeaderKills, s.TimeToFirstWriteMs = len(r.killer.times), r.killer.failovers()
 	}
-	status, err := r.statuses(ctx)
+	status, err := patiently(ctx, r.statuses)
 	if err != nil {
 		return nil, err
 	}
@@ -444,25 +449,28 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	s.BatchesSealed, s.BatchesExecuted, s.BatchesPublished = heads.GetSealed(), heads.GetExecuted(), heads.GetPublished()
 	s.BatchesCommitted, s.BatchesProven, s.BatchesFinalized = heads.GetCommitted(), heads.GetProven(), heads.GetFinalized()
 	s.ProofPolicy, s.Lineage = status[0].GetProofPolicy(), hex.EncodeToString(status[0].GetPosition().GetLineage())
-	found, err := audit(ctx, r.chain, r.replicas.members[0].config, r.load)
+	found, err := audit(ctx, r.chain, r.replicas.members[0].config, r.load, applied(status))
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	if s.RootsEqual, err = rootsEqual(ctx, r.client, found.committed, found.root); err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
-	s.RootsEqual = s.RootsEqual && s.BatchesExecuted == s.BatchesSealed && found.committed == s.BatchesSealed
+	if drained {
+		s.RootsEqual = s.RootsEqual && s.BatchesExecuted == s.BatchesSealed && found.committed == s.BatchesSealed
+		found.lost, found.pending = found.lost+found.pending, 0 // nothing more is on its way to L1
+	}
 	s.Root = hex.EncodeToString(found.root[:])
 	if begun := found.genesis; begun != ([32]byte{}) {
 		s.GenesisRoot = hex.EncodeToString(begun[:])
 	}
 	s.RootsEqual = s.RootsEqual && found.genesis == r.o.Beginning.root()
-	s.AcknowledgedLost, s.AnchorsDuplicated, s.DABatches = found.lost, found.duplicated, found.byProvider
+	s.AcknowledgedLost, s.AcknowledgedPending, s.AnchorsDuplicated, s.DABatches = found.lost, found.pending, found.duplicated, found.byProvider
 	if found.transitions > 0 {
 		s.BytesPerTransition = float64(found.envelopeBytes) / float64(found.transitions)
 		s.PayloadBytesTransition = float64(found.payloadBytes) / float64(found.transitions)
 	}
-	if _, err := r.consistency(ctx); err != nil {
+	if _, err := patiently(ctx, r.consistency); err != nil {
 		return nil, fmt.Errorf("ask for the verdicts: %w", err)
 	}
 	s.Divergences = len(r.diverged)
@@ -471,12 +479,20 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 			return nil, err
 		}
 	}
-	s.Broken = broken(s, refused)
+	s.Broken = broken(s, refused, status[0].GetHalts())
 	return s, nil
 }
 
-// broken returns the invariants that do not hold.
-func broken(s *Summary, refused uint64) []string {
+// applied returns the newest accepted sequence that any replica has.
+func applied(status []*pb.StatusResponse) (newest uint64) {
+	for _, st := range status {
+		newest = max(newest, st.GetHeads().GetApplied())
+	}
+	return newest
+}
+
+// broken returns the invariants that do not hold. A slow run breaks none, but more time does not end a halt.
+func broken(s *Summary, refused uint64, halts []string) []string {
 	out := []string{}
 	check := func(ok bool, what string) {
 		if !ok {
@@ -488,7 +504,7 @@ func broken(s *Summary, refused uint64) []string {
 	check(s.AcknowledgedLost == 0, "acknowledged transitions are lost")
 	check(s.AnchorsDuplicated == 0, "a batch was anchored twice or out of order")
 	check(refused == 0, "submissions of an open session were refused")
-	check(s.Drained, "not everything sealed became final in time")
+	check(s.Drained || len(halts) == 0, "not everything sealed became final: "+strings.Join(halts, "; "))
 	return out
 }
 
@@ -520,6 +536,9 @@ func (s *Summary) WriteTable(w io.Writer) {
 	row("root", "%s", s.Root)
 	if s.GenesisRoot != "" {
 		row("began with", "the book with root %s", s.GenesisRoot)
+	}
+	if !s.Drained {
+		row("not final yet", "%d sealed batches; %d acknowledged transitions are not on L1 yet", s.BatchesSealed-s.BatchesFinalized, s.AcknowledgedPending)
 	}
 	for _, b := range s.Broken {
 		row("BROKEN", "%s", b)

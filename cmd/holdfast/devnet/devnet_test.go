@@ -200,19 +200,19 @@ func TestDuplicatedAnchorsAreCounted(t *testing.T) {
 // Each invariant of a summary is a reason of its own.
 func TestBrokenNamesEveryInvariant(t *testing.T) {
 	good := Summary{RootsEqual: true, Drained: true}
-	if b := broken(&good, 0); len(b) > 0 {
+	if b := broken(&good, 0, nil); len(b) > 0 {
 		t.Errorf("a good summary is broken: %v", b)
 	}
 	for name, spoil := range map[string]func(*Summary){
-		"different roots": func(s *Summary) { s.RootsEqual = false },
-		"divergence":      func(s *Summary) { s.Divergences = 1 },
-		"lost":            func(s *Summary) { s.AcknowledgedLost = 1 },
-		"twice":           func(s *Summary) { s.AnchorsDuplicated = 1 },
-		"final in time":   func(s *Summary) { s.Drained = false },
+		"different roots":  func(s *Summary) { s.RootsEqual = false },
+		"divergence":       func(s *Summary) { s.Divergences = 1 },
+		"lost":             func(s *Summary) { s.AcknowledgedLost = 1 },
+		"twice":            func(s *Summary) { s.AnchorsDuplicated = 1 },
+		"anchoring halted": func(s *Summary) { s.Drained = false },
 	} {
 		s := good
 		spoil(&s)
-		if b := broken(&s, 0); len(b) != 1 || !strings.Contains(b[0], name) {
+		if b := broken(&s, 0, []string{"anchoring halted"}); len(b) != 1 || !strings.Contains(b[0], name) {
 			t.Errorf("%s: %v", name, b)
 		}
 	}

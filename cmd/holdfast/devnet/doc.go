@@ -10,7 +10,7 @@
 //  1. The L1 starts, and the run deploys the contract.
 //  2. The replicas start, with the book of Options.Beginning if there is one, and elect a leader.
 //  3. The run submits the flow's setup, unless there is a book, and then the flow. The flow ends after Options.Duration, by
-//     itself, or with the context.
+//     itself, or with the context. With Options.Stay everything else then runs on until the context ends.
 //  4. The run drains: it waits until all sealed batches are finalized on every replica, for at most Options.Drain.
 //  5. The audit compares L1 and the archive with the receipts. It does not trust the replicas.
 //
@@ -20,6 +20,8 @@
 // transition that was acknowledged as accepted must be there at the sequence number of its receipt. The audit counts
 // commits by the contract's events. It compares the roots of all replicas, of the zkVM and of the contract. It also
 // compares the root before batch 1 with the root of the book that the run began with.
+//
+// If the drain ran out of time, transitions that the replicas have and L1 has not yet count as pending, not as lost.
 //
 // # Drills
 //

@@ -82,10 +82,11 @@ type DrillReport struct {
 	Audited  string       `json:"audited"`
 	Timeline []DrillEvent `json:"timeline"`
 	Broken   []string     `json:"broken"`
+	Logs     string       `json:"logs,omitempty"` // pattern of the replicas' logs, if something is broken
 }
 
 // Drill runs all rounds of one drill on a new devnet, whose replicas are processes.
-func Drill(ctx context.Context, o DrillOptions) (_ *DrillReport, err error) {
+func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -93,7 +94,12 @@ func Drill(ctx context.Context, o DrillOptions) (_ *DrillReport, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, remove()) }()
+	defer func() {
+		var logs string
+		if logs, err = leave(dir, remove, rep == nil || len(rep.Broken) > 0, err); rep != nil {
+			rep.Logs = logs
+		}
+	}()
 	kind, _ := drillNamed(o.Name)
 	r := newRun(Options{
 		Replicas: o.Replicas, LogStore: o.LogStore, Version: o.Version, BlockTime: o.BlockTime, DA: da.ProviderArchive.String(),
@@ -117,6 +123,9 @@ func Drill(ctx context.Context, o DrillOptions) (_ *DrillReport, err error) {
 	s, err := r.summarize(life, drained)
 	if err != nil {
 		return nil, err
+	}
+	if !drained { // a drill is about recovering in time
+		s.Broken = append(s.Broken, "not everything sealed became final in time")
 	}
 	return d.report(s), nil
 }

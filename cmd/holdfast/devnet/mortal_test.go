@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 )
 
-// marksEnv names the directory in which a process that dies leaves a mark.
+// marksEnv names the directory in which a process that dies leaves a mark. Without it no process dies.
 const marksEnv = "DEVNET_TEST_MARKS"
 
 func TestMain(m *testing.M) {
@@ -55,7 +55,7 @@ func mortal(file string) error {
 	return node.Run(ctx, node.Options{
 		Config: cfg, Version: "test", Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Failpoint: func(_ context.Context, place string) error {
-			if !slices.Contains(deadly(), place) {
+			if os.Getenv(marksEnv) == "" || !slices.Contains(deadly(), place) {
 				return nil
 			}
 			f, err := os.OpenFile(mark(place), os.O_CREATE|os.O_EXCL, 0o600)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/url"
+	"os"
 	"strings"
 	"text/tabwriter"
 
@@ -53,7 +55,7 @@ func (r *run) opening(ctx context.Context) (*Opening, error) {
 			o.Funded = append(o.Funded, Funded{embedded.DevAddress(i), embedded.DevKey(i)})
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	markets, err := client.Ask(ctx, r.client, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, &pb.ListMarketsRequest{})
 	if err != nil {
@@ -74,6 +76,7 @@ func (o *Opening) Write(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "%s\t%s\n", name, fmt.Sprintf(format, args...)) // into memory until Flush
 	}
 	row("console", "http://%s", o.HTTP[0])
+	row("check a balance", "http://%s/#/account/%d?l1=%s&contract=0x%x", o.HTTP[0], o.account, strings.NewReplacer("%3A", ":", "%2F", "/").Replace(url.QueryEscape(o.L1)), o.Contract)
 	row("API", "gRPC at %s; JSON at http://%s", strings.Join(o.RPC, ", "), strings.Join(o.HTTP, ", http://"))
 	row("L1", "%s, chain id %d, contract 0x%x", o.L1, o.ChainID, o.Contract)
 	for i, f := range o.Funded {
@@ -98,18 +101,20 @@ func (o *Opening) Write(w io.Writer) error {
 		return fmt.Errorf("print the opening: %w", err)
 	}
 	_, err := fmt.Fprintf(w, "\nin another shell: export HOLDFAST_ENDPOINTS=%s; commands that ask L1 or DA need --config %s\n%s\n",
-		strings.Join(o.RPC, ","), o.Config, o.order())
+		strings.Join(o.RPC, ","), o.Config, o.lines())
 	return err
 }
 
-// order returns a command line that places an order, with a price too low for an immediate trade.
-func (o *Opening) order() string {
+// lines returns command lines that place an order, with a price too low for an immediate trade, and follow the trades.
+func (o *Opening) lines() string {
 	if len(o.Markets) == 0 {
 		return ""
 	}
 	m := o.Markets[0]
-	return fmt.Sprintf(`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID","type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' http://%s/v1/transitions`,
-		m.GetId(), o.account, m.GetTick(), m.GetLot(), o.HTTP[0])
+	return fmt.Sprintf(`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID","type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' http://%s/v1/transitions
+%[7]s order place buy %[4]d --price %[3]d --market %[1]d --account %[2]d --endpoints %[6]s
+curl -N http://%[5]s/v1/watch/fills`,
+		m.GetId(), o.account, m.GetTick(), m.GetLot(), o.HTTP[0], o.RPC[0], os.Args[0])
 }
 
 // usualHTTP is the HTTP port of the first replica if it is free, so that an open page works again in the next run.

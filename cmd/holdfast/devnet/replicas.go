@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -98,7 +99,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 			c.Disk.BudgetBytes, c.Disk.ReserveBytes = drillBudget, drillReserve
 		}
 		c.DA.Archive = filepath.Join(dir, "archive")
-		c.HTTP.Profiles = o.Profiles
+		c.HTTP.Profiles, c.HTTP.AllowOrigins = o.Profiles, o.Origins
 		if c.ZKVM.Executor = cmp.Or(o.Executor, c.ZKVM.Executor); c.ZKVM.Executor == config.ExecutorRun {
 			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
 		}
@@ -163,37 +164,38 @@ func (r *replicas) startAll() error {
 
 // start runs m in this process or in a process of its own.
 func (r *replicas) start(m *member) error {
+	out, err := os.OpenFile(filepath.Join(filepath.Dir(m.path), logFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return fmt.Errorf("open a replica's log: %w", err)
+	}
 	if r.options.Processes {
-		return r.startProcess(m)
+		return r.startProcess(m, out)
 	}
 	m.done = make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel = cancel
 	o := node.Options{
-		Config: m.config, Version: r.options.Version, Logger: r.log,
-		Raft: m.sockets[0], RPC: m.sockets[1], HTTP: m.sockets[2],
+		Config: m.config, Version: r.options.Version,
+		Logger: slog.New(slog.NewMultiHandler(r.log.Handler(), slog.NewTextHandler(textfile.Escape(out), nil))),
+		Raft:   m.sockets[0], RPC: m.sockets[1], HTTP: m.sockets[2],
 	}
 	go func() {
-		m.err = node.Run(ctx, o)
+		m.err = errors.Join(node.Run(ctx, o), out.Close())
 		r.ended(m)
 	}()
 	return nil
 }
 
-func (r *replicas) startProcess(m *member) error {
+func (r *replicas) startProcess(m *member, out *os.File) error {
 	for _, l := range m.sockets { // the process opens them itself
 		_ = l.Close()
-	}
-	out, err := os.OpenFile(filepath.Join(filepath.Dir(m.path), "log.txt"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("open a replica's log: %w", err)
 	}
 	process := exec.Command(r.options.Executable, "node", "--config", m.path)
 	process.Stdout, process.Stderr = out, out
 	process.SysProcAttr = ownGroup()
 	m.process, m.done = process, make(chan struct{})
 	m.killed.Store(false)
-	if err = child.Start(process, func(end error) {
+	if err := child.Start(process, func(end error) {
 		m.err = errors.Join(end, out.Close())
 		r.ended(m)
 	}); err != nil {

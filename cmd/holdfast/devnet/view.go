@@ -41,13 +41,9 @@ const (
 )
 
 // watch shows the run until ctx ends. At half time it records the executed lag.
-func (r *run) watch(ctx context.Context) {
+func (r *run) watch(ctx context.Context, half <-chan time.Time) {
 	tick := time.NewTicker(viewEvery)
 	defer tick.Stop()
-	half := make(<-chan time.Time)
-	if r.o.Duration > 0 {
-		half = time.After(r.o.Duration / 2)
-	}
 	for {
 		select {
 		case <-ctx.Done():
@@ -81,6 +77,17 @@ func (r *run) show(ctx context.Context, draining bool) {
 	}
 	if r.o.View != nil {
 		r.o.View(s)
+	}
+}
+
+// patiently repeats a question that ran out of time, because a slow replica must not fail the audit.
+func patiently[T any](ctx context.Context, ask func(context.Context) (T, error)) (T, error) {
+	for began := time.Now(); ; {
+		asked := time.Now()
+		answer, err := ask(ctx)
+		if err == nil || time.Since(asked) < askLimit || time.Since(began) > startLimit {
+			return answer, err
+		}
 	}
 }
 
