@@ -49,6 +49,7 @@ linters:
             - "**/fsm/tree/*.go"
             - "**/fsm/batch/*.go"
             - "**/fsm/cursor/*.go"
+            - "**/fsm/feed/*.go"
             - "**/sync/da/rangecoder/*.go"
             - "!$test"
           allow:

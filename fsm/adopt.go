@@ -52,6 +52,8 @@ func (m *Machine) applyAdopt(c command.Adopt, result *Result) error {
 	r.clamp(header.SealTimeMs)
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	m.settled(b)
+	m.keepNotes()
+	m.recordRun(header.Number, r.books.fills, 0)
 	r.cursor.Adoption(header.Number, b.Hash, c.Reason, r.at())
 	m.stats.Adoptions.Add(1)
 	m.config.Logger.Warn("a batch was adopted", slog.Uint64("batch", header.Number),

@@ -103,6 +103,7 @@ func (m *Machine) applyEntry(body []byte, result *Result) error {
 	result.Receipts = make([]session.Receipt, len(m.entry.Submissions))
 	halted := r.cursor.Halted(cursor.ScopeIntake)
 	traded := 0
+	r.beginNotes()
 	for i := range m.entry.Submissions {
 		receipt := &result.Receipts[i]
 		if err := m.applySubmission(&m.entry.Submissions[i], halted, receipt); err != nil {
@@ -114,21 +115,10 @@ func (m *Machine) applyEntry(body []byte, result *Result) error {
 	}
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	if traded > 0 {
-		m.effects.events = append(m.effects.events, fillsOf(result.Receipts, traded))
+		m.recordFills(result.Receipts, traded)
 	}
+	m.keepNotes()
 	return r.store.Err()
-}
-
-// fillsOf collects the fills of the submissions that were executed now, without
-// those of duplicates.
-func fillsOf(receipts []session.Receipt, count int) Fills {
-	fills := make([]state.Fill, 0, count)
-	for i := range receipts {
-		if receipts[i].Status == session.Executed {
-			fills = append(fills, receipts[i].Fills...)
-		}
-	}
-	return Fills{Fills: fills}
 }
 
 // applySubmission fills in the receipt of one submission: a stored one for a
@@ -171,7 +161,7 @@ func (m *Machine) applySubmission(s *command.Submission, halted bool, receipt *s
 		receipt.Code = state.InvalidAddress
 	default:
 		m.fills.lend(&receipt.Receipt)
-		r.open.transitions = state.Apply(r.noted(), &s.Transition, &receipt.Receipt, r.open.transitions)
+		r.open.transitions = state.Apply(&r.books, &s.Transition, &receipt.Receipt, r.open.transitions)
 		m.fills.settle(&receipt.Receipt)
 	}
 	if err := r.store.Err(); err != nil {

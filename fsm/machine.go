@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
@@ -100,6 +101,10 @@ type Machine struct {
 	mu sync.RWMutex
 	r  *replica
 
+	// The recent past of the markets, which is not replicated. mu guards it too.
+	journal Journal
+	trades  *feed.Trades
+
 	published atomic.Pointer[picture] // for readers without the lock
 	poison    atomic.Pointer[PoisonError]
 	progress  progress
@@ -124,13 +129,14 @@ type picture struct {
 type effects struct {
 	seals  []SealInfo
 	events []Event
+	orders []OrderChange // for the journal, once the command has its position
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)
 
 // New returns a machine with the empty state.
 func New(config Config) *Machine {
-	m := &Machine{config: config.withDefaults()}
+	m := &Machine{config: config.withDefaults(), trades: feed.NewTrades(0)}
 	m.r = newReplica(&m.config)
 	m.publish()
 	return m
@@ -198,8 +204,8 @@ func (m *Machine) guarded(log *raft.Log) (result *Result, poison *PoisonError) {
 	}
 	m.publish()
 	result.Position = m.published.Load().position
-	if levels := m.r.books.take(); len(levels) > 0 {
-		m.effects.events = append(m.effects.events, BooksChanged{Levels: levels})
+	if len(m.effects.orders) > 0 {
+		m.journal.Add(BookChanges{Position: result.Position, Orders: m.effects.orders})
 	}
 	if after := m.r.cursor.Heads(); headsMoved(before, after) {
 		m.effects.events = append(m.effects.events, HeadsMoved{Heads: after})

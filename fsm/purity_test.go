@@ -11,7 +11,7 @@ import (
 
 const module = "github.com/holdfast-rollup/holdfast/"
 
-var purePackages = []string{"command", "state", "session", "tree", "batch", "cursor"}
+var purePackages = []string{"command", "state", "session", "tree", "batch", "cursor", "feed"}
 
 // The pure packages take no order from a Go map. A map may be read and
 // written by key; whoever needs its keys takes them through slices.Sorted, which removes the order.

@@ -116,7 +116,7 @@ func (m *Machine) Unfinalized() (stated []SealInfo) {
 func (m *Machine) Read(fn func(r *Reader) error) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return fn(&Reader{r: m.r, picture: m.published.Load()})
+	return fn(&Reader{m: m, r: m.r, picture: m.published.Load()})
 }
 
 // Getter reads and scans a state: the open one, or a version (*tree.View).
@@ -127,6 +127,7 @@ type Getter interface {
 
 // Reader gives typed access inside Machine.Read.
 type Reader struct {
+	m       *Machine
 	r       *replica
 	picture *picture
 }

@@ -113,8 +113,9 @@ func (r *replica) cutTransitions(h *batch.Header, payload []byte) (refusal, err 
 	if err != nil {
 		return &DerivationError{Batch: h.Number, Field: "payload", Detail: "its columns", Reason: err}, nil
 	}
-	r.books.changed = r.books.changed[:0] // a Replayer does not take the changes
-	if err = state.Replay(r.noted(), transitions); err != nil {
+	r.beginNotes()
+	note := func(_ int, receipt *state.Receipt) { r.books.fills = append(r.books.fills, receipt.Fills...) }
+	if err = state.ReplayEach(&r.books, transitions, note); err != nil {
 		refusal = &DerivationError{Batch: h.Number, Field: "payload", Detail: "its execution", Reason: err}
 		return refusal, r.discard()
 	}

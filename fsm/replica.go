@@ -80,7 +80,7 @@ type replica struct {
 	tree      *tree.Tree    // only the sealing's goroutine writes it while one runs
 	beside    bool          // the sealing runs beside Apply
 	store     *state.Native // the present state
-	books     bookNotes     // of store; see noted
+	books     bookNotes     // of store; see beginNotes
 	addresses *addressBook  // of the store's accounts
 	sessions  *session.Table
 	cursor    *cursor.Cursor

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -40,7 +41,7 @@ func (m *Machine) Restore(in io.ReadCloser) error {
 	}
 	m.mu.Lock()
 	old := m.r
-	m.r = r
+	m.r, m.journal, m.trades = r, Journal{Floor: r.index}, feed.NewTrades(r.clockMs+1)
 	m.publish()
 	m.mu.Unlock()
 	_ = old.waitSealing() // of a batch that is not sealed here any more

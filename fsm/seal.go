@@ -182,6 +182,8 @@ func (m *Machine) rollBack(c command.Rollback) (refusal, err error) {
 		return nil, err
 	}
 	r.cursor.RewindInbox(r.base.inbox.Next, r.base.inbox.Hash)
+	m.journal = Journal{Floor: r.index, RolledBack: r.index}
+	m.trades.RollBack(c.ToBatch)
 	m.stats.Rollbacks.Add(1)
 	m.config.Logger.Warn("state rolled back",
 		"to_batch", record.To, "from_batch", record.From, "removed_transitions", record.AppliedFrom-record.AppliedTo, "reason", c.Reason)

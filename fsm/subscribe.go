@@ -14,7 +14,7 @@ import (
 // Apply never waits for a subscriber. If a subscriber's buffer is full, its subscription ends with ErrSlowSubscriber, and
 // it reads the state to learn the rest.
 
-// Event is one of the events that a subscription delivers: Sealed, Fills, BooksChanged, HeadsMoved, Recorded, RolledBack,
+// Event is one of the events that a subscription delivers: Sealed, Fills, HeadsMoved, Recorded, RolledBack,
 // Halted or Restored.
 type Event interface{ event() }
 
@@ -25,12 +25,6 @@ type (
 	Fills struct {
 		Position
 		Fills []state.Fill
-	}
-	// BooksChanged has the price levels that one command changed, each once, sorted by market and side with the best price
-	// first. After a RolledBack of the same command it may lack some.
-	BooksChanged struct {
-		Position
-		Levels []state.BookLevel
 	}
 	// HeadsMoved says that a command moved heads, or took accepted transitions back. There is one for each such command,
 	// after its other events.
@@ -57,22 +51,18 @@ type (
 	Restored struct{ Position }
 )
 
-func (Sealed) event()       {}
-func (Fills) event()        {}
-func (BooksChanged) event() {}
-func (HeadsMoved) event()   {}
-func (Recorded) event()     {}
-func (RolledBack) event()   {}
-func (Halted) event()       {}
-func (Restored) event()     {}
+func (Sealed) event()     {}
+func (Fills) event()      {}
+func (HeadsMoved) event() {}
+func (Recorded) event()   {}
+func (RolledBack) event() {}
+func (Halted) event()     {}
+func (Restored) event()   {}
 
 // at gives an event its position.
 func at(ev Event, p Position) Event {
 	switch e := ev.(type) {
 	case Fills:
-		e.Position = p
-		return e
-	case BooksChanged:
 		e.Position = p
 		return e
 	case HeadsMoved:

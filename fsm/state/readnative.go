@@ -256,28 +256,6 @@ func (n *Native) depth(market uint32, side command.Side, limit int) ([]Level, er
 	return levels, nil
 }
 
-// BookLevel is a price level with its book.
-type BookLevel struct {
-	Market uint32
-	Side   command.Side
-	Level
-}
-
-// LevelAt returns the level at a price of a book. Its size is 0 if no order rests there.
-func LevelAt(n *Native, market uint32, side command.Side, price uint64) BookLevel {
-	out := BookLevel{Market: market, Side: side, Level: Level{Price: price}}
-	b := n.book(market, side)
-	if b == nil {
-		return out
-	}
-	if key, ok := b.key(price); ok {
-		if i := n.find(b, key); i != 0 {
-			out.Level = levelOf(n.levels.at(i))
-		}
-	}
-	return out
-}
-
 // levelOf returns the sums of a level.
 func levelOf(v *level) Level {
 	size := v.size

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"iter"
 
 	"google.golang.org/grpc"
 
@@ -30,15 +31,27 @@ func (b *Book) Bids(limit int) []state.Level { return b.levels.Best(command.Bid,
 // Asks returns the best price levels to buy from, at most limit, the lowest first.
 func (b *Book) Asks(limit int) []state.Level { return b.levels.Best(command.Ask, limit) }
 
+// Orders gives the orders of one side in the order in which they trade. Only WatchBookByOrder keeps them.
+func (b *Book) Orders(side command.Side) iter.Seq[wire.BookOrder] { return b.levels.Orders(side) }
+
 // WatchBook keeps a copy of a market's order book, and calls fn with it: first with the whole book, then after each
 // command that changed the book, until ctx ends or fn fails. If the replica fails, the watch continues at another one
 // after the last update. fn must not use the copy after it has returned. If the checksum of the copy differs from the
 // replica's, the watch ends with an error.
 func (c *Client) WatchBook(ctx context.Context, market uint32, fn func(*Book) error) error {
+	return c.watchBook(ctx, market, false, fn)
+}
+
+// WatchBookByOrder is WatchBook with a copy that also has the single orders.
+func (c *Client) WatchBookByOrder(ctx context.Context, market uint32, fn func(*Book) error) error {
+	return c.watchBook(ctx, market, true, fn)
+}
+
+func (c *Client) watchBook(ctx context.Context, market uint32, byOrder bool, fn func(*Book) error) error {
 	b := &Book{levels: wire.NewBook()}
 	return watch(ctx, c, "the book", func(ctx context.Context, s pb.SequencerServiceClient) (grpc.ServerStreamingClient[pb.WatchBookResponse], error) {
 		b.pending = nil // the next replica sends the update again from its first message
-		return s.WatchBook(ctx, &pb.WatchBookRequest{Market: market, After: b.mark})
+		return s.WatchBook(ctx, &pb.WatchBookRequest{Market: market, After: b.mark, ByOrder: byOrder})
 	}, func() {}, func(m *pb.WatchBookResponse) (bool, error) {
 		b.pending = append(b.pending, m)
 		if m.GetMore() {
@@ -63,6 +76,11 @@ func (b *Book) apply() error {
 		}
 		for _, l := range m.GetAsks() {
 			b.levels.Set(command.Ask, levelOf(l))
+		}
+		for side, orders := range [...][]*pb.BookOrder{command.Bid: m.GetBidOrders(), command.Ask: m.GetAskOrders()} {
+			for _, o := range orders {
+				b.levels.SetOrder(command.Side(side), wire.BookOrder{ID: o.GetId(), Price: o.GetPrice(), Size: o.GetSize()})
+			}
 		}
 	}
 	b.pending = nil

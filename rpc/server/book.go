@@ -2,28 +2,30 @@ package server
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// What must hold here: each market's copy is the state's book at the copy's position. An update is the difference between
-// two copies, so it is the same on every replica. It is encoded once for all watchers of the market.
+// A replica copies a book only while it has watchers. The copy follows the machine's journal, and each update is encoded
+// once for all watchers. A new copy gets the updates of the whole journal, so a watcher can resume at a replica where the
+// market had no watcher before.
 
-// bookHistory is how many price levels the updates for watchers may have, in all markets together. Each update counts for
-// updateCost more levels, because it keeps the levels of its checksum.
+// bookHistory is how many levels and orders the updates for watchers may have, in all markets together. Each update
+// counts for updateCost more.
 const (
 	bookHistory = 1 << 19
-	updateCost  = 2 * wire.ChecksumLevels
+	updateCost  = 16
 )
+
+// bookLinger is how long a copy outlives its last watcher, so that a watcher that reconnects finds it.
+const bookLinger = 10 * time.Second
 
 // bookUpdate is the change that one command made to one book, or the whole book.
 type bookUpdate struct {
@@ -34,171 +36,136 @@ type bookUpdate struct {
 
 func (u bookUpdate) at() mark { return mark{index: u.index} }
 
-// marketBook is one market's book, with its newest updates.
+// marketBook is a watched book with its newest updates.
 type marketBook struct {
 	history[bookUpdate]
 
-	// The history's mu guards the fields below.
-	levels   *wire.Book
-	position fsm.Position // of levels
-	whole    *bookUpdate  // the newest snapshot, for watchers that begin at about the same time
+	// The bookLog's mu guards the fields below.
+	bookCopy
+	snapshot *bookUpdate // the newest one, for watchers that begin at about the same time
+	users    int
+	left     time.Time // when the last user left
 }
 
-// bookLog follows the books of all markets.
+// bookLog follows the watched books.
 type bookLog struct {
 	capacity int
+	opened   chan struct{} // tells run that there is a book
 
-	mu      sync.Mutex // guards the fields below; taken before a book's mu
-	markets map[uint32]*marketBook
-	begun   bool          // the books have been read
-	began   fsm.Position  // the state that the books were first read from
-	seen    fsm.Position  // the books have all changes up to here
-	held    []*marketBook // the book of each kept update, oldest first
-	cost    int           // of the kept updates
+	mu    sync.Mutex // guards the fields below; taken before a book's mu and the machine's lock
+	books map[bookKey]*marketBook
+	held  []*marketBook // the book of each kept update, oldest first
+	cost  int           // of the kept updates
 }
 
 func newBookLog() *bookLog {
-	return &bookLog{capacity: bookHistory, markets: map[uint32]*marketBook{}}
+	return &bookLog{capacity: bookHistory, opened: make(chan struct{}, 1), books: map[bookKey]*marketBook{}}
 }
 
-// run follows the machine until ctx ends. After an interruption it reads all books again.
+// run follows the machine until ctx ends. It sleeps while no book is watched.
 func (l *bookLog) run(ctx context.Context, m Machine) error {
-	return follow(ctx, m, func() { l.begin(m) }, func(ev fsm.Event) { l.see(m, ev) })
-}
-
-func (l *bookLog) see(m Machine, ev fsm.Event) {
-	switch e := ev.(type) {
-	case fsm.BooksChanged:
-		l.change(e)
-	case fsm.HeadsMoved: // the last event of its command
-		l.mu.Lock()
-		l.seen = e.Position
-		l.mu.Unlock()
-	case fsm.RolledBack:
-		l.rolledBack(m)
-	case fsm.Restored:
-		l.begin(m)
-	}
-}
-
-// begin reads all books again. Watchers learn that they may have missed updates.
-func (l *bookLog) begin(m Machine) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	_ = m.Read(func(r *fsm.Reader) error {
-		l.began = r.Position()
-		return state.AscendMarkets(r.Records(), func(id uint32, _ state.Market) bool {
-			l.open(id)
-			return true
-		})
-	})
-	l.begun, l.seen, l.held, l.cost = true, l.began, nil, 0
-	for id, b := range l.markets {
-		levels, position := readBook(m, id)
-		b.mu.Lock()
-		b.levels, b.position, b.whole = levels, position, nil
-		b.begin(position.Index)
-		b.mu.Unlock()
-	}
-}
-
-// rolledBack reads all books again after a rollback, and sends them to their watchers.
-func (l *bookLog) rolledBack(m Machine) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id, b := range l.markets {
-		levels, position := readBook(m, id)
-		b.mu.Lock()
-		b.levels, b.position, b.whole = levels, position, nil
-		l.keep(b, wholeBook(pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK, levels, position))
-		b.mu.Unlock()
-	}
-	l.trim()
-}
-
-// readBook reads the book of one market. The machine waits only for one book at a time.
-func readBook(m Machine, market uint32) (*wire.Book, fsm.Position) {
-	var sides [2][]state.Level
-	var at fsm.Position
-	_ = m.Read(func(r *fsm.Reader) (err error) {
-		at = r.Position()
-		for side := range sides {
-			if sides[side], err = r.Depth(market, command.Side(side), math.MaxInt); err != nil {
-				return err // the replica is poisoned, and its process is about to end
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.opened:
+		}
+		for ctx.Err() == nil {
+			index, watched := l.advance(m)
+			if !watched || m.WaitApplied(ctx, index+1) != nil {
+				break
 			}
 		}
-		return nil
-	})
-	b := wire.NewBook()
-	for side, levels := range sides {
-		for _, v := range levels {
-			b.Set(command.Side(side), v)
-		}
 	}
-	return b, at
 }
 
-// open returns the book of a market. For a new market it makes an empty one. The caller holds mu.
-func (l *bookLog) open(market uint32) *marketBook {
-	b := l.markets[market]
-	if b == nil {
-		b = &marketBook{history: newHistory[bookUpdate](l.capacity), levels: wire.NewBook(), position: l.began}
-		b.floor = behind(l.began.Index)
-		l.markets[market] = b
-	}
-	return b
-}
-
-// change brings the books up to date with one command.
-func (l *bookLog) change(e fsm.BooksChanged) {
+// advance brings all books up to the machine's index, and reports whether there are any.
+func (l *bookLog) advance(m Machine) (index uint64, watched bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for levels := e.Levels; len(levels) > 0; {
-		n := 1
-		for n < len(levels) && levels[n].Market == levels[0].Market {
-			n++
+	journal, at := journalOf(m)
+	from := at.Index
+	for _, b := range l.books {
+		switch {
+		case b.users == 0 && time.Since(b.left) >= bookLinger:
+			l.forget(b)
+		case b.position.Index < journal.Floor:
+			l.replace(m, b)
+		default:
+			from = min(from, b.position.Index)
 		}
-		b := l.open(levels[0].Market)
-		b.mu.Lock()
-		l.apply(b, e.Position, levels[:n])
-		b.mu.Unlock()
-		levels = levels[n:]
 	}
-	l.seen = e.Position
+	follows := func(b *marketBook, index uint64) bool {
+		return b != nil && journal.Floor <= b.position.Index && b.position.Index < index
+	}
+	for _, c := range journal.After(from) {
+		for market, orders := range l.byMarket(c.Orders) {
+			for _, byOrder := range [...]bool{false, true} {
+				if b := l.books[bookKey{market, byOrder}]; follows(b, c.Index) {
+					if u, changed := b.apply(c.Position, orders); changed {
+						l.keep(b, u)
+					}
+				}
+			}
+		}
+	}
+	for _, b := range l.books {
+		if follows(b, at.Index) {
+			b.position = at
+		}
+	}
 	l.trim()
+	return at.Index, len(l.books) > 0
 }
 
-// apply applies one command's changes, in the form of fsm.BooksChanged, to a book. The caller holds both locks.
-func (l *bookLog) apply(b *marketBook, at fsm.Position, levels []state.BookLevel) {
-	if at.Index <= b.position.Index {
-		return // the book was read with these changes
-	}
-	b.position = at
-	var changed [2][]state.Level
-	for _, v := range levels {
-		if b.levels.Set(v.Side, v.Level) {
-			changed[v.Side] = append(changed[v.Side], v.Level)
+// byMarket returns the changes of each watched market. The caller holds mu.
+func (l *bookLog) byMarket(orders []fsm.OrderChange) map[uint32][]fsm.OrderChange {
+	watched := map[uint32][]fsm.OrderChange{}
+	for _, o := range orders {
+		if list, ok := watched[o.Market]; ok || l.books[bookKey{o.Market, false}] != nil || l.books[bookKey{o.Market, true}] != nil {
+			watched[o.Market] = append(list, o)
 		}
 	}
-	n := len(changed[command.Bid]) + len(changed[command.Ask])
-	if n == 0 {
-		return
+	return watched
+}
+
+// replace reads a book that the journal cannot bring up to date, as after a rollback or a restore, and sends it whole.
+// The caller holds mu.
+func (l *bookLog) replace(m Machine, b *marketBook) {
+	fresh, journal, err := readBook(m, b.bookKey)
+	if err != nil {
+		return // a later command is the cause, so advance runs again
 	}
-	best := [2][]state.Level{b.levels.Best(command.Bid, wire.ChecksumLevels), b.levels.Best(command.Ask, wire.ChecksumLevels)}
-	l.keep(b, bookUpdate{index: at.Index, cost: n + updateCost, messages: sync.OnceValue(func() []wire.Raw {
-		return encodeBook(pb.BookUpdate_BOOK_UPDATE_CHANGE, at, changed, wire.BookChecksum(best[command.Bid], best[command.Ask]))
-	})})
+	kind := pb.BookUpdate_BOOK_UPDATE_SNAPSHOT
+	if journal.RolledBack > b.position.Index {
+		kind = pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK
+	}
+	b.bookCopy, b.snapshot = fresh, nil
+	l.keep(b, b.whole(kind))
 }
 
-// keep adds an update and wakes the watchers. The caller holds both locks.
-func (l *bookLog) keep(b *marketBook, u bookUpdate) {
-	b.entries = append(b.entries, u)
+// forget frees a book and its updates. The caller holds mu.
+func (l *bookLog) forget(b *marketBook) {
+	delete(l.books, b.bookKey)
+	l.held = slices.DeleteFunc(l.held, func(held *marketBook) bool { return held == b })
+	for _, u := range b.entries {
+		l.cost -= u.cost
+	}
+}
+
+// keep adds updates and wakes the watchers. The caller holds mu.
+func (l *bookLog) keep(b *marketBook, updates ...bookUpdate) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.entries = append(b.entries, updates...)
 	b.awake()
-	l.held = append(l.held, b)
-	l.cost += u.cost
+	for _, u := range updates {
+		l.held = append(l.held, b)
+		l.cost += u.cost
+	}
 }
 
-// trim removes the oldest updates of all markets if they have too many levels together. The caller holds mu.
+// trim removes the oldest updates of all markets if they have too many rows together. The caller holds mu.
 func (l *bookLog) trim() {
 	if l.cost <= l.capacity+l.capacity/4 {
 		return
@@ -222,7 +189,7 @@ const snapshotAge = 64
 
 // start returns the place where a watcher begins: after its mark if the later updates are kept, or else with the whole
 // book.
-func (l *bookLog) start(b *marketBook, after *uint64, lineage [16]byte) (next uint64, from mark, first *bookUpdate) {
+func (l *bookLog) start(b *marketBook, after *uint64) (next uint64, from mark, first *bookUpdate) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b.mu.Lock()
@@ -230,37 +197,73 @@ func (l *bookLog) start(b *marketBook, after *uint64, lineage [16]byte) (next ui
 	if after != nil && !behind(*after).before(b.floor) {
 		return b.after(behind(*after)), behind(*after), nil
 	}
-	if b.whole == nil || behind(b.whole.index).before(b.floor) || b.base+uint64(len(b.entries))-b.after(behind(b.whole.index)) > snapshotAge {
-		at := l.seen
-		if at.Index < b.position.Index {
-			at = b.position
-		}
-		at.Lineage = lineage // the books may have been read before the lineage was set
-		u := wholeBook(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT, b.levels, at)
-		b.whole = &u
+	if s := b.snapshot; s == nil || behind(s.index).before(b.floor) || b.base+uint64(len(b.entries))-b.after(behind(s.index)) > snapshotAge {
+		b.snapshot = new(b.whole(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT))
 	}
-	from = behind(b.whole.index)
-	return b.after(from), from, b.whole
+	from = behind(b.snapshot.index)
+	return b.after(from), from, b.snapshot
 }
 
-// of returns the book of a market, which must exist.
-func (l *bookLog) of(m Machine, market uint32) (*marketBook, error) {
-	exists := false
-	if err := m.Read(func(r *fsm.Reader) error {
-		_, exists = r.Market(market)
-		return nil
-	}); err != nil {
-		return nil, err
-	}
-	if !exists {
-		return nil, fail(wire.ReasonNotFound, "there is no market %d", market)
-	}
+// join returns a book for one more user, who must leave it; nil if the book has no copy.
+func (l *bookLog) join(key bookKey) *marketBook {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.begun {
-		return nil, fail(wire.ReasonStale, "this replica has just started and has not read its books; ask again, or another replica")
+	b := l.books[key]
+	if b != nil {
+		b.users++
 	}
-	return l.open(market), nil
+	return b
+}
+
+func (l *bookLog) leave(b *marketBook) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b.users--
+	b.left = time.Now()
+}
+
+// add is join for a new copy, with its updates after the index floor. If the book has a copy by now, that one stays.
+func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b := l.books[c.bookKey]
+	if b == nil {
+		b = &marketBook{history: newHistory[bookUpdate](l.capacity), bookCopy: c}
+		b.floor = behind(floor)
+		l.books[c.bookKey] = b
+		l.keep(b, past...)
+	}
+	b.users++
+	select {
+	case l.opened <- struct{}{}:
+	default:
+	}
+	return b
+}
+
+// joinBook joins a book. The first watcher makes the copy, in a place (places.go).
+func (s *Server) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
+	m := s.cfg.Machine
+	if err := m.Read(func(r *fsm.Reader) error { return needMarket(r.Records(), key.market) }); err != nil {
+		return nil, err
+	}
+	if b := s.books.join(key); b != nil {
+		return b, nil
+	}
+	if err := s.places.take(ctx, party(ctx)); err != nil {
+		return nil, err
+	}
+	defer s.places.leave()
+	if b := s.books.join(key); b != nil {
+		return b, nil
+	}
+	c, journal, err := readBook(m, key) // at the usual priority, because the machine waits for its readers
+	if err != nil {
+		return nil, err
+	}
+	b := s.books.add(c, journal.Floor, c.past(journal.After(journal.Floor)))
+	s.books.advance(m) // run may have passed the copy's position
+	return b, nil
 }
 
 // WatchBook sends this replica's copy of a book, and its updates.
@@ -272,11 +275,12 @@ func (q *sequencer) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStream
 	if after == nil && q.contact.isCutOff() {
 		return errCutOff // the present state is at other replicas
 	}
-	b, err := q.books.of(q.cfg.Machine, req.GetMarket())
+	b, err := q.joinBook(stream.Context(), bookKey{req.GetMarket(), req.GetByOrder()})
 	if err != nil {
 		return err
 	}
-	next, from, first := q.books.start(b, after, q.cfg.Machine.Position().Lineage)
+	defer q.books.leave(b)
+	next, from, first := q.books.start(b, after)
 	if err = stream.SendHeader(nil); err != nil { // tells the caller that the watch has begun
 		return err
 	}

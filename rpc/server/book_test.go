@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
@@ -64,6 +66,7 @@ type pair struct {
 	session  uint64
 	sequence uint64
 	timeMs   int64
+	byOrder  bool // of new watches
 }
 
 func newPair(ctx context.Context, t *testing.T) *pair {
@@ -93,15 +96,67 @@ func (p *pair) both(kind command.Type, body []byte) *fsm.Result {
 	return r
 }
 
+// refused applies a command that both replicas must refuse.
+func (p *pair) refused(kind command.Type, body []byte) {
+	p.t.Helper()
+	p.index++
+	for _, m := range []*fsm.Machine{p.machine, p.other} {
+		if m.Apply(&raft.Log{Index: p.index, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result).Err == nil {
+			p.t.Fatal("the command took effect")
+		}
+	}
+}
+
+func (p *pair) seal(n uint64) *fsm.SealedBatch {
+	p.t.Helper()
+	p.both(command.TypeSeal, command.Seal{Number: n, TimeMs: p.timeMs, ProgramVersion: 1}.Append(nil))
+	b, err := p.machine.Sealed(n)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	return b
+}
+
+func (p *pair) rollBack(to uint64) {
+	p.both(command.TypeRollback, command.Rollback{ToBatch: to, Reason: "test", Evidence: []byte("e"), TimeMs: p.timeMs}.Append(nil))
+}
+
+// restoreAfter applies transitions on the first replica alone, and gives the second one its snapshot.
+func (p *pair) restoreAfter(ts ...command.Transition) {
+	p.t.Helper()
+	p.apply(command.TypeEntry, p.entry(ts))
+	snapshot, err := p.machine.Snapshot()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	defer snapshot.Release()
+	store := raft.NewInmemSnapshotStore()
+	sink, _ := store.Create(1, p.index, 1, raft.Configuration{}, 0, nil)
+	err = snapshot.Persist(sink)
+	_, content, _ := store.Open(sink.ID())
+	if err = errors.Join(err, p.other.Restore(content)); err != nil {
+		p.t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+func bidOf(price, size uint64) command.Transition {
+	return command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: price, Size: size}
+}
+
 func (p *pair) submit(ts ...command.Transition) {
 	p.t.Helper()
+	p.both(command.TypeEntry, p.entry(ts))
+}
+
+func (p *pair) entry(ts []command.Transition) []byte {
 	subs := make([]command.Submission, len(ts))
 	for i := range ts {
 		p.sequence++
 		subs[i] = command.Submission{Session: p.session, Sequence: p.sequence, Transition: ts[i]}
 	}
 	p.timeMs++
-	p.both(command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{TimeMs: p.timeMs, Submissions: subs}))
+	return batch.EncodeEntry(nil, &command.Entry{TimeMs: p.timeMs, Submissions: subs})
 }
 
 // reader keeps a copy of a book as the protocol says, with nothing of the server's code.
@@ -109,6 +164,8 @@ type reader struct {
 	t        *testing.T
 	market   uint32
 	levels   [2]map[uint64]*pb.Level
+	orders   [2]map[uint64]*pb.BookOrder
+	byOrder  bool
 	mark     *pb.BookMark
 	at       *pb.Position
 	messages chan *pb.WatchBookResponse
@@ -121,10 +178,10 @@ type reader struct {
 func (p *pair) watchBook(q *sequencer, market uint32, after *pb.BookMark) *reader {
 	p.t.Helper()
 	ctx, cancel := context.WithCancel(p.t.Context())
-	r := &reader{t: p.t, market: market, mark: after, messages: make(chan *pb.WatchBookResponse, 1<<12)}
+	r := &reader{t: p.t, market: market, byOrder: p.byOrder, mark: after, messages: make(chan *pb.WatchBookResponse, 1<<12)}
 	done := make(chan error, 1)
 	go func() {
-		done <- q.WatchBook(&pb.WatchBookRequest{Market: market, After: after}, &bookStream{ctx: ctx, to: r.messages})
+		done <- q.WatchBook(&pb.WatchBookRequest{Market: market, After: after, ByOrder: r.byOrder}, &bookStream{ctx: ctx, to: r.messages})
 	}()
 	r.end = func() error {
 		cancel()
@@ -162,7 +219,11 @@ func (r *reader) read() {
 			r.updates = append(r.updates, m.GetUpdate())
 		}
 		if fresh && m.GetUpdate() != pb.BookUpdate_BOOK_UPDATE_CHANGE {
-			r.levels = [2]map[uint64]*pb.Level{{}, {}}
+			r.levels, r.orders = [2]map[uint64]*pb.Level{{}, {}}, [2]map[uint64]*pb.BookOrder{{}, {}}
+		}
+		if r.byOrder {
+			r.takeOrders(0, m.GetBidOrders())
+			r.takeOrders(1, m.GetAskOrders())
 		}
 		for side, levels := range [][]*pb.Level{m.GetBids(), m.GetAsks()} {
 			for _, l := range levels {
@@ -182,6 +243,23 @@ func (r *reader) read() {
 				r.t.Errorf("at %d: checksum %d, want %d", r.at.GetIndex(), m.GetChecksum(), want)
 			}
 		}
+	}
+}
+
+// takeOrders takes in the orders of one side, and sums up its levels anew.
+func (r *reader) takeOrders(side int, orders []*pb.BookOrder) {
+	for _, o := range orders {
+		if r.orders[side][o.GetId()].GetSize() == o.GetSize() {
+			r.t.Errorf("%v is no change", o)
+		}
+		if r.orders[side][o.GetId()] = o; o.GetSize() == 0 {
+			delete(r.orders[side], o.GetId())
+		}
+	}
+	clear(r.levels[side])
+	for _, o := range r.orders[side] {
+		l := r.levels[side][o.GetPrice()]
+		r.levels[side][o.GetPrice()] = &pb.Level{Price: o.GetPrice(), Size: l.GetSize() + o.GetSize(), Orders: l.GetOrders() + 1}
 	}
 }
 
@@ -222,6 +300,16 @@ func (r *reader) compare(q *sequencer) {
 	if !proto.Equal(got, want) {
 		r.t.Fatalf("behind index %d the copy is of %d:\n%v\nwant\n%v", want.GetPosition().GetIndex(), r.at.GetIndex(), got, want)
 	}
+	_ = q.cfg.Machine.Read(func(now *fsm.Reader) error {
+		for _, orders := range r.orders {
+			for id, o := range orders {
+				if k, resting, _ := now.Order(id); k.Price != o.GetPrice() || resting.Remaining != o.GetSize() {
+					r.t.Errorf("the copy has %v, the state %v %v", o, k, resting)
+				}
+			}
+		}
+		return nil
+	})
 }
 
 // book.go: snapshot and changes make the book of every position, also where another replica goes on, and after rollbacks.
@@ -232,17 +320,19 @@ func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 			defer cancel()
 			r := rand.New(rand.NewPCG(seed, 0))
 			p := newPair(ctx, t)
+			p.byOrder = seed%2 == 1
 			steady, roaming, at := p.watchBook(p.servers[0], 1, nil), p.watchBook(p.servers[0], 1, nil), 0
+			synctest.Wait()
 			sealed, rollbacks := uint64(0), 0
 			for step := range 300 {
 				switch {
 				case step%40 == 39 && sealed > 1:
 					sealed -= r.Uint64N(2)
-					p.both(command.TypeRollback, command.Rollback{ToBatch: sealed, Reason: "test", Evidence: []byte("e"), TimeMs: p.timeMs}.Append(nil))
+					p.rollBack(sealed)
 					rollbacks++
 				case step%10 == 9 && p.machine.Status().Open.Transitions > 0:
 					sealed++
-					p.both(command.TypeSeal, command.Seal{Number: sealed, TimeMs: p.timeMs, ProgramVersion: 1}.Append(nil))
+					p.seal(sealed)
 				default:
 					ts := make([]command.Transition, 1+r.IntN(6))
 					for i := range ts {
@@ -259,7 +349,9 @@ func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 					at = 1 - at
 					next := p.watchBook(p.servers[at], 1, roaming.mark)
 					next.levels, next.at, next.updates, next.raw = roaming.levels, roaming.at, roaming.updates, roaming.raw
+					next.orders = roaming.orders
 					roaming = next
+					synctest.Wait()
 				}
 			}
 			if !slices.Equal(steady.raw, roaming.raw) {
@@ -289,7 +381,7 @@ func TestABookOfWhichTooMuchChanged(t *testing.T) {
 		w := p.watchBook(p.servers[0], 1, nil)
 		w.read()
 		old := w.mark
-		b := p.servers[0].books.markets[1]
+		b := p.servers[0].books.books[bookKey{market: 1}]
 		next := b.base
 		for i := range uint64(40) {
 			p.submit(command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: 10 + i, Size: 1})
@@ -313,18 +405,13 @@ func TestABookOfWhichTooMuchChanged(t *testing.T) {
 	})
 }
 
-// book.go: a watch that begins before anything was traded can be resumed, also where the replica began before its lineage.
+// book.go: a watch that begins before anything was traded can be resumed.
 func TestAnEmptyBookHasAMark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		p := newPair(ctx, t)
 		q := p.servers[0]
-		q.books = newBookLog()
-		if err := p.watchBook(q, 1, nil).end(); reasonOf(err) != wire.ReasonStale {
-			t.Errorf("before the books were read: %v", err)
-		}
-		q.books.begin(fsm.New(fsm.Config{NodeID: "n1"}))
 		w := p.watchBook(q, 1, nil)
 		w.compare(q)
 		again := p.watchBook(q, 1, w.mark)
@@ -339,11 +426,11 @@ func TestAnEmptyBookHasAMark(t *testing.T) {
 // bookencode.go: a large book comes in several messages, of which the last says where it stands.
 func TestALargeBookComesInParts(t *testing.T) {
 	levels := wire.NewBook()
-	for i := range uint64(messageLevels) {
+	for i := range uint64(messageRows) {
 		levels.Set(command.Bid, state.Level{Price: 1 + i, Size: 1, Orders: 1})
 		levels.Set(command.Ask, state.Level{Price: 1 << 20 << (i % 2), Size: 1 + i, Orders: 1})
 	}
-	u := wholeBook(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT, levels, fsm.Position{Index: 7})
+	u := (&bookCopy{book: levels, position: fsm.Position{Index: 7}}).whole(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT)
 	messages := u.messages()
 	if len(messages) != 2 {
 		t.Fatalf("%d messages", len(messages))
@@ -358,4 +445,86 @@ func TestALargeBookComesInParts(t *testing.T) {
 			t.Errorf("message %d: more %t, mark %v, checksum %d", i, m.GetMore(), m.GetMark(), m.GetChecksum())
 		}
 	}
+}
+
+// book.go: a replica has no copy of a book without watchers, and still sends every change after a mark.
+func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
+	for _, byOrder := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := rand.New(rand.NewPCG(7, 0))
+			p := newPair(t.Context(), t)
+			p.byOrder = byOrder
+			trade := func() {
+				for range 50 {
+					p.submit(randomTrade(r), randomTrade(r), randomTrade(r), randomTrade(r))
+				}
+			}
+			trade()
+			steady, away := p.watchBook(p.servers[0], 1, nil), p.watchBook(p.servers[1], 1, nil)
+			away.read()
+			_ = away.end()
+			time.Sleep(bookLinger)
+			trade()
+			if l := p.servers[1].books; len(l.books)+len(l.held)+l.cost != 0 {
+				t.Errorf("%d books and %d updates of cost %d have no watcher", len(l.books), len(l.held), l.cost)
+			}
+			back := p.watchBook(p.servers[1], 1, away.mark)
+			back.levels, back.orders, back.raw = away.levels, away.orders, away.raw
+			trade()
+			back.compare(p.servers[1])
+			if steady.read(); !slices.Equal(steady.raw, back.raw) {
+				t.Errorf("%d updates without a break, %d others with one", len(steady.raw), len(back.raw))
+			}
+			_, _ = steady.end(), back.end()
+		})
+	}
+}
+
+// busyMachine calls between before each read.
+type busyMachine struct {
+	Machine
+	between func()
+}
+
+func (m busyMachine) Read(fn func(*fsm.Reader) error) error {
+	m.between()
+	return m.Machine.Read(fn)
+}
+
+// bookcopy.go: a large book is read in pieces, and orders come and go in between, those at a piece's end too.
+func TestABookIsCopiedWhileItChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := rand.New(rand.NewPCG(3, 0))
+		p := newPair(t.Context(), t)
+		for range 8 {
+			ts := make([]command.Transition, readOrders/2)
+			for i := range ts {
+				ts[i] = bidOf(100+r.Uint64N(40), 5)
+			}
+			p.submit(ts...)
+		}
+		p.seal(1)
+		bids := func() (all []wire.BookOrder) {
+			_ = p.machine.Read(func(now *fsm.Reader) error {
+				return state.AscendBook(now.Records(), 1, command.Bid, func(k state.OrderKey, o state.Order) bool {
+					all = append(all, wire.BookOrder{ID: k.ID, Price: k.Price, Size: o.Remaining})
+					return true
+				})
+			})
+			return all
+		}
+		c, _, err := readBook(busyMachine{p.machine, func() {
+			ts := []command.Transition{bidOf(139, 1), bidOf(100, 1), {Kind: command.Place, Market: 1, Account: 2, Side: command.Ask, Price: 1, Size: 7}}
+			for _, o := range bids()[readOrders-5 : readOrders+5] {
+				ts = append(ts, command.Transition{Kind: command.Cancel, Account: 1, Order: o.ID})
+			}
+			p.submit(ts...)
+		}}, bookKey{1, true})
+		if err != nil || c.position.Index != p.index || !slices.Equal(slices.Collect(c.book.Orders(command.Bid)), bids()) {
+			t.Errorf("the copy of index %d is not the book of %d: %v", c.position.Index, p.index, err)
+		}
+		if _, _, err = readBook(busyMachine{p.machine, func() { p.rollBack(1) }}, bookKey{1, true}); reasonOf(err) != wire.ReasonStale {
+			t.Errorf("with a rollback in between: %v", err)
+		}
+	})
 }

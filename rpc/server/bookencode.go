@@ -1,9 +1,6 @@
 package server
 
 import (
-	"slices"
-	"sync"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -13,26 +10,31 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// messageLevels is the most levels in one message. It stays far below the message size that clients of all languages accept.
-const messageLevels = 16384
+// messageRows is the most levels or orders in one message. It stays far below the message size that clients of all
+// languages accept.
+const messageRows = 16384
 
-// wholeBook returns an update that replaces the watcher's copy.
-func wholeBook(kind pb.BookUpdate, levels *wire.Book, at fsm.Position) bookUpdate {
-	levels = levels.Clone()
-	return bookUpdate{index: at.Index, cost: updateCost, messages: sync.OnceValue(func() []wire.Raw {
-		sides := [2][]state.Level{slices.Collect(levels.Levels(command.Bid)), slices.Collect(levels.Levels(command.Ask))}
-		return encodeBook(kind, at, sides, levels.Checksum())
-	})}
+// bookRows is the content of an update, by side: levels or orders.
+type bookRows struct {
+	levels [2][]state.Level
+	orders [2][]wire.BookOrder
+}
+
+func (r bookRows) count() int {
+	return len(r.levels[command.Bid]) + len(r.levels[command.Ask]) + len(r.orders[command.Bid]) + len(r.orders[command.Ask])
 }
 
 // encodeBook encodes an update as messages. The last one has the mark and the checksum.
-func encodeBook(kind pb.BookUpdate, at fsm.Position, sides [2][]state.Level, checksum uint32) (out []wire.Raw) {
+func encodeBook(kind pb.BookUpdate, at fsm.Position, rows bookRows, checksum uint32) (out []wire.Raw) {
 	position := positionProto(at)
 	for {
 		m := &pb.WatchBookResponse{Update: kind, Position: position}
-		m.Bids, sides[command.Bid] = takeLevels(sides[command.Bid], messageLevels)
-		m.Asks, sides[command.Ask] = takeLevels(sides[command.Ask], messageLevels-len(m.GetBids()))
-		m.More = len(sides[command.Bid])+len(sides[command.Ask]) > 0
+		room := messageRows
+		m.Bids = takeRows(&rows.levels[command.Bid], &room, levelProto)
+		m.Asks = takeRows(&rows.levels[command.Ask], &room, levelProto)
+		m.BidOrders = takeRows(&rows.orders[command.Bid], &room, bookOrderProto)
+		m.AskOrders = takeRows(&rows.orders[command.Ask], &room, bookOrderProto)
+		m.More = rows.count() > 0
 		if !m.GetMore() {
 			m.Mark, m.Checksum = &pb.BookMark{Lineage: position.GetLineage(), Index: at.Index}, checksum
 		}
@@ -47,12 +49,18 @@ func encodeBook(kind pb.BookUpdate, at fsm.Position, sides [2][]state.Level, che
 	}
 }
 
-func takeLevels(levels []state.Level, most int) (taken []*pb.Level, rest []state.Level) {
-	n := min(most, len(levels))
-	for _, l := range levels[:n] {
-		taken = append(taken, levelProto(l))
+// takeRows removes as many rows from a list as there is room for, and returns them as messages.
+func takeRows[R, M any](rows *[]R, room *int, message func(R) M) []M {
+	taken := make([]M, min(*room, len(*rows)))
+	for i := range taken {
+		taken[i] = message((*rows)[i])
 	}
-	return taken, levels[n:]
+	*rows, *room = (*rows)[len(taken):], *room-len(taken)
+	return taken
+}
+
+func bookOrderProto(o wire.BookOrder) *pb.BookOrder {
+	return &pb.BookOrder{Id: o.ID, Price: o.Price, Size: o.Size}
 }
 
 func levelProto(l state.Level) *pb.Level {

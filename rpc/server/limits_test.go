@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -118,9 +119,13 @@ func limitsOf(t *testing.T) []limitRow {
 			_, _, err := h.read(first, make([]markedFill, 0, 1))
 			return reason(err)
 		}},
-		{"Price levels of the updates that are kept for watchers of books", bookHistory, "", "", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
+		{"Recent trades, of all markets", feed.MaxTrades, "", "", false, oldestGo, true, tryTrades},
+		{"Candles of a second, one for each market and batch that traded in it", feed.MaxPieces, "", "", false, oldestGo, true, tryCandles(feed.SecondMs, 0)},
+		{"Candles of a minute before those, of all markets", feed.MaxPieces, "", "", false, oldestGo, true, tryCandles(feed.MinuteMs, feed.MaxPieces)},
+		{"Changes of orders that any watch of a book can resume over; a command counts 16 more", fsm.MaxBookChanges, "", "", false, "a snapshot", true, tryJournal},
+		{"Levels and orders of the updates that are kept for watchers of books", bookHistory, "", "", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
 			l := newBookLog()
-			b := l.open(1)
+			b := l.add(bookCopy{}, 0, nil)
 			first := b.base
 			l.keep(b, bookUpdate{index: 1, cost: n})
 			l.trim()

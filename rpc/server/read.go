@@ -46,10 +46,7 @@ func (s *Server) read(ctx context.Context, o *pb.ReadOptions, fn func(src source
 
 // readOpen reads data that is not part of the state root, such as receipts and cursor records.
 func (s *Server) readOpen(ctx context.Context, o *pb.ReadOptions, fn func(r *fsm.Reader) error) error {
-	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
-		return &wire.FieldError{Field: "read.consistency", Problem: "must not be ANCHORED: this is not part of a batch's state"}
-	}
-	if err := s.freshen(ctx, o); err != nil {
+	if err := s.freshenOpen(ctx, o); err != nil {
 		return err
 	}
 	return s.readLocked(ctx, fn)
@@ -68,6 +65,14 @@ func (s *Server) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (
 		return held
 	})
 	return cmp.Or(refused, err)
+}
+
+// freshenOpen is freshen for data that is not part of the state root.
+func (s *Server) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
+	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
+		return &wire.FieldError{Field: "read.consistency", Problem: "must not be ANCHORED: this is not part of a batch's state"}
+	}
+	return s.freshen(ctx, o)
 }
 
 // readBatch calls fn with the state of batch n, once the caller has a place on the processor (places.go).
@@ -218,7 +223,7 @@ func (src source) rangeProof(prefix []byte) (*pb.Proof, error) {
 }
 
 func proofProto(kind pb.ProofKind, at fsm.Position, p tree.Proof, keys ...[]byte) *pb.Proof {
-	return &pb.Proof{Kind: kind, Batch: at.Batch, Root: hashBytes(at.Root), Keys: keys, Encoding: p.Marshal()}
+	return &pb.Proof{Version: wire.ProofVersion, Kind: kind, Batch: at.Batch, Root: hashBytes(at.Root), Keys: keys, Encoding: p.Marshal()}
 }
 
 // missing returns NOT_FOUND for a record that is absent. A read with a proof returns no error, because the proof shows

@@ -161,6 +161,11 @@ func readerMethods() []string {
 		pb.StateService_ListBatches_FullMethodName,
 		pb.StateService_GetRoot_FullMethodName,
 
+		pb.MarketService_GetBestPrices_FullMethodName,
+		pb.MarketService_GetOrderDepth_FullMethodName,
+		pb.MarketService_ListTrades_FullMethodName,
+		pb.MarketService_ListCandles_FullMethodName,
+
 		pb.VerifyService_Prove_FullMethodName,
 		pb.VerifyService_VerifyAnchor_FullMethodName,
 		pb.VerifyService_Consistency_FullMethodName,

@@ -272,6 +272,7 @@ func (s *Server) serve(g registrar) []string {
 	q := &sequencer{Server: s}
 	g.RegisterService(q.serviceDesc(), q)
 	pb.RegisterStateServiceServer(g, &stateReads{Server: s})
+	pb.RegisterMarketServiceServer(g, &marketData{Server: s})
 	pb.RegisterVerifyServiceServer(g, &verifier{Server: s})
 	pb.RegisterFinalityServiceServer(g, &finality{Server: s})
 	pb.RegisterAdminServiceServer(g, &admin{Server: s})

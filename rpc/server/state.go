@@ -233,10 +233,8 @@ func (s *stateReads) GetDepth(ctx context.Context, req *pb.GetDepthRequest) (*pb
 }
 
 func depth(src source, market uint32, n int, resp *pb.GetDepthResponse) error {
-	if _, ok, err := state.ReadMarket(src.state, market); err != nil {
+	if err := needMarket(src.state, market); err != nil {
 		return err
-	} else if !ok {
-		return src.missing("there is no market %d", market)
 	}
 	for side, into := range map[command.Side]*[]*pb.Level{command.Bid: &resp.Bids, command.Ask: &resp.Asks} {
 		levels, err := state.Depth(src.state, market, side, n)

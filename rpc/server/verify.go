@@ -55,6 +55,9 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 	if (len(req.GetKeys()) == 0) == (req.GetRange() == nil) {
 		return nil, &wire.FieldError{Field: "keys", Problem: "give either keys or a range"}
 	}
+	if req.GetFirstOnly() && req.GetRange() == nil {
+		return nil, &wire.FieldError{Field: "first_only", Problem: "needs a range"}
+	}
 	if len(req.GetKeys()) > maxProveKeys {
 		return nil, &wire.FieldError{Field: "keys", Problem: fmt.Sprintf("has %d; at most %d", len(req.GetKeys()), maxProveKeys)}
 	}
@@ -75,7 +78,13 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 	}
 	err = v.readBatch(ctx, n, true, func(src source) error {
 		resp.Position = positionProto(src.position)
-		resp.Proof, err = prove(src, keys, req.GetRange())
+		span := req.GetRange()
+		if req.GetFirstOnly() {
+			if span, err = upToFirst(src.view, span); err != nil {
+				return err
+			}
+		}
+		resp.Proof, err = prove(src, keys, span)
 		return err
 	})
 	if err != nil {
@@ -103,6 +112,22 @@ func prove(src source, keys [][]byte, r *pb.KeyRange) (*pb.Proof, error) {
 	}
 	p, err := src.view.ProveMulti(keys)
 	return proofProto(pb.ProofKind_PROOF_KIND_MULTI, src.position, p, keys...), err
+}
+
+// upToFirst ends a range behind its first record, if it has a second one.
+func upToFirst(view *tree.View, r *pb.KeyRange) (*pb.KeyRange, error) {
+	var end []byte
+	err := view.Ascend(nil, r.GetFrom(), func(key, _ []byte) bool {
+		if end == nil {
+			end = tree.PrefixEnd(key)
+			return true
+		}
+		if to := r.GetTo(); len(to) == 0 || string(key) < string(to) {
+			r = &pb.KeyRange{From: r.GetFrom(), To: end}
+		}
+		return false
+	})
+	return r, err
 }
 
 // boundedRange refuses a range with too many records before the proof is made.

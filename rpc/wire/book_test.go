@@ -54,10 +54,19 @@ func TestBookCloneStays(t *testing.T) {
 		b.Set(command.Bid, state.Level{Price: i + 1, Size: 1, Orders: 1})
 	}
 	before := b.Clone()
-	if !b.Set(command.Bid, state.Level{Price: 1000}) || b.Set(command.Bid, state.Level{Price: 1000}) || b.Set(command.Bid, state.Level{Price: 999, Size: 1, Orders: 1}) {
-		t.Error("what is a change is told wrongly")
-	}
-	if n, m := b.Len(command.Bid), before.Len(command.Bid); n != 999 || m != 1000 || before.Best(command.Bid, 1)[0].Price != 1000 || b.Best(command.Bid, 1)[0].Price != 999 {
+	b.Set(command.Bid, state.Level{Price: 1000})
+	if n, m := b.Len(), before.Len(); n != 999 || m != 1000 || before.Best(command.Bid, 1)[0].Price != 1000 || b.Best(command.Bid, 1)[0].Price != 999 {
 		t.Errorf("%d levels, %d before", n, m)
+	}
+}
+
+// A level above 64 bits shows the largest size, and is exact again once it fits.
+func TestALevelBeyond64Bits(t *testing.T) {
+	b := wire.NewBook()
+	b.SetOrder(command.Bid, wire.BookOrder{ID: 1, Price: 1, Size: 1 << 63})
+	b.SetOrder(command.Bid, wire.BookOrder{ID: 2, Price: 1, Size: 1 << 63})
+	before, after := b.SetOrder(command.Bid, wire.BookOrder{ID: 1, Price: 1})
+	if before != (state.Level{Price: 1, Size: 1<<64 - 1, Orders: 2}) || after != (state.Level{Price: 1, Size: 1 << 63, Orders: 1}) {
+		t.Errorf("%+v, then %+v", before, after)
 	}
 }

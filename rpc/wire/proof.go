@@ -18,12 +18,18 @@ type Record struct {
 	Value   []byte
 }
 
+// ProofVersion is the version of the proof format. A proof without a version has version 1.
+const ProofVersion = 1
+
 // ErrProofShape says that a proof message is not of a known form.
 var ErrProofShape = errors.New("malformed proof message")
 
 // CheckProof checks p against root and returns the records that it shows. For a range, these are
 // all records within it.
 func CheckProof(root [32]byte, p *pb.Proof) ([]Record, error) {
+	if v := p.GetVersion(); v > ProofVersion {
+		return nil, fmt.Errorf("%w: it has version %d, and this program reads version %d", ErrProofShape, v, ProofVersion)
+	}
 	proof, err := tree.UnmarshalProof(p.GetEncoding())
 	if err != nil {
 		return nil, err

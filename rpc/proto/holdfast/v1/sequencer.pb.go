@@ -1230,7 +1230,9 @@ type WatchBookRequest struct {
 	// Resumes after this mark (the last one seen). Not given: the whole book, then each
 	// change. If this replica no longer holds the changes since the mark, it sends the
 	// whole book as well.
-	After         *BookMark `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	After *BookMark `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	// Sends single orders (bid_orders, ask_orders) in place of price levels (bids, asks).
+	ByOrder       bool `protobuf:"varint,3,opt,name=by_order,json=byOrder,proto3" json:"by_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1279,6 +1281,77 @@ func (x *WatchBookRequest) GetAfter() *BookMark {
 	return nil
 }
 
+func (x *WatchBookRequest) GetByOrder() bool {
+	if x != nil {
+		return x.ByOrder
+	}
+	return false
+}
+
+// BookOrder is a resting order in an update of a book. At one price the lower id trades first.
+type BookOrder struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The order's id.
+	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Limit price, which never changes under one id.
+	Price uint64 `protobuf:"varint,2,opt,name=price,proto3" json:"price,omitempty"`
+	// Size that rests now; 0 if the order has left the book.
+	Size          uint64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BookOrder) Reset() {
+	*x = BookOrder{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BookOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BookOrder) ProtoMessage() {}
+
+func (x *BookOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BookOrder.ProtoReflect.Descriptor instead.
+func (*BookOrder) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *BookOrder) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *BookOrder) GetPrice() uint64 {
+	if x != nil {
+		return x.Price
+	}
+	return 0
+}
+
+func (x *BookOrder) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
 // WatchBookResponse is one update of the book. A large one comes in several messages, of
 // which all but the last say that there are more.
 type WatchBookResponse struct {
@@ -1297,14 +1370,18 @@ type WatchBookResponse struct {
 	Mark *BookMark `protobuf:"bytes,6,opt,name=mark,proto3" json:"mark,omitempty"`
 	// CRC-32 of the best ten levels of each side after the update, as rpc/README.md describes
 	// it. Not set if there is more.
-	Checksum      uint32 `protobuf:"varint,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	Checksum uint32 `protobuf:"varint,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	// With by_order: bids, in the order in which they trade. An update treats them as it does levels.
+	BidOrders []*BookOrder `protobuf:"bytes,8,rep,name=bid_orders,json=bidOrders,proto3" json:"bid_orders,omitempty"`
+	// With by_order: asks, in the order in which they trade.
+	AskOrders     []*BookOrder `protobuf:"bytes,9,rep,name=ask_orders,json=askOrders,proto3" json:"ask_orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WatchBookResponse) Reset() {
 	*x = WatchBookResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1393,7 @@ func (x *WatchBookResponse) String() string {
 func (*WatchBookResponse) ProtoMessage() {}
 
 func (x *WatchBookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1406,7 @@ func (x *WatchBookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBookResponse.ProtoReflect.Descriptor instead.
 func (*WatchBookResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WatchBookResponse) GetUpdate() BookUpdate {
@@ -1381,6 +1458,20 @@ func (x *WatchBookResponse) GetChecksum() uint32 {
 	return 0
 }
 
+func (x *WatchBookResponse) GetBidOrders() []*BookOrder {
+	if x != nil {
+		return x.BidOrders
+	}
+	return nil
+}
+
+func (x *WatchBookResponse) GetAskOrders() []*BookOrder {
+	if x != nil {
+		return x.AskOrders
+	}
+	return nil
+}
+
 // HeadsMark is a change's place in the history, the same on every replica.
 type HeadsMark struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1394,7 +1485,7 @@ type HeadsMark struct {
 
 func (x *HeadsMark) Reset() {
 	*x = HeadsMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1497,7 @@ func (x *HeadsMark) String() string {
 func (*HeadsMark) ProtoMessage() {}
 
 func (x *HeadsMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1510,7 @@ func (x *HeadsMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadsMark.ProtoReflect.Descriptor instead.
 func (*HeadsMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HeadsMark) GetLineage() []byte {
@@ -1449,7 +1540,7 @@ type WatchHeadsRequest struct {
 
 func (x *WatchHeadsRequest) Reset() {
 	*x = WatchHeadsRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1552,7 @@ func (x *WatchHeadsRequest) String() string {
 func (*WatchHeadsRequest) ProtoMessage() {}
 
 func (x *WatchHeadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1565,7 @@ func (x *WatchHeadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHeadsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHeadsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WatchHeadsRequest) GetAfter() *HeadsMark {
@@ -1505,7 +1596,7 @@ type WatchHeadsResponse struct {
 
 func (x *WatchHeadsResponse) Reset() {
 	*x = WatchHeadsResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1517,7 +1608,7 @@ func (x *WatchHeadsResponse) String() string {
 func (*WatchHeadsResponse) ProtoMessage() {}
 
 func (x *WatchHeadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1530,7 +1621,7 @@ func (x *WatchHeadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHeadsResponse.ProtoReflect.Descriptor instead.
 func (*WatchHeadsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WatchHeadsResponse) GetHeads() *Heads {
@@ -1590,7 +1681,7 @@ type RevertedMark struct {
 
 func (x *RevertedMark) Reset() {
 	*x = RevertedMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1693,7 @@ func (x *RevertedMark) String() string {
 func (*RevertedMark) ProtoMessage() {}
 
 func (x *RevertedMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1706,7 @@ func (x *RevertedMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedMark.ProtoReflect.Descriptor instead.
 func (*RevertedMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RevertedMark) GetLineage() []byte {
@@ -1651,7 +1742,7 @@ type WatchRevertedRequest struct {
 
 func (x *WatchRevertedRequest) Reset() {
 	*x = WatchRevertedRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1754,7 @@ func (x *WatchRevertedRequest) String() string {
 func (*WatchRevertedRequest) ProtoMessage() {}
 
 func (x *WatchRevertedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1767,7 @@ func (x *WatchRevertedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRevertedRequest.ProtoReflect.Descriptor instead.
 func (*WatchRevertedRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WatchRevertedRequest) GetAfter() *RevertedMark {
@@ -1706,7 +1797,7 @@ type WatchRevertedResponse struct {
 
 func (x *WatchRevertedResponse) Reset() {
 	*x = WatchRevertedResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1809,7 @@ func (x *WatchRevertedResponse) String() string {
 func (*WatchRevertedResponse) ProtoMessage() {}
 
 func (x *WatchRevertedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1822,7 @@ func (x *WatchRevertedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRevertedResponse.ProtoReflect.Descriptor instead.
 func (*WatchRevertedResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WatchRevertedResponse) GetMark() *RevertedMark {
@@ -1823,7 +1914,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +1926,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +1939,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Rollback) GetToBatch() uint64 {
@@ -1917,7 +2008,7 @@ type RevertedSubmissions struct {
 
 func (x *RevertedSubmissions) Reset() {
 	*x = RevertedSubmissions{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2020,7 @@ func (x *RevertedSubmissions) String() string {
 func (*RevertedSubmissions) ProtoMessage() {}
 
 func (x *RevertedSubmissions) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2033,7 @@ func (x *RevertedSubmissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedSubmissions.ProtoReflect.Descriptor instead.
 func (*RevertedSubmissions) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RevertedSubmissions) GetBatch() uint64 {
@@ -1989,7 +2080,7 @@ type RevertedTransition struct {
 
 func (x *RevertedTransition) Reset() {
 	*x = RevertedTransition{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2001,7 +2092,7 @@ func (x *RevertedTransition) String() string {
 func (*RevertedTransition) ProtoMessage() {}
 
 func (x *RevertedTransition) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2014,7 +2105,7 @@ func (x *RevertedTransition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedTransition.ProtoReflect.Descriptor instead.
 func (*RevertedTransition) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RevertedTransition) GetBatch() uint64 {
@@ -2049,7 +2140,7 @@ type AcknowledgeRevertedRequest struct {
 
 func (x *AcknowledgeRevertedRequest) Reset() {
 	*x = AcknowledgeRevertedRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2152,7 @@ func (x *AcknowledgeRevertedRequest) String() string {
 func (*AcknowledgeRevertedRequest) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2165,7 @@ func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AcknowledgeRevertedRequest) GetRollback() uint64 {
@@ -2097,7 +2188,7 @@ type AcknowledgeRevertedResponse struct {
 
 func (x *AcknowledgeRevertedResponse) Reset() {
 	*x = AcknowledgeRevertedResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2200,7 @@ func (x *AcknowledgeRevertedResponse) String() string {
 func (*AcknowledgeRevertedResponse) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2213,7 @@ func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedResponse.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AcknowledgeRevertedResponse) GetPosition() *Position {
@@ -2215,10 +2306,15 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x04fill\x18\x02 \x01(\v2\x11.holdfast.v1.FillR\x04fill\":\n" +
 	"\bBookMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"W\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"r\n" +
 	"\x10WatchBookRequest\x12\x16\n" +
 	"\x06market\x18\x01 \x01(\rR\x06market\x12+\n" +
-	"\x05after\x18\x02 \x01(\v2\x15.holdfast.v1.BookMarkR\x05after\"\xa2\x02\n" +
+	"\x05after\x18\x02 \x01(\v2\x15.holdfast.v1.BookMarkR\x05after\x12\x19\n" +
+	"\bby_order\x18\x03 \x01(\bR\abyOrder\"E\n" +
+	"\tBookOrder\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05price\x18\x02 \x01(\x04R\x05price\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\x04R\x04size\"\x90\x03\n" +
 	"\x11WatchBookResponse\x12/\n" +
 	"\x06update\x18\x01 \x01(\x0e2\x17.holdfast.v1.BookUpdateR\x06update\x12&\n" +
 	"\x04bids\x18\x02 \x03(\v2\x12.holdfast.v1.LevelR\x04bids\x12&\n" +
@@ -2226,7 +2322,11 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\bposition\x18\x04 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x12\n" +
 	"\x04more\x18\x05 \x01(\bR\x04more\x12)\n" +
 	"\x04mark\x18\x06 \x01(\v2\x15.holdfast.v1.BookMarkR\x04mark\x12\x1a\n" +
-	"\bchecksum\x18\a \x01(\rR\bchecksum\";\n" +
+	"\bchecksum\x18\a \x01(\rR\bchecksum\x125\n" +
+	"\n" +
+	"bid_orders\x18\b \x03(\v2\x16.holdfast.v1.BookOrderR\tbidOrders\x125\n" +
+	"\n" +
+	"ask_orders\x18\t \x03(\v2\x16.holdfast.v1.BookOrderR\taskOrders\";\n" +
 	"\tHeadsMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"A\n" +
@@ -2320,7 +2420,7 @@ func file_holdfast_v1_sequencer_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_sequencer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_holdfast_v1_sequencer_proto_goTypes = []any{
 	(BookUpdate)(0),                     // 0: holdfast.v1.BookUpdate
 	(HeadsMove)(0),                      // 1: holdfast.v1.HeadsMove
@@ -2341,94 +2441,97 @@ var file_holdfast_v1_sequencer_proto_goTypes = []any{
 	(*WatchFillsResponse)(nil),          // 16: holdfast.v1.WatchFillsResponse
 	(*BookMark)(nil),                    // 17: holdfast.v1.BookMark
 	(*WatchBookRequest)(nil),            // 18: holdfast.v1.WatchBookRequest
-	(*WatchBookResponse)(nil),           // 19: holdfast.v1.WatchBookResponse
-	(*HeadsMark)(nil),                   // 20: holdfast.v1.HeadsMark
-	(*WatchHeadsRequest)(nil),           // 21: holdfast.v1.WatchHeadsRequest
-	(*WatchHeadsResponse)(nil),          // 22: holdfast.v1.WatchHeadsResponse
-	(*RevertedMark)(nil),                // 23: holdfast.v1.RevertedMark
-	(*WatchRevertedRequest)(nil),        // 24: holdfast.v1.WatchRevertedRequest
-	(*WatchRevertedResponse)(nil),       // 25: holdfast.v1.WatchRevertedResponse
-	(*Rollback)(nil),                    // 26: holdfast.v1.Rollback
-	(*RevertedSubmissions)(nil),         // 27: holdfast.v1.RevertedSubmissions
-	(*RevertedTransition)(nil),          // 28: holdfast.v1.RevertedTransition
-	(*AcknowledgeRevertedRequest)(nil),  // 29: holdfast.v1.AcknowledgeRevertedRequest
-	(*AcknowledgeRevertedResponse)(nil), // 30: holdfast.v1.AcknowledgeRevertedResponse
-	(*Position)(nil),                    // 31: holdfast.v1.Position
-	(*Submission)(nil),                  // 32: holdfast.v1.Submission
-	(Head)(0),                           // 33: holdfast.v1.Head
-	(*Receipt)(nil),                     // 34: holdfast.v1.Receipt
-	(*Finality)(nil),                    // 35: holdfast.v1.Finality
-	(*Transition)(nil),                  // 36: holdfast.v1.Transition
-	(*Fill)(nil),                        // 37: holdfast.v1.Fill
-	(*Level)(nil),                       // 38: holdfast.v1.Level
-	(*Heads)(nil),                       // 39: holdfast.v1.Heads
+	(*BookOrder)(nil),                   // 19: holdfast.v1.BookOrder
+	(*WatchBookResponse)(nil),           // 20: holdfast.v1.WatchBookResponse
+	(*HeadsMark)(nil),                   // 21: holdfast.v1.HeadsMark
+	(*WatchHeadsRequest)(nil),           // 22: holdfast.v1.WatchHeadsRequest
+	(*WatchHeadsResponse)(nil),          // 23: holdfast.v1.WatchHeadsResponse
+	(*RevertedMark)(nil),                // 24: holdfast.v1.RevertedMark
+	(*WatchRevertedRequest)(nil),        // 25: holdfast.v1.WatchRevertedRequest
+	(*WatchRevertedResponse)(nil),       // 26: holdfast.v1.WatchRevertedResponse
+	(*Rollback)(nil),                    // 27: holdfast.v1.Rollback
+	(*RevertedSubmissions)(nil),         // 28: holdfast.v1.RevertedSubmissions
+	(*RevertedTransition)(nil),          // 29: holdfast.v1.RevertedTransition
+	(*AcknowledgeRevertedRequest)(nil),  // 30: holdfast.v1.AcknowledgeRevertedRequest
+	(*AcknowledgeRevertedResponse)(nil), // 31: holdfast.v1.AcknowledgeRevertedResponse
+	(*Position)(nil),                    // 32: holdfast.v1.Position
+	(*Submission)(nil),                  // 33: holdfast.v1.Submission
+	(Head)(0),                           // 34: holdfast.v1.Head
+	(*Receipt)(nil),                     // 35: holdfast.v1.Receipt
+	(*Finality)(nil),                    // 36: holdfast.v1.Finality
+	(*Transition)(nil),                  // 37: holdfast.v1.Transition
+	(*Fill)(nil),                        // 38: holdfast.v1.Fill
+	(*Level)(nil),                       // 39: holdfast.v1.Level
+	(*Heads)(nil),                       // 40: holdfast.v1.Heads
 }
 var file_holdfast_v1_sequencer_proto_depIdxs = []int32{
-	31, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
-	31, // 1: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
-	32, // 2: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
-	33, // 3: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
-	34, // 4: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
-	31, // 5: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
-	35, // 6: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
-	32, // 7: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
-	33, // 8: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
-	34, // 9: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
-	31, // 10: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
-	35, // 11: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
-	36, // 12: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
-	33, // 13: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
-	34, // 14: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
-	31, // 15: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
-	35, // 16: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
+	32, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
+	32, // 1: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
+	33, // 2: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
+	34, // 3: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
+	35, // 4: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
+	32, // 5: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
+	36, // 6: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
+	33, // 7: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
+	34, // 8: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
+	35, // 9: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
+	32, // 10: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
+	36, // 11: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
+	37, // 12: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
+	34, // 13: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
+	35, // 14: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
+	32, // 15: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
+	36, // 16: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
 	15, // 17: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
 	15, // 18: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
-	37, // 19: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
+	38, // 19: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
 	17, // 20: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
 	0,  // 21: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
-	38, // 22: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
-	38, // 23: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
-	31, // 24: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
+	39, // 22: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
+	39, // 23: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
+	32, // 24: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
 	17, // 25: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
-	20, // 26: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
-	39, // 27: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
-	31, // 28: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
-	20, // 29: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
-	1,  // 30: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
-	23, // 31: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
-	23, // 32: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
-	26, // 33: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
-	27, // 34: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
-	28, // 35: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
-	36, // 36: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
-	31, // 37: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
-	2,  // 38: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
-	4,  // 39: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
-	6,  // 40: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
-	8,  // 41: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
-	10, // 42: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
-	12, // 43: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
-	14, // 44: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
-	18, // 45: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
-	21, // 46: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
-	24, // 47: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
-	29, // 48: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
-	3,  // 49: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
-	5,  // 50: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
-	7,  // 51: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
-	9,  // 52: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
-	11, // 53: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
-	13, // 54: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
-	16, // 55: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
-	19, // 56: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
-	22, // 57: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
-	25, // 58: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
-	30, // 59: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
-	49, // [49:60] is the sub-list for method output_type
-	38, // [38:49] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	19, // 26: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
+	19, // 27: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
+	21, // 28: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
+	40, // 29: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
+	32, // 30: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
+	21, // 31: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
+	1,  // 32: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
+	24, // 33: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
+	24, // 34: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
+	27, // 35: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
+	28, // 36: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
+	29, // 37: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
+	37, // 38: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
+	32, // 39: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
+	2,  // 40: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
+	4,  // 41: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
+	6,  // 42: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
+	8,  // 43: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
+	10, // 44: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
+	12, // 45: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
+	14, // 46: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
+	18, // 47: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
+	22, // 48: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
+	25, // 49: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
+	30, // 50: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
+	3,  // 51: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
+	5,  // 52: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
+	7,  // 53: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
+	9,  // 54: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
+	11, // 55: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
+	13, // 56: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
+	16, // 57: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
+	20, // 58: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
+	23, // 59: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
+	26, // 60: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
+	31, // 61: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
+	51, // [51:62] is the sub-list for method output_type
+	40, // [40:51] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_sequencer_proto_init() }
@@ -2439,7 +2542,7 @@ func file_holdfast_v1_sequencer_proto_init() {
 	file_holdfast_v1_finality_proto_init()
 	file_holdfast_v1_state_proto_init()
 	file_holdfast_v1_types_proto_init()
-	file_holdfast_v1_sequencer_proto_msgTypes[23].OneofWrappers = []any{
+	file_holdfast_v1_sequencer_proto_msgTypes[24].OneofWrappers = []any{
 		(*WatchRevertedResponse_Rollback)(nil),
 		(*WatchRevertedResponse_Submissions)(nil),
 		(*WatchRevertedResponse_Transition)(nil),
@@ -2450,7 +2553,7 @@ func file_holdfast_v1_sequencer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_sequencer_proto_rawDesc), len(file_holdfast_v1_sequencer_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

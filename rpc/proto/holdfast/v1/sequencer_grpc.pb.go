@@ -59,7 +59,7 @@ type SequencerServiceClient interface {
 	SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all.
 	WatchFills(ctx context.Context, in *WatchFillsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchFillsResponse], error)
-	// WatchBook follows the order book of one market by price level: the whole book, or the
+	// WatchBook follows the order book of one market by level or by order: the whole book, or the
 	// changes since a mark, then each command's changes. A mark is good on every replica.
 	WatchBook(ctx context.Context, in *WatchBookRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBookResponse], error)
 	// WatchHeads follows the heads of all layers: the heads now, or the changes since
@@ -256,7 +256,7 @@ type SequencerServiceServer interface {
 	SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all.
 	WatchFills(*WatchFillsRequest, grpc.ServerStreamingServer[WatchFillsResponse]) error
-	// WatchBook follows the order book of one market by price level: the whole book, or the
+	// WatchBook follows the order book of one market by level or by order: the whole book, or the
 	// changes since a mark, then each command's changes. A mark is good on every replica.
 	WatchBook(*WatchBookRequest, grpc.ServerStreamingServer[WatchBookResponse]) error
 	// WatchHeads follows the heads of all layers: the heads now, or the changes since

@@ -2480,12 +2480,14 @@ type Proof struct {
 	Kind ProofKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.ProofKind" json:"kind,omitempty"`
 	// Batch whose root it is under.
 	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
-	// The root, 32 bytes. Not evidence by itself: compare it with L1.
+	// The root as the replica states it, 32 bytes. A verifier ignores it, and takes the root from L1.
 	Root []byte `protobuf:"bytes,3,opt,name=root,proto3" json:"root,omitempty"`
 	// The proven keys: one for SINGLE, any number for MULTI, first and end (exclusive) for RANGE.
 	Keys [][]byte `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
 	// Canonical encoding of the proof.
-	Encoding      []byte `protobuf:"bytes,5,opt,name=encoding,proto3" json:"encoding,omitempty"`
+	Encoding []byte `protobuf:"bytes,5,opt,name=encoding,proto3" json:"encoding,omitempty"`
+	// Version of this format, which is 1; 0 stands for 1 too. A verifier refuses any other.
+	Version       uint32 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2553,6 +2555,13 @@ func (x *Proof) GetEncoding() []byte {
 		return x.Encoding
 	}
 	return nil
+}
+
+func (x *Proof) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
 }
 
 var File_holdfast_v1_types_proto protoreflect.FileDescriptor
@@ -2702,13 +2711,14 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\tpublished\x18\x04 \x01(\x04R\tpublished\x12\x1c\n" +
 	"\tcommitted\x18\x05 \x01(\x04R\tcommitted\x12\x16\n" +
 	"\x06proven\x18\x06 \x01(\x04R\x06proven\x12\x1c\n" +
-	"\tfinalized\x18\a \x01(\x04R\tfinalized\"\x8d\x01\n" +
+	"\tfinalized\x18\a \x01(\x04R\tfinalized\"\xa7\x01\n" +
 	"\x05Proof\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.holdfast.v1.ProofKindR\x04kind\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x12\n" +
 	"\x04root\x18\x03 \x01(\fR\x04root\x12\x12\n" +
 	"\x04keys\x18\x04 \x03(\fR\x04keys\x12\x1a\n" +
-	"\bencoding\x18\x05 \x01(\fR\bencoding*8\n" +
+	"\bencoding\x18\x05 \x01(\fR\bencoding\x12\x18\n" +
+	"\aversion\x18\x06 \x01(\rR\aversion*8\n" +
 	"\x04Side\x12\x14\n" +
 	"\x10SIDE_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bSIDE_BID\x10\x01\x12\f\n" +

@@ -386,7 +386,7 @@ type KeyRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// First key.
 	From []byte `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	// First key beyond.
+	// First key beyond; empty for no end.
 	To            []byte `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -447,7 +447,10 @@ type ProveRequest struct {
 	// Records to prove present or absent, at most 256; several give one MULTI proof.
 	Keys []*RecordKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 	// A range instead of keys; at most 10,000 records.
-	Range         *KeyRange `protobuf:"bytes,4,opt,name=range,proto3" json:"range,omitempty"`
+	Range *KeyRange `protobuf:"bytes,4,opt,name=range,proto3" json:"range,omitempty"`
+	// Ends the range behind its first record, if it has several. The first record of one side
+	// of a book is its best order. The proof's keys say where the range ends.
+	FirstOnly     bool `protobuf:"varint,5,opt,name=first_only,json=firstOnly,proto3" json:"first_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -508,6 +511,13 @@ func (x *ProveRequest) GetRange() *KeyRange {
 		return x.Range
 	}
 	return nil
+}
+
+func (x *ProveRequest) GetFirstOnly() bool {
+	if x != nil {
+		return x.FirstOnly
+	}
+	return false
 }
 
 // ProveResponse is the proof.
@@ -1913,12 +1923,14 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\border_id\x18\x04 \x01(\x04R\aorderId\".\n" +
 	"\bKeyRange\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\fR\x04from\x12\x0e\n" +
-	"\x02to\x18\x02 \x01(\fR\x02to\"\xa4\x01\n" +
+	"\x02to\x18\x02 \x01(\fR\x02to\"\xc3\x01\n" +
 	"\fProveRequest\x12%\n" +
 	"\x04head\x18\x01 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12*\n" +
 	"\x04keys\x18\x03 \x03(\v2\x16.holdfast.v1.RecordKeyR\x04keys\x12+\n" +
-	"\x05range\x18\x04 \x01(\v2\x15.holdfast.v1.KeyRangeR\x05range\"\xa5\x01\n" +
+	"\x05range\x18\x04 \x01(\v2\x15.holdfast.v1.KeyRangeR\x05range\x12\x1d\n" +
+	"\n" +
+	"first_only\x18\x05 \x01(\bR\tfirstOnly\"\xa5\x01\n" +
 	"\rProveResponse\x12(\n" +
 	"\x05proof\x18\x01 \x01(\v2\x12.holdfast.v1.ProofR\x05proof\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x1f\n" +
