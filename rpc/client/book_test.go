@@ -43,6 +43,34 @@ func ExampleClient_WatchBook() {
 	// seen enough
 }
 
+// A copy by order shows each order's place in the queue.
+func ExampleClient_WatchBookByOrder() {
+	ctx := context.Background()
+	endpoints, stop := serve() // a replica in this process; yours are those of a cluster
+	defer stop()
+	c, err := client.New(client.Config{Endpoints: endpoints})
+	check(err)
+	defer func() { check(c.Close()) }()
+	session, err := c.OpenSession(ctx, "sequencer")
+	check(err)
+	for _, t := range append(setup(), bid(90, 5, 1), bid(91, 2, 2), bid(90, 3, 3), ask(95, 1, 4)) {
+		_, err = session.Submit(ctx, t)
+		check(err)
+	}
+
+	fmt.Println(c.WatchBookByOrder(ctx, 1, func(b *client.Book) error {
+		for o := range b.Orders(command.Bid) {
+			fmt.Println("order", o.ID, "bids", o.Price, "for", o.Size)
+		}
+		return errors.New("seen enough")
+	}))
+	// Output:
+	// order 10 bids 91 for 2
+	// order 9 bids 90 for 5
+	// order 11 bids 90 for 3
+	// seen enough
+}
+
 // book.go: the copy goes on at another replica behind its last update.
 func TestWatchBookGoesOnAtAnotherReplica(t *testing.T) {
 	g := startGroup(t, options{replicas: 3})

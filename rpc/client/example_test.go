@@ -52,6 +52,33 @@ func Example() {
 	// available 4000000 locked 6000000
 }
 
+// A stream sends groups without waiting. Their receipts come back in order, each once.
+func ExampleSession_Stream() {
+	ctx := context.Background()
+	endpoints, stop := serve() // a replica in this process; yours are those of a cluster
+	defer stop()
+	c, err := client.New(client.Config{Endpoints: endpoints})
+	check(err)
+	defer func() { check(c.Close()) }()
+	session, err := c.OpenSession(ctx, "sequencer")
+	check(err)
+
+	stream := session.Stream(ctx, client.StreamConfig{}, func(r client.Result) {
+		for _, receipt := range r.Receipts {
+			for _, fill := range receipt.GetFills() {
+				fmt.Println("traded", fill.GetSize(), "at", fill.GetPrice())
+			}
+		}
+	})
+	check(stream.Send(ctx, setup())) // a market and two accounts
+	check(stream.Send(ctx, []command.Transition{ask(101, 2, 1), ask(102, 5, 2)}))
+	check(stream.Send(ctx, []command.Transition{bid(102, 3, 1)}))
+	check(stream.Close(ctx)) // waits for all receipts
+	// Output:
+	// traded 2 at 101
+	// traded 1 at 102
+}
+
 func check(err error) {
 	if err != nil {
 		panic(err)

@@ -337,6 +337,11 @@ func TestHTTPReads(t *testing.T) {
 		{"/v1/markets", `"tick":"1"`, `"more":true`},
 		{"/v1/markets?after=1", `"markets":[]`, ""},
 		{"/v1/markets/1/depth?levels=1", `"price":"12"`, `"price":"11"`},
+		{"/v1/markets/1/best", `"price":"12"`, `"price":"11"`},
+		{"/v1/markets/1/orders?limit=1", `"clientOrderId":"73"`, `"clientOrderId":"72"`},
+		{"/v1/markets/1/trades?limit=5", `"position"`, ""},
+		{"/v1/markets/1/candles?intervalMs=5000", `"position"`, ""},
+		{"/v1/accounts/1/fills?market=1", `"position"`, ""},
 		{"/v1/accounts/1", `"id":"1"`, ""},
 		{"/v1/addresses/" + address + "/account", `"id":"1"`, ""},
 		{"/v1/accounts/1/balances", `"locked"`, ""},
@@ -351,6 +356,7 @@ func TestHTTPReads(t *testing.T) {
 	for path, status := range map[string]int{
 		"/v1/markets/9": 404, "/v1/accounts/9": 404, "/v1/accounts/9/orders": 404, "/v1/nothing": 501,
 		"/v1/addresses/" + address + "0/account": 400, "/v1/addresses/0x" + strings.Repeat("9", 40) + "/account": 404,
+		"/v1/markets/9/trades": 404, "/v1/accounts/9/fills": 404, "/v1/markets/1/candles?intervalMs=5": 400,
 		"/v1/markets?limit=1001": 400, "/v1/markets/one": 400, "/v1/markets?read.consistency=NEW": 400,
 	} {
 		if a := s.get(path); a.status != status || !json.Valid([]byte(a.body)) {

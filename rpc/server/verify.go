@@ -103,7 +103,11 @@ func prove(src source, keys [][]byte, r *pb.KeyRange) (*pb.Proof, error) {
 		if err := boundedRange(src.view, r); err != nil {
 			return nil, err
 		}
-		p, err := src.view.ProveRange(r.GetFrom(), r.GetTo())
+		to := r.GetTo()
+		if len(to) == 0 {
+			to = nil // without end, also if the request spells the empty field out
+		}
+		p, err := src.view.ProveRange(r.GetFrom(), to)
 		return proofProto(pb.ProofKind_PROOF_KIND_RANGE, src.position, p, r.GetFrom(), r.GetTo()), err
 	}
 	if len(keys) == 1 {

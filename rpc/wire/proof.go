@@ -69,6 +69,14 @@ func CheckProof(root [32]byte, p *pb.Proof) ([]Record, error) {
 	}
 }
 
+// ProofRange returns the range that a proof is about; nil if it is no range proof.
+func ProofRange(p *pb.Proof) *pb.KeyRange {
+	if keys := p.GetKeys(); p.GetKind() == pb.ProofKind_PROOF_KIND_RANGE && len(keys) == 2 {
+		return &pb.KeyRange{From: keys[0], To: keys[1]}
+	}
+	return nil
+}
+
 func records(kvs []tree.KV, present func(tree.KV) bool) []Record {
 	out := make([]Record, len(kvs))
 	for i, kv := range kvs {

@@ -14,36 +14,22 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor/record"
 )
 
 // ErrNotAnchored means that the contract does not hold the batch at the asked level.
 var ErrNotAnchored = errors.New("anchor: batch is not on L1 at this level")
 
 // Level says how settled a fact is on L1.
-type Level uint8
+type Level = record.Level
 
 // Levels, from the weakest to the strongest.
 const (
-	None Level = iota
-	Latest
-	Safe
-	Finalized
+	None      = record.None
+	Latest    = record.Latest
+	Safe      = record.Safe
+	Finalized = record.Finalized
 )
-
-// String names the level as JSON-RPC does.
-func (l Level) String() string {
-	switch l {
-	case None:
-		return "none"
-	case Latest:
-		return "latest"
-	case Safe:
-		return "safe"
-	case Finalized:
-		return "finalized"
-	}
-	return fmt.Sprintf("level %d", uint8(l))
-}
 
 // Config says which contract to read and where.
 type Config struct {
@@ -54,17 +40,7 @@ type Config struct {
 }
 
 // Batch is L1's record of one batch at one level.
-type Batch struct {
-	Number      uint64
-	HeaderHash  [32]byte
-	PostRoot    [32]byte
-	Lineage     [16]byte // the contract's lineage at this block; an older batch may belong to an earlier one
-	Verified    bool     // the contract accepted a verification; which verifier it used depends on the contract
-	Level       Level
-	BlockNumber uint64 // the L1 block that was read
-	BlockHash   [32]byte
-	BlockTimeMs int64
-}
+type Batch = record.Batch
 
 // Head is the contract's state at one level.
 type Head struct {
