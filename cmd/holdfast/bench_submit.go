@@ -45,6 +45,7 @@ type benchFlags struct {
 	seed     uint64
 	accounts int
 	markets  int
+	watchers int
 	setup    bool
 	start    startFlags
 }
@@ -68,6 +69,7 @@ of the halt and how to end it.`,
 	c.Flags().IntVar(&f.rate, "rate", 0, "most transitions per second of all clients together; 0 for no limit")
 	f.registerLoad(c)
 	c.Flags().BoolVar(&f.setup, "setup", true, "import assets, markets and accounts first")
+	c.Flags().IntVar(&f.watchers, "watchers", 0, "clients that watch the book of market 1, at all replicas in turn; measures a change's way from acknowledgement to watcher")
 	f.start.register(c)
 	return c
 }
@@ -95,8 +97,8 @@ func (f *benchFlags) validate() error {
 		return usage("--clients must be at least 1, and --connections 1 to --clients")
 	case f.group < 1 || f.group > 2048 || f.window < 1:
 		return usage("--group must be 1 to 2048 and --window at least 1")
-	case f.duration <= 0 || f.warmup < 0 || f.rate < 0:
-		return usage("--duration must be positive, --warmup and --rate not negative")
+	case f.duration <= 0 || f.warmup < 0 || f.rate < 0 || f.watchers < 0:
+		return usage("--duration must be positive, --warmup, --rate and --watchers not negative")
 	}
 	return f.start.validate()
 }
@@ -118,6 +120,7 @@ type benchReport struct {
 	Reconnects           int          `json:"reconnects"`
 	Started              *benchRig    `json:"started,omitempty"` // the cluster that --replicas started
 	CPU                  *cpuPerShare `json:"cpu_us_per_transition,omitempty"`
+	Watch                *watchReport `json:"watch,omitempty"`
 }
 
 type percentiles struct {
@@ -127,9 +130,18 @@ type percentiles struct {
 	Max float64 `json:"max"`
 }
 
+func percentilesOf(h *latency.Histogram) percentiles {
+	return percentiles{P50: h.Percentile(50), P90: h.Percentile(90), P99: h.Percentile(99), Max: h.Percentile(100)}
+}
+
+func (p percentiles) String() string {
+	return fmt.Sprintf("%.2f / %.2f / %.2f / %.2f ms", p.P50, p.P90, p.P99, p.Max)
+}
+
 // tally counts the results of one client. One goroutine writes it, and others may read the counters.
 type tally struct {
 	measuring          *atomic.Bool // if nil, all results count
+	audience           *audience
 	accepted, rejected atomic.Uint64
 	latencies          latency.Histogram // only for the writer until it has ended
 }
@@ -137,6 +149,9 @@ type tally struct {
 func (t *tally) add(r client.Result) { t.count(r.Latency, r.Receipts...) }
 
 func (t *tally) count(took time.Duration, receipts ...*pb.Receipt) {
+	if len(receipts) > 0 {
+		t.audience.acknowledged(receipts[0].GetIndex())
+	}
 	if t.measuring != nil && !t.measuring.Load() {
 		return
 	}
@@ -191,8 +206,12 @@ func (r *benchReport) table(w io.Writer) {
 	row(w, "acknowledged", r.Acknowledged, fmt.Sprintf("%.0f/s", r.TransitionsPerSecond))
 	row(w, "accepted", r.Accepted)
 	row(w, "rejected", r.Rejected)
-	row(w, "latency p50/p90/p99/max", fmt.Sprintf("%.2f / %.2f / %.2f / %.2f ms", r.Latency.P50, r.Latency.P90, r.Latency.P99, r.Latency.Max))
+	row(w, "latency p50/p90/p99/max", r.Latency)
 	row(w, "reconnects", r.Reconnects)
+	if x := r.Watch; x != nil {
+		row(w, "watchers", x.Watchers, fmt.Sprintf("%d updates, %d times too slow", x.Updates, x.TooSlow))
+		row(w, "acknowledgement to watcher", x.Delay)
+	}
 	if s := r.Started; s != nil {
 		row(w, "cluster", fmt.Sprintf("%d replicas as processes, log store %s, executor %s", s.Replicas, s.LogStore, s.Executor))
 		row(w, "fdatasync, round trip", fmt.Sprintf("%.3f, %.3f ms", s.FdatasyncMs, s.RoundTripMs),
@@ -286,19 +305,26 @@ func (b *bench) submitAll(ctx context.Context, ts []command.Transition) error {
 // run makes all clients submit, and returns the report.
 func (b *bench) run(ctx context.Context, flows []*workload.Market) (*benchReport, error) {
 	var measuring atomic.Bool
+	watchers, err := b.watch(ctx, &measuring)
+	if err != nil {
+		return nil, err
+	}
 	tallies := make([]*tally, len(flows))
 	for i := range tallies {
-		tallies[i] = &tally{measuring: &measuring}
+		tallies[i] = &tally{measuring: &measuring, audience: watchers}
 	}
 	var s *stage
-	err := b.untilHalted(ctx, tallies, func(ctx context.Context) (err error) {
+	err = b.untilHalted(ctx, tallies, func(ctx context.Context) (err error) {
 		s, err = b.load(ctx, flows, &measuring, tallies)
 		return err
 	})
-	if err = errors.Join(err, b.rig.again()); err != nil {
+	watched, watchErr := watchers.end()
+	if err = errors.Join(err, watchErr, b.rig.again()); err != nil {
 		return nil, err
 	}
-	return b.report(s, tallies), nil
+	report := b.report(s, tallies)
+	report.Watch = watched
+	return report, nil
 }
 
 // load submits all flows until their time is over, and waits for all answers.
@@ -368,7 +394,7 @@ func (b *bench) report(s *stage, tallies []*tally) *benchReport {
 	r := &benchReport{
 		Mode: f.mode, Clients: f.clients, Connections: f.conns, Group: f.group, Window: f.window, Seed: f.seed,
 		Seconds: s.took.Seconds(), Acknowledged: s.accepted + s.rejected, Accepted: s.accepted, Rejected: s.rejected,
-		Latency: percentiles{P50: all.Percentile(50), P90: all.Percentile(90), P99: all.Percentile(99), Max: all.Percentile(100)},
+		Latency: percentilesOf(&all),
 		Started: b.rig.report(), CPU: s.cpu,
 	}
 	if f.mode == modeUnary {

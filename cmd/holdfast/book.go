@@ -24,8 +24,8 @@ import (
 // Order books are compared by their roots: on L1, in the archive and in files.
 
 func newBook(a *app) *cobra.Command {
-	return group("book", "Export an order book, check one for a new cluster, or put it into the archive",
-		newBookExport(a), newBookCheck(a), newBookArchive(a))
+	return showsBook(a, group("book MARKET", "Show a market's book; export all books, check them for a new cluster, or archive them",
+		newBookExport(a), newBookCheck(a), newBookArchive(a)))
 }
 
 // bookDocument summarizes a book.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/big"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +37,7 @@ type wallet struct {
 	client   *layer1.Client
 	contract *layer1.Contract
 	signer   layer1.Signer
+	lineage  [16]byte // of the cluster that anchors in the contract; zeros before the first one
 }
 
 // covers converts listed units to the token's smallest units, and checks that the account has that amount.
@@ -74,7 +76,7 @@ func (f *walletFlags) run(ctx context.Context, a *app, fn func(ctx context.Conte
 		if role := anchors(now, signer.Address()); role != "" {
 			return usage("--key-file is the %s's key, whose nonces are the cluster's: use an account of your own", role)
 		}
-		return fn(ctx, &wallet{client, c, signer})
+		return fn(ctx, &wallet{client, c, signer, now.State.Lineage})
 	})
 }
 
@@ -94,10 +96,12 @@ func newDeposit(a *app) *cobra.Command {
 	var w walletFlags
 	var asset uint32
 	var account string
+	var wait time.Duration
 	c := &cobra.Command{
 		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: exactArgs("AMOUNT"),
 		Long: "Deposit sends AMOUNT, in the asset's listed units, to the contract's queue. The cluster credits it to the account\n" +
-			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).",
+			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).\n" +
+			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address opens one.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			units, err := strconv.ParseUint(args[0], 10, 64)
 			if err != nil || units == 0 {
@@ -114,17 +118,20 @@ func newDeposit(a *app) *cobra.Command {
 				if account == "" {
 					to = x.signer.Address()
 				}
-				return a.deposit(ctx, x, asset, units, to)
+				return a.deposit(ctx, x, asset, units, to, func() (*uint64, string) {
+					return a.depositAccount(cmd.Context(), addressText(to), x.lineage, wait) // beyond the time limit of L1
+				})
 			})
 		},
 	}
 	w.add(c)
 	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
 	c.Flags().StringVar(&account, "account", "", "address to credit; by default the key's own")
+	c.Flags().DurationVar(&wait, "wait-account", 0, "how long to wait for a first deposit to open its account")
 	return c
 }
 
-func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64, to [20]byte) error {
+func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string)) error {
 	token, err := x.contract.Token(ctx, asset, layer1.Latest)
 	if err != nil {
 		return err
@@ -150,11 +157,15 @@ func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64
 		return err
 	}
 	doc := map[string]any{"index": index, "block": receipt.Block, "transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "account": addressText(to)}
+	a.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
+	var accountText string
+	doc["account_id"], accountText = account()
 	return a.print(doc, func(w io.Writer) {
 		row(w, "deposit", index)
 		row(w, "L1 block", receipt.Block)
 		row(w, "transaction", doc["transaction"])
 		row(w, "credited to", addressText(to)+", once the block is finalized or as deep as risk.deposit_depth")
+		row(w, "account", accountText)
 	})
 }
 

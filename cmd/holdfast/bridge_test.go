@@ -108,7 +108,7 @@ func TestBridgeByCommand(t *testing.T) {
 	x.refused(t, exitUsage, "whole number of listed units", x.on(x.trader, "deposit", "0.5", "--asset", "1")...)
 	x.refused(t, exitUsage, "submitter's key", x.on(x.keys[0], "deposit", "1000", "--asset", "1")...)
 	x.refused(t, exitFailed, "nothing was sent", x.on(x.trader, "deposit", "18000000000000000000", "--asset", "1")...)
-	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1")...); d["index"].(float64) != 0 {
+	if d := mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1", "--wait-account", "3m")...); d["index"].(float64) != 0 || d["account_id"] != float64(1<<32) {
 		t.Errorf("%v", d)
 	}
 	mustRun(t, x.on(x.owner, "contract", "deposits", "close", "--asset", "1")...)
@@ -117,6 +117,7 @@ func TestBridgeByCommand(t *testing.T) {
 	x.withdraw(t, 400)
 	x.refused(t, exitNotFound, "9", "withdrawals", "prove", "9", "--endpoints", x.endpoint)
 	x.withdrawn(t, 0, "proven", "finalized")
+	x.provedRanges(t)
 	listed := mustRun(t, "withdrawals", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)
 	if w := listed[0].(map[string]any); len(listed) != 1 || w["amount"].(float64) != 400 {
 		t.Fatalf("%v", listed)
@@ -135,6 +136,21 @@ func TestBridgeByCommand(t *testing.T) {
 
 	x.rollBack(t)
 	x.forgotten(t)
+}
+
+// provedRanges checks ranges and a best price against L1, from a file and directly.
+func (x *bridging) provedRanges(t *testing.T) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "proof")
+	for name, count := range map[string]int{"balances/4294967296": 1, "best/1/bid": 0, "range/08/": 1} {
+		mustRun(t, "prove", name, "--at", "committed", "--proof-out", file, "--endpoints", x.endpoint)
+		for how, what := range map[string]string{"proof": file, "record": name} {
+			v := mustRun(t, "verify", how, what, "--l1", x.chain.URL(), "--contract", x.contract, "--endpoints", x.endpoint)
+			if len(v["records"].([]any)) != count || v["range"] == nil {
+				t.Errorf("%s: %v", name, v)
+			}
+		}
+	}
 }
 
 // forgotten waits until no replica keeps the first withdrawal's batch: the list still names it, and its proof comes from the

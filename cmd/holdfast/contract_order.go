@@ -41,7 +41,7 @@ func (f *orderFlags) start(ctx context.Context, a *app, fn func(ctx context.Cont
 		if role := anchors(now, signer.Address()); role != "" && !f.dry {
 			a.progress("warning: the cluster also sends from this account, as the %s, and this order may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
 		}
-		return fn(ctx, &wallet{l1, c, signer}, now)
+		return fn(ctx, &wallet{client: l1, contract: c, signer: signer}, now)
 	})
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 func newMarket(a *app) *cobra.Command {
-	return group("market", "Create a market, change it, or show it with its best prices", newMarketCreate(a), newMarketUpdate(a), newMarketShow(a))
+	return group("market", "Create, change, list or show markets", newMarketCreate(a), newMarketUpdate(a), newMarketList(a), newMarketShow(a), newMarketCandles(a))
 }
 
 func marketFlags(c *cobra.Command, t *command.Transition) {
@@ -81,6 +81,32 @@ func newMarketUpdate(a *app) *cobra.Command {
 	return c
 }
 
+func newMarketList(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List all markets with their rules", Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			all, req := &pb.ListMarketsResponse{More: true}, &pb.ListMarketsRequest{Limit: fullPage}
+			for all.GetMore() {
+				page, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
+				if err != nil {
+					return err
+				}
+				for _, m := range page.GetMarkets() {
+					all.Markets, req.After = append(all.Markets, m), m.GetId()
+				}
+				all.Position, all.More = page.GetPosition(), page.GetMore()
+			}
+			return a.print(document(all), func(w io.Writer) {
+				row(w, "MARKET", "BASE", "QUOTE", "TICK", "LOT", "MAKER FEE", "TAKER FEE", "STATUS")
+				for _, m := range all.GetMarkets() {
+					row(w, m.GetId(), m.GetBase(), m.GetQuote(), m.GetTick(), m.GetLot(), m.GetMakerFee(), m.GetTakerFee(),
+						enumName(m.GetStatus().Descriptor(), m.GetStatus().Number()))
+				}
+			})
+		},
+	}
+}
+
 func newMarketShow(a *app) *cobra.Command {
 	var levels uint32
 	c := &cobra.Command{
@@ -116,6 +142,10 @@ func marketTable(w io.Writer, m *pb.Market, depth *pb.GetDepthResponse) {
 	row(w, "lot", m.GetLot())
 	row(w, "fees", strconv.Itoa(int(m.GetMakerFee()))+" maker, "+strconv.Itoa(int(m.GetTakerFee()))+" taker, in millionths")
 	row(w)
+	depthTable(w, depth)
+}
+
+func depthTable(w io.Writer, depth *pb.GetDepthResponse) {
 	row(w, "BID SIZE", "BID", "ASK", "ASK SIZE")
 	bids, asks := depth.GetBids(), depth.GetAsks()
 	for i := range max(len(bids), len(asks)) {
@@ -136,37 +166,6 @@ func marketID(text string) (uint32, error) {
 		return 0, usage("%q is not a market's id", text)
 	}
 	return uint32(n), nil
-}
-
-func newAccount(a *app) *cobra.Command {
-	return &cobra.Command{
-		Use: "account ID", Short: "Show an account's L1 address and balances", Args: exactArgs("ID"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := strconv.ParseUint(args[0], 10, 64)
-			if err != nil {
-				return usage("%q is not an account's id", args[0])
-			}
-			account, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, &pb.GetAccountRequest{Account: id})
-			if err != nil {
-				return err
-			}
-			balances, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: id})
-			if err != nil {
-				return err
-			}
-			doc := document(account)
-			doc["balances"] = document(balances)["balances"]
-			return a.print(doc, func(w io.Writer) {
-				row(w, "account", id)
-				row(w, "L1 address", "0x"+hex.EncodeToString(account.GetAccount().GetAddress()))
-				row(w)
-				row(w, "ASSET", "AVAILABLE", "LOCKED")
-				for _, b := range balances.GetBalances() {
-					row(w, b.GetAsset(), b.GetAvailable(), b.GetLocked())
-				}
-			})
-		},
-	}
 }
 
 func newWithdraw(a *app) *cobra.Command {

@@ -3,15 +3,17 @@ package main
 import (
 	"io"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 func newOrder(a *app) *cobra.Command {
-	return group("order", "Place, change, cancel or show an order", newOrderPlace(a), newOrderAmend(a), newOrderCancel(a), newOrderShow(a))
+	return group("order", "Place, change, cancel, list or show orders", newOrderPlace(a), newOrderAmend(a), newOrderCancel(a), newOrderList(a), newOrderShow(a))
 }
 
 func newOrderPlace(a *app) *cobra.Command {
@@ -36,6 +38,9 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 			if t.Market == 0 || t.Account == 0 {
 				return usage("--market and --account must name the market and the account that trades")
 			}
+			if a.refuseUsed != 0 && (t.ClientID == 0 || a.refuseUsed < time.Second || a.refuseUsed > session.MaxRefuseMs*time.Millisecond) {
+				return usage("--refuse-used needs --client-id, and a time from 1s to 24h")
+			}
 			if !cmd.Flags().Changed("price") {
 				t.Type = command.Market
 			}
@@ -47,6 +52,7 @@ asset for one whole base asset. ` + "`holdfast market show`" + ` shows the small
 	c.Flags().Uint64Var(&t.Account, "account", 0, "the id of the account that trades")
 	c.Flags().Uint64Var(&t.Price, "price", 0, "limit price; without it the order takes the best prices at once")
 	c.Flags().Uint64Var(&t.ClientID, "client-id", 0, "your own id for the order, unique among the account's resting orders")
+	c.Flags().DurationVar(&a.refuseUsed, "refuse-used", 0, "refuse the client id for this long, also after a fill, so that repeating the command cannot trade twice")
 	c.Flags().Var(choice[command.TIF]{&t.TIF, []command.TIF{command.GTC, command.IOC, command.FOK, command.PostOnly}}, "tif",
 		"the part that does not trade at once: gtc leaves it in the book, ioc drops it, fok trades all or nothing, post_only never trades at once")
 	selfTradeFlag(c, &t.STP)
@@ -123,6 +129,48 @@ func newOrderCancel(a *app) *cobra.Command {
 	c.Flags().BoolVar(&all, "all", false, "all resting orders of the account")
 	c.Flags().Uint32Var(&t.Market, "market", 0, "with --all: only the orders of this market")
 	return c
+}
+
+func newOrderList(a *app) *cobra.Command {
+	var account string
+	var market uint32
+	c := &cobra.Command{
+		Use: "list", Short: "List an account's resting orders, oldest first", Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if account == "" {
+				return usage("--account must name the owner; `holdfast book MARKET --by-order` shows a market's orders")
+			}
+			found, err := a.findAccount(cmd.Context(), account)
+			if err != nil {
+				return err
+			}
+			all, req := &pb.ListOrdersResponse{More: true}, &pb.ListOrdersRequest{Account: found.GetAccount().GetId(), Limit: fullPage}
+			for all.GetMore() {
+				page, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.ListOrders, req)
+				if err != nil {
+					return err
+				}
+				for _, o := range page.GetOrders() {
+					if req.After = o.GetId(); market == 0 || o.GetMarket() == market {
+						all.Orders = append(all.Orders, o)
+					}
+				}
+				all.Position, all.More = page.GetPosition(), page.GetMore()
+			}
+			return a.print(document(all), func(w io.Writer) { ordersTable(w, all.GetOrders()) })
+		},
+	}
+	c.Flags().StringVar(&account, "account", "", "the owner, by id or L1 address")
+	c.Flags().Uint32Var(&market, "market", 0, "only the orders of this market")
+	return c
+}
+
+func ordersTable(w io.Writer, orders []*pb.Order) {
+	row(w, "ORDER", "MARKET", "SIDE", "PRICE", "REMAINING", "ACCOUNT", "CLIENT ID")
+	for _, o := range orders {
+		side := enumName(o.GetSide().Descriptor(), o.GetSide().Number())
+		row(w, o.GetId(), o.GetMarket(), side, o.GetPrice(), o.GetRemaining(), o.GetAccount(), dashZero(o.GetClientOrderId()))
+	}
 }
 
 func newOrderShow(a *app) *cobra.Command {

@@ -48,23 +48,17 @@ func newProve(a *app) *cobra.Command {
 		Use: "prove RECORD...", Short: "Get a proof that records are, or are not, in a batch's state",
 		Long: "Prove asks a replica for a proof at a head or batch.\n" + recordHelp +
 			"\nWith --proof-out it also writes the proof to a file for `holdfast verify proof`, which checks it against L1.\nA replica's own word is no evidence.",
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return usage("name at least one record\n%s", recordHelp)
-			}
-			return nil
-		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			head, err := at.value()
 			if err != nil {
 				return err
 			}
-			req := &pb.ProveRequest{Head: head, Batch: at.batch}
-			for _, name := range args {
-				key, err := recordKey(name)
-				if err != nil {
-					return err
-				}
+			s, err := selectRecords(args)
+			if err != nil {
+				return err
+			}
+			req := &pb.ProveRequest{Head: head, Batch: at.batch, Range: s.span, FirstOnly: s.firstOnly}
+			for _, key := range s.keys {
 				req.Keys = append(req.Keys, &pb.RecordKey{Record: &pb.RecordKey_Raw{Raw: key}})
 			}
 			return a.prove(cmd.Context(), req, file)
@@ -86,6 +80,7 @@ func (a *app) prove(ctx context.Context, req *pb.ProveRequest, file string) erro
 		return fmt.Errorf("%w under the root it came with: %w", client.ErrProofFailed, err)
 	}
 	if file != "" {
+		p.Version = wire.ProofVersion // an older replica states none
 		b, err := protojson.MarshalOptions{Multiline: true}.Marshal(p)
 		if err != nil {
 			return fmt.Errorf("encode proof: %w", err)
@@ -94,11 +89,13 @@ func (a *app) prove(ctx context.Context, req *pb.ProveRequest, file string) erro
 			return fmt.Errorf("write proof: %w", err)
 		}
 	}
-	return a.print(document(resp), func(w io.Writer) {
+	doc := document(resp)
+	doc["records"] = recordDocuments(records)
+	return a.print(doc, func(w io.Writer) {
 		row(w, "batch", p.GetBatch())
 		row(w, "root", hex.EncodeToString(p.GetRoot()))
 		row(w, "proof", fmt.Sprintf("%d bytes", len(p.GetEncoding())))
-		recordsTable(w, records)
+		recordsTable(w, wire.ProofRange(p), records)
 		if file != "" {
 			row(w, "written to", file)
 		}
@@ -106,12 +103,33 @@ func (a *app) prove(ctx context.Context, req *pb.ProveRequest, file string) erro
 	})
 }
 
-func recordsTable(w io.Writer, records []wire.Record) {
+// recordDocument is the JSON of a proved record.
+type recordDocument struct {
+	Key     string `json:"key"`
+	Name    string `json:"name"`
+	Present bool   `json:"present"`
+	Value   string `json:"value"`
+}
+
+func recordDocuments(records []wire.Record) []recordDocument {
+	docs := make([]recordDocument, len(records))
+	for i, r := range records {
+		docs[i] = recordDocument{hex.EncodeToString(r.Key), state.KeyName(r.Key), r.Present, hex.EncodeToString(r.Value)}
+	}
+	return docs
+}
+
+// recordsTable prints what a proof shows. span is nil for a proof of single keys.
+func recordsTable(w io.Writer, span *pb.KeyRange, records []wire.Record) {
+	if span != nil {
+		rangeTable(w, span, records)
+	}
 	for _, r := range records {
 		if r.Present {
 			row(w, "present", describeRecord(r.Key, r.Value))
 		} else {
 			row(w, "absent", state.KeyName(r.Key))
 		}
+		row(w, "  key", hex.EncodeToString(r.Key))
 	}
 }

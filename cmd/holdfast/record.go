@@ -13,7 +13,12 @@ import (
 // recordHelp explains how a RECORD is written on the command line.
 const recordHelp = `A RECORD is one of
   asset/ID  market/ID  account/ID  balance/ACCOUNT/ASSET
-  order/MARKET/bid|ask/PRICE/ID  raw/HEX`
+  order/MARKET/bid|ask/PRICE/ID  raw/HEX
+or, alone, a range, whose proof also shows that it has no other records:
+  balances/ACCOUNT     all balances of an account
+  book/MARKET/bid|ask  all orders of one side
+  best/MARKET/bid|ask  the best order of one side, and so the best price
+  range/HEX/HEX        from a key up to, and without, a higher one; an empty one is no bound`
 
 // recordKey returns the raw key of a record that the command line names.
 func recordKey(name string) ([]byte, error) {
@@ -59,7 +64,7 @@ func recordKey(name string) ([]byte, error) {
 		return state.AppendAccountKey(nil, n[0]), nil
 	case kind == "balance" && len(n) == 2:
 		return state.AppendBalanceKey(nil, n[0], uint32(n[1])), nil
-	case kind == "order" && len(n) == 3:
+	case kind == "order" && len(parts) == 5:
 		return state.AppendOrderKey(nil, state.OrderKey{Market: uint32(n[0]), Side: side, Price: n[1], ID: n[2]}), nil
 	default:
 		return bad()

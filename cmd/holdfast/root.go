@@ -28,6 +28,8 @@ type app struct {
 	// credentials is the directory of the client's certificate. It is empty for plaintext.
 	credentials string
 	timeout     time.Duration
+	// refuseUsed is for how long the command's session refuses used client ids.
+	refuseUsed time.Duration
 	// asked is set once the command has asked the endpoints. Copies of the app share it.
 	asked *bool
 
@@ -89,12 +91,12 @@ type part struct {
 func parts(a *app) []part {
 	return []part{
 		{"Run a cluster", []*cobra.Command{
-			newInit(a), newBook(a), newConfig(a), newTLS(a), newNode(a), newExecutor(a), newProveWorker(a), newDevnet(a),
+			newInit(a), newConfig(a), newTLS(a), newNode(a), newExecutor(a), newProveWorker(a), newDevnet(a),
 		}},
 		{"See how it is", []*cobra.Command{
 			newStatus(a), newTop(a), newDoctor(a), newConsistency(a), newVerify(a), newProve(a), newFinality(a), newBatch(a), newAudit(a), newVersion(a),
 		}},
-		{"Trade", []*cobra.Command{newMarket(a), newOrder(a), newAccount(a), newWithdraw(a)}},
+		{"Trade", []*cobra.Command{newMarket(a), newOrder(a), newBook(a), newTrades(a), newAccount(a), newBalances(a), newWithdraw(a)}},
 		{"Operate it", []*cobra.Command{
 			newMembers(a), newLeader(a), newSessions(a), newUpgrade(a), newHalt(a), newResume(a), newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),
 		}},
@@ -189,7 +191,7 @@ func (a *app) client(l1 client.AnchorReader) (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := client.New(client.Config{Endpoints: a.endpoints, DialOptions: dial, L1: l1, TryTimeout: max(a.timeout/3, time.Second)})
+	c, err := client.New(client.Config{Endpoints: a.endpoints, DialOptions: dial, L1: l1, TryTimeout: max(a.timeout/3, time.Second), RefuseUsedIDs: a.refuseUsed})
 	if err != nil {
 		return nil, usage("%v; give --endpoints host:port", err)
 	}

@@ -73,6 +73,8 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	defer cancel()
 	_ = session.Close(closing) // if this fails, the session expires
 	switch {
+	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
+		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id", s.what, r.GetCodeName(), r.GetOrderId())
 	case r != nil && !client.Accepted(r):
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())
 	case r != nil && err != nil:

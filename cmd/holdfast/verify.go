@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
@@ -72,16 +73,9 @@ func newVerifyRecord(a *app) *cobra.Command {
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
 		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return usage("name at least one record\n%s", recordHelp)
-			}
-			var keys [][]byte
-			for _, name := range args {
-				key, err := recordKey(name)
-				if err != nil {
-					return err
-				}
-				keys = append(keys, key)
+			s, err := selectRecords(args)
+			if err != nil {
+				return err
 			}
 			head, err := at.value()
 			if err != nil {
@@ -93,7 +87,7 @@ func newVerifyRecord(a *app) *cobra.Command {
 			}
 			defer reader.Close()
 			return a.withClient(cmd.Context(), reader, func(ctx context.Context, c *client.Client) error {
-				v, err := c.Prove(ctx, client.At{Head: head, Batch: at.batch}, level, keys...)
+				v, err := s.verify(ctx, c, client.At{Head: head, Batch: at.batch}, level)
 				if err != nil {
 					return err
 				}
@@ -104,6 +98,18 @@ func newVerifyRecord(a *app) *cobra.Command {
 	at.add(c, "committed")
 	l1.add(c)
 	return c
+}
+
+// verify gets a proof of the selection, and checks it against L1.
+func (s selection) verify(ctx context.Context, c *client.Client, at client.At, level anchor.Level) (*client.Verified, error) {
+	switch {
+	case s.firstOnly:
+		return c.ProveFirst(ctx, at, level, s.span.GetFrom(), s.span.GetTo())
+	case s.span != nil:
+		return c.ProveRange(ctx, at, level, s.span.GetFrom(), s.span.GetTo())
+	default:
+		return c.Prove(ctx, at, level, s.keys...)
+	}
 }
 
 // maxProofFile is above the size of the largest proof that a replica gives.
@@ -121,6 +127,9 @@ func newVerifyProof(a *app) *cobra.Command {
 			p := &pb.Proof{}
 			if err = protojson.Unmarshal(b, p); err != nil {
 				return usage("%s is not a proof that `holdfast prove --proof-out` wrote: %v", args[0], err)
+			}
+			if p.GetVersion() > wire.ProofVersion {
+				return usage("%s has version %d, and this program reads version %d; use a newer holdfast", args[0], p.GetVersion(), wire.ProofVersion)
 			}
 			reader, level, err := l1.open()
 			if err != nil {
@@ -141,24 +150,15 @@ func newVerifyProof(a *app) *cobra.Command {
 }
 
 func (a *app) printVerified(v *client.Verified) error {
-	type record struct {
-		Key     string `json:"key"`
-		Present bool   `json:"present"`
-		Value   string `json:"value"`
-	}
-	doc := struct {
-		Verified bool           `json:"verified"`
-		Anchor   map[string]any `json:"anchor"`
-		Records  []record       `json:"records"`
-	}{Verified: true, Anchor: anchorDocument(v.Anchor)}
-	for _, r := range v.Records {
-		doc.Records = append(doc.Records, record{hex.EncodeToString(r.Key), r.Present, hex.EncodeToString(r.Value)})
+	doc := map[string]any{"verified": true, "anchor": anchorDocument(v.Anchor), "records": recordDocuments(v.Records)}
+	if v.Range != nil {
+		doc["range"] = document(v.Range)
 	}
 	return a.print(doc, func(w io.Writer) {
 		row(w, "verified against L1", fmt.Sprintf("block %d (%s)", v.Anchor.BlockNumber, v.Anchor.Level))
 		row(w, "batch", v.Anchor.Number)
 		row(w, "root on L1", hex.EncodeToString(v.Anchor.PostRoot[:]))
-		recordsTable(w, v.Records)
+		recordsTable(w, v.Range, v.Records)
 	})
 }
 

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// findAccount reads the account that a command line names by its id or by its L1 address.
+func (a *app) findAccount(ctx context.Context, name string) (*pb.GetAccountResponse, error) {
+	req := &pb.GetAccountRequest{}
+	var err error
+	if strings.HasPrefix(name, "0x") {
+		req.Address = name
+		if err = addressFlag("the account", name, new([20]byte)); err != nil {
+			return nil, err
+		}
+	} else if req.Account, err = strconv.ParseUint(name, 10, 64); err != nil {
+		return nil, usage("%q is neither an account's id nor an L1 address (0x and 40 hexadecimal digits)", name)
+	}
+	return ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
+}
+
+func (a *app) balancesOf(ctx context.Context, account uint64) (*pb.ListBalancesResponse, error) {
+	return ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: account})
+}
+
+func newAccount(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "account ID|ADDRESS", Short: "Show an account's id, L1 address and balances", Args: exactArgs("ID|ADDRESS"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			found, err := a.findAccount(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			balances, err := a.balancesOf(cmd.Context(), found.GetAccount().GetId())
+			if err != nil {
+				return err
+			}
+			doc := document(found)
+			doc["balances"] = document(balances)["balances"]
+			return a.print(doc, func(w io.Writer) {
+				row(w, "account", found.GetAccount().GetId())
+				row(w, "L1 address", "0x"+hex.EncodeToString(found.GetAccount().GetAddress()))
+				row(w)
+				balancesTable(w, balances)
+			})
+		},
+	}
+}
+
+func newBalances(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "balances ID|ADDRESS", Short: "Show an account's balances; account 0 has the fees", Args: exactArgs("ID|ADDRESS"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			id := state.FeeAccount // it has balances, and no record of an account
+			if args[0] != "0" {
+				found, err := a.findAccount(cmd.Context(), args[0])
+				if err != nil {
+					return err
+				}
+				id = found.GetAccount().GetId()
+			}
+			balances, err := a.balancesOf(cmd.Context(), id)
+			if err != nil {
+				return err
+			}
+			return a.print(document(balances), func(w io.Writer) { balancesTable(w, balances) })
+		},
+	}
+}
+
+func balancesTable(w io.Writer, balances *pb.ListBalancesResponse) {
+	row(w, "ASSET", "AVAILABLE", "LOCKED")
+	for _, b := range balances.GetBalances() {
+		row(w, b.GetAsset(), b.GetAvailable(), b.GetLocked())
+	}
+}
