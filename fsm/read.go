@@ -28,6 +28,7 @@ type Status struct {
 	ClockMs        int64              // log time, which never moves back
 	IntakeHalted   bool
 	Sessions       int
+	Receipts       int      // unacknowledged ones and their fills, of all sessions
 	Deposits       uint64   // entries of the L1 queue that were credited
 	Versions       []uint64 // batches whose version is kept, ascending
 	RetainedBytes  int64    // of payloads
@@ -71,6 +72,7 @@ func (r *replica) status() Status {
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
+		Receipts: r.sessions.Held(),
 		Versions: r.kept, RetainedBytes: r.retainedBytes,
 	}
 }

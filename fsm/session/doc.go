@@ -14,7 +14,7 @@
 //   - All sessions together keep at most MaxHeld receipts and fills. At the bound, a
 //     session with 1,024 unacknowledged receipts gets [WindowFull]. From half of it on,
 //     sessions that were idle for a minute expire at the next seal, those that hold the
-//     most first.
+//     most first. From three times the bound on, each session keeps one receipt.
 //   - Receipts are kept until the client acknowledges them ([Table.Ack]) or the
 //     session expires: after ExpiryMs of log time without a command. The answer
 //     for an acknowledged number is [Acknowledged]. For an expired or closed

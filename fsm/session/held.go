@@ -7,16 +7,21 @@ import (
 
 // A client that acknowledges nothing leaves its receipts to the cluster until its session expires. All sessions together
 // keep a bounded number of receipts and fills. From half of the bound on, idle sessions expire early, those that hold the
-// most first. At the bound, a session gets no more than smallWindow unacknowledged receipts.
+// most first. At the bound, a session gets no more than smallWindow unacknowledged receipts. Many sessions can still add up,
+// so at lastResort times the bound each gets one.
 
 const (
 	smallWindow = 1 << 10
-	// restMs is how long a session is idle before it may expire early: its program may be about to resume it.
-	restMs = 60_000
+	lastResort  = 3
+	// RestMs is how long a session is idle before it may expire early: its program may be about to resume it.
+	RestMs = 60_000
 )
 
 // weight is what a receipt counts for.
 func (s *stored) weight() int { return 1 + len(s.Fills) }
+
+// Held returns how many receipts and fills all sessions keep.
+func (t *Table) Held() int { return t.held }
 
 // hold changes what a session holds.
 func (t *Table) hold(r *record, n int) {
@@ -29,6 +34,9 @@ func (t *Table) full(r *record) bool {
 	window := uint64(t.limits.MaxInFlight)
 	if t.limits.MaxHeld > 0 && t.held >= t.limits.MaxHeld {
 		window = min(window, smallWindow)
+		if t.held >= lastResort*t.limits.MaxHeld {
+			window = 1
+		}
 	}
 	return r.next-r.low > window
 }
@@ -41,7 +49,7 @@ func (t *Table) relieve(nowMs int64) {
 	}
 	var idle []*record
 	for _, r := range t.sessions {
-		if r.held > 0 && nowMs-r.lastMs > restMs {
+		if r.held > 0 && nowMs-r.lastMs > RestMs {
 			idle = append(idle, r)
 		}
 	}

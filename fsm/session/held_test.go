@@ -12,7 +12,7 @@ import (
 // sessions expire early, the largest first. A table that was loaded from a snapshot does the same.
 func TestHeldReceiptsAreBounded(t *testing.T) {
 	const most, minute = 8 << 10, 60_000
-	bounded := session.Limits{MaxInFlight: most, MaxSessions: 8, ExpiryMs: 1 << 40, MaxHeld: most}
+	bounded := session.Limits{MaxInFlight: most, MaxSessions: 200, ExpiryMs: 1 << 40, MaxHeld: most}
 	table := session.New(bounded)
 	next := map[uint64]uint64{}
 	submit := func(id uint64, n, fills int, now int64) (done int) {
@@ -74,5 +74,13 @@ func TestHeldReceiptsAreBounded(t *testing.T) {
 	}
 	if n := submit(steady, 2000, 0, minute+1); n != 2000 {
 		t.Errorf("with room again a session got %d", n)
+	}
+	for nonce := range byte(100) {
+		if submit(open(t, table, 5+nonce, minute+1), 1024, 0, minute+1) == 0 {
+			t.Fatal("a new session got no receipt")
+		}
+	}
+	if table.Held() > 3*most+100 {
+		t.Errorf("a hundred more sessions keep %d receipts", table.Held())
 	}
 }

@@ -65,6 +65,7 @@ type Info struct {
 	Next         uint64 // next sequence number
 	Low          uint64 // newest acknowledged sequence number
 	LastActiveMs int64
+	Held         int // unacknowledged receipts and their fills
 }
 
 // Limits bounds a table. They must be the same on every replica.
@@ -155,7 +156,7 @@ func (t *Table) Info(id uint64) (Info, bool) {
 }
 
 func (r *record) info() Info {
-	return Info{ID: r.id, Owner: r.owner, Next: r.next, Low: r.low, LastActiveMs: r.lastMs}
+	return Info{ID: r.id, Owner: r.owner, Next: r.next, Low: r.low, LastActiveMs: r.lastMs, Held: r.held}
 }
 
 // Each calls fn for each session, beginning at an id, until fn returns false.

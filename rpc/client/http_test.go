@@ -158,6 +158,7 @@ func TestHTTPRefuses(t *testing.T) {
 		{"another page", market, `{"market":9}`, []string{"Origin", "https://elsewhere.example"}, 403, "permission_denied", "elsewhere"},
 		{"another page, by what browsers add", market, `{"market":9}`, []string{"Sec-Fetch-Site", "cross-site"}, 403, "permission_denied", ""},
 		{"compressed", market, `{"market":9}`, []string{"Content-Encoding", "gzip"}, 501, "unimplemented", "gzip"},
+		{"a long list", pb.VerifyService_VerifyProof_FullMethodName, `{"proof":{"keys":[` + strings.Repeat(`"",`, 1e6) + `""]}}`, nil, 400, "invalid_argument", "1000000 commas"},
 		{"a long request", market, strings.Repeat(" ", 2*server.SmallRequest+1), nil, 400, "invalid_argument", "131072"},
 		{
 			"an envelope that claims more", pb.SequencerService_WatchHeads_FullMethodName, "\x00\xff\xff\xff\xff{}",

@@ -5,7 +5,7 @@
 // # Any replica takes any call
 //
 // A replica answers reads itself, as fresh as the caller asked. A follower
-// forwards writes to the leader over one kept connection. It forwards each call
+// forwards writes to the leader over a kept connection. It forwards each call
 // only once: if the call reaches another follower, it fails with NOT_LEADER. So
 // two replicas that take each other for the leader cannot pass a call back and
 // forth. The answer names the leader.
@@ -66,13 +66,16 @@
 //
 // rpc/LIMITS.md has every limit with the answer beyond it. A request is
 // measured before it is decoded (register.go, and package wire for its lists).
-// If a request does not end, or a caller does not read its answers, the server
-// closes the connection (connections.go, and for HTTP limithttp.go). A stream
-// takes no more requests while its caller has thousands of receipts to read.
+// Calls and their bytes count towards one budget (budget.go), over gRPC
+// (calls.go) and over HTTP (http.go). If a caller holds too much, or for too
+// long, the server closes its connection. A stream takes no more requests while
+// its caller has thousands of receipts to read. Identities share the transitions
+// in flight (inflight.go).
 //
 // Proofs and range reads have few places on the processor, in threads that give
-// way to submissions, and their callers take turns (places.go). All watchers of
-// a history together get a quarter of the processor (history.go).
+// way to submissions, and their callers take turns (places.go). Watchers, reads
+// of the open state, long requests and scrapes each get a share of the time
+// (pace.go).
 //
 // # Submissions
 //

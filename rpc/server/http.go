@@ -127,11 +127,10 @@ func (x *Exchange) Write(b []byte) (int, error) {
 	return x.ResponseWriter.Write(b)
 }
 
-// Flush implements http.Flusher. It leaves no deadline, because over HTTP/2 that would end a stream that has no news.
+// Flush implements http.Flusher.
 func (x *Exchange) Flush() {
 	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience))
 	_ = x.control.Flush()
-	x.deadline(x.control.SetWriteDeadline, time.Time{})
 }
 
 // End stops counting the exchange. The handler must call it before it returns.

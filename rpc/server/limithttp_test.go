@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -169,4 +170,33 @@ func TestConnectionsMakeRoom(t *testing.T) {
 	if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("one more: %v", err)
 	}
+}
+
+// Answers that nobody reads count like bodies. Beyond the limit the server closes connections without waiting.
+func TestUnreadAnswersOverHTTPAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const kept = CallerHeldBytes / (bodyCopies * answerBytes)
+		s, answer := &Server{conns: quiet()}, make([]byte, answerBytes)
+		site := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if x, err := s.Begin(w, r); err == nil {
+				defer x.End()
+				_, _ = x.Write(answer)
+			}
+		}))
+		l := make(pipes)
+		go func() { _ = site.Serve(l) }()
+		var open []*closing
+		for range 10 * kept {
+			client, conn := net.Pipe()
+			open = append(open, &closing{Conn: conn})
+			l <- open[len(open)-1]
+			_, _ = io.WriteString(client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+			synctest.Wait()
+		}
+		if open = slices.DeleteFunc(open, func(c *closing) bool { return c.yes.Load() }); len(open) != kept {
+			t.Errorf("%d connections are open, want %d", len(open), kept)
+		}
+		close(l)
+		_ = site.Close()
+	})
 }

@@ -154,6 +154,7 @@ func limitsOf(t *testing.T) []limitRow {
 				return err
 			}))
 		}},
+		{"Open sessions of one owner", table.MaxSessions / 16 * 15, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, trySessionsOfOne(t)},
 		{"Unacknowledged receipts of a session", table.MaxInFlight, "", "sessions.max_in_flight", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
 			t.Helper()
 			return trySession(t, table, n)
@@ -450,7 +451,7 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 // much memory.
 func TestLimits(t *testing.T) {
 	const allocated = 512 << 20
-	rows := limitsOf(t)
+	rows := slices.Concat(limitsOf(t), workLimits(), nameLimits())
 	for _, row := range httpLimitsOf(t) {
 		row.what = "HTTP: " + row.what
 		rows = append(rows, row)
@@ -483,6 +484,10 @@ func TestLimitsPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(pageHead)
 	writeRows(&page, limitsOf(t))
+	page.WriteString(sharesText + workHead)
+	writeRows(&page, workLimits())
+	page.WriteString(namesHead)
+	writeRows(&page, nameLimits())
 	page.WriteString(httpHead)
 	writeRows(&page, httpLimitsOf(t))
 	page.WriteString("\n## Lists, bytes and names of requests\n\n| field | elements | bytes of each |\n| --- | --- | --- |\n")
@@ -529,10 +534,30 @@ Each limit lies above what clients bring. Beyond it the answer is quick, and the
 [rpc/server](server/doc.go), the status of a receipt, or the end of the connection, which frees all that it held. A test
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
-` + "`holdfast bench careless`" + ` watches the memory of three replicas while clients of every careless kind come and go. It draws a chart
-with ` + "`--chart FILE`" + `, and fails if a replica needs more at the end.
+[Figures](../jepsen/FIGURES.md#beside-other-clients) has the latency and the memory of replicas beside careless clients.
 
 ` + tableHead
+
+const sharesText = `
+Beyond the limit of all receipts, each session may still have 1,024, and from three times the limit on, one. An owner that has
+most of them in many sessions gets no further session for a minute.
+
+Beyond a limit of bytes the replica closes the connection that has held the most for the longest time. Fair shares need TLS:
+without identities, limits apply to each host, and each connection has its own turn.
+
+## Shares of the processor
+
+Work beside the order flow waits for its share, and identities take turns. So a crowd slows itself down, and not the orders.
+
+| work | gets |
+| --- | --- |
+| Watches of all kinds | an eighth of the processors; a watcher that had to wait gets its news in one piece |
+| Reads of the open state | the state's lock for an eighth of the time |
+| Proofs and reads of sealed batches | half of the processors, in threads that make way for orders |
+| Reads of L1 and the archive | two calls of each method at a time, in such threads |
+| Snapshots and checkpoints | one at a time, in such threads |
+| Requests above 256 KiB | 31 MB a second |
+`
 
 const httpHead = `
 ## Over HTTP

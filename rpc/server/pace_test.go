@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // watchFor has each caller watch a fill every 10 ms with so many streams. It returns how late each caller got a fill at most.
@@ -94,4 +95,19 @@ func tryScrapes(t *testing.T, n int) (answer string) {
 		answer = inWords("waits", errorIf(time.Since(start) >= time.Second))
 	})
 	return answer
+}
+
+// Long requests wait for their share, even those that are refused. Usual ones never wait.
+func TestLongRequestsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, start := &Server{bulk: newPace(1, bulkShare)}, time.Now()
+		for _, size := range []int{1e6, 1e6, 1e6, receiveWindow} {
+			if got := reason(s.decode(t.Context(), "", &pb.HaltRequest{}, encoded(t, &pb.HaltRequest{}, size))); got != "INVALID" {
+				t.Errorf("%d bytes: %q", size, got)
+			}
+		}
+		if took := time.Since(start); took != 64*time.Millisecond {
+			t.Errorf("the requests took %v, want the share of the first two", took)
+		}
+	})
 }

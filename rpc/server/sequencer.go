@@ -63,6 +63,9 @@ func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest)
 	if err := q.knowsRefusal(req.GetRefuseUsedIdsMs()); err != nil {
 		return nil, err
 	}
+	if err := q.roomForSession(ctx, &open); err != nil {
+		return nil, err
+	}
 	r, err := q.propose(ctx, command.TypeSessionOpen, fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs()))
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -140,5 +141,13 @@ func TestListsAreJoined(t *testing.T) {
 		if err := wire.Unmarshal(b, &pb.VerifyProofRequest{}); err == nil {
 			t.Errorf("%s was taken", name)
 		}
+	}
+}
+
+// A message that occurs a million times takes no memory for each occurrence.
+func TestOccurrencesTakeNoMemory(t *testing.T) {
+	b := bytes.Repeat(protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), nil), 1e6)
+	if allocations := testing.AllocsPerRun(1, func() { _ = wire.Unmarshal(b, &pb.VerifyProofRequest{}) }); allocations > 10 {
+		t.Errorf("%.0f allocations", allocations)
 	}
 }

@@ -1,0 +1,189 @@
+package server
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+const workHead = `
+## Work that an order causes
+
+A batch's cost is 1 for each transition and 4 for each record that it touches. A batch is cut while the most expensive order
+still fits, also in the middle of a request. So an executor repeats each batch within 512 MiB and 5 s of one core
+([figures](../jepsen/FIGURES.md#beside-other-clients)). The cut needs minimum version 2.
+
+` + tableHead
+
+func workLimits() []limitRow {
+	const cutAt = fsm.MaxBatchCost - 4*state.MaxRecords - state.MaxTouched
+	return []limitRow{
+		{"Resting orders that one order trades with", state.MaxTouched, "", "", true, "the rest is dropped", false, trySweep},
+		{"Cost of a batch before its last order", cutAt, "", "", true, "another batch", true, tryBatchCost},
+	}
+}
+
+const namesHead = `
+## Names
+
+Every other text is shown with its control characters escaped: in tables, logs, JSON, metrics and completions.
+
+` + tableHead
+
+func nameLimits() []limitRow {
+	named := func(try func(t *testing.T, name string) string) func(*testing.T, int) string {
+		return func(t *testing.T, n int) string {
+			t.Helper()
+			for _, forged := range []string{"a\nb", "a\x1b[2Jb", "a\u202eb", "a\x00b"} {
+				if try(t, forged) == "" {
+					t.Errorf("%q is taken", forged)
+				}
+			}
+			return try(t, strings.Repeat("a", n))
+		}
+	}
+	return []limitRow{
+		{"Member: a-z and 0-9, with `-` and `.` between them", 63, "bytes", "", false, "INVALID", false, named(func(_ *testing.T, name string) string {
+			return reason(newMemberName("id", name))
+		})},
+		{"Identity: letters and digits, with `-`, `.`, `_` and `@` between them", 128, "bytes", "", false, "no certificate", false, named(func(_ *testing.T, name string) string {
+			return inWords("no certificate", mtls.Identity{Cluster: "c", Kind: mtls.Client, Name: name}.Validate())
+		})},
+		{"Owner of a session: one line of printable text", maxOwner, "bytes", "", false, "INVALID", false, named(func(t *testing.T, name string) string {
+			t.Helper()
+			return reason(newDesk(t).open(name))
+		})},
+	}
+}
+
+// desk is a leader by itself, with the configuration's default limits and the newest version.
+type desk struct {
+	*sequencer
+	t                 *testing.T
+	opened            int
+	session, sequence uint64
+}
+
+func newDesk(t *testing.T) *desk {
+	t.Helper()
+	c := &solo{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
+	t.Cleanup(c.machine.Close)
+	s, err := New(Config{NodeID: "n1", Cluster: c, Machine: c.machine})
+	limits := command.DefaultLimits()
+	limits.Sessions, limits.SessionInFlight = 65_536, 65_536
+	if err == nil {
+		_, err = s.propose(t.Context(), command.TypeGenesis, command.Genesis{
+			Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
+			Limits: limits, TimeMs: 1, MinVersion: fsm.Version,
+		}.Append(nil))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &desk{sequencer: &sequencer{Server: s}, t: t}
+}
+
+func (d *desk) open(owner string) error {
+	d.opened++
+	nonce := [16]byte{byte(d.opened), byte(d.opened >> 8), byte(d.opened >> 16)}
+	resp, err := d.OpenSession(d.t.Context(), &pb.OpenSessionRequest{Nonce: nonce[:], Owner: owner})
+	d.session, d.sequence = resp.GetReference(), 0
+	return err
+}
+
+// trade submits transitions as one group, and returns the last receipt.
+func (d *desk) trade(ts ...command.Transition) (last session.Receipt) {
+	acks, subs := []command.Ack{{Session: d.session, Low: d.sequence}}, make([]command.Submission, len(ts))
+	for i := range ts {
+		d.sequence++
+		subs[i] = command.Submission{Session: d.session, Sequence: d.sequence, Transition: ts[i]}
+	}
+	err := d.cfg.Cluster.SubmitAsync(d.t.Context(), subs, acks, func(o cluster.Outcome) { last = o.Receipts[len(ts)-1] })
+	if err != nil || last.Status != session.Executed || last.Code != state.Accepted {
+		d.t.Fatalf("%s %s: %v", last.Status, last.Code, err)
+	}
+	return last
+}
+
+func tradingDesk(t *testing.T) *desk {
+	t.Helper()
+	d := newDesk(t)
+	if err := d.open("test"); err != nil {
+		t.Fatal(err)
+	}
+	d.trade(bookSetup()...)
+	return d
+}
+
+func bidsOfOneLot(n int) []command.Transition {
+	return slices.Repeat([]command.Transition{{Kind: command.Place, Market: 1, Account: 1, Side: command.Bid, Price: 10, Size: 1}}, n)
+}
+
+func trySweep(t *testing.T, n int) string {
+	t.Helper()
+	d := tradingDesk(t)
+	d.trade(bidsOfOneLot(n)...)
+	r := d.trade(command.Transition{Kind: command.Place, Market: 1, Account: 2, Side: command.Ask, Price: 10, Size: uint64(n)})
+	return inWords("the rest is dropped", errorIf(len(r.Fills) < n && r.Remaining == 0))
+}
+
+// tryBatchCost places orders that cost n together, up to the first cut.
+func tryBatchCost(t *testing.T, n int) string {
+	t.Helper()
+	const each, group = 5, 1000 // an order and its record
+	d := tradingDesk(t)
+	for left := (n - d.cfg.Machine.Status().Open.Cost) / each; left > 0; left -= group {
+		if d.trade(bidsOfOneLot(min(left, group))...).Batch > 1 {
+			return "another batch"
+		}
+	}
+	return ""
+}
+
+// trySessionsOfOne returns a function that has one owner open sessions until it has n. Another owner then still gets one.
+func trySessionsOfOne(t *testing.T) func(*testing.T, int) string {
+	t.Helper()
+	d := newDesk(t)
+	return func(t *testing.T, n int) string {
+		t.Helper()
+		refused := inOneMoment(n-d.opened, func() error { return d.open("leaky") })
+		if refused != nil {
+			if err := d.open("another"); err != nil {
+				t.Errorf("another owner: %v", err)
+			}
+		}
+		return reason(refused)
+	}
+}
+
+// A client that opens a session for each group and acknowledges nothing is stopped at the bound of receipts. Others go on.
+func TestLeakedReceiptsAreBounded(t *testing.T) {
+	d := newDesk(t)
+	subs := make([]command.Submission, wire.MaxGroup)
+	refused := inOneMoment(2*fsm.MaxReceipts/len(subs), func() error {
+		if err := d.open("leaky"); err != nil {
+			return err
+		}
+		for i := range subs {
+			subs[i] = command.Submission{Session: d.session, Sequence: uint64(i + 1), Transition: command.Transition{Kind: command.Cancel, Account: 1, Order: 1}}
+		}
+		return d.cfg.Cluster.SubmitAsync(t.Context(), subs, nil, func(cluster.Outcome) {})
+	})
+	if held := d.cfg.Machine.Status().Receipts; reason(refused) != "SESSION_LIMIT" || held != fsm.MaxReceipts {
+		t.Errorf("%d receipts are kept: %v", held, refused)
+	}
+	if err := d.open("another"); err != nil {
+		t.Fatal(err)
+	}
+	d.trade(bookSetup()...)
+}

@@ -1,0 +1,49 @@
+package server
+
+import (
+	"context"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// A client that leaks sessions locks only itself out. When sessions or receipts run short, the leader opens no session for
+// an owner that has more than half of them. The state machine has the hard limits.
+
+// roomForSession returns an error if the owner may not have another session now.
+func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpen) error {
+	st := q.cfg.Machine.Status()
+	most := int(st.Genesis.Limits.Sessions)
+	fewSessions := st.Sessions >= most-most/16 && st.Sessions < most
+	fewReceipts := st.Receipts >= fsm.MaxReceipts
+	if !fewSessions && !fewReceipts {
+		return nil
+	}
+	return q.readLocked(ctx, func(r *fsm.Reader) error {
+		if r.HasSession(open.Nonce) { // a repeated call
+			return nil
+		}
+		sessions, receipts := 0, 0
+		r.Sessions(0, func(s session.Info) bool {
+			idleMs := open.TimeMs - s.LastActiveMs
+			if s.Owner == open.Owner && idleMs <= st.Genesis.Limits.SessionExpiryMs {
+				sessions++
+				if idleMs <= session.RestMs { // the next seal may remove older receipts, and it needs a transition
+					receipts += s.Held
+				}
+			}
+			return true
+		})
+		// An owner with few sessions leaks none: it may hold the fills of a sweep, and be starting again.
+		if fewSessions && sessions > most/2 || fewReceipts && receipts > st.Receipts/2 && sessions >= leakedSessions {
+			return fail(wire.ReasonSessionLimit, "%q has %d open sessions with %d unacknowledged receipts and fills; close some, or see `holdfast sessions end`",
+				open.Owner, sessions, receipts)
+		}
+		return nil
+	})
+}
+
+// leakedSessions is the least number of sessions for which an owner is refused because of their receipts.
+const leakedSessions = 16
