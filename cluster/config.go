@@ -47,6 +47,8 @@ type Config struct {
 	// Join has a node without a state wait until the leader invites it, see
 	// [Node.AddNonvoter] and [Node.Replace], instead of beginning the cluster that Peers describes.
 	Join bool
+	// AwaitVoters says when a starting node takes no part until the other voters have answered; empty for AwaitIfCopied.
+	AwaitVoters string
 	// BeginWithoutSilent lets empty replicas begin a history, or restore the one that L1 holds, as soon as a majority says
 	// that it is empty. The silent replicas may hold transitions that no other replica has.
 	BeginWithoutSilent bool

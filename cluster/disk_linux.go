@@ -22,3 +22,16 @@ func FileSystemOf(dir string) (FileSystem, error) {
 	}
 	return out, nil
 }
+
+// fileIdentity returns a text that differs for a copy of the file; empty if it cannot be read. It has the time of birth, where
+// the file system keeps one, because a new file often gets the inode of one that was just deleted.
+func fileIdentity(path string) string {
+	var s unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_BTIME, &s) != nil {
+		return ""
+	}
+	if s.Mask&unix.STATX_BTIME == 0 {
+		s.Btime = unix.StatxTimestamp{}
+	}
+	return fmt.Sprint(s.Ino, s.Btime.Sec, s.Btime.Nsec)
+}

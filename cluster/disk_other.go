@@ -9,3 +9,6 @@ import "math"
 func FileSystemOf(string) (FileSystem, error) {
 	return FileSystem{Free: math.MaxInt64, Total: math.MaxInt64}, nil
 }
+
+// fileIdentity is known on Linux alone.
+func fileIdentity(string) string { return "" }

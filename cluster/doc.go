@@ -193,7 +193,8 @@
 // more than the replica's own disk, the replica is filled like an emptied one. If a majority
 // forgot, no replica leads (memory.go has the argument). A process takes no part while another one
 // answers at its member's address under the same name. A node whose data directory is
-// deleted or replaced ends (home.go).
+// deleted or replaced ends (home.go). A replica whose files were copied waits for all voters, because
+// the one that remembers may be down (copied.go).
 //
 // # Timeouts
 //

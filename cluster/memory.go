@@ -68,8 +68,9 @@ import (
 //
 // # What remains
 //
-// If every replica that remembers is away, nobody can tell. With three replicas, that takes three faults at once. One disk
-// was restored from a copy. The replica that acknowledged entries together with it is lost. The third one was away since
+// If every replica that remembers is away, nobody can tell. So a directory whose files are copies waits for all voters
+// (copied.go). A loss then takes three faults at once, with three replicas. One whole volume was put back, and the operator
+// did not say so. The replica that acknowledged entries together with it is lost. The third one was away since
 // before the copy was made, or heard nothing after it for the second between two beats. When the absent one returns, it
 // still knows which entries were committed, up to half a second before it stopped. It refuses to delete them, names them,
 // and says so to the others (keptLog). A snapshot that replaces its whole log is not compared.

@@ -229,7 +229,7 @@ func (n *Node) openNetwork(ctx context.Context, hlog *raftLogger) error {
 		}
 	}
 	n.mux = newMux(listener, n.id, func(remote string, err error) {
-		if !n.closing() {
+		if !n.closing() && !errors.Is(err, errUninvited) { // a node that waits has said so once
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})

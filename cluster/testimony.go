@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +18,7 @@ type testimony struct {
 	memory   *memory
 	process  uint64                         // random number of this process, drawn at open
 	unproven atomic.Bool                    // the others have not been asked yet
+	awaited  atomic.Pointer[string]         // the voters that this replica waits for, because it may be a copy
 	double   atomic.Pointer[string]         // address at which another process answers under this replica's name, while it does
 	doubled  atomic.Int64                   // when another process of this replica's name last called here, in Unix nanoseconds
 	kept     atomic.Pointer[CommittedError] // committed entries that a leader wanted deleted
@@ -55,16 +55,14 @@ func (n *Node) standsAside() bool { return n.uninvited.Load() || n.unproven.Load
 // prove asks the others what they remember of this replica. From then on the replica takes part, unless another one
 // remembers a promise that this one forgot.
 func (n *Node) prove() {
-	defer n.unproven.Store(false)
-	if n.uninvited.Load() {
-		return // it has no promises to prove
+	if !n.uninvited.Load() { // or else it has no promises to prove
+		n.awaitAlone()
+		n.askVoters()
 	}
-	n.awaitAlone()
-	var asked sync.WaitGroup
-	for _, p := range n.book.others() {
-		asked.Go(func() { n.ask(p.ID, proveLimit) })
+	if n.life.Err() == nil { // a node that closes while it waits has proved nothing
+		n.adoptFiles()
+		n.unproven.Store(false)
 	}
-	asked.Wait()
 }
 
 // awaitAlone waits while another process answers at this member's address under this replica's name.
@@ -228,12 +226,14 @@ func (e *CommittedError) Error() string {
 
 // memoryProblem says what is wrong with the promises of this replica or of another; empty if nothing is.
 func (n *Node) memoryProblem() string {
-	r, kept, double := n.refill.Load(), n.kept.Load(), n.double.Load()
+	r, kept, double, awaited := n.refill.Load(), n.kept.Load(), n.double.Load(), n.awaited.Load()
 	switch {
 	case r != nil && r.Forgot:
 		return "forgot what it promised: " + r.Reason
 	case double != nil:
 		return "takes no part: another process runs under its name at " + *double
+	case awaited != nil:
+		return "takes no part: its directory may be an older copy, and it waits for " + *awaited
 	case kept != nil:
 		return fmt.Sprintf("keeps the committed entries %d to %d, which %s lacks", kept.First, kept.Last, kept.Leader)
 	case time.Since(time.Unix(0, n.doubled.Load())) < doubleNoted:

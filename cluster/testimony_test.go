@@ -97,7 +97,12 @@ func (g *group) trusted(t *testing.T) {
 // known waits until the others have heard of a replica's present run and noted it.
 func (g *group) known(t *testing.T, r *replica) {
 	t.Helper()
-	for _, o := range g.followers(r) {
+	g.knownTo(t, r, g.followers(r)...)
+}
+
+func (g *group) knownTo(t *testing.T, r *replica, others ...*replica) {
+	t.Helper()
+	for _, o := range others {
 		eventually(t, o.id+" to note the run of "+r.id, func() bool {
 			noted, b := &peerv1.Memory{}, r.node.memory.biography()
 			raw, err := o.node.stores.stable.Get(memoryKey)

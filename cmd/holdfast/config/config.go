@@ -58,6 +58,10 @@ type Raft struct {
 	// Join makes a replica with an empty data directory wait until `holdfast members` invites it, instead of beginning a
 	// cluster with its peers. It has no effect on a replica that has a state.
 	Join bool `yaml:"join"`
+	// AwaitVoters says when a starting replica takes no part until the other voters have said what they remember of it:
+	// "if-copied", if the files of its data directory are copies; "always", which also covers a volume or virtual machine
+	// that was put back, but keeps two of three from starting without the third; or "never".
+	AwaitVoters string `yaml:"await_voters"`
 	// CleanUpAfter is how long a voter may be silent before the leader removes it; 0 for never.
 	CleanUpAfter time.Duration `yaml:"clean_up_after"`
 	// CleanUpVoters is the smallest number of voters that the leader leaves when it removes silent ones.
@@ -392,7 +396,7 @@ func Default() Config {
 		Node: Node{ID: "node1", Cluster: "holdfast", DataDir: "data", ShutdownTimeout: 15 * time.Second},
 		Disk: Disk{ReserveBytes: 256 << 20, LogBudgetBytes: 1 << 30, SlowLimit: time.Second, HangLimit: 3 * time.Second},
 		Raft: Raft{
-			Bind: "127.0.0.1:7001", MaxInFlight: 65536, MaxEntryBytes: 256 << 10, CleanUpVoters: 3,
+			Bind: "127.0.0.1:7001", MaxInFlight: 65536, MaxEntryBytes: 256 << 10, CleanUpVoters: 3, AwaitVoters: "if-copied",
 		},
 		RPC: RPC{
 			Bind: "127.0.0.1:7101", MaxMessageBytes: 4 << 20, MaxStreams: 1024, StreamWindow: 64,

@@ -55,6 +55,7 @@ func (c *Config) validateRaft(v *validator) {
 	if c.Raft.Advertise != "" {
 		v.address("raft.advertise", c.Raft.Advertise, true)
 	}
+	v.oneOf("raft.await_voters", c.Raft.AwaitVoters, "if-copied", "always", "never")
 	if c.Raft.LogStore != "" {
 		v.oneOf("raft.log_store", c.Raft.LogStore, "boltdb", "wal")
 	}

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"log/slog"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Only a replica that received a promise can tell that it was forgotten, and that replica may be down. Waiting for all
+// voters at every start would be safe, but then two of three could not start without the third. So by default a replica
+// waits only if its files are copies: the stable store notes which file it is in, and a copy is another file. A volume or
+// a virtual machine that is put back has the same files, so the operator has to say so (AwaitAlways).
+
+// Values of Config.AwaitVoters.
+const (
+	AwaitIfCopied = "if-copied"
+	AwaitAlways   = "always"
+	AwaitNever    = "never"
+)
+
+var fileKey = []byte("HoldfastFile")
+
+// stableFile returns the identity of the stable store's file, and the one that is noted in it. Either may be unknown, and
+// is empty then.
+func (n *Node) stableFile() (is, noted string) {
+	if n.dir == nil {
+		return "", ""
+	}
+	raw, _ := n.stores.stable.Get(fileKey) // stores answer "not found" with errors of their own
+	return fileIdentity(filepath.Join(n.dir.path, stableFile)), string(raw)
+}
+
+// mayBeCopy reports whether this replica must hear all voters before it takes part.
+func (n *Node) mayBeCopy() bool {
+	is, noted := n.stableFile()
+	copied := is != "" && noted != "" && is != noted
+	return n.cfg.AwaitVoters == AwaitAlways || n.cfg.AwaitVoters != AwaitNever && copied
+}
+
+// adoptFiles notes that the directory is no copy from now on. After an error the next start waits again.
+func (n *Node) adoptFiles() {
+	if is, noted := n.stableFile(); is != "" && is != noted {
+		_ = n.stores.stable.Set(fileKey, []byte(is))
+	}
+}
+
+// askVoters asks the other replicas what they remember of this one: once, or until enough have answered if it may be a copy.
+func (n *Node) askVoters() {
+	defer n.awaited.Store(nil)
+	leads := map[string]bool{} // by replica that has answered
+	for careful := n.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
+		var mu sync.Mutex // guards leads
+		var asked sync.WaitGroup
+		for _, p := range n.book.others() {
+			asked.Go(func() {
+				if resp := n.ask(p.ID, proveLimit); resp != nil {
+					mu.Lock()
+					defer mu.Unlock()
+					leads[p.ID] = resp.GetStatus().GetLeader()
+				}
+			})
+		}
+		asked.Wait()
+		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")
+		if !careful || silent == "" || n.uninvited.Load() {
+			return
+		}
+		if n.awaited.Swap(&silent) == nil {
+			n.logger.Warn("the data directory may be an older copy: this replica takes no part until the other voters have answered; "+
+				"start them, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
+		}
+	}
+}
+
+// missingVoters returns the voters that a copy still has to hear. None is missing once a leader and a majority without
+// the copy have answered: each commit that the copy took part in has a witness among them.
+func missingVoters(self string, voters []string, leads map[string]bool) (silent []string) {
+	heard := 0
+	for _, id := range voters {
+		if _, ok := leads[id]; ok {
+			heard++
+		} else if id != self {
+			silent = append(silent, id)
+		}
+	}
+	if heard >= quorum(len(voters)) && slices.Contains(slices.Collect(maps.Values(leads)), true) {
+		return nil
+	}
+	return silent
+}
