@@ -9,6 +9,7 @@ FUZZTIME ?= 20s
 BENCHTIME ?= 1s
 DURATION ?= 60s
 REPLICAS ?= 3
+PAUSE ?= 30ms
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 export GOFLAGS
@@ -43,7 +44,7 @@ runbooks: ## every procedure of deploy/runbooks, by its own commands, on cluster
 
 jepsen: build ## faults on hosts of its own, by SEED= and for DURATION= (jepsen/README.md); needs root
 	$(GO) build -o bin/jepsen-hosts ./jepsen/hosts
-	./bin/jepsen-hosts -seed '$(or $(SEED),0)' -duration '$(DURATION)' -replicas '$(REPLICAS)' -faults '$(FAULTS)'
+	./bin/jepsen-hosts -seed '$(or $(SEED),0)' -duration '$(DURATION)' -replicas '$(REPLICAS)' -pause '$(PAUSE)' -faults '$(FAULTS)'
 
 bench: build ## every figure of this tree, as ratios within one run where there is something to compare with
 	./bin/holdfast bench state

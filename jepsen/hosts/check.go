@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -37,12 +38,10 @@ func checkReads(all []operation) error {
 		if o.Write || o.Index+o.Batch == 0 {
 			continue
 		}
-		want := uint64(0)
-		for _, w := range writes[o.Register] {
-			if (o.Index > 0 && w.Index > o.Index) || (o.Index == 0 && w.Batch > o.Batch) {
-				break
-			}
-			want = w.Value
+		of, want := writes[o.Register], uint64(0)
+		later := sort.Search(len(of), func(i int) bool { return o.Index > 0 && of[i].Index > o.Index || o.Index == 0 && of[i].Batch > o.Batch })
+		if later > 0 {
+			want = of[later-1].Value
 		}
 		if want != o.Value {
 			return fmt.Errorf("%s shows %d in register %d, which had %d at that position: %+v", o.Host, o.Value, o.Register, want, o)

@@ -100,11 +100,12 @@ func codePage(pid int) (span, error) {
 // stopOutside stops a process while none of its threads is within the page.
 func stopOutside(pid int, page span) (resume func(), err error) {
 	resume = func() { _ = syscall.Kill(pid, syscall.SIGCONT) }
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+	for wait := time.Millisecond; wait < 5*time.Second; wait += wait / 2 { // a thread stops only once it gets a processor
+		time.Sleep(time.Millisecond)
 		if err = syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 			return nil, err
 		}
-		time.Sleep(time.Millisecond)
+		time.Sleep(wait)
 		if allOutside(pid, page) {
 			return resume, nil
 		}

@@ -11,11 +11,8 @@ import (
 var jumps = []time.Duration{10 * time.Second, -10 * time.Second, time.Hour, -time.Hour, 25 * time.Hour, -25 * time.Hour}
 
 func clockFaults() []fault {
-	return []fault{{name: "clock", begin: func(ctx context.Context, r *run) (injury, error) {
-		h, err := r.victim(ctx)
-		if err != nil {
-			return injury{}, err
-		}
+	return []fault{{name: "clock", begin: func(_ context.Context, r *run) (injury, error) {
+		h := r.victim()
 		jump, before := jumps[r.random.IntN(len(jumps))], r.logEnds()
 		heal := func(context.Context) error { return h.setClock(0) }
 		return injury{h.id + " by " + jump.String(), heal, r.saidInLogs(before, "clock")}, h.setClock(jump)

@@ -7,9 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"time"
 
@@ -32,12 +30,9 @@ type cluster struct {
 
 // settings make snapshots, and thus restores, part of a short run, and fit a small disk.
 var settings = []string{
-	"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=2000", "HOLDFAST_RAFT_TRAILING_ENTRIES=500", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=2s",
+	"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=1000", "HOLDFAST_RAFT_TRAILING_ENTRIES=200", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=2s",
 	"HOLDFAST_DISK_RESERVE_BYTES=67108864", "HOLDFAST_DISK_LOG_BUDGET_BYTES=268435456",
 }
-
-// placeholder is the one address that `holdfast init` gives to all replicas; each gets its host's.
-var placeholder = regexp.MustCompile(`10\.77\.0\.250:7([012])0([0-9])`)
 
 // newCluster makes n hosts with replicas and a spare one. Nothing runs yet.
 func newCluster(o *options, logStore string) (*cluster, error) {
@@ -46,17 +41,12 @@ func newCluster(o *options, logStore string) (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{net: net}
-	dir := filepath.Join(home, "cluster")
-	out, err := exec.Command(o.program, "init", "--dir", dir, "--replicas", fmt.Sprint(o.replicas), "--host", "10.77.0.250").CombinedOutput()
-	if err != nil {
-		return nil, fmt.Errorf("holdfast init: %w: %s", err, out)
-	}
 	env := append([]string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(context.Background())}, settings...)
 	var endpoints []string
 	for i := range o.replicas + 1 {
 		id := fmt.Sprintf("node%d", i+1)
 		h := &host{
-			id: id, number: i, program: o.program, config: filepath.Join(dir, id, "holdfast.yaml"), log: filepath.Join(o.dir, id+".log"),
+			id: id, number: i, program: o.program, config: filepath.Join(home, id+".yaml"), log: filepath.Join(o.dir, id+".log"),
 			env: env,
 		}
 		if h.disk, err = newDisk(id); err != nil {
@@ -64,27 +54,25 @@ func newCluster(o *options, logStore string) (*cluster, error) {
 		}
 		c.hosts = append(c.hosts, h)
 		endpoints = append(endpoints, h.rpc())
-		if i < o.replicas {
-			if err = place(h.config); err != nil {
-				return nil, err
-			}
-		}
 	}
 	c.members, c.spare = slices.Clone(c.hosts[:o.replicas]), c.hosts[o.replicas]
-	if err = c.spare.join(c.members[0]); err != nil {
+	if err = c.configure(c.members); err != nil {
 		return nil, err
 	}
 	c.client, err = client.New(client.Config{Endpoints: endpoints, TryTimeout: tryTimeout})
 	return c, err
 }
 
-// place gives each replica in a configuration the address of its host, and the ports of the first one.
-func place(config string) error {
-	text, err := os.ReadFile(config)
-	if err != nil {
-		return err
+// configure writes the configuration of every host, with these members as its peers.
+func (c *cluster) configure(members []*host) error {
+	var peers []byte
+	for _, m := range members {
+		peers = fmt.Appendf(peers, "  - {id: %s, address: '%s', rpc_address: '%s'}\n", m.id, m.raft(), m.rpc())
 	}
-	return os.WriteFile(config, placeholder.ReplaceAll(text, []byte("10.77.0.$2:7${1}01")), 0o600)
+	return atOnce(c.hosts, func(h *host) error {
+		const text = "node: {id: %s}\nrpc: {bind: '%s'}\nda: {archive: archive}\nraft:\n  bind: %s\n  insecure: true\n  peers:\n%s"
+		return os.WriteFile(h.config, fmt.Appendf(nil, text, h.id, h.rpc(), h.raft(), peers), 0o600)
+	})
 }
 
 // await polls until ok gives no error, or reports the last one when the limit has passed.
@@ -132,10 +120,21 @@ func insist[S, Q, A any](ctx context.Context, c *cluster, h *host, service func(
 	return resp, err
 }
 
-// leader returns the replica that leads.
+// leader returns the first replica that answers as the leader. A replica that hangs holds up no other.
 func (c *cluster) leader(ctx context.Context) (*host, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answers := make(chan *host, len(c.members))
 	for _, h := range c.members {
-		if s, err := c.status(ctx, h); err == nil && s.GetState() == "leader" && s.GetReady() {
+		go func() {
+			if s, err := c.status(ctx, h); err != nil || s.GetState() != "leader" || !s.GetReady() {
+				h = nil
+			}
+			answers <- h
+		}()
+	}
+	for range cap(answers) {
+		if h := <-answers; h != nil {
 			return h, nil
 		}
 	}

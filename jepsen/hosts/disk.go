@@ -49,21 +49,27 @@ func newDisk(name string) (*disk, error) {
 }
 
 func (d *disk) mount() error {
-	return execute("mount", "-o", "loop,errors=remount-ro", d.image, d.dir)
+	return execute("mount", "-o", "loop,discard,errors=remount-ro", d.image, d.dir)
 }
 
 // remount mounts the disk again: it has the data in its journal, and takes writes.
 func (d *disk) remount() error {
+	if err := d.unmount(); err != nil {
+		return err
+	}
+	return d.mount()
+}
+
+func (d *disk) unmount() error {
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		err := unix.Unmount(d.dir, 0)
 		if err == nil {
-			break
+			return nil
 		}
 		if !errors.Is(err, syscall.EBUSY) || time.Now().After(deadline) { // programs of a replica that was killed are still ending
 			return fmt.Errorf("unmount %s: %w", d.dir, err)
 		}
 	}
-	return d.mount()
 }
 
 // The requests are those of linux/fs.h and fs/ext4/ext4.h.

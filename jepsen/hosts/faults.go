@@ -23,6 +23,8 @@ type fault struct {
 	begin func(ctx context.Context, r *run) (injury, error)
 	// alone is a procedure that needs an otherwise whole cluster.
 	alone bool
+	// network faults touch no host. Only they are paired with a fault of every host.
+	network, everyHost bool
 }
 
 // injury is a fault that goes on.
@@ -62,14 +64,20 @@ func faultNames(faults []fault) string {
 	return strings.Join(names, ", ")
 }
 
-// victim returns the leader, or as often another member.
-func (r *run) victim(ctx context.Context) (*host, error) {
-	leader, err := r.cluster.leader(ctx)
-	if err != nil || r.random.IntN(2) == 0 {
-		return leader, err
+// victim returns the leader, or as often another member. Each fault of a pair gets another one.
+func (r *run) victim() *host {
+	h := r.follower()
+	if r.random.IntN(2) == 0 && r.hurt != r.leader {
+		h = r.leader
 	}
-	others := r.others(leader)
-	return others[r.random.IntN(len(others))], nil
+	r.hurt = h
+	return h
+}
+
+// follower returns a member that neither leads nor is a victim.
+func (r *run) follower() *host {
+	others := slices.DeleteFunc(r.others(r.leader), func(h *host) bool { return h == r.hurt })
+	return others[r.random.IntN(len(others))]
 }
 
 func (r *run) others(than *host) []*host {
@@ -128,18 +136,15 @@ func processFaults() []fault {
 
 // atVictim is a fault of one host, which the members list must report.
 func atVictim(name string, begin, heal func(*host) error) fault {
-	return fault{name: name, begin: func(ctx context.Context, r *run) (injury, error) {
-		h, err := r.victim(ctx)
-		if err != nil {
-			return injury{}, err
-		}
+	return fault{name: name, begin: func(_ context.Context, r *run) (injury, error) {
+		h := r.victim()
 		return injury{h.id, func(context.Context) error { return heal(h) }, r.saidUnhealthy(h)}, begin(h)
 	}}
 }
 
 // atAll is a fault of all hosts at the same time.
 func atAll(name string, begin, heal func(*host) error) fault {
-	return fault{name: name, begin: func(_ context.Context, r *run) (injury, error) {
+	return fault{name: name, everyHost: true, begin: func(_ context.Context, r *run) (injury, error) {
 		return injury{what: "all", heal: func(context.Context) error { return atOnce(r.cluster.members, heal) }}, atOnce(r.cluster.members, begin)
 	}}
 }
@@ -176,19 +181,14 @@ func rollingRestart(ctx context.Context, r *run) (injury, error) {
 
 func networkFaults() []fault {
 	partition := func(name string, cut func(r *run, leader *host) (what string, said func(context.Context) error)) fault {
-		return fault{name: name, begin: func(ctx context.Context, r *run) (injury, error) {
-			leader, err := r.cluster.leader(ctx)
-			if err != nil {
-				return injury{}, err
-			}
-			what, said := cut(r, leader)
+		return fault{name: name, network: true, begin: func(_ context.Context, r *run) (injury, error) {
+			what, said := cut(r, r.leader)
 			return injury{what, r.reconnect, said}, nil
 		}}
 	}
 	return []fault{
-		partition("partition-one", func(r *run, leader *host) (string, func(context.Context) error) {
-			others := r.others(leader)
-			h := others[r.random.IntN(len(others))]
+		partition("partition-one", func(r *run, _ *host) (string, func(context.Context) error) {
+			h := r.follower()
 			r.isolate(h, way{cut: true})
 			return h.id, r.saidUnhealthy(h)
 		}),
@@ -251,8 +251,7 @@ func partitionRing(r *run, leader *host) (string, func(context.Context) error) {
 
 // oneWay cuts the way from the leader to one member, or the way back.
 func oneWay(r *run, leader *host) (string, func(context.Context) error) {
-	others := r.others(leader)
-	from, to := leader, others[r.random.IntN(len(others))]
+	from, to := leader, r.follower()
 	said := r.saidUnhealthy(to)
 	if r.random.IntN(2) == 0 {
 		from, to = to, from
@@ -262,7 +261,7 @@ func oneWay(r *run, leader *host) (string, func(context.Context) error) {
 }
 
 func everyWay(name string, rule way) fault {
-	return fault{name: name, begin: func(_ context.Context, r *run) (injury, error) {
+	return fault{name: name, network: true, begin: func(_ context.Context, r *run) (injury, error) {
 		for _, h := range r.cluster.members {
 			r.isolate(h, rule)
 		}
@@ -278,14 +277,21 @@ func names(hosts []*host) string {
 	return strings.Join(all, " ")
 }
 
-// transferLeadership asks the leader to hand over to another member.
+// transferLeadership asks the leader to hand over to any other member, also to one that the other fault of a pair has hit. The
+// leader may refuse, or be hit itself.
 func transferLeadership(ctx context.Context, r *run) (injury, error) {
-	leader, err := r.cluster.leader(ctx)
-	if err != nil {
-		return injury{}, err
-	}
-	others := r.others(leader)
+	others := r.others(r.leader)
 	to := others[r.random.IntN(len(others))]
-	_, err = askAt(ctx, r.cluster, leader, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, &pb.TransferLeadershipRequest{To: to.id})
-	return injury{what: leader.id + " to " + to.id}, err
+	transfer := func(ctx context.Context) error {
+		if now, err := r.cluster.leader(ctx); err != nil || now == to {
+			return err
+		}
+		_, err := askAt(ctx, r.cluster, r.leader, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, &pb.TransferLeadershipRequest{To: to.id})
+		return err
+	}
+	what := r.leader.id + " to " + to.id
+	if err := transfer(ctx); err != nil {
+		return injury{what: fmt.Sprintf("%s fails: %v", what, err), said: transfer}, nil // by itself, it must succeed in the end
+	}
+	return injury{what: what}, nil
 }

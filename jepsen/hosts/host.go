@@ -45,7 +45,7 @@ func (h *host) rpc() string  { return address(h.number) + ":7101" }
 
 func (h *host) data() string { return filepath.Join(h.disk.dir, "data") }
 
-// wipe deletes the data directory of a replica that does not run.
+// wipe deletes the replica's data directory.
 func (h *host) wipe() error { return child.RemoveAll(h.data()) }
 
 // restartAfter is how long a host waits before it starts a replica again that has ended by itself, as systemd does.

@@ -82,6 +82,9 @@ func settle() error {
 func thawLeftovers() {
 	tasks, _ := filepath.Glob("/proc/[0-9]*/task/[0-9]*")
 	for _, task := range tasks {
+		if _, err := os.Readlink(filepath.Join(task, "root/proc/1/exe")); err == nil {
+			continue // the first process of its namespace lives, so this may be another run that goes on
+		}
 		f, err := os.Open(filepath.Join(task, "mountinfo"))
 		if err != nil {
 			continue

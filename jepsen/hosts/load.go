@@ -23,14 +23,12 @@ import (
 )
 
 const (
-	flows         = 3
-	groupSize     = 5
-	groupInterval = 50 * time.Millisecond
-	flowAccounts  = 20
-	flowMarkets   = 2
+	flows        = 3
+	groupSize    = 5
+	flowAccounts = 20
+	flowMarkets  = 2
 
 	writers, readers = 3, 4
-	pause            = 20 * time.Millisecond // between two operations of one client on registers
 
 	tryTimeout = time.Second
 )
@@ -65,6 +63,7 @@ type operation struct {
 // load is all clients.
 type load struct {
 	began    time.Time
+	pause    time.Duration // of each client between two calls
 	client   *client.Client
 	hosts    []*host // that are read from
 	sessions []*history.Session
@@ -80,8 +79,8 @@ type load struct {
 	perSecond  []uint64 // accepted, by second
 }
 
-func newLoad(ctx context.Context, seed uint64, began time.Time, hosts []*host) (*load, error) {
-	l := &load{began: began, hosts: hosts}
+func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*load, error) {
+	l := &load{began: began, pause: o.pause, hosts: hosts}
 	var endpoints []string
 	for _, h := range hosts {
 		endpoints = append(endpoints, h.rpc())
@@ -92,8 +91,8 @@ func newLoad(ctx context.Context, seed uint64, began time.Time, hosts []*host) (
 	}
 	generators := make([]*workload.Market, flows)
 	for i := range generators {
-		options := workload.Options{Accounts: flowAccounts, Markets: flowMarkets, Live: 500}
-		if generators[i], err = workload.Generator(seed+uint64(i), options); err != nil {
+		flow := workload.Options{Accounts: flowAccounts, Markets: flowMarkets, Live: 500}
+		if generators[i], err = workload.Generator(o.seed+uint64(i), flow); err != nil {
 			return nil, err
 		}
 	}
@@ -225,7 +224,7 @@ func (l *load) flow(ctx context.Context, s *client.Session, h *history.Session, 
 		h.Answer(r.Receipts...)
 		l.count(len(r.Receipts))
 	})
-	tick := time.NewTicker(groupInterval)
+	tick := time.NewTicker(l.pause)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
@@ -269,7 +268,7 @@ func (l *load) write(ctx context.Context, s *client.Session, h *history.Session,
 			return fmt.Errorf("the write %+v was answered %v", t, r)
 		}
 		l.count(1)
-		rest(ctx, pause)
+		rest(ctx, l.pause)
 	}
 	return nil
 }
@@ -285,7 +284,7 @@ const maxStaleness = 2 * time.Second
 // read reads registers at every replica and every level. It ignores reads that get no answer.
 func (l *load) read(ctx context.Context, id int) {
 	seen := uint64(0) // newest Raft index that this client knows of
-	for ; ctx.Err() == nil; rest(ctx, pause) {
+	for ; ctx.Err() == nil; rest(ctx, l.pause) {
 		at := l.hosts[rand.IntN(len(l.hosts))]
 		o := operation{Client: id, Register: rand.IntN(registers), Host: at.id, Level: levels[rand.IntN(len(levels))], Called: l.now()}
 		options := &pb.ReadOptions{Consistency: o.Level}
@@ -329,6 +328,19 @@ func (l *load) progress() []int {
 		counts[i] = s.Accepted()
 	}
 	return counts[1:] // the first one set up
+}
+
+// goesOn returns a check that fails until each client has had another submission accepted.
+func (l *load) goesOn() func(context.Context) error {
+	before := l.progress()
+	return func(context.Context) error {
+		for i, n := range l.progress() {
+			if n <= before[i] {
+				return fmt.Errorf("client %d gets no answers", i+1)
+			}
+		}
+		return nil
+	}
 }
 
 // finish ends all clients; each first gets the receipts that it waits for, if they come within the limit.

@@ -20,6 +20,7 @@ import (
 type options struct {
 	seed     uint64
 	duration time.Duration
+	pause    time.Duration
 	faults   string
 	replicas int
 	program  string
@@ -62,7 +63,7 @@ func start(args []string, out, errs io.Writer) int {
 
 // again is the command that repeats the run.
 func (o *options) again() string {
-	text := fmt.Sprintf("make jepsen SEED=%d DURATION=%v REPLICAS=%d", o.seed, o.duration, o.replicas)
+	text := fmt.Sprintf("make jepsen SEED=%d DURATION=%v REPLICAS=%d PAUSE=%v", o.seed, o.duration, o.replicas, o.pause)
 	if o.faults != "" {
 		text += " FAULTS=" + o.faults
 	}
@@ -75,6 +76,7 @@ func parse(args []string, errs io.Writer) (*options, error) {
 	f.SetOutput(errs)
 	f.Uint64Var(&o.seed, "seed", 0, "decides faults, victims and times; 0 for one of the clock's")
 	f.DurationVar(&o.duration, "duration", time.Minute, "how long new faults begin")
+	f.DurationVar(&o.pause, "pause", 30*time.Millisecond, "of each client between two calls")
 	f.StringVar(&o.faults, "faults", "", "names of faults, separated by commas; all if empty: "+faultNames(allFaults()))
 	f.IntVar(&o.replicas, "replicas", 3, "3 or 5")
 	f.StringVar(&o.program, "program", "bin/holdfast", "the program under test")
@@ -82,8 +84,8 @@ func parse(args []string, errs io.Writer) (*options, error) {
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
-	if f.NArg() > 0 || (o.replicas != 3 && o.replicas != 5) || o.duration <= 0 {
-		return nil, errors.New("-replicas must be 3 or 5, -duration above 0, and nothing may follow the flags")
+	if f.NArg() > 0 || (o.replicas != 3 && o.replicas != 5) || o.duration <= 0 || o.pause <= 0 {
+		return nil, errors.New("-replicas must be 3 or 5, -duration and -pause above 0, and nothing may follow the flags")
 	}
 	if _, err := chosenFaults(o.faults); err != nil {
 		return nil, err

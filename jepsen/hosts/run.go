@@ -12,9 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // recoveryLimit bounds the time from the end of a fault until every member votes, is healthy and has caught up, and every
@@ -32,6 +29,11 @@ type run struct {
 	load     *load
 	timeline *timeline
 	slowest  time.Duration // recovery
+	begun    int           // faults
+	unsaid   []error       // faults that the cluster did not report; the run goes on, and fails in the end
+
+	leader *host // at the beginning of the present step
+	hurt   *host // the victim of the step so far
 }
 
 // play makes a cluster, breaks it for the run's duration, and checks everything.
@@ -43,7 +45,7 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 		return err
 	}
 	r := &run{o: o, random: rand.New(rand.NewPCG(o.seed, 0)), timeline: &timeline{began: time.Now(), out: out}}
-	logStore := []string{"wal", "boltdb"}[r.random.IntN(2)]
+	logStore := []string{"wal", "boltdb"}[o.seed%2]
 	r.timeline.add("seed %d, %d replicas, log store %s; history, logs and timeline are in %s", o.seed, o.replicas, logStore, o.dir)
 	if r.cluster, err = newCluster(o, logStore); err != nil {
 		return err
@@ -56,7 +58,7 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 	if err = await(ctx, recoveryLimit, r.cluster.whole); err != nil {
 		return fmt.Errorf("the cluster does not begin: %w", err)
 	}
-	if r.load, err = newLoad(ctx, o.seed, r.timeline.began, r.cluster.hosts); err != nil {
+	if r.load, err = newLoad(ctx, o, r.timeline.began, r.cluster.hosts); err != nil {
 		return fmt.Errorf("start the clients: %w", err)
 	}
 	err = r.breakThings(ctx)
@@ -93,43 +95,53 @@ func (r *run) breakThings(ctx context.Context) error {
 	return nil
 }
 
-// round returns each fault alone, in an order that the seed decides, and then as many pairs.
+// round returns each fault alone and as many pairs, in an order that the seed decides.
 func (r *run) round(faults []fault) (steps [][]fault) {
-	for _, i := range r.random.Perm(len(faults)) {
+	for i := range faults {
 		steps = append(steps, faults[i:i+1])
 	}
 	mixed := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.alone })
-	if len(mixed) < 2 {
-		return steps
+	var pairs [][]fault
+	for _, a := range mixed {
+		for _, b := range mixed {
+			if a.name != b.name && (!a.everyHost || b.network) && (!b.everyHost || a.network) {
+				pairs = append(pairs, []fault{a, b})
+			}
+		}
 	}
-	for range faults {
-		pair := r.random.Perm(len(mixed))
-		steps = append(steps, []fault{mixed[pair[0]], mixed[pair[1]]})
+	for _, i := range r.random.Perm(len(pairs))[:min(len(pairs), len(faults))] {
+		steps = append(steps, pairs[i])
 	}
+	r.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	return steps
 }
 
 // step begins faults, lets them overlap, ends them, and waits until the cluster is whole.
 func (r *run) step(ctx context.Context, faults []fault) error {
+	r.hurt = nil
+	if err := await(ctx, recoveryLimit, func(ctx context.Context) (err error) {
+		r.leader, err = r.cluster.leader(ctx)
+		return err
+	}); err != nil {
+		return err
+	}
 	var injuries []injury
 	var errs []error
 	for _, f := range faults {
 		i, err := f.begin(ctx, r)
-		if len(faults) > 1 && status.Code(err) == codes.FailedPrecondition { // a transfer to a replica that the other fault holds up
-			r.timeline.add("%s: refused, as it should: %v", f.name, err)
-			continue
-		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", f.name, err))
 			continue
 		}
 		r.timeline.add("%s: %s", f.name, i.what)
+		r.begun++
 		injuries = append(injuries, i)
 		rest(ctx, time.Duration(r.random.IntN(1000))*time.Millisecond)
 	}
 	if len(faults) == 1 && len(injuries) == 1 && injuries[0].said != nil { // two may hide each other
 		if err := await(ctx, saidLimit, injuries[0].said); err != nil {
-			errs = append(errs, fmt.Errorf("%s: the cluster does not report it: %w", faults[0].name, err))
+			r.timeline.add("NOT REPORTED: %v", err)
+			r.unsaid = append(r.unsaid, fmt.Errorf("%s: the cluster does not report it: %w", faults[0].name, err))
 		}
 	}
 	rest(ctx, time.Second+time.Duration(r.random.IntN(3000))*time.Millisecond)
@@ -146,7 +158,7 @@ func (r *run) step(ctx context.Context, faults []fault) error {
 
 // recover waits until the cluster is whole and every client gets answers.
 func (r *run) recover(ctx context.Context) error {
-	began, before := time.Now(), r.load.progress()
+	began, answered := time.Now(), r.load.goesOn()
 	err := await(ctx, recoveryLimit, func(ctx context.Context) error {
 		if err := r.load.err(); err != nil {
 			return err
@@ -154,12 +166,7 @@ func (r *run) recover(ctx context.Context) error {
 		if err := r.cluster.whole(ctx); err != nil {
 			return err
 		}
-		for i, n := range r.load.progress() {
-			if n <= before[i] {
-				return fmt.Errorf("client %d gets no answers", i+1)
-			}
-		}
-		return nil
+		return answered(ctx)
 	})
 	took := time.Since(began)
 	r.slowest = max(r.slowest, took)
@@ -190,10 +197,10 @@ func (r *run) check(ctx context.Context) error {
 	if err = checkLinearizable(operations, filepath.Join(r.o.dir, "registers.html")); err != nil {
 		return err
 	}
-	if err = r.load.checkAskedAgain(ctx); err != nil {
+	if err = errors.Join(append(r.unsaid, r.load.checkAskedAgain(ctx))...); err != nil {
 		return err
 	}
-	r.timeline.add("holds: %d accepted submissions, %d operations on registers, %d equal roots; slowest recovery %v",
-		accepted, len(operations), roots, r.slowest.Round(time.Millisecond))
+	r.timeline.add("holds: %d faults, %d accepted submissions, %d operations on registers, %d equal roots; slowest recovery %v",
+		r.begun, accepted, len(operations), roots, r.slowest.Round(time.Millisecond))
 	return nil
 }
