@@ -78,7 +78,12 @@ func conserved(r *fsm.Reader) error {
 		}
 	}
 	for account := uint64(1); account <= accounts; account++ {
-		for _, id := range r.AccountOrders(account) {
+		var ids []uint64
+		r.AccountOrders(account, 0, func(k state.OrderKey, _ state.Order) bool {
+			ids = append(ids, k.ID)
+			return true
+		})
+		for _, id := range ids {
 			if _, o, ok := r.Order(id); !ok || o.Account != account {
 				return fmt.Errorf("order %d of account %d: %+v, %t", id, account, o, ok)
 			}

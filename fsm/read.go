@@ -186,8 +186,10 @@ func (r *Reader) ClientOrder(account, client uint64) (uint64, bool) {
 	return r.r.store.ClientOrder(account, client)
 }
 
-// AccountOrders lists the ids of an account's resting orders, ascending.
-func (r *Reader) AccountOrders(account uint64) []uint64 { return r.r.store.AppendOrders(account, nil) }
+// AccountOrders calls fn for an account's resting orders with ids above after, sorted by id, until fn returns false.
+func (r *Reader) AccountOrders(account, after uint64, fn func(state.OrderKey, state.Order) bool) {
+	state.AscendAccountOrders(r.r.store, account, after, fn)
+}
 
 // Depth returns the best levels of one side of a market.
 func (r *Reader) Depth(market uint32, side command.Side, limit int) ([]state.Level, error) {

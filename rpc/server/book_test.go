@@ -161,7 +161,7 @@ func (p *pair) entry(ts []command.Transition) []byte {
 
 // reader keeps a copy of a book as the protocol says, with nothing of the server's code.
 type reader struct {
-	t        *testing.T
+	t        testing.TB
 	market   uint32
 	levels   [2]map[uint64]*pb.Level
 	orders   [2]map[uint64]*pb.BookOrder

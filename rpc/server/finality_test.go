@@ -17,15 +17,15 @@ import (
 
 // ledger is a machine without a cluster: what it is given counts as committed.
 type ledger struct {
-	t       *testing.T
+	t       testing.TB
 	machine *fsm.Machine
 	index   uint64
 }
 
-func newLedger(t *testing.T) *ledger {
-	t.Helper()
-	l := &ledger{t: t, machine: fsm.New(fsm.Config{NodeID: "n1"})}
-	t.Cleanup(l.machine.Close)
+func newLedger(tb testing.TB) *ledger {
+	tb.Helper()
+	l := &ledger{t: tb, machine: fsm.New(fsm.Config{NodeID: "n1"})}
+	tb.Cleanup(l.machine.Close)
 	l.apply(command.TypeGenesis, command.Genesis{
 		Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(), TimeMs: 1,
 	}.Append(nil))

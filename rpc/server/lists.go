@@ -82,15 +82,7 @@ func (s *stateReads) ListOrders(ctx context.Context, req *pb.ListOrdersRequest) 
 		if _, ok := r.Account(req.GetAccount()); !ok {
 			return fail(wire.ReasonNotFound, "there is no account %d", req.GetAccount())
 		}
-		for _, id := range r.AccountOrders(req.GetAccount()) {
-			if id <= req.GetAfter() {
-				continue
-			}
-			key, order, ok := r.Order(id)
-			if ok && !p.add(orderProto(key, order)) {
-				break
-			}
-		}
+		r.AccountOrders(req.GetAccount(), req.GetAfter(), func(k state.OrderKey, o state.Order) bool { return p.add(orderProto(k, o)) })
 		return nil
 	})
 	if err != nil {

@@ -137,6 +137,22 @@ func TestBestPricesAndDepthByOrder(t *testing.T) {
 	})
 }
 
+// A page of orders may begin behind an own order, a cancelled one, or one of another account.
+func TestOpenOrdersBeginBehindAnyID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t.Context(), t)
+		first, other := p.sequence+1, bidOf(3, 1)
+		other.Account = 2
+		p.submit(bidOf(1, 1), bidOf(2, 1), other, bidOf(4, 1), bidOf(5, 1), command.Transition{Kind: command.Cancel, Account: 1, Order: first + 1})
+		for after, price := range map[uint64]uint64{0: 1, first: 4, first + 1: 4, first + 2: 4, first + 3: 5} {
+			resp, err := (&stateReads{Server: p.servers[0].Server}).ListOrders(t.Context(), &pb.ListOrdersRequest{Account: 1, After: after, Limit: 1, Read: localRead()})
+			if o := resp.GetOrders(); err != nil || len(o) != 1 || o[0].GetPrice() != price || resp.GetMore() != (price < 5) {
+				t.Errorf("after %d: %v, %v", after, resp, err)
+			}
+		}
+	})
+}
+
 func TestMarketDataNamesWhatIsWrong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
