@@ -124,3 +124,27 @@ func TestGroupSealsABatchThatWaits(t *testing.T) {
 	}
 	h.sealAll()
 }
+
+// A rollback to a batch that ends within a group keeps the group's trades of that batch.
+func TestRollbackWithinAGroupKeepsItsEarlierTrades(t *testing.T) {
+	h, f := crash(t, 2, 70_000)
+	receipts := h.submit(sales(f, 7, 70_000)...).Receipts
+	h.sealAll()
+	if r := h.rollback(receipts[0].Batch); r.Err != nil || receipts[len(receipts)-1].Batch == receipts[0].Batch {
+		t.Fatalf("the group was not cut, or: %v", r.Err)
+	}
+	var want []state.Fill
+	for _, r := range receipts {
+		if r.Batch == receipts[0].Batch {
+			want = append(want, r.Fills...)
+		}
+	}
+	_ = h.m.Read(func(r *fsm.Reader) error {
+		runs, _ := r.Trades()
+		candles, _ := r.Candles(1, 1000)
+		if c := slices.Collect(candles); len(runs) != 1 || !slices.Equal(runs[0].Fills, want) || len(c) != 1 || c[0].Trades != uint64(len(want)) {
+			t.Errorf("%d runs and the candles %+v, want %d trades", len(runs), c, len(want))
+		}
+		return nil
+	})
+}

@@ -24,6 +24,10 @@ const (
 	updateCost  = 16
 )
 
+// bookGap is the least time between two rounds of updates. A write to a watcher costs many times more than an update in it,
+// so a busy replica sends the updates of several commands together. After a quiet time an update goes out at once.
+const bookGap = 20 * time.Millisecond
+
 // bookLinger is how long a copy outlives its last watcher, so that a watcher that reconnects finds it.
 const bookLinger = 10 * time.Second
 
@@ -42,7 +46,8 @@ type marketBook struct {
 
 	// The bookLog's mu guards the fields below.
 	bookCopy
-	snapshot *bookUpdate // the newest one, for watchers that begin at about the same time
+	snapshot *bookUpdate  // the newest one, for watchers that begin at about the same time
+	fresh    []bookUpdate // of the present round; watchers are woken once for all
 	users    int
 	left     time.Time // when the last user left
 }
@@ -71,9 +76,14 @@ func (l *bookLog) run(ctx context.Context, m Machine) error {
 		case <-l.opened:
 		}
 		for ctx.Err() == nil {
+			gap := time.After(bookGap)
 			index, watched := l.advance(m)
 			if !watched || m.WaitApplied(ctx, index+1) != nil {
 				break
+			}
+			select {
+			case <-ctx.Done():
+			case <-gap:
 			}
 		}
 	}
@@ -95,22 +105,24 @@ func (l *bookLog) advance(m Machine) (index uint64, watched bool) {
 			from = min(from, b.position.Index)
 		}
 	}
-	follows := func(b *marketBook, index uint64) bool {
-		return b != nil && journal.Floor <= b.position.Index && b.position.Index < index
-	}
-	for _, c := range journal.After(from) {
-		for market, orders := range l.byMarket(c.Orders) {
-			for _, byOrder := range [...]bool{false, true} {
-				if b := l.books[bookKey{market, byOrder}]; follows(b, c.Index) {
-					if u, changed := b.apply(c.Position, orders); changed {
-						l.keep(b, u)
-					}
-				}
+	following := map[uint32]*marketChanges{}
+	for _, b := range l.books {
+		if b.position.Index >= journal.Floor {
+			if following[b.market] == nil {
+				following[b.market] = &marketChanges{}
 			}
+			following[b.market].books = append(following[b.market].books, b)
 		}
 	}
+	for _, c := range journal.After(from) {
+		distribute(c, following)
+	}
 	for _, b := range l.books {
-		if follows(b, at.Index) {
+		if len(b.fresh) > 0 {
+			l.keep(b, b.fresh...)
+			b.fresh = nil
+		}
+		if journal.Floor <= b.position.Index && b.position.Index < at.Index {
 			b.position = at
 		}
 	}
@@ -118,15 +130,33 @@ func (l *bookLog) advance(m Machine) (index uint64, watched bool) {
 	return at.Index, len(l.books) > 0
 }
 
-// byMarket returns the changes of each watched market. The caller holds mu.
-func (l *bookLog) byMarket(orders []fsm.OrderChange) map[uint32][]fsm.OrderChange {
-	watched := map[uint32][]fsm.OrderChange{}
-	for _, o := range orders {
-		if list, ok := watched[o.Market]; ok || l.books[bookKey{o.Market, false}] != nil || l.books[bookKey{o.Market, true}] != nil {
-			watched[o.Market] = append(list, o)
+// marketChanges collects one command's changes for the books of one market.
+type marketChanges struct {
+	books  []*marketBook
+	orders []fsm.OrderChange
+}
+
+// distribute applies a command to the books that do not have it yet.
+func distribute(c fsm.BookChanges, markets map[uint32]*marketChanges) {
+	var touched []*marketChanges
+	for _, o := range c.Orders {
+		if m := markets[o.Market]; m != nil {
+			if m.orders = append(m.orders, o); len(m.orders) == 1 {
+				touched = append(touched, m)
+			}
 		}
 	}
-	return watched
+	for _, m := range touched {
+		for _, b := range m.books {
+			if b.position.Index >= c.Index {
+				continue
+			}
+			if u, changed := b.apply(c.Position, m.orders); changed {
+				b.fresh = append(b.fresh, u)
+			}
+		}
+		m.orders = m.orders[:0]
+	}
 }
 
 // replace reads a book that the journal cannot bring up to date, as after a rollback or a restore, and sends it whole.

@@ -92,6 +92,7 @@ func (p *pair) both(kind command.Type, body []byte) *fsm.Result {
 	r := p.apply(kind, body)
 	again := &ledger{t: p.t, machine: p.other, index: p.index - 1}
 	again.apply(kind, body)
+	time.Sleep(bookGap)
 	synctest.Wait()
 	return r
 }
@@ -137,6 +138,7 @@ func (p *pair) restoreAfter(ts ...command.Transition) {
 	if err = errors.Join(err, p.other.Restore(content)); err != nil {
 		p.t.Fatal(err)
 	}
+	time.Sleep(bookGap)
 	synctest.Wait()
 }
 
@@ -478,6 +480,26 @@ func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
 			_, _ = steady.end(), back.end()
 		})
 	}
+}
+
+// book.go: the first change after a quiet time goes out at once, and the next ones together, each as its own update.
+func TestUpdatesOfABusyBookGoOutTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t.Context(), t)
+		w := p.watchBook(p.servers[0], 1, nil)
+		time.Sleep(time.Second)
+		for price := range uint64(3) {
+			p.apply(command.TypeEntry, p.entry([]command.Transition{bidOf(price+1, 1)}))
+			if w.read(); len(w.updates) != 2 {
+				t.Errorf("at once: %v", w.updates)
+			}
+		}
+		time.Sleep(bookGap)
+		if w.compare(p.servers[0]); len(w.updates) != 4 {
+			t.Errorf("after the gap: %v", w.updates)
+		}
+		_ = w.end()
+	})
 }
 
 // busyMachine calls between before each read.
