@@ -75,9 +75,9 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, s := range map[string]*client.Session{"the session": session, "another session": other, "a resumed session": c.ResumeSession(plain.State())} {
-		r, err := s.Submit(within(t, time.Minute), order)
-		if err != nil || r.GetCodeName() != "duplicate_client_id" || r.GetOrderId() != first.GetOrderId() {
-			t.Errorf("%s: %v, %v", name, r, err)
+		r, failed := s.Submit(within(t, time.Minute), order)
+		if failed != nil || r.GetCodeName() != "duplicate_client_id" || r.GetOrderId() != first.GetOrderId() {
+			t.Errorf("%s: %v, %v", name, r, failed)
 		}
 	}
 	again, err := g.client(nil).OpenSession(within(t, time.Minute), "test")

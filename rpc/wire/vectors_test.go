@@ -53,7 +53,7 @@ func fieldsOf(structs ...any) object {
 			case v.Kind() == reflect.Array:
 				out[name] = fmt.Sprintf("%x", v.Convert(reflect.ArrayOf(v.Len(), reflect.TypeFor[byte]())))
 			default:
-				out[name] = fmt.Sprintf("%d", v)
+				out[name] = fmt.Sprintf("%d", v.Interface())
 			}
 		}
 	}
