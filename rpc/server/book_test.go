@@ -152,13 +152,14 @@ func (p *pair) submit(ts ...command.Transition) {
 }
 
 func (p *pair) entry(ts []command.Transition) []byte {
+	acks := []command.Ack{{Session: p.session, Low: p.sequence}}
 	subs := make([]command.Submission, len(ts))
 	for i := range ts {
 		p.sequence++
 		subs[i] = command.Submission{Session: p.session, Sequence: p.sequence, Transition: ts[i]}
 	}
 	p.timeMs++
-	return batch.EncodeEntry(nil, &command.Entry{TimeMs: p.timeMs, Submissions: subs})
+	return batch.EncodeEntry(nil, &command.Entry{TimeMs: p.timeMs, Acks: acks, Submissions: subs})
 }
 
 // reader keeps a copy of a book as the protocol says, with nothing of the server's code.
@@ -534,6 +535,9 @@ func TestABookIsCopiedWhileItChanges(t *testing.T) {
 				})
 			})
 			return all
+		}
+		if n := len(bids()); n != 4*readOrders {
+			t.Fatalf("%d bids rest", n)
 		}
 		c, _, err := readBook(busyMachine{p.machine, func() {
 			ts := []command.Transition{bidOf(139, 1), bidOf(100, 1), {Kind: command.Place, Market: 1, Account: 2, Side: command.Ask, Price: 1, Size: 7}}
