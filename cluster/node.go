@@ -260,7 +260,7 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		if n.cfg.Join || n.refill.Load() != nil {
 			return false, nil
 		}
-		if n.mux != nil && len(n.cfg.Peers) > 1 { // a transport of the caller's has no gate: its replicas begin at once
+		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
 			number, failed := n.dir.number()
 			if failed != nil {
 				return false, failed

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -19,9 +20,10 @@ import (
 
 type checks struct {
 	queue func() []cursor.Deposit // l1.queue
+	stop  func()                  // ends the run
 
 	mu        sync.Mutex // guards the fields below; queue is not called while it is held
-	broken    []error
+	broken    error      // the first finding
 	seals     map[seal]fsm.SealInfo
 	batches   map[uint64]fsm.SealInfo // by number
 	finalized uint64
@@ -36,9 +38,9 @@ type seen struct {
 	rollbacks int
 }
 
-func newChecks(queue func() []cursor.Deposit) *checks {
+func newChecks(queue func() []cursor.Deposit, stop func()) *checks {
 	return &checks{
-		queue: queue, seals: map[seal]fsm.SealInfo{}, batches: map[uint64]fsm.SealInfo{},
+		queue: queue, stop: stop, seals: map[seal]fsm.SealInfo{}, batches: map[uint64]fsm.SealInfo{},
 		lives: map[*fsm.Machine]seen{}, crossings: map[tree.Hash]*crossing{},
 	}
 }
@@ -46,15 +48,16 @@ func newChecks(queue func() []cursor.Deposit) *checks {
 func (c *checks) fail(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.broken) < 5 {
-		c.broken = append(c.broken, fmt.Errorf(format, args...))
+	if c.broken == nil {
+		c.broken = fmt.Errorf(format, args...)
+		c.stop()
 	}
 }
 
 func (c *checks) err() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return errors.Join(c.broken...)
+	return c.broken
 }
 
 func (c *checks) count() int {
@@ -102,6 +105,16 @@ func (c *checks) heads(id string, m *fsm.Machine) {
 	}
 	if halts := cur.Halts(); len(halts) > 0 {
 		c.fail("%s halts: %+v", id, halts)
+	}
+}
+
+// clockTolerance is how far the log's time may be from the true one.
+const clockTolerance = 2 * time.Second
+
+// notAhead checks that the log's time follows no clock that is ahead.
+func (c *checks) notAhead(id string, m *fsm.Machine) {
+	if ahead := time.Until(time.UnixMilli(m.Status().ClockMs)); ahead > clockTolerance {
+		c.fail("the log's time at %s is %v ahead", id, ahead.Round(time.Second))
 	}
 }
 
@@ -192,7 +205,7 @@ func (s *simulation) retryAll(ctx context.Context) error {
 
 // removed says whether a rollback removed the transition of a receipt.
 func (s *simulation) removed(r session.Receipt) bool {
-	return slices.ContainsFunc(s.replicas[0].machine.Cursor().Rollbacks(), func(back cursor.RollbackRecord) bool {
+	return slices.ContainsFunc(s.replicas[0].now().machine.Cursor().Rollbacks(), func(back cursor.RollbackRecord) bool {
 		return r.Index < back.Index && r.Batch > back.To
 	})
 }
@@ -254,12 +267,12 @@ func (s *simulation) againstModel() error {
 			})
 		}
 	}
-	if at := s.replicas[0].machine.Cursor().Heads().Applied; at != x.Sequence() {
+	if at := s.replicas[0].now().machine.Cursor().Heads().Applied; at != x.Sequence() {
 		return fmt.Errorf("invariant 8: the cluster accepted %d transitions, clients know of %d", at, x.Sequence())
 	}
 	held := s.chain.view().state.bank.held
 	for _, r := range s.replicas {
-		if err := balances(r.machine, ledger, x, held); err != nil {
+		if err := balances(r.now().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)
 		}
 	}

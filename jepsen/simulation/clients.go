@@ -33,17 +33,18 @@ type acknowledged struct {
 	mu      sync.Mutex
 	records []record
 	unknown int
+	index   uint64 // highest Raft index of a receipt
 }
 
 // leaderDo runs call at the leader until it succeeds.
 func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error) error {
 	for {
-		for _, id := range c.sim.ids {
-			node := c.sim.net.node(id)
-			if node == nil || !node.IsLeader() {
+		for _, r := range c.sim.replicas {
+			p := r.now()
+			if p.isOff() || !p.node.IsLeader() {
 				continue
 			}
-			err := call(node)
+			err := call(p.node)
 			var unknown *cluster.UnknownOutcomeError
 			switch {
 			case err == nil:
@@ -78,6 +79,20 @@ func (c *client) open(ctx context.Context, nonce byte) error {
 	})
 }
 
+// read makes linearizable reads at any replica until ctx ends. Each must see all that was acknowledged before it began.
+func (s *simulation) read(ctx context.Context) {
+	for ctx.Err() == nil {
+		time.Sleep(s.dice.upTo(400 * time.Millisecond))
+		s.acked.mu.Lock()
+		acked := s.acked.index
+		s.acked.mu.Unlock()
+		p := s.replicas[s.dice.below(len(s.replicas))].now()
+		if p.probeRead() == nil && p.machine.AppliedIndex() < acked {
+			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before", p.replica.id, acked)
+		}
+	}
+}
+
 // submit has a group of transitions acknowledged.
 func (c *client) submit(ctx context.Context, ts []command.Transition) error {
 	subs := make([]command.Submission, len(ts))
@@ -96,6 +111,7 @@ func (c *client) submit(ctx context.Context, ts []command.Transition) error {
 			continue // removed before the client had its receipt
 		}
 		c.sim.acked.records = append(c.sim.acked.records, record{subs[i], receipts[i]})
+		c.sim.acked.index = max(c.sim.acked.index, receipts[i].Index)
 	}
 	return nil
 }

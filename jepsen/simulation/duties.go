@@ -62,7 +62,7 @@ func retryable(err error) bool {
 	var over *cluster.OverloadError
 	return errors.As(err, &not) || errors.As(err, &unknown) || errors.As(err, &over) || errors.Is(err, context.Canceled) ||
 		errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied) ||
-		errors.Is(err, errAway)
+		errors.Is(err, errAway) || errors.As(err, new(*cluster.DiskError))
 }
 
 func (d *leaderDuties) propose(ctx context.Context, t command.Type, body []byte) error {

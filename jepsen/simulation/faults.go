@@ -1,215 +1,164 @@
 package simulation
 
 import (
-	"context"
-	"errors"
-	"fmt"
+	"log/slog"
+	"path"
+	"reflect"
+	"runtime"
 	"slices"
-	"sync"
-	"syscall"
 	"time"
-
-	"github.com/holdfast-rollup/holdfast/cluster"
 )
 
-// Faults come one after another. Each ends before the next begins. The replicas that it hit are then whole again, or the
-// others are refilling them.
+// A run has a few acts. Each begins rough, with random faults that follow each other whether the cluster has recovered or
+// not. Then the run is calm, the cluster must recover, and one scene is played (scenes.go).
+
+const (
+	acts         = 3
+	faultsPerAct = 2
+)
 
 // fault breaks something for a while. r is a replica that was drawn.
-type fault func(ctx context.Context, s *simulation, r *replica) error
+type fault func(s *simulation, r *replica)
 
 // faults are drawn, each entry with the same probability.
 var faults = []fault{
-	powerCut, powerCutOfAll, isolation, slowSuccession, slowSuccession, succession, transferToTheDead,
-	outageOfL1, wornDisk, fullDisk, olderCopy, clockJump, quiet,
+	powerCut, powerCutOfAll, isolation, slowSuccession, succession, stumblingLeader,
+	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump,
 }
 
-// inflict breaks things until ctx ends.
-func (s *simulation) inflict(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(s.dice.upTo(faultPeriod) + 100*time.Millisecond):
+// inflict plays all acts, and leaves the run calm.
+func (s *simulation) inflict() {
+	for act := range uint64(acts) {
+		for range faultsPerAct {
+			s.dice.rough.Store(true)
+			time.Sleep(s.plot.upTo(500*time.Millisecond) + 100*time.Millisecond)
+			s.summary.Faults++
+			f, r := faults[s.plot.below(len(faults))], s.replicas[s.plot.below(len(s.replicas))]
+			s.log.Info("fault", slog.String("name", nameOf(f)), slog.String("drawn", r.id))
+			f(s, r)
+			s.heal()
 		}
-		s.summary.Faults++
-		if err := faults[s.dice.below(len(faults))](ctx, s, s.replicas[s.dice.below(len(s.replicas))]); err != nil {
-			s.checks.fail("%w", err)
+		if !s.calms() {
+			return
+		}
+		play, cast := scenes[((s.seed-1)*acts+act)%uint64(len(scenes))], s.cast()
+		s.log.Info("scene", slog.String("name", nameOf(play)), slog.String("leader", cast[0].id), slog.String("follower", cast[1].id))
+		play(s, cast[0], cast[1:])
+		if s.heal(); !s.recovers() {
 			return
 		}
 	}
 }
 
-// crash cuts a replica's power, between any two writes. Its durable data stays.
-func (s *simulation) crash(r *replica) error {
-	r.disk = r.mount.powerOff(1 + s.dice.below(6))
-	s.net.join(r.id, nil)
-	r.mu.Lock()
-	node := r.node
-	r.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	if err := node.Close(ctx); err != nil {
-		return fmt.Errorf("close %s: %w", r.id, err)
-	}
-	return nil
+// nameOf returns the name of a fault's or a scene's function.
+func nameOf(function any) string {
+	return path.Ext(runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name())[1:]
 }
 
-// end handles a replica that ends its own process. Only a failed disk is a reason for that.
-func (s *simulation) end(r *replica, err error) {
-	if _, failed := errors.AsType[*cluster.StoreError](err); !failed {
-		s.checks.fail("%s: node: %w", r.id, err)
-	}
-	r.mount.left(true)
-	r.mount.cut()
-}
-
-// restart brings a crashed replica back.
-func (s *simulation) restart(r *replica) error {
-	s.net.isolate(r.id, false, false, s.ids)
-	return s.open(r)
-}
-
-func powerCut(_ context.Context, s *simulation, r *replica) error {
-	s.summary.Crashes++
-	if err := s.crash(r); err != nil {
-		return err
-	}
-	time.Sleep(s.dice.upTo(2 * time.Second))
-	return s.restart(r)
-}
-
-// powerCutOfAll has the replicas come back one by one, so that two of them may go on before the third is there.
-func powerCutOfAll(_ context.Context, s *simulation, _ *replica) error {
-	s.summary.Crashes += len(s.replicas)
-	var all sync.WaitGroup
-	errs := make([]error, len(s.replicas))
-	for i, r := range s.replicas {
-		all.Go(func() { errs[i] = s.crash(r) })
-	}
-	all.Wait()
-	for i, r := range s.replicas {
-		all.Go(func() {
-			time.Sleep(s.dice.upTo(2 * time.Second))
-			errs[i] = errors.Join(errs[i], s.restart(r))
-		})
-	}
-	all.Wait()
-	return errors.Join(errs...)
-}
-
-func isolation(_ context.Context, s *simulation, r *replica) error {
-	in, out := s.dice.chance(70), s.dice.chance(70)
-	s.net.isolate(r.id, in, out, s.ids)
-	time.Sleep(s.dice.upTo(2 * time.Second))
-	s.net.isolate(r.id, false, false, s.ids)
-	return nil
-}
-
-// slowSuccession cuts the leader off while clients submit to it, and has its successor begin slowly. The former leader is back
-// with entries that were never committed when the successor has just written its first.
-func slowSuccession(ctx context.Context, s *simulation, _ *replica) error {
+// heal mends the network and starts the processes that have ended.
+func (s *simulation) heal() {
+	s.net.pass(nil)
 	for _, r := range s.replicas {
-		if r.node.IsLeader() {
-			s.net.isolate(r.id, true, true, s.ids)
-			defer s.net.isolate(r.id, false, false, s.ids)
-		} else {
-			r.mount.slowDown(700*time.Millisecond + s.dice.upTo(1300*time.Millisecond))
-			defer r.mount.slowDown(0)
-		}
+		s.net.rejoin(r)
 	}
-	for began := time.Now(); time.Since(began) < 5*time.Second && ctx.Err() == nil; time.Sleep(time.Millisecond) {
-		for _, r := range s.replicas {
-			if r.node.IsLeader() && r.mount.slowness() == 0 && time.Since(began) > time.Second {
-				return nil
-			}
-		}
-	}
-	return nil
+	s.revive()
 }
 
-func succession(ctx context.Context, s *simulation, r *replica) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	_ = r.node.TransferLeadership(ctx, "") // a follower refuses
-	return nil
+// calms ends losses and stalls, and checks that the cluster recovers.
+func (s *simulation) calms() bool {
+	s.dice.rough.Store(false)
+	time.Sleep(stallLimit)
+	return s.recovers()
 }
 
-// transferToTheDead tells every replica to hand leadership to one that is gone. The leader must refuse, and go on.
-func transferToTheDead(ctx context.Context, s *simulation, r *replica) error {
-	s.summary.Crashes++
-	if err := s.crash(r); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	for _, o := range s.replicas {
-		if o != r && o.node.TransferLeadership(ctx, r.id) == nil && o.node.IsLeader() {
-			return fmt.Errorf("%s handed leadership to %s, which is gone, and leads", o.id, r.id)
-		}
-	}
-	return s.restart(r)
+// cast returns the replicas, the leader first.
+func (s *simulation) cast() []*replica {
+	leader := s.leader()
+	i := max(0, slices.IndexFunc(s.replicas, func(r *replica) bool { return r.now() == leader }))
+	return slices.Concat(s.replicas[i:], s.replicas[:i])
 }
 
-func outageOfL1(_ context.Context, s *simulation, _ *replica) error {
+func (s *simulation) awhile() { time.Sleep(s.plot.upTo(2 * time.Second)) }
+
+func powerCut(s *simulation, r *replica) {
+	r.now().crash()
+	s.awhile()
+}
+
+// powerCutOfAll has the replicas come back one by one, so that a majority may go on before the others are there.
+func powerCutOfAll(s *simulation, first *replica) {
+	s.crashAll()
+	i := slices.Index(s.replicas, first)
+	for _, r := range slices.Concat(s.replicas[i:], s.replicas[:i]) {
+		time.Sleep(s.plot.upTo(time.Second))
+		s.restart(r)
+	}
+}
+
+func isolation(s *simulation, r *replica) {
+	s.net.cut(r, s.plot.chance(70), s.plot.chance(70))
+	s.awhile()
+}
+
+func slowSuccession(s *simulation, _ *replica) {
+	cast := s.cast()
+	returningLeader(s, cast[0], cast[1:])
+}
+
+func succession(s *simulation, r *replica) { s.crown(r) }
+
+// stumblingLeader stalls several of the leader's next steps, and has leadership move meanwhile in half of the cases.
+func stumblingLeader(s *simulation, r *replica) {
+	leader := s.cast()[0].now()
+	defer leader.stumble.Store(0)
+	for range 4 {
+		leader.stumble.Store(int64(1 + s.plot.below(20)))
+		time.Sleep(s.plot.upTo(300 * time.Millisecond))
+	}
+	if s.plot.chance(50) {
+		s.crown(r)
+	}
+}
+
+func outageOfL1(s *simulation, _ *replica) {
 	s.summary.Outages++
 	s.chain.outage(true)
-	time.Sleep(s.dice.upTo(4 * time.Second))
+	time.Sleep(s.plot.upTo(4 * time.Second))
 	s.chain.outage(false)
-	return nil
 }
 
-// wornDisk fails every write to a replica's log. The first one may take effect all the same. The process ends because of it.
-func wornDisk(_ context.Context, s *simulation, r *replica) error {
-	s.summary.Crashes++
-	r.mount.wear(errIO)
-	time.Sleep(s.dice.upTo(2 * time.Second))
-	if err := s.crash(r); err != nil {
-		return err
-	}
-	return s.restart(r)
-}
-
-func fullDisk(_ context.Context, s *simulation, r *replica) error {
-	r.mount.wear(fmt.Errorf("write log: %w", syscall.ENOSPC))
-	time.Sleep(s.dice.upTo(2 * time.Second))
-	if r.mount.left(false) == nil {
-		r.mount.wear(nil)
-		return nil
-	}
-	return errors.Join(s.crash(r), s.restart(r)) // its process ended
-}
-
-// whole reports whether every replica votes and remembers its promises. If a majority forgot them, no replica could lead.
-func (s *simulation) whole() bool {
-	for _, r := range s.replicas {
-		status := r.node.Status()
-		if status.Memory != "" || slices.ContainsFunc(status.Peers, func(p cluster.PeerStatus) bool { return !p.Voter }) {
-			return false
+// wornDisk fails a write to a replica's log, before or after it took effect.
+func wornDisk(s *simulation, r *replica) {
+	r.now().mount.afflict(func(a *ailments) {
+		if a.failsLate = s.plot.chance(50); !a.failsLate {
+			a.refuses = errIO
 		}
-	}
-	return true
+	})
+	s.awhile()
+	r.now().crash()
 }
 
-// olderCopy brings a replica back with its disk as it was a while ago.
-func olderCopy(_ context.Context, s *simulation, r *replica) error {
-	if !s.whole() {
-		return nil
+// exceededQuota leaves no room for the log, although the file system reports some.
+func exceededQuota(s *simulation, r *replica) {
+	r.now().mount.afflict(func(a *ailments) { a.refuses = errNoRoom })
+	s.awhile()
+	r.now().mount.afflict(func(a *ailments) { a.refuses = nil })
+}
+
+// recentCopy brings a replica back with its disk as it was a moment ago. The others are there to tell it so, because nobody
+// else can (cluster/memory.go). The next fault meets its refill.
+func recentCopy(s *simulation, r *replica) {
+	if !s.calms() {
+		return
 	}
-	s.summary.Crashes++
-	copied := r.mount.copy()
-	time.Sleep(s.dice.upTo(2 * time.Second))
-	if err := s.crash(r); err != nil {
-		return err
-	}
-	r.disk = copied
-	return s.restart(r)
+	copied := r.now().mount.copy()
+	s.awhile()
+	r.now().crash()
+	s.start(r, copied)
+	time.Sleep(probeLimit)
 }
 
 // clockJump sets a clock anew, always that of the same replica: a majority's clocks are right.
-func clockJump(_ context.Context, s *simulation, _ *replica) error {
-	s.replicas[0].skew.Store(int64(s.dice.upTo(50*time.Hour) - 25*time.Hour))
-	return nil
+func clockJump(s *simulation, _ *replica) {
+	s.replicas[0].skew.Store(int64(s.plot.upTo(50*time.Hour) - 25*time.Hour))
 }
-
-func quiet(context.Context, *simulation, *replica) error { return nil }

@@ -285,7 +285,7 @@ type history struct {
 
 // history is that of the first replica's newest sealed batch.
 func (s *simulation) history() history {
-	cur := s.replicas[0].machine.Cursor()
+	cur := s.replicas[0].now().machine.Cursor()
 	newest, _ := cur.Batch(cur.Heads().Sealed)
 	s.checks.mu.Lock()
 	defer s.checks.mu.Unlock()

@@ -11,9 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
@@ -29,45 +26,36 @@ type Summary struct {
 
 const (
 	clientCount = 3
-	perClient   = 80 // calls of one to four transitions
-	faultPeriod = 500 * time.Millisecond
-	runLimit    = 10 * time.Minute // of simulated time
+	runLimit    = 5 * time.Minute // of simulated time
 	// stragglers is how long messages and Raft's timers may outlive a node.
 	stragglers = 30 * time.Second
 )
 
-type replica struct {
-	id    string
-	disk  *content     // between two lives
-	mount *mount       // of this life
-	skew  atomic.Int64 // of its clock, in nanoseconds
-
-	mu      sync.Mutex // guards machine, node
-	machine *fsm.Machine
-	node    *cluster.Node
-}
-
 type simulation struct {
+	seed     uint64
+	root     string       // holds the data directories
+	disks    atomic.Int64 // made so far
 	dice     *dice
+	plot     *dice // draws the faults, so that the order of goroutines does not change them
 	net      *network
 	chain    *l1
-	ids      []string
 	replicas []*replica
 	acked    acknowledged
 	checks   *checks
-	votes    votes
+	promises promises
 	summary  Summary
 	log      *slog.Logger
 	flowMu   sync.Mutex // guards flow
 	flow     workload.Flow
 	shallow  bool // deposits are credited after one block, not at finality
+	shortLog bool // replicas compact all but ten entries, so that one that was away needs a snapshot
 	setup    []command.Transition
 	traders  traders
 	orphaned atomic.Int64 // deposits that a reorganization took out of the record
 }
 
-// Run simulates one seed and returns the first broken invariant.
-func Run(ctx context.Context, seed uint64, log *slog.Logger) (Summary, error) {
+// Run simulates one seed and returns the first broken invariant. It leaves the replicas' data directories in dir.
+func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summary, error) {
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
 	d := newDice(seed)
@@ -75,26 +63,35 @@ func Run(ctx context.Context, seed uint64, log *slog.Logger) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	s := &simulation{dice: d, net: newNetwork(d), ids: []string{"a", "b", "c"}, log: log, flow: flow, setup: flow.Setup()}
+	s := &simulation{seed: seed, root: dir, dice: d, plot: newDice(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
 	s.traders = newTraders(s.setup)
-	s.shallow = seed%3 == 0
+	s.shallow, s.shortLog = seed%3 == 0, seed%2 == 1
 	s.chain = newL1(d, s.shallow, s.traders.funds)
-	s.checks = newChecks(s.chain.queue)
-	s.votes.given, s.net.granted = map[vote]string{}, s.granted
-	for _, id := range s.ids {
-		s.replicas = append(s.replicas, &replica{id: id, disk: newContent()})
+	s.checks = newChecks(s.chain.queue, cancel)
+	ids := []string{"a", "b", "c"}
+	if seed%5 == 0 {
+		ids = append(ids, "d", "e")
 	}
+	for _, id := range ids {
+		s.replicas = append(s.replicas, &replica{id: id, addr: id})
+	}
+	d.rough.Store(true)
 	for _, r := range s.replicas {
-		if err = s.open(r); err != nil {
-			return Summary{}, err
-		}
+		s.must(s.open(r, s.emptyDisk()))
 	}
-	err = errors.Join(s.play(ctx, cancel), s.checks.err())
-	for _, r := range s.replicas {
-		err = errors.Join(err, s.crash(r))
+	if s.checks.err() == nil {
+		s.must(s.play(ctx, cancel))
 	}
+	s.crashAll()
 	time.Sleep(stragglers)
-	return s.summary, err
+	return s.summary, s.checks.err()
+}
+
+// must ends the run if there is an error.
+func (s *simulation) must(err error) {
+	if err != nil {
+		s.checks.fail("%w", err)
+	}
 }
 
 // limits keeps few versions, so that runs release some.
@@ -112,79 +109,28 @@ func (s *simulation) genesis() command.Genesis {
 	return g
 }
 
-func (s *simulation) open(r *replica) error {
-	r.mount = &mount{dice: s.dice, held: r.disk, faulty: s.net.isLossy, cut: func() { s.net.isolate(r.id, true, true, s.ids) }, fail: s.checks.fail}
-	feed := cluster.NewSealFeed()
-	var machine *fsm.Machine
-	machine = fsm.New(fsm.Config{
-		NodeID: r.id,
-		OnSeal: func(info fsm.SealInfo) {
-			s.checks.sealed(r.id, info)
-			s.checks.conserved(r.id, machine, info.Batch)
-			feed.Add(info)
-		},
-		OnFatal: func(err error) { s.checks.fail("%s: machine: %w", r.id, err) },
-	})
-	cfg := cluster.Config{
-		NodeID: r.id, Seals: feed,
-		SnapshotThreshold: 40, SnapshotInterval: 500 * time.Millisecond, TrailingLogs: 10, CloseTimeout: 200 * time.Millisecond,
-		Genesis: s.genesis(),
-		OnFatal: func(err error) { s.end(r, err) },
-		Seams: cluster.Seams{
-			Transport: s.net.transport(r.id), LogStore: r.mount, Stable: r.mount, Snapshots: r.mount,
-			DialPeer: func(id, _ string) (peerv1.PeerServiceClient, error) { return s.net.peer(r.id, id), nil },
-			Clock:    func() time.Time { return time.Now().Add(time.Duration(r.skew.Load())) },
-		},
-	}
-	for _, id := range s.ids {
-		cfg.Peers = append(cfg.Peers, cluster.Peer{ID: id, Addr: id})
-	}
-	node, err := cluster.Open(context.Background(), cfg, machine, s.log)
-	if err != nil {
-		return fmt.Errorf("open %s: %w", r.id, err)
-	}
-	node.RunDuties((&leaderDuties{node: node, machine: machine, chain: s.chain, dice: s.dice, fail: s.checks.fail, orphaned: &s.orphaned}).run, 10*time.Second)
-	r.mu.Lock()
-	r.machine, r.node = machine, node
-	r.mu.Unlock()
-	s.net.join(r.id, node)
-	return nil
-}
-
 // play runs clients, chain and faults to the end and checks the end.
 func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error {
-	calm, stopFaults := context.WithCancel(ctx)
-	var background, clients, faults sync.WaitGroup
+	faulty, endFaults := context.WithCancel(ctx)
+	var background, clients sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
-	defer stopFaults()
-	background.Go(func() { s.mine(ctx, calm) })
+	defer endFaults()
+	background.Go(func() { s.mine(ctx, faulty) })
 	background.Go(func() { s.watch(ctx) })
-	errs := make(chan error, clientCount)
 	first := &client{sim: s}
 	if err := errors.Join(first.setup(ctx), s.setUp(ctx)); err != nil {
 		return err
 	}
 	background.Go(func() { s.take(ctx) })
-	faults.Go(func() { s.inflict(calm) })
-	faults.Go(func() { s.bring(calm) })
+	clients.Go(func() { s.bring(faulty) })
+	clients.Go(func() { s.read(faulty) })
 	for i := range clientCount {
-		clients.Go(func() { errs <- s.trade(ctx, byte(i+2)) })
+		clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2))) })
 	}
+	s.inflict()
+	endFaults()
 	clients.Wait()
-	stopFaults()
-	faults.Wait()
-	var err error
-	for range clientCount {
-		err = errors.Join(err, <-errs)
-	}
-	if err != nil {
-		return err
-	}
-	s.net.mu.Lock()
-	s.net.lossy = false
-	clear(s.net.cut)
-	s.net.mu.Unlock()
 	return s.finish(ctx)
 }
 
@@ -204,7 +150,7 @@ func (c *client) setup(ctx context.Context) error {
 // the import back.
 func (s *simulation) setUp(ctx context.Context) error {
 	for !slices.ContainsFunc(s.replicas, func(r *replica) bool {
-		return r.machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.machine.Status().AllSealed()
+		return r.now().machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.now().machine.Status().AllSealed()
 	}) {
 		select {
 		case <-ctx.Done():
@@ -215,13 +161,13 @@ func (s *simulation) setUp(ctx context.Context) error {
 	return nil
 }
 
-// trade is one client's life.
-func (s *simulation) trade(ctx context.Context, nonce byte) error {
+// trade is one client's life, which lasts as long as the faults.
+func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
 	c := &client{sim: s}
 	if err := c.open(ctx, nonce); err != nil {
 		return err
 	}
-	for range perClient {
+	for faulty.Err() == nil {
 		ts := make([]command.Transition, 1+s.dice.below(4))
 		s.flowMu.Lock()
 		for i := range ts {
@@ -232,12 +178,12 @@ func (s *simulation) trade(ctx context.Context, nonce byte) error {
 		if err := c.submit(ctx, ts); err != nil {
 			return err
 		}
-		time.Sleep(s.dice.upTo(150 * time.Millisecond))
+		time.Sleep(s.dice.upTo(400 * time.Millisecond))
 	}
 	return nil
 }
 
-func (s *simulation) mine(ctx, calm context.Context) {
+func (s *simulation) mine(ctx, faulty context.Context) {
 	tick := time.NewTicker(blockTime)
 	defer tick.Stop()
 	for {
@@ -245,7 +191,7 @@ func (s *simulation) mine(ctx, calm context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			s.chain.mine(calm.Err() == nil)
+			s.chain.mine(faulty.Err() == nil)
 		}
 	}
 }
@@ -259,10 +205,8 @@ func (s *simulation) watch(ctx context.Context) {
 		case <-time.After(20 * time.Millisecond):
 		}
 		for _, r := range s.replicas {
-			r.mu.Lock()
-			machine := r.machine
-			r.mu.Unlock()
-			s.checks.heads(r.id, machine)
+			s.checks.heads(r.id, r.now().machine)
+			s.checks.notAhead(r.id, r.now().machine)
 		}
 		s.checks.chain(s.chain.view())
 	}
@@ -273,16 +217,16 @@ func (s *simulation) finish(ctx context.Context) error {
 	for !s.settled() {
 		select {
 		case <-ctx.Done():
-			return errors.Join(s.checks.err(), fmt.Errorf("not settled: %s", s.describe()), s.balanced())
+			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), s.acked.unknown
-	s.summary.Reorgs, s.summary.Batches = s.chain.reorgs, int(s.replicas[0].machine.Position().Batch)
+	s.summary.Reorgs, s.summary.Batches = s.chain.reorgs, int(s.replicas[0].now().machine.Position().Batch)
 	s.summary.Seals = s.checks.count()
 	h := s.history()
 	s.summary.Deposits, s.summary.Withdrawals = len(h.deposits), len(h.withdrawals)
-	s.summary.Orphaned, s.summary.Rollbacks = int(s.orphaned.Load()), len(s.replicas[0].machine.Cursor().Rollbacks())
+	s.summary.Orphaned, s.summary.Rollbacks = int(s.orphaned.Load()), len(s.replicas[0].now().machine.Cursor().Rollbacks())
 	for _, r := range s.acked.records {
 		if s.removed(r.receipt) {
 			s.summary.Reverted++
@@ -293,7 +237,7 @@ func (s *simulation) finish(ctx context.Context) error {
 
 // onTime checks the log's time, however wrong one replica's clock is.
 func (s *simulation) onTime() error {
-	if off := time.Since(time.UnixMilli(s.replicas[0].machine.Status().ClockMs)); off.Abs() > 2*time.Second {
+	if off := time.Since(time.UnixMilli(s.replicas[0].now().machine.Status().ClockMs)); off.Abs() > clockTolerance {
 		return fmt.Errorf("the log's time is %v behind", off)
 	}
 	return nil
@@ -306,13 +250,13 @@ func (s *simulation) balanced() error {
 }
 
 func (s *simulation) settled() bool {
-	first := s.replicas[0].machine.Position()
+	first := s.replicas[0].now().machine.Position()
 	if s.chain.depositing() || s.balanced() != nil {
 		return false
 	}
 	for _, r := range s.replicas {
-		h, p := r.machine.Cursor().Heads(), r.machine.Position()
-		if !r.machine.Status().AllSealed() || h.Finalized != h.Sealed || p.Batch != first.Batch || p.Root != first.Root || h.Sealed == 0 {
+		h, p := r.now().machine.Cursor().Heads(), r.now().machine.Position()
+		if !r.now().machine.Status().AllSealed() || h.Finalized != h.Sealed || p.Batch != first.Batch || p.Root != first.Root || h.Sealed == 0 {
 			return false
 		}
 	}
@@ -322,8 +266,8 @@ func (s *simulation) settled() bool {
 func (s *simulation) describe() string {
 	var text strings.Builder
 	for _, r := range s.replicas {
-		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d; ", r.id, r.machine.Cursor().Heads(), r.machine.Position().Index,
-			r.node.Status().State, r.machine.Status().Open.Transitions)
+		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d; ", r.id, r.now().machine.Cursor().Heads(), r.now().machine.Position().Index,
+			r.now().node.Status().State, r.now().machine.Status().Open.Transitions)
 	}
 	return text.String()
 }

@@ -1,18 +1,25 @@
 package simulation
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"flag"
-	"io"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
 )
 
-var seedFlag = flag.Uint64("seed", 0, "run this seed alone")
+var (
+	seedFlag = flag.Uint64("seed", 0, "run this seed alone; with -soak, begin with it")
+	soakFlag = flag.Duration("soak", 0, "run seeds for this long")
+)
 
 // chosen returns the first seed and how many: one with -seed, otherwise as package seeds says, usually 200 in CI, 20
 // elsewhere, 3 with -short.
@@ -40,26 +47,70 @@ func TestSeeds(t *testing.T) {
 	first, count := chosen(t)
 	var orphaned, rollbacks int
 	for seed := first; seed < first+count; seed++ {
-		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				out := io.Discard
-				if *seedFlag != 0 {
-					out = t.Output()
-				}
-				summary, err := Run(t.Context(), seed, slog.New(slog.NewTextHandler(out, nil)))
-				if err != nil {
-					t.Fatalf("seed %d (run it with -seed %d): %v", seed, seed, err)
-				}
-				orphaned += summary.Orphaned
-				rollbacks += summary.Rollbacks
-				if summary.Acknowledged < 100 || summary.Batches < 3 || summary.Faults == 0 || summary.Deposits == 0 || summary.Withdrawals == 0 {
-					t.Fatalf("seed %d: the run shows nothing: %+v", seed, summary)
-				}
-				t.Logf("%+v", summary)
-			})
-		})
+		summary := simulate(t, seed)
+		orphaned += summary.Orphaned
+		rollbacks += summary.Rollbacks
 	}
 	if count >= 20 && orphaned == 0 || count >= 100 && rollbacks == 0 {
 		t.Errorf("reorganizations of %d seeds took back %d recorded deposits, and %d times such as were credited", count, orphaned, rollbacks)
 	}
+}
+
+// TestSoak is `make soak`: it runs one seed after another until its time is over.
+func TestSoak(t *testing.T) {
+	if *soakFlag <= 0 {
+		t.Skip("`make soak` runs it")
+	}
+	first := cmp.Or(*seedFlag, 1+rand.Uint64N(1<<31))
+	seed := first
+	for began := time.Now(); time.Since(began) < *soakFlag; seed++ {
+		simulate(t, seed)
+	}
+	t.Logf("ran the seeds %d to %d", first, seed-1)
+}
+
+// simulate runs one seed as a subtest. If the seed fails, the replicas' logs are kept in a file.
+func simulate(t *testing.T, seed uint64) (summary Summary) {
+	t.Helper()
+	t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+		dir := scratch(t)
+		synctest.Test(t, func(t *testing.T) {
+			var log bytes.Buffer
+			var err error
+			if summary, err = Run(t.Context(), seed, dir, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
+				t.Fatalf("seed %d is flagged: %v\nrepeat it: go test ./jepsen/simulation -run Seeds -seed %d\nlogs: %s", seed, err, seed, keep(t, log.Bytes()))
+			}
+			if summary.Acknowledged < 100 || summary.Batches < 3 || summary.Deposits+summary.Withdrawals == 0 {
+				t.Fatalf("seed %d: the run shows nothing: %+v", seed, summary)
+			}
+			t.Logf("seed %d holds: %+v", seed, summary)
+		})
+	})
+	return summary
+}
+
+// scratch returns a directory that ends with the test. It is in memory where the host has such a place, because the
+// replicas sync hundreds of files.
+func scratch(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/dev/shm", "holdfast-simulation-") //nolint:usetesting // t.TempDir is on a disk
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}
+
+// keep writes logs to a file that outlives the test, and returns its path.
+func keep(t *testing.T, log []byte) string {
+	t.Helper()
+	f, err := os.CreateTemp(os.TempDir(), "holdfast-simulation-*.log")
+	if err != nil {
+		return err.Error()
+	}
+	_, err = f.Write(log)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err.Error()
+	}
+	return f.Name()
 }

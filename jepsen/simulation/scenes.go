@@ -1,0 +1,358 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+	raftwal "github.com/hashicorp/raft-wal"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+)
+
+// A scene brings faults in an order that chance would seldom find. It forges no message: it only does what networks, disks,
+// clocks and operators do. It begins with a whole cluster. After it the network heals, the processes that have ended start
+// again, and the cluster must recover.
+type scene func(s *simulation, leader *replica, followers []*replica)
+
+// scenes are played in turn, seed after seed. The first seventeen are in the order of the faults in cluster/README.md. Their
+// number has no factor in common with 2, 3 and 5, so that each meets every kind of seed.
+var scenes = []scene{
+	returningLeader, overtakenHeartbeat, halfAVote, failedRotation, fullDiskAtAConflict, flippedBit, lateFailure,
+	forgetfulNetwork, slowRestore, olderCopy, deletedDirectory, transferToTheDead, leaderAhead, hungDisk, firewall,
+	newAddresses, clone, removal, majorityOfCopies,
+}
+
+const (
+	// election is how long a scene waits for an election.
+	election = 3 * time.Second
+	// remembered is how long it takes until a replica has written a beat, and the others have heard and written it.
+	remembered = 3 * time.Second
+)
+
+// strand has a leader that cannot replicate write a few entries.
+func strand(leader *replica) {
+	var writes sync.WaitGroup
+	for range 5 {
+		writes.Go(func() { _ = leader.now().probeWrite() })
+	}
+	writes.Wait()
+}
+
+func anyLeads(replicas []*replica) func() bool {
+	return func() bool {
+		return slices.ContainsFunc(replicas, func(r *replica) bool { return !r.now().isOff() && r.now().node.IsLeader() })
+	}
+}
+
+// returningLeader cuts the leader off, and has its successor begin slowly. The former leader is back with entries that were
+// never committed when the successor has just committed its first.
+func returningLeader(s *simulation, leader *replica, followers []*replica) {
+	s.net.isolate(leader)
+	for _, r := range followers {
+		r.now().mount.afflict(func(a *ailments) { a.slowStart = 700*time.Millisecond + s.plot.upTo(600*time.Millisecond) })
+		defer r.now().mount.afflict(func(a *ailments) { a.slowStart = 0 })
+	}
+	strand(leader)
+	await(2*election, anyLeads(followers))
+}
+
+// overtakenHeartbeat has a follower learn of a term by a heartbeat, and write it so slowly that the next election comes first.
+func overtakenHeartbeat(s *simulation, leader *replica, followers []*replica) {
+	slow := followers[0]
+	slow.now().mount.afflict(func(a *ailments) { a.slowTerm = stallLimit })
+	s.net.pass(func(_, to *replica, request any) bool { return to != slow || isHeartbeat(request) })
+	s.crown(followers[1])
+	time.Sleep(100*time.Millisecond + s.plot.upTo(100*time.Millisecond))
+	s.net.pass(nil)
+	s.crown(leader)
+	time.Sleep(stallLimit)
+}
+
+// halfAVote cuts a voter's power between the two records of a vote. Then a delayed request for that term's vote arrives, from
+// the candidate of the voter's previous vote, whose log is behind by now.
+func halfAVote(s *simulation, leader *replica, followers []*replica) {
+	voter, behind := followers[0], followers[1]
+	s.crown(behind)
+	time.Sleep(probeLimit)
+	s.net.pass(func(_, to *replica, request any) bool {
+		_, solicits := request.(*raft.RequestVoteRequest)
+		return !solicits || to != voter
+	})
+	s.crown(leader)
+	time.Sleep(probeLimit)
+	arrive := make(chan struct{})
+	s.net.pass(func(from, _ *replica, request any) bool {
+		if _, solicits := request.(*raft.RequestVoteRequest); solicits && from == behind {
+			s.net.isolate(behind)
+			<-arrive
+		}
+		return true
+	})
+	_ = leader.now().transfer(behind) // fails, as its requests hang
+	_ = leader.now().probeWrite()
+	voter.now().mount.afflict(func(a *ailments) {
+		a.last, a.synced = func(key string) bool { return strings.HasPrefix(key, "LastVote") }, true
+	})
+	_ = leader.now().transfer(voter) // the voter votes for itself
+	s.net.isolate(voter)
+	s.restart(voter)
+	time.Sleep(probeLimit)
+	s.heal()
+	close(arrive)
+}
+
+// failedRotation has a log fail as raft-wal does after it once could not make a file: until the process ends.
+func failedRotation(s *simulation, _ *replica, _ []*replica) {
+	p := s.replicas[s.plot.below(len(s.replicas))].now()
+	p.mount.afflict(func(a *ailments) { a.refuses = raftwal.ErrSealed })
+	s.recovers()
+	s.says(p, "this process must end")
+}
+
+// fullDiskAtAConflict has a former leader's disk full when its successor replaces the end of its log.
+func fullDiskAtAConflict(s *simulation, leader *replica, followers []*replica) {
+	s.net.isolate(leader)
+	strand(leader)
+	leader.now().mount.afflict(func(a *ailments) { a.full = true })
+	await(election, anyLeads(followers))
+	s.says(leader.now(), "for want of room")
+	s.net.rejoin(leader)
+	time.Sleep(time.Second)
+	s.listsUnhealthy(leader, "its disk is full")
+	leader.now().mount.afflict(func(a *ailments) { a.full = false })
+}
+
+var claimedIndex = regexp.MustCompile(`"Index":\d+`)
+
+// flippedBit changes one bit of the index that a stopped replica's newest snapshot claims.
+func flippedBit(s *simulation, _ *replica, followers []*replica) {
+	r := followers[0]
+	d := r.now().crash()
+	flipped, err := flipIndex(d.dir)
+	if s.must(err); !flipped {
+		return
+	}
+	if err = s.open(r, d); errors.Is(err, cluster.ErrDamagedLog) {
+		s.start(r, s.emptyDisk()) // the log continues no older snapshot, and a node cannot set simulated stores aside
+		return
+	}
+	s.must(err)
+	s.says(r.now(), "it is set aside")
+}
+
+// flipIndex reports false if the directory has no snapshot.
+func flipIndex(dir string) (bool, error) {
+	store, err := raft.NewFileSnapshotStore(dir, 1, io.Discard)
+	if err != nil {
+		return false, err
+	}
+	newest, err := store.List()
+	if err != nil || len(newest) == 0 {
+		return false, err
+	}
+	file := filepath.Join(dir, "snapshots", newest[0].ID, "meta.json")
+	meta, err := os.ReadFile(file)
+	if err != nil {
+		return false, err
+	}
+	meta[claimedIndex.FindIndex(meta)[1]-1] ^= 1
+	return true, os.WriteFile(file, meta, 0o600)
+}
+
+// lateFailure has a follower's write of several entries take effect and fail. The leader is cut off, and the follower loses
+// its power after its next write. Then these two meet again.
+func lateFailure(s *simulation, leader *replica, followers []*replica) {
+	victim := followers[0].now()
+	s.net.pass(func(from, _ *replica, request any) bool { return from != leader || isHeartbeat(request) })
+	strand(leader)
+	victim.mount.afflict(func(a *ailments) { a.failsLate = true })
+	s.net.pass(func(from, to *replica, request any) bool {
+		return from != leader || isHeartbeat(request) || to == victim.replica
+	})
+	await(time.Second, func() bool { return !victim.mount.ailments().failsLate })
+	s.net.isolate(leader)
+	time.Sleep(time.Millisecond)
+	victim.mount.afflict(func(a *ailments) { a.last, a.synced = func(key string) bool { return key == logKey }, true })
+	victim.pause(election)
+	victim.crash()
+	s.heal()
+	s.net.isolate(followers[1])
+	await(election, anyLeads([]*replica{leader, victim.replica}))
+}
+
+// forgetfulNetwork drops the connections between the replicas without a word, as a firewall does that loses its state.
+func forgetfulNetwork(s *simulation, _ *replica, _ []*replica) {
+	s.net.forget()
+	s.within(reportLimit, "linearizable read", func() error { return s.atLeader((*process).probeRead) })
+}
+
+// slowRestore has a follower fall behind, whose restore of a snapshot takes longer than the entries of a short log last.
+func slowRestore(s *simulation, _ *replica, followers []*replica) {
+	p := followers[0].now()
+	p.restore.Store(int64(4 * time.Second))
+	defer p.restore.Store(0)
+	s.net.isolate(p.replica)
+	time.Sleep(2500 * time.Millisecond)
+	s.heal()
+	s.recovers()
+}
+
+// olderCopy has a minority away while the others take writes. Then all go down, and one of the others comes back from an older
+// copy. Together with the minority it is a majority that lacks acknowledged writes.
+func olderCopy(s *simulation, _ *replica, followers []*replica) {
+	victim, away := followers[0], followers[len(followers)/2:]
+	copied := victim.now().mount.copy()
+	time.Sleep(remembered)
+	for _, r := range away {
+		r.now().crash()
+	}
+	time.Sleep(500 * time.Millisecond)
+	s.crashAll()
+	s.start(victim, copied)
+	for _, r := range away {
+		s.restart(r)
+	}
+	time.Sleep(election)
+	s.says(victim.now(), "has forgotten something")
+}
+
+// majorityOfCopies brings a majority back from older copies. The cluster must halt, name the exits, and go on with the newest
+// disks.
+func majorityOfCopies(s *simulation, _ *replica, followers []*replica) {
+	victims := followers[:len(s.replicas)/2+1]
+	older, newest := map[*replica]*disk{}, map[*replica]*disk{}
+	for _, r := range victims {
+		older[r] = r.now().mount.copy()
+	}
+	time.Sleep(remembered)
+	s.crashAll()
+	for _, r := range victims {
+		newest[r] = r.now().crash()
+		s.start(r, older[r])
+	}
+	s.revive()
+	if await(election, anyLeads(s.replicas)) {
+		s.checks.fail("a replica leads although a majority came back from older copies")
+	}
+	for _, r := range victims {
+		s.says(r.now(), "put back the newest copies")
+		r.now().crash()
+		s.start(r, newest[r])
+	}
+}
+
+// deletedDirectory deletes the data directory under a running replica.
+func deletedDirectory(s *simulation, _ *replica, _ []*replica) {
+	p := s.replicas[s.plot.below(len(s.replicas))].now()
+	p.mount.delete()
+	s.listsUnhealthy(p.replica, "it acknowledges entries into a deleted directory")
+	s.says(p, "was deleted or replaced")
+}
+
+// transferToTheDead tells the leader to hand over to a replica that is gone. It must refuse, and take writes meanwhile.
+func transferToTheDead(s *simulation, leader *replica, followers []*replica) {
+	dead := followers[0]
+	dead.now().crash()
+	time.Sleep(s.plot.upTo(time.Second))
+	answer := make(chan error, 1)
+	go func() { answer <- leader.now().transfer(dead) }()
+	for ; len(answer) == 0; time.Sleep(10 * time.Millisecond) {
+		if err := leader.now().probeWrite(); err != nil {
+			s.checks.fail("a transfer to %s, which is dead, stops writes: %w", dead.id, err)
+		}
+	}
+	if err := <-answer; !errors.As(err, new(*cluster.TransferError)) {
+		s.checks.fail("a transfer to %s, which is dead, is answered with: %w", dead.id, err)
+	}
+}
+
+// leaderAhead has the clock of a leader jump ahead.
+func leaderAhead(s *simulation, _ *replica, _ []*replica) {
+	r := s.replicas[0] // as in clockJump
+	s.crown(r)
+	r.skew.Store(int64(time.Minute + s.plot.upTo(25*time.Hour)))
+	s.says(r.now(), "clock differs")
+}
+
+// hungDisk hangs the leader's writes. Another replica must take writes long before the leader's process has ended.
+func hungDisk(s *simulation, leader *replica, _ []*replica) {
+	leader.now().mount.afflict(func(a *ailments) { a.hangs = true })
+	s.within(10*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
+	leader.now().crash()
+}
+
+// firewall lets a follower call the others, and nobody call it.
+func firewall(s *simulation, _ *replica, followers []*replica) {
+	s.net.pass(func(_, to *replica, _ any) bool { return to != followers[0] })
+	s.listsUnhealthy(followers[0], "the leader cannot reach it")
+}
+
+// newAddresses starts all replicas at other addresses. The operator reads their advice, and follows it.
+func newAddresses(s *simulation, _ *replica, _ []*replica) {
+	time.Sleep(probeLimit) // each replica has noted the members
+	s.crashAll()
+	for _, r := range s.replicas {
+		r.addr += ".moved"
+	}
+	s.revive()
+	for _, r := range s.replicas {
+		s.says(r.now(), "other addresses")
+		_, err := cluster.Readdress(r.now().crash().dir, s.peers())
+		s.must(err)
+	}
+}
+
+// clone runs a second process on a copy of a member's disk, on another host.
+func clone(s *simulation, _ *replica, _ []*replica) {
+	r := s.replicas[s.plot.below(len(s.replicas))]
+	second, err := s.launch(r, r.now().mount.copy())
+	if s.must(err); err != nil {
+		return
+	}
+	defer second.crash()
+	r.now().alarms.messages.Clear()
+	time.Sleep(time.Second)
+	s.awhile()
+	if r.now().alarms.contain("has forgotten something") {
+		s.checks.fail("the others take a clone for %s, and the original loses its vote", r.id)
+	}
+	s.says(second, "another process runs")
+	s.says(r.now(), "another process runs")
+}
+
+// removal removes a running member, which is cut off meanwhile in half of the cases. It must learn that, and stop calling.
+// Then the operator adds it again.
+func removal(s *simulation, leader *replica, followers []*replica) {
+	ctx, cancel := context.WithTimeout(context.Background(), recoveryLimit)
+	defer cancel()
+	r, node := followers[0], leader.now().node
+	if s.plot.chance(50) {
+		s.net.isolate(r)
+	}
+	_, err := node.Remove(ctx, r.id, 0, false)
+	s.must(err)
+	s.awhile()
+	s.heal()
+	s.says(r.now(), "was removed from the cluster")
+	s.within(reportLimit, "silence", func() error {
+		before := r.now().calls.Load()
+		if time.Sleep(time.Second); r.now().calls.Load() > before {
+			return fmt.Errorf("%s was removed and goes on calling", r.id)
+		}
+		return nil
+	})
+	_, err = node.AddNonvoter(ctx, r.id, r.addr, 0)
+	s.must(err)
+	_, err = node.Promote(ctx, r.id, 0, false, nil)
+	s.must(err)
+}
