@@ -20,11 +20,12 @@ type link struct {
 	end   context.CancelFunc
 }
 
-// refresh ends and starts links until they match Raft's newest configuration.
+// refresh ends and starts links until they match Raft's newest configuration. A removed replica has none.
 func (n *Node) refresh() {
 	n.linking.Lock()
 	defer n.linking.Unlock()
-	if !n.book.configure(n.raft.GetConfiguration().Configuration().Servers) && n.links != nil {
+	changed := n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
+	if !changed && n.links != nil || n.left.Load() != nil {
 		return
 	}
 	if n.links == nil {

@@ -409,6 +409,11 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	if err := deadlineDo(t, func() bool { return gone.node.left.Load() != nil }); err != nil {
 		t.Fatal("it was not told")
 	}
+	if _, err := gone.node.ReadBarrier(ctx); !errors.As(err, new(*NotLeaderError)) {
+		t.Errorf("a linearizable read there: %v", err)
+	}
+	gone.node.book.configure(nil) // the next look finds a change, as when the news came before the entry was looked at
+	gone.node.refresh()
 	gone.node.linking.Lock()
 	links := len(gone.node.links)
 	gone.node.linking.Unlock()

@@ -38,10 +38,14 @@ func (n *Node) ConfirmLeadership(ctx context.Context) (term uint64, err error) {
 
 // ReadBarrier returns once the local state machine holds everything that was
 // acknowledged, or seen by any other linearizable read, before the call. It
-// works on any node and waits for a leader until ctx ends.
+// works on any member and waits for a leader until ctx ends. A removed replica
+// gets no entries any more, and returns a [NotLeaderError].
 func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	backoff := readBackoffMin
 	for {
+		if n.left.Load() != nil {
+			return 0, n.notLeader()
+		}
 		r, err := n.askIndex(ctx)
 		if err == nil {
 			return r.index, n.waitApplied(ctx, r.index)

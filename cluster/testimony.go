@@ -80,7 +80,8 @@ func (n *Node) awaitAlone() {
 	}
 }
 
-// answersElsewhere returns this member's address if another process answers there under this replica's name.
+// answersElsewhere returns this member's address if another process answers there under this replica's name. A process
+// that has answered before counts until its host refuses connections: a silent one may be busy or cut off, and still votes.
 func (n *Node) answersElsewhere() string {
 	ctx, cancel := context.WithTimeout(n.life, proveLimit)
 	defer cancel()
@@ -92,6 +93,9 @@ func (n *Node) answersElsewhere() string {
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: n.process}})
 	if err != nil {
 		n.peers.forget(n.cfg.NodeID)
+		if n.double.Load() != nil && (n.mux == nil || !refused(n.life, self.Addr)) {
+			return self.Addr
+		}
 		return ""
 	}
 	if resp.GetStatus().GetNode() != n.cfg.NodeID || resp.GetStatus().GetProcess() == n.process {

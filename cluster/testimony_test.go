@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
 // copyDirectory copies a data directory as it is, while its node runs or not, and returns where the copy is.
@@ -162,57 +163,73 @@ func TestAnOlderCopyGivesNoVote(t *testing.T) {
 	}
 }
 
-// Rule: invariant 6: with two of three from older copies nobody leads, the third one keeps what it holds, and the newest
-// directories bring all of it back.
-func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
+// inEveryGroup runs a test with each log store, in groups of three and of five.
+func inEveryGroup(t *testing.T, test func(t *testing.T, g *group)) {
+	t.Helper()
 	for store, tune := range logStores {
-		t.Run(store, func(t *testing.T) {
-			t.Parallel()
-			g := newTCP(t, 3, tune)
-			victims, third := g.replicas[:2], g.replicas[2]
-			g.submitted(t, 1)
-			var older, newest []string
-			for _, r := range victims {
-				g.crash(r)
-				older = append(older, copyDirectory(t, r.cfg.DataDir))
-				g.open(r)
-				g.known(t, r)
+		for _, size := range []int{3, 5} {
+			if testing.Short() && size > 3 {
+				continue
 			}
-			g.submitted(t, 2)
-			g.holds(t, 2)
-			for _, r := range g.replicas {
-				g.crash(r)
-			}
-			for i, r := range victims {
-				newest = append(newest, copyDirectory(t, r.cfg.DataDir))
-				putBack(t, r, older[i])
-				g.open(r)
-			}
-			g.open(third) // the last, so that the two could have elected one of them
-			for _, r := range victims {
-				forgets(t, r)
-			}
-			last, err := third.node.stores.reach()
-			if err != nil {
-				t.Fatal(err)
-			}
-			time.Sleep(2 * third.cfg.HeartbeatTimeout) // two elections could have been held
-			if now, err := third.node.stores.reach(); err != nil || now < last {
-				t.Errorf("the third one's log ended at %d and ends at %d, %v", last, now, err)
-			}
-			if slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.node.IsLeader() }) {
-				t.Error("somebody leads")
-			}
-			for i, r := range victims {
-				g.crash(r)
-				putBack(t, r, newest[i])
-				g.open(r)
-			}
-			g.leader()
-			g.submitted(t, 3)
-			g.holds(t, 1, 2, 3)
-		})
+			t.Run(fmt.Sprint(store, "/", size), func(t *testing.T) {
+				t.Parallel()
+				test(t, newTCP(t, size, tune))
+			})
+		}
 	}
+}
+
+// Rule: invariant 6: with two of three, or three of five, from older copies nobody leads, the others keep what they hold, and
+// the newest directories bring all of it back.
+func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
+	inEveryGroup(t, func(t *testing.T, g *group) {
+		t.Helper()
+		victims, rest := g.replicas[:quorum(len(g.replicas))], g.replicas[quorum(len(g.replicas)):]
+		honest := rest[0]
+		g.submitted(t, 1)
+		var older, newest []string
+		for _, r := range victims {
+			g.crash(r)
+			older = append(older, copyDirectory(t, r.cfg.DataDir))
+			g.open(r)
+			g.known(t, r)
+		}
+		g.submitted(t, 2)
+		g.holds(t, 2)
+		for _, r := range g.replicas {
+			g.crash(r)
+		}
+		for i, r := range victims {
+			newest = append(newest, copyDirectory(t, r.cfg.DataDir))
+			putBack(t, r, older[i])
+			g.open(r)
+		}
+		for _, r := range rest { // the last, so that the copies could have elected one of them
+			g.open(r)
+		}
+		for _, r := range victims {
+			forgets(t, r)
+		}
+		last, err := honest.node.stores.reach()
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * honest.cfg.HeartbeatTimeout) // two elections could have been held
+		if now, err := honest.node.stores.reach(); err != nil || now < last {
+			t.Errorf("the honest one's log ended at %d and ends at %d, %v", last, now, err)
+		}
+		if slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.node.IsLeader() }) {
+			t.Error("somebody leads")
+		}
+		for i, r := range victims {
+			g.crash(r)
+			putBack(t, r, newest[i])
+			g.open(r)
+		}
+		g.leader()
+		g.submitted(t, 3)
+		g.holds(t, 1, 2, 3)
+	})
 }
 
 // Rule: invariant 6: a copy that was made while the replica ran is an older one as well, and is found out however little the
@@ -325,25 +342,50 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 
 // Rule: a process that runs on a copy of a member's directory, under its name, takes no part, and both say so.
 func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
-	g := newTCP(t, 3, nil)
-	original := g.followers(g.leader())[0]
-	g.submitted(t, 1)
-	second := &replica{id: original.id, cfg: original.cfg}
-	second.cfg.DataDir, second.cfg.Bind = copyDirectory(t, original.cfg.DataDir), "127.0.0.1:0"
-	g.open(second)
-	t.Cleanup(func() { g.crash(second) })
-	eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.memoryProblem(), "another process") })
-	eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.memoryProblem(), "another process") })
-	if err := second.node.mayVote(); err == nil {
-		t.Error("it votes")
+	inEveryGroup(t, func(t *testing.T, g *group) {
+		t.Helper()
+		original := g.followers(g.leader())[0]
+		g.submitted(t, 1)
+		second := &replica{id: original.id, cfg: original.cfg}
+		second.cfg.DataDir, second.cfg.Bind = copyDirectory(t, original.cfg.DataDir), "127.0.0.1:0"
+		g.open(second)
+		t.Cleanup(func() { g.crash(second) })
+		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.memoryProblem(), "another process") })
+		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.memoryProblem(), "another process") })
+		if err := second.node.mayVote(); err == nil {
+			t.Error("it votes")
+		}
+		g.submitted(t, 2)
+		g.holds(t, 1, 2)
+		if s := g.leader().node.servers()[original.id]; s.Suffrage != 0 {
+			t.Errorf("the original is %v", s.Suffrage)
+		}
+		g.crash(second)
+		eventually(t, "the original to forget it", func() bool { return original.node.memoryProblem() == "" })
+	})
+}
+
+// Rule: a copy that has met its original takes no silence for the original's end, only a refused connection.
+func TestACopyWaitsForASilentOriginal(t *testing.T) {
+	silent, err := loopback.Listen()
+	if err != nil {
+		t.Fatal(err)
 	}
-	g.submitted(t, 2)
-	g.holds(t, 1, 2)
-	if s := g.leader().node.servers()[original.id]; s.Suffrage != 0 {
-		t.Errorf("the original is %v", s.Suffrage)
+	addr := silent.Addr().String()
+	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
+	n := &Node{cfg: cfg, mux: &mux{}, book: newBook(cfg), life: t.Context(), machine: newLedger()}
+	n.peers = newPeerSet(cfg, n.book, &identity{node: "a", lineage: n.lineage})
+	if at := n.answersElsewhere(); at != "" {
+		t.Errorf("a replica that cannot call its own address waits for %s", at)
 	}
-	g.crash(second)
-	eventually(t, "the original to forget it", func() bool { return original.node.memoryProblem() == "" })
+	n.double.Store(&addr)
+	if n.answersElsewhere() != addr {
+		t.Error("the copy takes part while its original is silent")
+	}
+	if err = silent.Close(); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the copy to see that the original has ended", func() bool { return n.answersElsewhere() == "" })
 }
 
 // Rule: invariant 6: no leader makes a replica delete entries that were committed, and the replica names them.
