@@ -9,13 +9,14 @@ FUZZTIME ?= 20s
 BENCHTIME ?= 1s
 DURATION ?= 60s
 REPLICAS ?= 3
+SOAKTIME ?= 4h
 PAUSE ?= 30ms
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full release image test-deploy runbooks jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -trimpath -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -41,6 +42,12 @@ test-deploy: ## release, package under systemd, compose and chart, tried for rea
 runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; two builds in a rolling upgrade
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
 		-run 'Bootstrap|Lost|Corrupted|Migration|Rolling|Replace|RotateKeys' ./jepsen/process
+
+soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
+	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
+
+mutants: ## takes each mend of cluster/README.md out, and prints the first seed of the simulation that flags it
+	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
 
 jepsen: build ## faults on hosts of its own, by SEED= and for DURATION= (jepsen/README.md); needs root
 	$(GO) build -o bin/jepsen-hosts ./jepsen/hosts

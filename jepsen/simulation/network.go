@@ -92,14 +92,24 @@ func (n *network) travels(from, to *process) bool {
 	return !cut && !to.isOff() && !n.dice.mishap(50)
 }
 
+// route returns the process that a request goes to; nil if none does.
+func (n *network) route(from *process, addr string, request any) *process {
+	n.mu.Lock()
+	to, passes := n.listeners[addr], n.filter
+	n.mu.Unlock()
+	if to == nil || passes != nil && !passes(from.replica, to.replica, request) {
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.listeners[addr] // the replica may have started again while the filter held the request
+}
+
 // carry brings a request to the process that listens at an address, and its answer back.
 func (n *network) carry(from *process, addr string, request any, serve func(to *process) error) error {
 	from.calls.Add(1)
 	from.step()
-	n.mu.Lock()
-	to, passes := n.listeners[addr], n.filter
-	n.mu.Unlock()
-	if to != nil && (passes == nil || passes(from.replica, to.replica, request)) && n.travels(from, to) {
+	if to := n.route(from, addr, request); to != nil && n.travels(from, to) {
 		if err := serve(to); n.travels(to, from) {
 			from.step()
 			return err

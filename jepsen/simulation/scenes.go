@@ -62,6 +62,12 @@ func returningLeader(s *simulation, leader *replica, followers []*replica) {
 		r.now().mount.afflict(func(a *ailments) { a.slowStart = 700*time.Millisecond + s.plot.upTo(600*time.Millisecond) })
 		defer r.now().mount.afflict(func(a *ailments) { a.slowStart = 0 })
 	}
+	s.net.pass(func(from, to *replica, request any) bool {
+		if from != leader && isHeartbeat(request) { // the successor is known, and its followers are quick
+			to.now().mount.afflict(func(a *ailments) { a.slowStart = 0 })
+		}
+		return true
+	})
 	strand(leader)
 	await(2*election, anyLeads(followers))
 }
@@ -288,6 +294,7 @@ func leaderAhead(s *simulation, _ *replica, _ []*replica) {
 func hungDisk(s *simulation, leader *replica, _ []*replica) {
 	leader.now().mount.afflict(func(a *ailments) { a.hangs = true })
 	s.within(10*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
+	s.says(leader.now(), "disk")
 	leader.now().crash()
 }
 
@@ -312,7 +319,7 @@ func newAddresses(s *simulation, _ *replica, _ []*replica) {
 	}
 }
 
-// clone runs a second process on a copy of a member's disk, on another host.
+// clone runs a second process on a copy of a member's disk, on another host. Later the two hosts do not reach each other.
 func clone(s *simulation, _ *replica, _ []*replica) {
 	r := s.replicas[s.plot.below(len(s.replicas))]
 	second, err := s.launch(r, r.now().mount.copy())
@@ -320,14 +327,13 @@ func clone(s *simulation, _ *replica, _ []*replica) {
 		return
 	}
 	defer second.crash()
-	r.now().alarms.messages.Clear()
-	time.Sleep(time.Second)
-	s.awhile()
-	if r.now().alarms.contain("has forgotten something") {
-		s.checks.fail("the others take a clone for %s, and the original loses its vote", r.id)
-	}
 	s.says(second, "another process runs")
 	s.says(r.now(), "another process runs")
+	s.net.pass(func(from, to *replica, _ any) bool { return from != to })
+	before := r.now().node.Membership().Index
+	if time.Sleep(3 * time.Second); r.now().node.Membership().Index != before {
+		s.checks.fail("the leader takes a clone for %s, and the original loses its vote", r.id)
+	}
 }
 
 // removal removes a running member, which is cut off meanwhile in half of the cases. It must learn that, and stop calling.

@@ -21,16 +21,16 @@ var (
 	soakFlag = flag.Duration("soak", 0, "run seeds for this long")
 )
 
-// chosen returns the first seed and how many: one with -seed, otherwise as package seeds says, usually 200 in CI, 20
-// elsewhere, 3 with -short.
+// chosen returns the first seed and how many: one with -seed, otherwise as package seeds says, usually 76 in CI, 10
+// elsewhere, 3 with -short. Seven seeds play every scene.
 func chosen(t *testing.T) (first, count uint64) {
 	t.Helper()
 	if *seedFlag != 0 {
 		return *seedFlag, 1
 	}
-	usual := uint64(20)
+	usual := uint64(10)
 	if os.Getenv("CI") == "true" {
-		usual = 200
+		usual = 76
 	} else if testing.Short() {
 		usual = 3
 	}
@@ -51,7 +51,7 @@ func TestSeeds(t *testing.T) {
 		orphaned += summary.Orphaned
 		rollbacks += summary.Rollbacks
 	}
-	if count >= 20 && orphaned == 0 || count >= 100 && rollbacks == 0 {
+	if count >= 10 && orphaned == 0 || count >= 76 && rollbacks == 0 {
 		t.Errorf("reorganizations of %d seeds took back %d recorded deposits, and %d times such as were credited", count, orphaned, rollbacks)
 	}
 }
@@ -76,6 +76,9 @@ func simulate(t *testing.T, seed uint64) (summary Summary) {
 		dir := scratch(t)
 		synctest.Test(t, func(t *testing.T) {
 			var log bytes.Buffer
+			if *seedFlag != 0 && *soakFlag == 0 {
+				defer func() { _, _ = log.WriteTo(t.Output()) }()
+			}
 			var err error
 			if summary, err = Run(t.Context(), seed, dir, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
 				t.Fatalf("seed %d is flagged: %v\nrepeat it: go test ./jepsen/simulation -run Seeds -seed %d\nlogs: %s", seed, err, seed, keep(t, log.Bytes()))

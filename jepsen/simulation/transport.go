@@ -100,10 +100,6 @@ func (t *transport) InstallSnapshot(_ raft.ServerID, a raft.ServerAddress, q *ra
 	return call(t, a, *q, p, snapshot)
 }
 
-func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
-}
-
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) { t.beats.Store(&handle) }
 
 func (t *transport) Consumer() <-chan raft.RPC { return t.incoming }
