@@ -1,8 +1,9 @@
-// Package simulation runs whole clusters of three replicas in simulated time: the real state machine and the real
-// cluster node over an in-memory network that drops, delays, reorders and duplicates messages. Faults come one after
-// another (faults.go): power cuts between any two writes, of one replica or of all; partitions; leadership transfers,
-// also to a dead replica; leaders that begin slowly; disks that fail, fill up or come back from an older copy; and
-// clocks that jump. Client sessions retry, the leader seals and anchors, and the zkVM layer now and then states a
+// Package simulation runs whole clusters in simulated time: the real state machine and the real cluster node over an
+// in-memory network that drops, delays, reorders and duplicates messages. Every fifth seed has five replicas, the others
+// three; every second one keeps a short log. Random faults (faults.go) take turns with scenes (scenes.go), which stage
+// the faults of cluster/README.md. That page has the commands and the table of mutants.
+//
+// Client sessions retry, the leader seals and anchors, and the zkVM layer now and then states a
 // wrong root first. A scripted L1 has reorganizations and outages, and its contract takes deposits and pays
 // withdrawals. In every third seed a deposit is credited one block after its own, so that a reorganization that
 // orphans it rolls the cluster back. The package must run inside a testing/synctest bubble.
@@ -31,18 +32,22 @@
 // are equal, and every sealed batch is finalized.
 //
 // On the wire and on the disks: a replica votes once in a term, and never for a candidate whose log is behind its
-// own. Its term never goes back.
+// own. Its term never goes back. All state machines get the same entries. A linearizable read sees every acknowledged
+// write. The log's time is never more than 2 s ahead.
+//
+// Before and after each scene: within 30 s the cluster takes writes, and every member votes, is healthy and serves
+// linearizable reads. During a scene: within 5 s the members list or a replica's log says what is wrong.
 //
 // Not simulated: removed batches that fit the contract again, which is a matter of reconciliation (tested in
-// sync/manager); an empty disk; a copy that runs beside its original; fee replacement; and the duties of sync/manager
-// themselves, of which this package has a small double.
+// sync/manager); fee replacement; the duties of sync/manager themselves, of which this package has a small double; the
+// files of bbolt and raft-wal; unsynced writes to the data directory's other files; and TCP with its hellos and vigils.
 //
-// A seed fixes every random choice, but not the order in which goroutines make
-// them; a failing seed usually fails again, not always.
+// A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
+// again, and the test keeps its logs in a file.
 //
 // # What broken builds showed
 //
-// Each defect below was put in on purpose, and 20 seeds were run.
+// Each defect below was put in on purpose, and 20 seeds were run, with random faults alone.
 //
 //	defect                                            seeds  flagged as
 //	a retry is executed again, its first receipt sent  20    8: more accepted than clients know of
@@ -67,8 +72,4 @@
 //	a rollback forgets the last of a session's range    3/21  6, 8: it answers its old receipt
 //	a rollback keeps a batch with an orphaned deposit   2/60  7: the queue is not what was consumed
 //	removed content stays an anchor's                   5/60  5: it is sent again
-//
-// A defect of Raft's promises, with leaders that begin slowly as the only fault:
-//
-//	a follower commits entries that nobody compared     5/9   1: seals differ; 6, 8: a receipt differs
 package simulation

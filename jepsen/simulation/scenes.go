@@ -294,7 +294,7 @@ func leaderAhead(s *simulation, _ *replica, _ []*replica) {
 func hungDisk(s *simulation, leader *replica, _ []*replica) {
 	leader.now().mount.afflict(func(a *ailments) { a.hangs = true })
 	s.within(10*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
-	s.says(leader.now(), "disk")
+	s.says(leader.now(), "has not returned")
 	leader.now().crash()
 }
 
