@@ -60,6 +60,13 @@ func (h *host) start(env ...string) error {
 	return h.launch()
 }
 
+// joined makes later runs of the replica those of an ordinary member.
+func (h *host) joined() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.extra = nil
+}
+
 // launch starts the replica. The caller holds mu.
 func (h *host) launch() error {
 	log, err := os.OpenFile(h.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
