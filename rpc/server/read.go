@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -33,11 +34,7 @@ func (s *Server) read(ctx context.Context, o *pb.ReadOptions, fn func(src source
 		return err
 	}
 	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
-		n, err := s.keptAt(o.GetHead(), o.GetBatch())
-		if err != nil {
-			return err
-		}
-		return s.readBatch(ctx, n, o.GetWithProof(), fn)
+		return s.atHead(o.GetHead(), o.GetBatch(), func(n uint64) error { return s.readBatch(ctx, n, o.GetWithProof(), fn) })
 	}
 	return s.readLocked(ctx, func(r *fsm.Reader) error {
 		return fn(source{state: r.Records(), open: r, position: r.Position()})
@@ -160,6 +157,23 @@ func (s *Server) batchOf(head pb.Head, exact uint64) (uint64, error) {
 		return 0, fail(wire.ReasonNotSealed, "no batch has reached %v yet", head)
 	}
 	return n, nil
+}
+
+// headAttempts bounds how often a read follows a head that moves.
+const headAttempts = 4
+
+// atHead calls read with the batch of keptAt. The head may move on meanwhile and release that batch; then it calls read
+// again with the next one.
+func (s *Server) atHead(head pb.Head, exact uint64, read func(n uint64) error) error {
+	for attempt := 1; ; attempt++ {
+		n, err := s.keptAt(head, exact)
+		if err == nil {
+			err = read(n)
+		}
+		if exact > 0 || attempt == headAttempts || !errors.Is(err, fsm.ErrVersionReleased) {
+			return err
+		}
+	}
 }
 
 // keptAt returns the batch whose state answers a read at a head: the newest one that has reached the head and whose

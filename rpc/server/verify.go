@@ -68,10 +68,15 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 			return nil, fmt.Errorf("keys[%d]: %w", i, err)
 		}
 	}
-	n, err := v.keptAt(req.GetHead(), req.GetBatch())
-	if err != nil {
-		return nil, err
-	}
+	var resp *pb.ProveResponse
+	err := v.atHead(req.GetHead(), req.GetBatch(), func(n uint64) (failed error) {
+		resp, failed = v.proveAt(ctx, n, keys, req)
+		return failed
+	})
+	return resp, err
+}
+
+func (v *verifier) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb.ProveRequest) (_ *pb.ProveResponse, err error) {
 	resp := &pb.ProveResponse{}
 	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
 		resp.Header = sealed.Header.Append(nil)

@@ -1,0 +1,36 @@
+package server
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// finalMachine keeps the version of its finalized batch alone.
+type finalMachine struct {
+	Machine
+	final uint64
+}
+
+func (m *finalMachine) Status() fsm.Status {
+	return fsm.Status{Heads: cursor.Heads{Finalized: m.final}, Versions: []uint64{m.final}}
+}
+
+// A read at a head is answered although the head releases its batch meanwhile. A read of that very batch is not.
+func TestReadFollowsAHeadThatMoves(t *testing.T) {
+	for exact, want := range map[uint64]error{0: nil, 4: fsm.ErrVersionReleased} {
+		m := &finalMachine{final: 4}
+		err := (&Server{cfg: Config{Machine: m}}).atHead(pb.Head_HEAD_FINALIZED, exact, func(n uint64) error {
+			if m.final = 5; n < m.final {
+				return fsm.ErrVersionReleased
+			}
+			return nil
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("batch %d: %v, want %v", exact, err, want)
+		}
+	}
+}
