@@ -16,7 +16,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -trimpath -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -29,6 +29,9 @@ test: ## unit, property and process tests
 
 test-full: ## everything else: race detector, generated files, alert rules, fuzzing, drills; installs what it needs
 	.ci/test-full
+
+test-web: ## of test-full: the console in Chromium, the examples in TypeScript and Python, and their lint
+	.ci/web
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
 	@deploy/release/build '$(VERSION)'

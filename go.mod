@@ -3,7 +3,7 @@ module github.com/holdfast-rollup/holdfast
 go 1.26.0
 
 // A package for Node has Go code in it.
-ignore ./rpc/console/node_modules
+ignore ./rpc/node_modules
 
 require (
 	connectrpc.com/connect v1.19.1

@@ -13,8 +13,8 @@ import (
 //go:embed dist
 var dist embed.FS
 
-// policy lets the page run its own script and style, and ask its own replica.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// policy lets the page run its own script and style, and ask its replica and the L1 endpoint that its user names.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self' http: https:; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 // contentTypes do not depend on the host, whose own table package mime reads.

@@ -1,39 +1,38 @@
 import { call } from './api'
+import { Check } from './check'
 import { amount, hex } from './format'
 import type { Asset, Balance } from './messages'
-import { Command, Panel, Trouble } from './parts'
+import { Panel, Trouble } from './parts'
 import { local, usePoll } from './poll'
 
 interface Holding extends Balance { decimals: number }
 
-interface Account { address: string, holdings: Holding[] }
+interface Account { id: string, address: string, holdings: Holding[] }
 
-async function read(account: string, signal: AbortSignal): Promise<Account> {
-  const request = { account, ...local }
-  const [owner, { balances }] = await Promise.all([
-    call<{ account: { address: string } }>('StateService/GetAccount', request, signal),
-    call<{ balances: Balance[] }>('StateService/ListBalances', request, signal),
-  ])
+async function read(name: string, signal: AbortSignal): Promise<Account> {
+  const by = name.startsWith('0x') ? { address: name } : { account: name }
+  const { account } = await call<{ account: { id: string, address: string } }>('StateService/GetAccount', { ...by, ...local }, signal)
+  const { balances } = await call<{ balances: Balance[] }>('StateService/ListBalances', { account: account.id, ...local }, signal)
   const holdings = await Promise.all(balances.map(async b => {
     const { asset } = await call<{ asset: Asset }>('StateService/GetAsset', { asset: b.asset, ...local }, signal)
     return { ...b, decimals: asset.decimals }
   }))
-  return { address: owner.account.address, holdings }
+  return { ...account, holdings }
 }
 
-function Balances({ id }: { id: string }) {
-  const { value: account, error } = usePoll(`account ${id}`, 2000, signal => read(id, signal))
-  if (!account) return error ? <Trouble error={error} what={`account ${id}`} /> : null
+function Balances({ name }: { name: string }) {
+  const { value: account, error } = usePoll(`account ${name}`, 2000, signal => read(name, signal))
+  if (!account) return error ? <Trouble error={error} what={`account ${name}`} /> : null
   return (
     <div class="panels account">
-      <Panel title={`Account ${id}`} name="balances" wide>
+      <Panel title={`Account ${account.id}`} name="balances" wide>
         <p class="quiet">L1 address <code>0x{hex(account.address)}</code></p>
         <table>
           <thead><tr><th scope="col">Asset</th><th scope="col">Free</th><th scope="col">In orders</th><th scope="col">Total</th></tr></thead>
           <tbody>
             {account.holdings.map(h => (
               <tr key={h.asset}>
-                <td>Asset {h.asset}</td>
+                <td>{h.asset}</td>
                 <td>{amount(h.available, h.decimals)}</td>
                 <td>{amount(h.locked, h.decimals)}</td>
                 <td>{amount(String(BigInt(h.available) + BigInt(h.locked)), h.decimals)}</td>
@@ -42,16 +41,14 @@ function Balances({ id }: { id: string }) {
           </tbody>
         </table>
         {account.holdings.length ? null : <p class="quiet">This account owns nothing.</p>}
+        {error ? <Trouble error={error} what="current balances" /> : null}
       </Panel>
-      <Panel title="Check it yourself" name="check">
-        <p>The balances are this replica's word. This command checks one against an L1 node that you trust; <code>holdfast config print</code> shows the contract.</p>
-        <Command text={`holdfast verify record balance/${id}/${account.holdings[0]?.asset ?? 1} --l1 URL --chain-id ID --contract ADDRESS`} />
-      </Panel>
+      <Check account={account.id} />
     </div>
   )
 }
 
-export function AccountView({ id }: { id: string }) {
+export function AccountView({ name }: { name: string }) {
   const open = (event: Event) => {
     event.preventDefault()
     const text = new FormData(event.currentTarget as HTMLFormElement).get('account')
@@ -60,10 +57,10 @@ export function AccountView({ id }: { id: string }) {
   return (
     <>
       <form class="choice" onSubmit={open}>
-        <label>Account number <input key={id} name="account" inputMode="numeric" pattern="[0-9]{1,20}" title="A whole number" required defaultValue={id} /></label>
+        <label>Number or address <input key={name} name="account" pattern="[0-9]{1,20}|0x[0-9a-fA-F]{40}" title="A whole number, or 0x and 40 hexadecimal digits" required defaultValue={name} /></label>
         <button>Show</button>
       </form>
-      {id ? <Balances id={id} /> : <p class="quiet">Deposits from L1 number accounts from 4294967296; a devnet's traders are 1 and up.</p>}
+      {name ? <Balances name={name} /> : <p class="quiet">Deposits from L1 number accounts from 4294967296; a devnet's traders are 1 and up.</p>}
     </>
   )
 }

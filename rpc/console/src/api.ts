@@ -36,9 +36,10 @@ async function refusal(response: Response): Promise<CallError> {
   }
 }
 
-/** Calls a method and returns its answer. */
-export async function call<T>(method: string, request: object, signal: AbortSignal): Promise<T> {
-  const response = await post(method, 'application/json', JSON.stringify(request), AbortSignal.any([signal, AbortSignal.timeout(patience)]))
+/** Calls a method and returns its answer. A poll gives its signal, and soon asks again; a single call waits a minute. */
+export async function call<T>(method: string, request: object, signal?: AbortSignal): Promise<T> {
+  const limit = signal ? AbortSignal.any([signal, AbortSignal.timeout(patience)]) : AbortSignal.timeout(60_000)
+  const response = await post(method, 'application/json', JSON.stringify(request), limit)
   try {
     return await response.json() as T
   } catch (error) {

@@ -1,13 +1,14 @@
 import { word } from './alerts'
 import { clock, grouped, hex } from './format'
-import type { Batch } from './messages'
+import type { Batch, Layers } from './messages'
 import { Command, Panel, Trouble } from './parts'
 import { local, useCall } from './poll'
 
 export function BatchView({ number }: { number: number }) {
   const { value, error } = useCall<{ batch: Batch }>('StateService/GetBatch', { number: String(number), ...local })
   const batch = value?.batch
-  const sent = (tx: string, block: string) => tx ? <><code>0x{hex(tx)}</code>{Number(block) ? `, in block ${block}` : ', in no block yet'}</> : 'not sent yet'
+  const final = number > 0 && number <= Number(useCall<Layers>('VerifyService/Layers').value?.heads.finalized)
+  const sent = (tx: string, block: string) => tx ? <><code>0x{hex(tx)}</code>{Number(block) ? `, in block ${block}` : ', in no block yet'}</> : final ? 'in a finalized block' : 'not sent yet'
   return (
     <>
       <nav class="choice" aria-label="Batches">
@@ -15,20 +16,20 @@ export function BatchView({ number }: { number: number }) {
         <a href={`#/batch/${number}`} aria-current="page">Batch {number}</a>
         <a href={`#/batch/${number + 1}`} rel="next">Batch {number + 1}</a>
       </nav>
-      {!error || batch ? null : error.code === 'out_of_range' ? (
-        <p>This replica no longer keeps the record of batch {number}. L1 and the stored data have it: <Command text={`holdfast batch show ${number} --config FILE`} /></p>
+      {!error || batch ? null : final && error.code === 'out_of_range' ? (
+        <p>Batch {number} is final, and this replica no longer keeps its record. L1 and the stored data have it: <Command text={`holdfast batch show ${number} --config FILE`} /></p>
       ) : <Trouble error={error} what={`batch ${number}`} />}
       {batch ? (
         <div class="panels">
           <Panel title={`Batch ${batch.number}`} name="batch" wide>
             <dl>
-              <dt>Has reached</dt><dd>{word(batch.head, 'HEAD_')}</dd>
+              <dt>Has reached</dt><dd>{final ? 'finalized' : word(batch.head, 'HEAD_')}</dd>
               <dt>Transitions</dt><dd>{grouped(batch.transitions)}</dd>
               <dt>Sealed</dt><dd>{clock(Number(batch.sealTimeMs))}</dd>
               <dt>Root after it</dt><dd><code>{hex(batch.postRoot)}</code></dd>
               <dt>Stated by</dt><dd>{batch.reportedBy.join(', ') || 'no replica yet'}</dd>
-              <dt>Commit on L1</dt><dd>{sent(batch.commitTx, batch.commitBlock)}</dd>
-              <dt>Verification on L1</dt><dd>{sent(batch.verifyTx, batch.verifyBlock)}</dd>
+              <dt>Commit on L1</dt><dd class="sent">{sent(batch.commitTx, batch.commitBlock)}</dd>
+              <dt>Verification on L1</dt><dd class="sent">{sent(batch.verifyTx, batch.verifyBlock)}</dd>
             </dl>
             <details>
               <summary>Check it against L1 and the stored data</summary>

@@ -75,7 +75,7 @@ export function Book({ market, scale }: { market: number, scale: Scale }) {
         <thead><tr><th scope="col">Price</th><th scope="col">Size</th><th scope="col">Orders</th></tr></thead>
         <Side name="ask" side={asks} scale={scale} most={most} />
         <tbody class="spread">
-          <tr><td colSpan={3}>{bid && ask ? `Spread ${amount(String(BigInt(ask.price) - BigInt(bid.price)), scale.price, scale.priceShown)}` : 'One side is empty.'}</td></tr>
+          <tr key={Boolean(bid && ask)}><td colSpan={3}>{bid && ask ? `Spread ${amount(String(BigInt(ask.price) - BigInt(bid.price)), scale.price, scale.priceShown)}` : 'One side is empty.'}</td></tr>
         </tbody>
         <Side name="bid" side={bids} scale={scale} most={most} />
       </table>

@@ -44,8 +44,8 @@ export function Events() {
         ? <p class="trouble">Your certificate lacks the role guardian, which the audit trail needs.</p>
         : <Trouble error={error} what="events" /> : null}
       <ol>
-        {entries?.map(e => (
-          <li key={e.number} data-event={e.kind}>
+        {entries?.map((e, row) => (
+          <li key={row} data-event={e.kind}>
             <time>{Number(e.timeMs) ? clock(Number(e.timeMs)) : ''}</time>
             <div>
               <b>{titles[e.kind]}</b>{Number(e.batch) ? ` at batch ${e.batch}` : ''}

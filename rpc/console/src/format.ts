@@ -1,6 +1,8 @@
+import { bytesToHex } from '@noble/hashes/utils.js'
+
 // Amounts are whole numbers of smallest units, often above 2^53: they stay bigints up to their text.
 
-const separator = ' ' // thin, does not break
+const separator = '\u202f' // thin, does not break
 
 /** A whole number with its thousands apart. */
 export function grouped(value: bigint | number): string {
@@ -38,7 +40,12 @@ export function clock(ms: number): string {
   return at.toDateString() === new Date().toDateString() ? time : `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} ${time}`
 }
 
-/** Bytes as protojson writes them, in hexadecimal. */
+/** Reads bytes as protojson writes them. */
+export function bytes(base64: string): Uint8Array {
+  return Uint8Array.from(atob(base64), c => c.charCodeAt(0))
+}
+
+/** The same in hexadecimal. */
 export function hex(base64: string): string {
-  return Array.from(atob(base64), c => c.charCodeAt(0).toString(16).padStart(2, '0')).join('')
+  return bytesToHex(bytes(base64))
 }

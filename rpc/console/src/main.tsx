@@ -7,7 +7,7 @@ import { Overview } from './overview'
 
 /** The view that the address names: #/markets/3 is market 3. */
 function useRoute(): string[] {
-  const read = () => location.hash.replace(/^#\//, '').split('/')
+  const read = () => location.hash.replace(/^#\/|\?.*/g, '').split('/')
   const [route, setRoute] = useState(read)
   useEffect(() => {
     const moved = () => { setRoute(read()) }
@@ -25,7 +25,7 @@ function numberIn(text: string | undefined, fallback: number): number {
 function View({ route: [view, of] }: { route: string[] }) {
   switch (view) {
     case 'markets': return <Markets id={numberIn(of, 1)} />
-    case 'account': return <AccountView id={of && /^\d{1,20}$/.test(of) ? of : ''} />
+    case 'account': return <AccountView name={of ?? ''} />
     case 'batch': return <BatchView number={numberIn(of, 1)} />
     default: return <Overview />
   }

@@ -1,6 +1,7 @@
 import { word } from './alerts'
 import { call } from './api'
 import { Book } from './book'
+import { Candles } from './candles'
 import { amount, decimalsOf } from './format'
 import type { Asset, Market } from './messages'
 import { Command, Panel, Trouble } from './parts'
@@ -55,7 +56,7 @@ export function Markets({ id }: { id: number }) {
     <>
       <nav class="choice" aria-label="Markets">
         <div class="links">
-          {(markets ?? [id]).map(m => <a key={m} href={`#/markets/${m}`} aria-current={m === id ? 'page' : undefined}>Market {m}</a>)}
+          {(markets ?? []).map(m => <a key={m} href={`#/markets/${m}`} aria-current={m === id ? 'page' : undefined}>Market {m}</a>)}
         </div>
         <form onSubmit={other}>
           <label>Market number <input name="market" type="number" min="1" max="4294967295" required /></label>
@@ -65,6 +66,7 @@ export function Markets({ id }: { id: number }) {
       {error && !open ? <Trouble error={error} what={`market ${id}`} /> : null}
       {open ? (
         <div class="panels market">
+          <Candles market={id} scale={open.scale} />
           <Book market={id} scale={open.scale} />
           <Trades market={id} scale={open.scale} />
           <Rules market={open.market} scale={open.scale} />

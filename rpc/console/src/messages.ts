@@ -12,7 +12,7 @@ export interface Block { number: Uint64 }
 export interface Lag { head: string, batches: Uint64, ageMs: Uint64 }
 
 export interface Layers {
-  heads: Heads, lags: Lag[], l1Latest: Block, l1Safe: Block, l1Finalized: Block, proofPolicy: string
+  heads: Heads, lags: Lag[], l1Latest: Block, proofPolicy: string
 }
 
 export interface Status {
@@ -54,8 +54,10 @@ export interface Level { price: Uint64, size: Uint64, orders: number }
 
 export interface BookEvent { update: string, bids: Level[], asks: Level[], more: boolean, mark?: { index: Uint64 } }
 
-export interface Fill { market: number, price: Uint64, size: Uint64, takerSide: string }
+export interface Trade { timeMs: Uint64, fill: { price: Uint64, size: Uint64, takerSide: string } }
 
-export interface FillEvent { mark: { index: Uint64, offset: number }, fill?: Fill }
+export interface Candle { startMs: Uint64, open: Uint64, high: Uint64, low: Uint64, close: Uint64, volume: Uint64, partial: boolean }
+
+export interface Latency { leader: string, count: Uint64, buckets: { withinUs: number, count: Uint64 }[] }
 
 export interface Balance { asset: number, available: Uint64, locked: Uint64 }

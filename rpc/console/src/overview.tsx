@@ -9,17 +9,25 @@ import type { Heard } from './poll'
 import { useCall } from './poll'
 import { Replicas } from './replicas'
 import { Throughput } from './throughput'
+import { agrees, Verdicts } from './verdicts'
 
 type Mood = 'well' | 'warned' | 'broken' | 'unknown'
 
 /** The state of the cluster in one sentence. */
-function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<Layers>): [Mood, string] {
+function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<Layers>, consistency?: Consistency): [Mood, string] {
   if (status.error) return ['broken', status.value ? `${status.value.id} does not answer. This is its last known state.` : `No state: ${status.error.message}.`]
+  if (members.error) return ['warned', 'The leader does not answer. Orders wait until a replica leads.']
   if (!status.value || !members.value || !layers.value) return ['unknown', 'Asking the replica…']
   if (!members.value.leader) return ['broken', 'No replica leads. Nothing is accepted until one does.']
   const { halts } = status.value
   if (halts.some(h => h.startsWith('intake'))) return ['broken', 'Trading is halted. Below is what ends the halt.']
   if (halts.length) return ['warned', 'Trading runs, but nothing is sent to L1. Below is what ends the halt.']
+  if (consistency?.consistent === false) return ['broken', 'The layers state different things. Below is what to do.']
+  const waiting = consistency?.verdicts.filter(v => !agrees(v)) ?? []
+  if (waiting.some(v => v.layers.endsWith('l1') && v.kind === 'VERDICT_KIND_UNKNOWN')) return ['warned', 'Trading runs, but L1 cannot be read. Batches wait for it.']
+  if (waiting.length) return ['warned', 'Trading runs, but a layer does not keep up. Below is which.']
+  const { healthyVoters, voters } = members.value
+  if (healthyVoters < voters) return ['warned', `Trading runs on ${healthyVoters} of ${voters} replicas.`]
   const final = Number(layers.value.heads.finalized), sealed = Number(layers.value.heads.sealed)
   const way = sealed > final ? `${grouped(sealed - final)} more ${sealed - final > 1 ? 'are' : 'is'} on the way` : 'nothing else is on the way'
   return ['well', final ? `Trading runs. Batch ${grouped(final)} is final, and ${way}.` : 'Trading runs. No batch is final yet.']
@@ -28,10 +36,10 @@ function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<L
 function Attention({ list, known }: { list: Alert[], known: boolean }) {
   return (
     <Panel title="Needs attention" name="attention">
-      <p class="lead">{list.length ? <>Each has a runbook, <code>deploy/runbooks/NAME.md</code>.</> : known ? 'Nothing.' : ' '}</p>
+      <p class="lead">{list.length ? 'Runbooks: deploy/runbooks' : known ? 'Nothing.' : ' '}</p>
       <ul>
-        {list.map(a => (
-          <li key={a.name + a.text} data-alert={a.name}>
+        {list.map((a, row) => (
+          <li key={row} data-alert={a.name}>
             <b>{a.name}</b>
             <p><Prose text={a.text} /></p>
             {a.command ? <Command text={a.command} /> : null}
@@ -47,14 +55,15 @@ export function Overview() {
   const members = useCall<Members>('MembersService/ListMembers')
   const layers = useCall<Layers>('VerifyService/Layers')
   const consistency = useCall<Consistency>('VerifyService/Consistency', {}, 2000)
-  const [mood, text] = summary(status, members, layers)
+  const [mood, text] = summary(status, members, layers, consistency.value)
   return (
     <>
-      <p class={`summary ${mood}`} role="status">{text}</p>
+      <p class={`summary ${mood}`} role="status"><span key={text}>{text}</span></p>
       <Pipeline layers={layers.value} status={status.value} />
       <Throughput layers={layers.value} />
       <div class="panels">
         <Replicas members={members} status={status.value} />
+        <Verdicts consistency={consistency} />
         <Attention list={alerts(status.value, members.value, layers.value, consistency.value)} known={!!members.value && !!consistency.value} />
         <Events />
       </div>

@@ -31,6 +31,10 @@ function label(batch: number): string {
   return batch < 100_000 ? String(batch) : `…${String(batch).slice(-3)}`
 }
 
+function place(batch: number, stage: number) {
+  return { '--digits': label(batch).length, '--stage': stage, '--column': batch % 4, '--row': Math.floor(batch % places / 4) }
+}
+
 /** The newest batches of each stage; older ones are counted in `more`. */
 function squares(all: Stage[]): { squares: Square[], more: number[] } {
   const out: Square[] = []
@@ -50,6 +54,8 @@ function squares(all: Stage[]): { squares: Square[], more: number[] } {
 export function Pipeline({ layers, status }: { layers?: Layers, status?: Status }) {
   const all = stages(layers)
   const { squares: drawn, more } = squares(all)
+  const open = Number(layers?.heads.sealed) + 1
+  const filling = Number(status?.openBatch.transitions) > 0 && drawn.filter(s => s.stage === 0).length < places && layers
   const anchored = Number(layers?.l1Latest.number ?? 0) > 0
   return (
     <section class="pipeline" aria-label="Batches on their way">
@@ -59,18 +65,19 @@ export function Pipeline({ layers, status }: { layers?: Layers, status?: Status 
             <h2>{stage.name}</h2>
             <p class="says">{layers && !anchored && i > 2 ? 'This cluster has no L1.' : stage.says}</p>
             <p class="upto">{stage.head ? <>up to batch <b data-head={stage.name}>{grouped(stage.head)}</b></> : 'no batch yet'}</p>
-            {more[i] ? <p class="more">+{grouped(more[i])}</p> : null}
+            {more[i] ? <p class="more">{`+${grouped(more[i])}`}</p> : null}
           </li>
         ))}
       </ol>
       <div class="squares">
         {drawn.map(({ batch, stage, newest }) => (
           <a key={batch} class={`square s${stage}`} href={`#/batch/${batch}`} title={`Batch ${batch}`} tabIndex={newest ? 0 : -1}
-            style={{ '--stage': stage, '--column': batch % 4, '--row': Math.floor(batch % places / 4) }}>{label(batch)}</a>
+            style={place(batch, stage)}>{label(batch)}</a>
         ))}
+        {filling ? <span key={open} class="square filling" title={`Batch ${open} takes orders`} style={place(open, 0)}>{label(open)}</span> : null}
       </div>
       <p class="open">
-        {status ? <>Batch {grouped(BigInt(status.openBatch.number))} is open and has {grouped(status.openBatch.transitions)} transitions so far.</> : ' '}
+        {status ? `Each square is a batch of orders. Batch ${grouped(BigInt(status.openBatch.number))} is open, with ${grouped(status.openBatch.transitions)} transitions so far.` : ' '}
       </p>
     </section>
   )

@@ -35,7 +35,7 @@ export function usePoll<T>(key: string, every: number, ask: (signal: AbortSignal
       }
       if (ended.signal.aborted) return
       setHeard(last => ({ ...(last.key === key && answer.error ? { value: last.value } : {}), ...answer, key }))
-      timer = setTimeout(() => void look(), every)
+      timer = window.setTimeout(() => void look(), every)
     }
     void look()
     return () => {

@@ -1,11 +1,12 @@
 import type { Heard } from './poll'
 import type { Member, Members, Status } from './messages'
-import { duration, grouped } from './format'
+import { grouped } from './format'
 import { Command, Panel, Trouble } from './parts'
 
 function role(m: Member): string {
   if (m.leader) return 'leads'
-  return m.voter ? 'follows' : 'has no vote'
+  if (!m.voter) return 'has no vote'
+  return m.healthy ? 'follows' : 'does not follow'
 }
 
 function health(m: Member): string {
@@ -17,8 +18,9 @@ function health(m: Member): string {
 
 /** How many more voters may fail, in a sentence. */
 export function tolerance(members: Members): string {
+  if (members.healthyVoters <= members.voters / 2) return 'No healthy majority: writes stop.'
   switch (members.failureTolerance) {
-    case 0: return members.voters > 1 ? 'If one more fails, writes stop.' : 'A single replica: if it fails, writes stop.'
+    case 0: return members.voters > 1 ? 'If one more fails, writes stop.' : 'If this one fails, writes stop.'
     case 1: return 'One may fail, and trading goes on.'
     default: return `${members.failureTolerance} may fail, and trading goes on.`
   }
@@ -35,11 +37,9 @@ export function Replicas({ members: { value: members, error }, status }: { membe
           <li key={m.id} class={`${m.healthy ? 'healthy' : 'ill'}${m.leader ? ' leader' : ''}`} data-member={m.id}>
             <span class="dot" aria-hidden="true" />
             <b>{m.id}</b>
-            <span class="role">{role(m)}</span>
-            <span class="health">
+            <span class="role">{role(m) + (m.id === status?.id ? ' · this page' : '')}</span>
+            <span class="health" title={health(m)}>
               {health(m)}
-              {Number(m.lastContactMs) > 2000 ? `, last heard of ${duration(Number(m.lastContactMs))} ago` : ''}
-              {m.id === status?.id ? ' · serves this page' : ''}
             </span>
           </li>
         ))}

@@ -1,10 +1,10 @@
 import tseslint from 'typescript-eslint'
 
 export default tseslint.config(
-  { ignores: ['dist/', 'node_modules/'] },
-  { files: ['*.mjs'], extends: [tseslint.configs.recommended] },
+  { ignores: ['console/dist/', 'examples/typescript/gen/'] },
+  { files: ['**/*.{js,mjs}'], extends: [tseslint.configs.recommended] },
   {
-    files: ['src/**/*.{ts,tsx}'],
+    files: ['**/*.{ts,tsx}'],
     extends: [tseslint.configs.strictTypeChecked, tseslint.configs.stylisticTypeChecked],
     languageOptions: { parserOptions: { project: './tsconfig.json' } },
     rules: {

@@ -1,0 +1,100 @@
+import { bytesToHex } from '@noble/hashes/utils.js'
+import { useRef, useState } from 'preact/hooks'
+import type { Prover, VerifiedBalance } from '../../verifier/balance'
+import { verifyBalance } from '../../verifier/balance'
+import { Refuted } from '../../verifier/proof'
+import { call } from './api'
+import { amount, bytes, grouped } from './format'
+import { Command, Panel } from './parts'
+
+// The browser asks L1 itself, and only when the user submits the form. A link may fill the form in, but starts nothing.
+
+const prove: Prover = async keys => {
+  const request = { head: 'HEAD_FINALIZED', keys: keys.map(key => ({ raw: btoa(String.fromCharCode(...key)) })) }
+  const { header, proof } = await call<{ header: string, proof: { encoding: string } }>('VerifyService/Prove', request)
+  return { header: bytes(header), proof: bytes(proof.encoding) }
+}
+
+/** A field's first value: from the page's address, or from the last check in this tab. */
+function suggested(name: string): string {
+  return new URLSearchParams(location.hash.split('?')[1]).get(name) ?? sessionStorage.getItem(name) ?? ''
+}
+
+interface Outcome { mood: string, text: string, balance?: VerifiedBalance, command?: string }
+
+async function check(account: string, form: FormData): Promise<Outcome> {
+  const [url = '', contract = '', asset = ''] = ['l1', 'contract', 'asset'].map(name => form.get(name) as string)
+  sessionStorage.setItem('l1', url)
+  sessionStorage.setItem('contract', contract)
+  try {
+    const balance = await verifyBalance(prove, { url, contract }, BigInt(account), Number(asset))
+    const [free, locked] = [amount(String(balance.available), balance.decimals), amount(String(balance.locked), balance.decimals)]
+    return {
+      mood: 'well', balance, text: `L1 confirms it: after batch ${grouped(balance.anchor.batch)} the account had ${free} of asset ${asset} free, and ${locked} in orders.`,
+      command: `holdfast verify record balance/${account}/${asset} --at finalized --level finalized --l1 '${url.replaceAll("'", '%27')}' --chain-id ${balance.anchor.chainId} --contract ${contract}`,
+    }
+  } catch (error) {
+    if (error instanceof Refuted) return { mood: 'broken', text: `Do not trust this replica: ${error.message}.` }
+    return { mood: 'warned', text: `Not checked: ${error instanceof Error ? error.message : String(error)}.` }
+  }
+}
+
+function Proof({ balance: { record, anchor, proof } }: { balance: VerifiedBalance }) {
+  return (
+    <ol class="steps">
+      <li>
+        <b>{record.value ? 'The balance is a record.' : 'The balance is zero: another record stands in its place.'}</b>
+        <dl>
+          <dt>Key</dt><dd><code>{bytesToHex(record.key)}</code></dd>
+          <dt>Value</dt><dd><code>{record.value ? bytesToHex(record.value) : 'none'}</code></dd>
+          <dt>Leaf</dt><dd><code>{record.leaf}</code></dd>
+        </dl>
+      </li>
+      <li>
+        <b>This browser hashed it with {record.path.length} neighbours, up to the root.</b>
+        <table>
+          <thead><tr><th scope="col">Branch</th><th scope="col">Neighbour</th><th scope="col">Hash of both</th></tr></thead>
+          <tbody>{record.path.map(s => <tr key={s.bit}><td>bit {s.bit}</td><td>{s.side === 'left' ? '←' : '→'} {s.sibling}</td><td>{s.commitment}</td></tr>)}</tbody>
+        </table>
+        <details><summary>The proof's {grouped(proof.length)} bytes</summary><code>{bytesToHex(proof)}</code></details>
+      </li>
+      <li>
+        <b>The header of batch {grouped(anchor.batch)} has that root.</b>
+        <dl><dt>Root</dt><dd><code data-root>{bytesToHex(anchor.root)}</code></dd></dl>
+      </li>
+      <li>
+        <b>The contract has that header's hash, in a finalized block of chain {String(anchor.chainId)}.</b>
+        <dl><dt>Hash</dt><dd><code>{anchor.headerHash}</code></dd></dl>
+        <p class="detail">The newest final batch there is {grouped(anchor.newest)}. Later batches may have changed the balance.</p>
+      </li>
+    </ol>
+  )
+}
+
+export function Check({ account }: { account: string }) {
+  const [outcome, setOutcome] = useState<Outcome>()
+  const newest = useRef<FormData>(undefined)
+  const submit = (event: Event) => {
+    event.preventDefault()
+    const form = newest.current = new FormData(event.currentTarget as HTMLFormElement)
+    setOutcome({ mood: 'unknown', text: 'Asking the replica for a proof, and L1 for the root…' })
+    void check(account, form).then(found => { if (newest.current === form) setOutcome(found) })
+  }
+  return (
+    <>
+      <Panel title="Check it against L1" name="check">
+        <form onSubmit={submit}>
+          <label>L1 endpoint that you trust <input name="l1" type="url" required placeholder="https://…" defaultValue={suggested('l1')} /></label>
+          <label>Contract <input name="contract" required pattern="0x[0-9a-fA-F]{40}" title="0x and 40 hexadecimal digits" placeholder="0x…" defaultValue={suggested('contract')} /></label>
+          <label>Asset <input name="asset" type="number" min="1" max="4294967295" required defaultValue="1" /></label>
+          <button class="primary">Check in this browser</button>
+        </form>
+      </Panel>
+      <Panel title="Proof" name="proof">
+        <p class={`outcome ${outcome?.mood ?? ''}`} role="status">{outcome?.text ?? 'The balances above are this replica\'s word until you check one.'}</p>
+        {outcome?.balance ? <Proof balance={outcome.balance} /> : null}
+        {outcome?.command ? <><p class="detail">The replica also served this page. The same check without it:</p><Command text={outcome.command} /></> : null}
+      </Panel>
+    </>
+  )
+}

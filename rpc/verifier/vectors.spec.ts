@@ -1,0 +1,62 @@
+// The verifiers in TypeScript and in Python, on the published vectors.
+import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js'
+import { expect, test } from '@playwright/test'
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { Refuted, verifyKeys } from './proof'
+
+interface Vector {
+  name: string, root: string, holds: boolean, records: { key: string, present: boolean, value: string }[]
+  file: { version?: number, kind: string, keys?: string[], encoding?: string }
+}
+
+/** Bytes are in hexadecimal. `values` has the value of each key, or null for an absent one. */
+interface Case { name: string, root: string, keys: string[], proof: string, values: (string | null)[] | 'refuted' }
+
+const hex = (base64 = '') => Buffer.from(base64, 'base64').toString('hex')
+
+// Neither verifier reads files, or proofs of ranges.
+const published = (JSON.parse(readFileSync('../fsm/vectors.json', 'utf8')) as { proofs: Vector[] }).proofs
+  .filter(({ file }) => file.kind !== 'PROOF_KIND_RANGE' && (file.version ?? 1) === 1)
+  .map(({ name, root, file, holds, records }): Case => {
+    const keys = (file.keys ?? []).map(hex)
+    const values = keys.map(key => records.find(r => r.key === key && r.present)?.value ?? null)
+    return { name, root, keys, proof: hex(file.encoding), values: holds ? values : 'refuted' }
+  })
+
+/** Each proof that holds, once for each of its bytes with a bit of that byte changed. */
+const damaged = published.filter(c => c.values !== 'refuted').flatMap(c => Array.from(hexToBytes(c.proof), (byte, i): Case =>
+  ({ ...c, name: `${c.name}, byte ${i}`, proof: bytesToHex(hexToBytes(c.proof).with(i, byte ^ 1 << i % 8)), values: 'refuted' })))
+
+function compare(cases: Case[], results: Case['values'][]) {
+  expect(cases.length).toBeGreaterThan(100)
+  expect(cases.map((c, i) => [c.name, results[i]])).toEqual(cases.map(c => [c.name, c.values]))
+}
+
+test('the TypeScript verifier agrees with the vectors', () => {
+  const cases = [...published, ...damaged]
+  compare(cases, cases.map(c => {
+    try {
+      return verifyKeys(hexToBytes(c.root), c.keys.map(key => hexToBytes(key)), hexToBytes(c.proof)).map(({ value }) => value ? bytesToHex(value) : null)
+    } catch (error) {
+      if (error instanceof Refuted) return 'refuted'
+      throw error
+    }
+  }))
+})
+
+const python = `
+import json, sys, proof
+def result(case):
+    try:
+        value = proof.verify_key(*map(bytes.fromhex, (case["root"], case["keys"][0], case["proof"])))
+        return [None if value is None else value.hex()]
+    except proof.Refuted:
+        return "refuted"
+json.dump([result(case) for case in json.load(sys.stdin)], sys.stdout)`
+
+test('the Python verifier agrees with the vectors of one key', () => {
+  const cases = [...published, ...damaged].filter(c => c.keys.length === 1)
+  const output = execFileSync('python', ['-c', python], { cwd: 'examples/python', input: JSON.stringify(cases), encoding: 'utf8' })
+  compare(cases, JSON.parse(output) as Case['values'][])
+})
