@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -68,12 +69,13 @@ func (t *Table) Digest() [32]byte {
 // record, unless it was captured in the meantime. Then the cached hashes are
 // the same for both, and the capture does not read them.
 func (r *record) refresh() {
-	w := &command.Writer{}
+	w, body := &command.Writer{}, &command.Writer{}
 	r.writeHead(w)
+	w.Buf = slices.Grow(w.Buf, (len(r.receipts)+1)*sha256.Size)
 	for i := range r.receipts {
 		s := &r.receipts[i]
 		if !s.hashed {
-			body := &command.Writer{}
+			body.Buf = body.Buf[:0]
 			writeReceipt(body, s)
 			s.hash, s.hashed = sha256.Sum256(body.Buf), true
 		}

@@ -273,6 +273,9 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 	if t.limits.Owners {
 		kept.print = fingerprint(of)
 	}
+	if n := len(r.receipts); n == cap(r.receipts) { // append adds only a quarter, so a sliding window would copy each receipt four times
+		r.receipts = append(make([]stored, 0, 2*n+1), r.receipts...)
+	}
 	r.receipts = append(r.receipts, kept)
 	t.hold(r, kept.weight())
 	t.useID(r, of, &receipt.Receipt)
