@@ -73,6 +73,14 @@ for (const [size, width, height] of [['phone', 375, 812], ['tablet', 820, 1180],
   })
 }
 
+test('a layout shift would be noticed', async ({ page }) => {
+  await page.goto(site())
+  await expect.poll(async () => {
+    await page.locator('header').evaluate(header => { header.style.height = header.style.height ? '' : '200px' })
+    return page.evaluate(shifted)
+  }).not.toEqual([])
+})
+
 test('the keyboard alone leads through the views', async ({ page }) => {
   const reach = async (target: Locator) => {
     await target.first().waitFor()
