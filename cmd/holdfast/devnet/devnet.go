@@ -410,7 +410,7 @@ func (r *run) runFlow(ctx context.Context) error {
 	g.Go(func() error {
 		select {
 		case err := <-r.replicas.failed:
-			stop()
+			end()
 			return err
 		case <-beside.Done():
 			return nil
