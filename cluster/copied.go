@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"fmt"
 	"log/slog"
 	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
 )
 
 // Only a replica that received a promise can tell that it was forgotten, and that replica may be down. Waiting for all
@@ -40,11 +43,19 @@ func (n *Node) mayBeCopy() bool {
 	return n.cfg.AwaitVoters == AwaitAlways || n.cfg.AwaitVoters != AwaitNever && copied
 }
 
-// adoptFiles notes that the directory is no copy from now on. After an error the next start waits again.
-func (n *Node) adoptFiles() {
-	if is, noted := n.stableFile(); is != "" && is != noted {
-		_ = n.stores.stable.Set(fileKey, []byte(is))
+// adoptFiles makes a copy durable, which cp and rsync do not, and notes that the directory is no copy from now on.
+func (n *Node) adoptFiles() error {
+	is, noted := n.stableFile()
+	if is == "" || is == noted {
+		return nil
 	}
+	if noted != "" {
+		if err := durable.SyncTree(n.dir.path); err != nil {
+			return fmt.Errorf("cluster: sync the copied data directory: %w", err)
+		}
+	}
+	_ = n.stores.stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
+	return nil
 }
 
 // askVoters asks the other replicas what they remember of this one: once, or until enough have answered if it may be a copy.

@@ -155,15 +155,19 @@ func (c *logClock) compare(now time.Time) {
 			clocks = append(clocks, r.on(now))
 		}
 	}
+	minority := len(clocks) <= len(voters)/2
 	switch begun := c.log.unixNs != 0; {
-	case begun && len(clocks) <= len(voters)/2:
+	case begun && minority:
 		clocks = []int64{c.log.on(now)}
 	case begun && len(clocks)%2 == 0:
 		clocks = append(clocks, c.log.on(now))
 	}
 	slices.Sort(clocks)
 	median := c.withL1(clocks[(len(clocks)-1)/2], now)
-	c.agreed, c.skew = reading{unixNs: median, at: now}, time.Duration(own-median)
+	c.agreed = reading{unixNs: median, at: now}
+	if !minority { // the time of an old log says nothing about this replica's clock
+		c.skew = time.Duration(own - median)
+	}
 }
 
 // known reports whether all voters' clocks were read.

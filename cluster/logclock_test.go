@@ -85,6 +85,9 @@ func TestAMinorityOfClocksMovesNoLog(t *testing.T) {
 					t.Fatalf("%d of %d clocks known: the log's time is ahead by %v", x.known, x.voters, ahead)
 				}
 			}
+			if skew := c.status().Skew; (skew != 0) != (x.known > x.voters/2) { // only a majority can call a clock wrong
+				t.Errorf("%d of %d clocks known: the skew is %v", x.known, x.voters, skew)
+			}
 		})
 	}
 }

@@ -59,10 +59,14 @@ func (n *Node) prove() {
 		n.awaitAlone()
 		n.askVoters()
 	}
-	if n.life.Err() == nil { // a node that closes while it waits has proved nothing
-		n.adoptFiles()
-		n.unproven.Store(false)
+	if n.life.Err() != nil {
+		return // a node that closes while it waits has proved nothing
 	}
+	if err := n.adoptFiles(); err != nil {
+		n.fatal(err)
+		return
+	}
+	n.unproven.Store(false)
 }
 
 // awaitAlone waits while another process answers at this member's address under this replica's name.

@@ -85,3 +85,17 @@ func Sweep(dir string) (removed []string, err error) {
 	}
 	return removed, nil
 }
+
+// SyncTree makes a directory that another program wrote durable, with everything in it. It passes over files that go away
+// meanwhile, and those that this process may not read, such as lost+found.
+func SyncTree(root string) error {
+	return fs.WalkDir(os.DirFS(root), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && (entry.IsDir() || entry.Type().IsRegular()) {
+			err = SyncDirectory(filepath.Join(root, path)) // a file is synced in the same way
+		}
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+			return nil
+		}
+		return err
+	})
+}
