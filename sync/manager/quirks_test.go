@@ -9,7 +9,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
@@ -58,7 +58,7 @@ func asks(gas, blob uint64) quirk.Quirk {
 }
 
 // stands knows no block but those that are there now, and keeps to their branch when the chain leaves it.
-func stands(chain *embedded.Chain, final uint64) quirk.Quirk {
+func stands(chain counterpart.Chain, final uint64) quirk.Quirk {
 	const kept = 64
 	head := chain.Head().Number
 	hashes := map[uint64]string{}

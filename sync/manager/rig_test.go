@@ -33,6 +33,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
@@ -79,7 +80,7 @@ type replica struct {
 // rig is three replicas on real disks and TCP, an archive, an executor, and a chain with real RPC.
 type rig struct {
 	t         *testing.T
-	chain     *embedded.Chain
+	chain     counterpart.Chain
 	client    *layer1.Client // the test's own: a busy machine may take its time
 	contract  [20]byte
 	da        *da.Set
@@ -150,8 +151,9 @@ func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	}
 	r.finalized = cmp.Or(r.finalized, 4)
 	ctx := t.Context()
-	var err error
-	r.chain, err = embedded.Start(ctx, embedded.Config{Interval: slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
+	kind, err := counterpart.Chosen()
+	r.check(err)
+	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{Interval: slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
 	r.check(err)
 	t.Cleanup(func() { r.check(r.chain.Close()) })
 	client := func(timeout time.Duration) *layer1.Client {

@@ -139,9 +139,7 @@ func (a *anvil) Reorg(depth uint64, length int) (embedded.Block, error) {
 		return embedded.Block{}, err
 	}
 	for _, raw := range lost {
-		// The node may refuse it on the new branch: then it is lost, as on a real network.
-		var answer rpc.Error
-		if err = a.call(nil, "eth_sendRawTransaction", raw); err != nil && !errors.As(err, &answer) {
+		if err = a.sendAgain(raw); err != nil {
 			return embedded.Block{}, err
 		}
 	}

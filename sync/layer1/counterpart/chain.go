@@ -23,6 +23,7 @@ type Chain interface {
 	Head() embedded.Block
 	BlockAt(number uint64) (embedded.Block, error)
 	Mine(n int) (embedded.Block, error)
+	Stall(on bool)
 	Fork(parent uint64, length int, fill bool) (embedded.Block, error)
 	Adopt(tip [32]byte) error
 	Reorg(depth uint64, length int) (embedded.Block, error)
@@ -40,14 +41,16 @@ const (
 	Embedded Kind = "embedded" // go-ethereum in this process
 	Geth     Kind = "geth"
 	Anvil    Kind = "anvil"
+	Ethrex   Kind = "ethrex" // the program in the directory ethrex
 )
 
 // Environment variables: the kind of L1, and the programs' paths if they are not on
 // the PATH.
 const (
-	KindEnv  = "HOLDFAST_L1"
-	GethEnv  = "HOLDFAST_GETH"
-	AnvilEnv = "HOLDFAST_ANVIL"
+	KindEnv   = "HOLDFAST_L1"
+	GethEnv   = "HOLDFAST_GETH"
+	AnvilEnv  = "HOLDFAST_ANVIL"
+	EthrexEnv = "HOLDFAST_ETHREX"
 )
 
 // Chosen returns the kind that the environment names; Embedded if it names none.
@@ -55,10 +58,10 @@ func Chosen() (Kind, error) {
 	switch k := Kind(os.Getenv(KindEnv)); k {
 	case "":
 		return Embedded, nil
-	case Embedded, Geth, Anvil:
+	case Embedded, Geth, Anvil, Ethrex:
 		return k, nil
 	default:
-		return "", fmt.Errorf("%s=%q: want %s, %s or %s", KindEnv, k, Embedded, Geth, Anvil)
+		return "", fmt.Errorf("%s=%q: want %s, %s, %s or %s", KindEnv, k, Embedded, Geth, Anvil, Ethrex)
 	}
 }
 
@@ -77,6 +80,8 @@ func Start(ctx context.Context, kind Kind, cfg embedded.Config) (Chain, error) {
 	switch kind {
 	case Geth:
 		return startGeth(ctx, cfg)
+	case Ethrex:
+		return startEthrex(ctx, cfg)
 	case Anvil:
 		return startAnvil(ctx, cfg)
 	default:

@@ -1,4 +1,4 @@
-// Package counterpart runs L1s of other makes for tests: geth as a program, driven
+// Package counterpart runs L1s of other makes for tests: geth and ethrex, driven
 // over the Engine API, and anvil. It is for tests and development; the holdfast binary
 // does not import it.
 //
@@ -8,13 +8,17 @@
 // front can be put into the faults of package embedded. So a test treats every [Chain]
 // in the same way.
 //
-// Geth has no consensus client beside it: this package does that client's work, as far
-// as tests need it. It has geth build a block (testing_buildBlockV1), hands the block
+// Geth and ethrex have no consensus client: this package does that client's work, as far
+// as tests need it. It has the node build a block (testing_buildBlockV1), hands the block
 // over (engine_newPayload), and adopts it with the safe and the finalized block
 // (engine_forkchoiceUpdated). It keeps and serves the blobs of each block. For a
-// reorganization it chooses the head of a side branch that it handed over before. Geth
-// does not rewind below its finalized block: that is [ErrCannot]. Engine API:
+// reorganization it chooses the head of a side branch that it handed over before. Neither
+// node rewinds below its finalized block: that is [ErrCannot]. Engine API:
 // https://github.com/ethereum/execution-apis/tree/main/src/engine.
+//
+// Ethrex publishes libraries and no program as crates, so the directory ethrex has a
+// small one over them. Ethrex forgets the transactions of an abandoned branch. This
+// package sends them again, as it does for anvil.
 //
 // Anvil has no side branches and enforces no finality. For a reorganization it rolls
 // blocks back and mines others. A branch that is not adopted is [ErrCannot]. Anvil

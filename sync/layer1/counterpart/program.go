@@ -21,6 +21,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/rpc"
 
 	"github.com/holdfast-rollup/holdfast/sync/child"
@@ -137,6 +138,12 @@ type driver struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
+	// curtain holds back the requests of clients while the node's head is not the chain's. It is taken after mu.
+	curtain sync.RWMutex
+
+	pace    sync.Mutex // guards stalled; the loop holds it while it mines, so it is taken before mu
+	stalled bool
+
 	mu     sync.Mutex // guards the chain's shape and the fields below
 	closed bool
 	salt   uint64 // makes blocks of different branches differ
@@ -151,7 +158,11 @@ func (d *driver) serve(target string, beacon http.Handler) error {
 	forward := httputil.NewSingleHostReverseProxy(u)
 	forward.ErrorLog = log.New(io.Discard, "", 0)
 	forward.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
-	whole := readFirst(forward)
+	whole := readFirst(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		d.curtain.RLock()
+		defer d.curtain.RUnlock()
+		forward.ServeHTTP(w, r)
+	}))
 	if beacon == nil {
 		beacon = whole
 	}
@@ -200,7 +211,13 @@ func (d *driver) loop(mine func(int) (embedded.Block, error)) {
 				return
 			case <-ticker.C:
 			}
-			if _, err := mine(1); err != nil && ctx.Err() == nil && d.cfg.Logger != nil {
+			var err error
+			d.pace.Lock()
+			if !d.stalled {
+				_, err = mine(1)
+			}
+			d.pace.Unlock()
+			if err != nil && ctx.Err() == nil && d.cfg.Logger != nil {
 				d.cfg.Logger.Error("counterpart failed to build a block", "error", err)
 			}
 		}
@@ -214,6 +231,23 @@ func (d *driver) call(result any, method string, args ...any) error {
 		return fmt.Errorf("counterpart: %s: %w", method, err)
 	}
 	return nil
+}
+
+// sendAgain sends a transaction of an abandoned branch, as a peer would. The node may refuse it on the new branch: then it is
+// lost, as on a real network.
+func (d *driver) sendAgain(raw hexutil.Bytes) error {
+	err := d.call(nil, "eth_sendRawTransaction", raw)
+	if _, refused := errors.AsType[rpc.Error](err); refused {
+		return nil
+	}
+	return err
+}
+
+// Stall stops (true) or resumes (false) the blocks that come at intervals.
+func (d *driver) Stall(on bool) {
+	d.pace.Lock()
+	defer d.pace.Unlock()
+	d.stalled = on
 }
 
 // URL of the JSON-RPC endpoint.
