@@ -70,6 +70,7 @@ func openHoldings(ctx context.Context, a *app, file string) (*holdings, error) {
 		h.client.Close()
 		return nil, err
 	}
+	h.contract = h.contract.Hinted(h.set.Archive().SealTime)
 	return h, nil
 }
 

@@ -118,6 +118,17 @@ func (a *Archive) Head(ctx context.Context, name string, n int64) (_ []byte, err
 	return b, nil
 }
 
+// SealTime returns when the batch of a number and header hash was sealed, in milliseconds since the Unix epoch. It reads only
+// the header. ok is false if that cannot be read.
+func (a *Archive) SealTime(ctx context.Context, number uint64, headerHash [32]byte) (ms int64, ok bool) {
+	head, err := a.Head(ctx, ObjectName(headerHash), int64(ObjectHead))
+	if err != nil {
+		return 0, false
+	}
+	h, err := DecodeObjectHead(head)
+	return h.SealTimeMs, err == nil && h.Number == number && h.Hash() == headerHash
+}
+
 // Put writes content under a name, in place of an existing object. On a file system it syncs the file first. For the name of a
 // batch the error is ErrBatchName: use Publish.
 func (a *Archive) Put(ctx context.Context, name string, content []byte) error {

@@ -43,6 +43,9 @@ func says(message string, words ...string) bool {
 
 // limited says whether the endpoint refuses the request for a rate limit or a quota.
 func (e *AnswerError) limited() bool {
+	if e.Code == codeReverted { // the text is a contract's
+		return false
+	}
 	if e.Status == http.StatusTooManyRequests || e.Status == http.StatusPaymentRequired ||
 		e.Code == http.StatusTooManyRequests || e.Code == http.StatusPaymentRequired {
 		return true
@@ -54,10 +57,11 @@ func (e *AnswerError) limited() bool {
 	return e.Code == codeLimitExceeded && !says(e.Message, "range", "result", "block", "gas", "log", "size")
 }
 
-// outOfOrder says whether the endpoint has trouble of its own, so that another one may answer the same request. An internal
-// error with data is a revert: some nodes report reverts under that code.
+// outOfOrder says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same request.
+// An internal error with data is a revert: some nodes report reverts under that code.
 func (e *AnswerError) outOfOrder() bool {
-	return e.limited() || len(e.Data) == 0 && (e.Code == codeUnavailable || e.Code == codeInternal)
+	return e.limited() || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden || len(e.Data) == 0 &&
+		(e.Code == codeUnavailable || e.Code == codeInternal || e.Status >= http.StatusInternalServerError)
 }
 
 // harmless says whether a node refused a transaction only because it has it, or because its nonce is used.

@@ -26,7 +26,8 @@ func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier
 	if !seen.Committed() || seen.HeaderHash != header.Hash() {
 		return da.Carrier{}, fmt.Errorf("%w: batch %d is not committed with header %x", da.ErrAbsent, header.Number, header.Hash())
 	}
-	event, err := c.CommitOf(ctx, seen)
+	sealed := func(context.Context, uint64, [32]byte) (int64, bool) { return header.SealTimeMs, true }
+	event, err := c.Hinted(sealed).CommitOf(ctx, seen)
 	if err != nil {
 		return da.Carrier{}, err
 	}

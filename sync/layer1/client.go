@@ -7,6 +7,7 @@ package layer1
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -110,7 +111,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 			return nil, errors.New("L1 client: an endpoint is not a URL")
 		}
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
-		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}
+		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute}
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(strict(&http.Client{Transport: polite{transport, e}})))
 		if err != nil {
 			return nil, fmt.Errorf("L1 client: endpoint %s: %w", u.Host, withoutURL(err))
@@ -237,7 +238,14 @@ func (c *Client) ask(ctx context.Context, e *endpoint, result any, method string
 	if err := c.identify(ctx, e); err != nil {
 		return &unaskedError{err}
 	}
-	return e.classify(method, e.rpc.CallContext(ctx, result, method, args...))
+	var raw json.RawMessage
+	if err := e.rpc.CallContext(ctx, &raw, method, args...); err != nil {
+		return e.classify(method, err)
+	}
+	if method == "eth_call" && string(raw) == "null" { // ethrex's answer where other nodes give an error
+		return &AnswerError{Endpoint: e.name, Method: method, Code: codeUnavailable, Message: "the node does not have that block"}
+	}
+	return e.classify(method, json.Unmarshal(raw, result))
 }
 
 // asking sends a request to one endpoint or to all in turn, as its maker chose.

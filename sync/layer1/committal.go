@@ -32,7 +32,7 @@ type Committal struct {
 // Committal returns how an inspected batch came to L1. It fails if the batch is not committed, and with ErrNoEvent if the endpoint
 // has pruned the commit's event.
 func (c *Contract) Committal(ctx context.Context, seen Inspection) (Committal, error) {
-	event, err := c.CommitOf(ctx, seen)
+	event, err := c.Hinted(nil).CommitOf(ctx, seen) // only the newest commit says who committed, and when
 	if err != nil {
 		return Committal{}, err
 	}

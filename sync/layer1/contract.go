@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/crypto"
 
@@ -46,11 +47,14 @@ type Contract struct {
 	client  *Client
 	address [20]byte
 	binding *contract.Holdfast
+	sealed  SealTimes // nil for no hints
+	// blocks has the block of the commit of batch i+1 at i, as the last history found it.
+	blocks *atomic.Pointer[[]uint64]
 }
 
 // NewContract makes a reader of the contract at an address; it sends nothing yet.
 func NewContract(client *Client, address [20]byte) *Contract {
-	return &Contract{client: client, address: address, binding: contract.NewHoldfast()}
+	return &Contract{client: client, address: address, binding: contract.NewHoldfast(), blocks: new(atomic.Pointer[[]uint64])}
 }
 
 // Address of the contract.

@@ -52,6 +52,7 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 		return CommitEvent{}, fmt.Errorf("commit of batch %d: L1 is at %d", seen.Number, seen.State.LastCommitted)
 	}
 	m := marking{of: func(state contract.InspectOutput) mark { return mark{hash: state.HeaderHash} }}
+	m.blind = func(ctx context.Context, q query, scan scanning) (bool, error) { return c.nearSeal(ctx, seen, q, scan) }
 	return backwards(ctx, c, seen, "commit", m, func(logs []types.Log) (CommitEvent, bool, error) {
 		events, err := c.commitsIn(logs)
 		for _, e := range slices.Backward(events) {

@@ -42,28 +42,60 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 	if err != nil {
 		return History{}, err
 	}
-	m := marking{of: func(state contract.InspectOutput) mark { return mark{state.State.LastCommitted, state.State.LastHash} }}
-	err = c.search(ctx, query{from: created, to: seen.Block.Number}, m, func(logs []types.Log) (bool, error) {
-		events, failed := c.commitsIn(logs)
+	q := query{from: created, to: seen.Block.Number}
+	w := walk{contract: c, commits: h.Commits}
+	err = w.read(ctx, q, seen.State.LastHash)
+	if errors.Is(err, ErrNoEvent) && w.skipped { // a hint may be wrong
+		w = walk{contract: c.Hinted(nil), commits: h.Commits}
+		err = w.read(ctx, q, seen.State.LastHash)
+	}
+	if err != nil {
+		return History{}, err
+	}
+	blocks := make([]uint64, len(h.Commits))
+	for i, e := range h.Commits {
+		blocks[i] = e.Block
+	}
+	c.blocks.Store(&blocks)
+	return h, nil
+}
+
+// walk collects the commits of a history in the chain's order.
+type walk struct {
+	contract *Contract
+	commits  []CommitEvent // of batch i+1 at i
+	newest   uint64        // number of the batch whose commit was read last
+	awaited  mark          // the batch that the last hint was for, until its commit is read
+	skipped  bool          // a hint left blocks out
+}
+
+// read fills in the commits from the blocks of q. last is the header hash of the last batch.
+func (w *walk) read(ctx context.Context, q query, last [32]byte) error {
+	m := marking{blind: w.leap, of: func(s contract.InspectOutput) mark { return mark{s.State.LastCommitted, s.State.LastHash} }}
+	err := w.contract.search(ctx, q, m, func(logs []types.Log) (bool, error) {
+		events, failed := w.contract.commitsIn(logs)
 		for _, e := range events {
-			if e.Number >= 1 && e.Number <= seen.State.LastCommitted {
-				h.Commits[e.Number-1] = e // the newest commit of a number counts
+			if e.Number >= 1 && e.Number <= uint64(len(w.commits)) {
+				w.commits[e.Number-1], w.newest = e, e.Number // the newest commit of a number counts
+			}
+			if w.awaited == (mark{e.Number, e.HeaderHash}) {
+				w.awaited = mark{}
 			}
 		}
 		return false, failed
 	})
 	if err != nil {
-		return History{}, fmt.Errorf("read the commits of blocks %d to %d: %w", created, seen.Block.Number, err)
+		return fmt.Errorf("read the commits of blocks %d to %d: %w", q.from, q.to, err)
 	}
-	for i, e := range h.Commits {
-		if e.Number != uint64(i)+1 {
-			return History{}, fmt.Errorf("batch %d of %d: %w", i+1, len(h.Commits), ErrNoEvent)
+	for i, e := range w.commits {
+		if e.Number != uint64(i)+1 || w.skipped && e.Number == w.awaited.number {
+			return fmt.Errorf("batch %d of %d: %w", i+1, len(w.commits), ErrNoEvent)
 		}
 	}
-	if last := h.Commits[len(h.Commits)-1]; last.HeaderHash != seen.State.LastHash {
-		return History{}, fmt.Errorf("batch %d: newest event has header %x, the contract %x: %w", last.Number, last.HeaderHash, seen.State.LastHash, ErrNoEvent)
+	if e := w.commits[len(w.commits)-1]; e.HeaderHash != last {
+		return fmt.Errorf("batch %d: newest event has header %x, the contract %x: %w", e.Number, e.HeaderHash, last, ErrNoEvent)
 	}
-	return h, nil
+	return nil
 }
 
 // Headers reads the batch headers in a commit transaction's call data, for batches that neither the archive nor a replica has.

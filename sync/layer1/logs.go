@@ -22,7 +22,7 @@ const (
 	widestSpan = 10_000 // blocks; the limit of providers' paid plans
 	// forgetAfter is how many answered queries the client waits for before it tries a refused width again. The endpoint may have
 	// refused it for the number of logs in those blocks, or in a busy moment.
-	forgetAfter = 64
+	forgetAfter = 1024
 )
 
 // span is how many blocks one query of logs to an endpoint covers. The zero value is ready.
@@ -30,6 +30,7 @@ type span struct {
 	mu      sync.Mutex // guards the fields below
 	next    uint64     // 0 before the first query
 	refused uint64     // the smallest width that was refused lately; 0 for none
+	fits    uint64     // the widest query that was answered, unless one as narrow was refused since
 	good    int        // queries answered since
 }
 
@@ -49,6 +50,7 @@ func (s *span) answered(width uint64, quickly bool) {
 	if s.good++; s.good >= forgetAfter {
 		s.refused, s.good = 0, 0
 	}
+	s.fits = max(s.fits, width)
 	if width < s.next || !quickly {
 		return
 	}
@@ -62,41 +64,10 @@ func (s *span) answered(width uint64, quickly bool) {
 func (s *span) refuse(width uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.next, s.refused, s.good = max(1, width/2), width, 0
-}
-
-// query asks for the contract's logs in the blocks from to to, inclusive, that match topics. A nil topic matches any.
-type query struct {
-	from, to    uint64
-	newestFirst bool
-	topics      []*common.Hash
-}
-
-// scan passes the logs of a query to visit until visit is done. Each call gets the logs of some blocks, in the chain's order.
-func (c *Contract) scan(ctx context.Context, q query, visit func([]types.Log) (done bool, err error)) error {
-	for q.from <= q.to {
-		var logs []types.Log
-		var width uint64
-		err := c.client.paced(ctx, func() (err error) {
-			logs, width, err = c.client.someLogs(ctx, c.address, q)
-			return err
-		})
-		if err != nil {
-			if answered(err) {
-				c.client.turn() // the endpoint refuses even a single block
-			}
-			return err
-		}
-		if done, err := visit(logs); err != nil || done || width > q.to-q.from {
-			return err
-		}
-		if q.newestFirst {
-			q.to -= width
-		} else {
-			q.from += width
-		}
+	if s.fits >= width {
+		s.fits = 0
 	}
-	return nil
+	s.next, s.refused, s.good = max(1, width/2, s.fits), width, 0
 }
 
 // someLogs asks the endpoints in turn for the first blocks of a query, as many as an endpoint answers for at once. It returns

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 	asked := false
 	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "rapid.checks" })
 	checks := "10"
-	if os.Getenv(counterpart.KindEnv) != "" { // each chain is a program
+	if os.Getenv(counterpart.KindEnv)+os.Getenv(profileEnv) != "" { // each run takes longer
 		checks = "3"
 	}
 	if !asked {

@@ -25,7 +25,7 @@ import (
 
 // Anchors land, deposits are found, and a history is read whole behind the endpoints of every make.
 func TestProfiles(t *testing.T) {
-	if os.Getenv(counterpart.KindEnv) != "" {
+	if os.Getenv(counterpart.KindEnv)+os.Getenv(profileEnv) != "" {
 		t.Skip("the profiles' answers stand before the embedded chain")
 	}
 	for _, p := range quirk.Profiles() {
@@ -135,6 +135,28 @@ func TestErrorsUnderAnyStatus(t *testing.T) {
 		var silent *layer1.TransportError
 		if errors.As(err, &answer) || !errors.As(err, &silent) || strings.Contains(err.Error(), "sesame42") || !strings.Contains(err.Error(), fmt.Sprint(status)) {
 			t.Errorf("page with status %d: %v", status, err)
+		}
+	}
+}
+
+// A revoked key or a broken backend sends the client to the next endpoint, although the refusal is a JSON-RPC error.
+func TestRefusedKeyIsLeft(t *testing.T) {
+	good, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
+	for _, status := range []int{401, 403, 500, 502, 503} {
+		bad, _ := answering(t, status, nil, `{"jsonrpc":"2.0","id":1,"error":{"code":-32600,"message":"not for you"}}`)
+		if n, err := newClient(t, 1337, bad, good).Nonce(t.Context(), [20]byte{}, layer1.Latest); err != nil || n != 7 {
+			t.Errorf("status %d: nonce %d: %v", status, n, err)
+		}
+	}
+}
+
+// Every make of node answers a call at a block that it lacks, and none of the answers passes for silence or for a result.
+func TestCallAtAnUnknownBlock(t *testing.T) {
+	null, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":null}`)
+	for _, url := range []string{startChain(t, embedded.Config{}).URL(), null} {
+		_, err := newClient(t, 1337, url).Call(t.Context(), [20]byte{1}, nil, layer1.AtNumber(1000))
+		if _, ok := errors.AsType[*layer1.AnswerError](err); !ok {
+			t.Errorf("not an answer: %v", err)
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -301,11 +303,33 @@ func newRig(t *testing.T) *rig {
 func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	t.Helper()
 	chain := startChain(t, cfg)
-	plain := quirk.Before(t, chain.URL())
+	plain := quirk.Before(t, profiled(t, chain.URL()))
 	client := newClient(t, chain.ChainID(), plain.URL)
 	r := &rig{t: t, chain: chain, proxy: plain, client: client, contract: deploy(t, chain, client).Contract}
 	r.reset()
 	return r
+}
+
+// profileEnv names the make of endpoint that stands between every rig and its chain.
+const profileEnv = "HOLDFAST_PROFILE"
+
+// profiled returns the URL of an endpoint before url that answers as the make that the environment names; url if it names none.
+func profiled(t *testing.T, url string) string {
+	t.Helper()
+	name := os.Getenv(profileEnv)
+	if name == "" {
+		return url
+	}
+	profiles := quirk.Profiles()
+	i := slices.IndexFunc(profiles, func(p quirk.Profile) bool { return p.Make == name })
+	if i < 0 {
+		t.Fatalf("%s=%q names no profile of package quirk", profileEnv, name)
+	}
+	e := quirk.Before(t, url)
+	for _, q := range profiles[i].Quirks() {
+		e.With(q)
+	}
+	return e.URL
 }
 
 // reset forgets the replicated state, for a rig that has not anchored yet.

@@ -2,7 +2,7 @@ package layer1
 
 // A search for events does not read the logs of every block. Each event changes a mark in the contract's state, and the state at
 // past blocks can be read. The search leaves out stretches of blocks whose first and last mark are equal, and halves the others
-// until one query covers their logs. Where no node has the old states, it reads the logs of all blocks.
+// until one query covers their logs. Where no node has the old states, it follows hints, or reads the logs of all blocks.
 
 import (
 	"context"
@@ -23,79 +23,122 @@ type mark struct {
 type marking struct {
 	batch uint64
 	of    func(contract.InspectOutput) mark
+	// blind reads the blocks whose states no endpoint keeps; nil scans them all.
+	blind func(context.Context, query, scanning) (done bool, err error)
 }
+
+// scanning passes the logs of a query to the visitor of a search.
+type scanning func(query) (done bool, err error)
+
+// dense is the number of queries for each event up to which reading all logs costs less than further halving.
+const dense = 8
 
 // search is one walk through the blocks of a query.
 type search struct {
 	contract *Contract
-	query    query
-	visit    func([]types.Log) (bool, error)
-	pruned   uint64 // newest block whose state was asked for and no endpoint has; 0 for none
+	marking
+	visit visitor
 }
 
 // search passes the logs of a query to visit, like scan, but may leave out blocks in which the mark does not change.
-func (c *Contract) search(ctx context.Context, q query, m marking, visit func([]types.Log) (bool, error)) error {
-	s := search{contract: c, query: q, visit: visit}
-	var before, after *mark
-	if q.to-min(q.from, q.to) >= c.client.logSpan() {
-		var err error
-		if after, err = s.at(ctx, q.to, m); err != nil {
-			return err
-		}
-		if before, err = s.at(ctx, q.from-min(q.from, 1), m); err != nil {
-			return err
-		}
-		s.pruned = 0 // the state may lack only because the contract did not exist yet
+func (c *Contract) search(ctx context.Context, q query, m marking, visit visitor) error {
+	if q.empty() || q.to-q.from < c.client.logSpan() {
+		return c.scan(ctx, q, visit)
 	}
-	_, err := s.part(ctx, q.from, q.to, before, after, m)
+	s := search{c, m, visit}
+	after, err := s.at(ctx, q.to)
+	if err != nil {
+		return err
+	}
+	oldest, before, err := s.oldest(ctx, q)
+	if err != nil {
+		return err
+	}
+	blind, seen := q, q
+	blind.to, seen.from = oldest, oldest+1
+	older := func() (bool, error) {
+		scan := func(q query) (bool, error) { return s.scan(ctx, q) }
+		if m.blind == nil || blind.to-blind.from < c.client.logSpan() {
+			return scan(blind)
+		}
+		return m.blind(ctx, blind, scan)
+	}
+	_, err = inOrder(q, older, func() (bool, error) { return s.part(ctx, seen, before, after) })
 	return err
 }
 
+// oldest returns about the oldest block of a query whose state an endpoint has, and its mark; the query's last block and nil
+// if it finds none.
+func (s *search) oldest(ctx context.Context, q query) (block uint64, m *mark, err error) {
+	if m, err = s.at(ctx, q.from); m != nil || err != nil {
+		return q.from, m, err
+	}
+	block = q.to
+	for depth := uint64(firstDepth); depth < q.to-q.from; depth *= 2 {
+		older, err := s.at(ctx, q.to-depth)
+		if older == nil {
+			return block, m, err
+		}
+		block, m = q.to-depth, older
+	}
+	return block, m, nil
+}
+
 // at reads the mark after a block; nil if no endpoint has the contract's state there.
-func (s *search) at(ctx context.Context, block uint64, m marking) (*mark, error) {
+func (s *search) at(ctx context.Context, block uint64) (*mark, error) {
 	c := s.contract
-	state, err := read(ctx, c, AtNumber(block), c.binding.PackInspect(m.batch), c.binding.UnpackInspect)
+	state, err := read(ctx, c, AtNumber(block), c.binding.PackInspect(s.batch), c.binding.UnpackInspect)
 	if answered(err) || errors.Is(err, ErrNoContract) {
-		s.pruned = max(s.pruned, block)
 		return nil, nil //nolint:nilnil // documented
 	}
 	if err != nil {
 		return nil, err
 	}
-	out := m.of(state)
+	out := s.of(state)
 	return &out, nil
 }
 
-// part searches the blocks from to to. before is the mark after the block before them, and after is the mark after the last one.
-func (s *search) part(ctx context.Context, from, to uint64, before, after *mark, m marking) (done bool, err error) {
-	if before != nil && after != nil && *before == *after {
+func (s *search) scan(ctx context.Context, q query) (done bool, err error) {
+	err = s.contract.scan(ctx, q, func(logs []types.Log) (_ bool, failed error) {
+		done, failed = s.visit(logs)
+		return done, failed
+	})
+	return done, err
+}
+
+// part searches the blocks of q. before is the mark after the block before them, and after is the mark after the last one.
+func (s *search) part(ctx context.Context, q query, before, after *mark) (done bool, err error) {
+	if q.empty() || before == nil || after == nil {
+		return s.scan(ctx, q)
+	}
+	if *before == *after {
 		return false, nil
 	}
-	if to < from || to-from < s.contract.client.logSpan() || to <= s.pruned {
-		q := s.query
-		q.from, q.to = from, to
-		err = s.contract.scan(ctx, q, func(logs []types.Log) (bool, error) {
-			var verr error
-			done, verr = s.visit(logs)
-			return done, verr
-		})
-		return done, err
+	events := after.number - min(before.number, after.number)
+	if queries := (q.to - q.from) / s.contract.client.logSpan(); queries == 0 || events > 1 && queries/dense < events {
+		return s.scan(ctx, q)
 	}
-	middle := from + (to-from)/2
-	between, err := s.at(ctx, middle, m)
+	low, high := q, q
+	low.to = q.from + (q.to-q.from)/2
+	high.from = low.to + 1
+	between, err := s.at(ctx, low.to)
 	if err != nil {
 		return false, err
 	}
-	older := func() (bool, error) { return s.part(ctx, from, middle, before, between, m) }
-	newer := func() (bool, error) { return s.part(ctx, middle+1, to, between, after, m) }
-	first, second := older, newer
-	if s.query.newestFirst {
-		first, second = newer, older
+	return inOrder(q,
+		func() (bool, error) { return s.part(ctx, low, before, between) },
+		func() (bool, error) { return s.part(ctx, high, between, after) })
+}
+
+// inOrder searches the older and the newer blocks of a query in its direction, until one search is done.
+func inOrder(q query, older, newer func() (bool, error)) (done bool, err error) {
+	if q.newestFirst {
+		older, newer = newer, older
 	}
-	if done, err = first(); done || err != nil {
+	if done, err = older(); done || err != nil {
 		return done, err
 	}
-	return second()
+	return newer()
 }
 
 // logSpan is how many blocks the next query of logs to the preferred endpoint would cover.

@@ -1,9 +1,14 @@
 package layer1_test
 
 import (
+	"cmp"
+	"context"
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
+	"os"
 	"sort"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -26,9 +31,11 @@ type longChain struct {
 	head     uint64
 	commits  []uint64 // block of batch i+1 at i
 	deposits []uint64
-	logs     atomic.Int64 // queries
-	states   atomic.Int64
-	recent   uint64 // how many blocks back states are kept; 0 for all
+	logs     atomic.Int64      // queries
+	most     int64             // queries of logs that are answered
+	others   atomic.Int64      // requests
+	reverted map[uint64]uint64 // by block, the number of a batch whose commit there was reverted
+	recent   uint64            // how many blocks back states are kept; 0 for all
 }
 
 func until(blocks []uint64, at uint64) uint64 {
@@ -50,6 +57,10 @@ func (c *longChain) pack(args abi.Arguments, values ...any) []byte {
 
 func (c *longChain) answer(q quirk.Request) *quirk.Answer {
 	var at hexutil.Uint64
+	if q.Method != "eth_getLogs" {
+		c.others.Add(1)
+		time.Sleep(time.Millisecond)
+	}
 	switch q.Method {
 	case "eth_chainId":
 		return quirk.Result(`"0x539"`)
@@ -73,8 +84,9 @@ func (c *longChain) call(q quirk.Request) *quirk.Answer {
 	if err := json.Unmarshal(q.Params[0], &args); err != nil {
 		c.t.Error(err)
 	}
-	_ = at.UnmarshalText([]byte(q.Param(1)))
-	c.states.Add(1)
+	if at.UnmarshalText([]byte(q.Param(1))) != nil {
+		at = hexutil.Uint64(c.head)
+	}
 	if c.recent > 0 && uint64(at)+c.recent < c.head {
 		return quirk.Error(-32000, "missing trie node")
 	}
@@ -107,8 +119,8 @@ func (c *longChain) events(q quirk.Request) *quirk.Answer {
 	if err := json.Unmarshal(q.Params[0], &f); err != nil {
 		c.t.Error(err)
 	}
-	if c.logs.Add(1) > 20_000 {
-		return nil // who goes through all blocks never ends
+	if c.logs.Add(1) > c.most {
+		return quirk.Error(-32601, "the test allows no further query")
 	}
 	if f.ToBlock-f.FromBlock >= 10 {
 		return quirk.Error(-32600, "up to a 10 block range")
@@ -125,6 +137,11 @@ func (c *longChain) events(q quirk.Request) *quirk.Answer {
 	for n := until(c.commits, uint64(f.FromBlock)-1) + 1; n <= until(c.commits, uint64(f.ToBlock)); n++ {
 		add("BatchCommitted", c.commits[n-1], []common.Hash{word(n)}, word(n), word(n), contract.DaRef{Provider: 1, Codec: 1, Extra: []byte{}})
 	}
+	for block := uint64(f.FromBlock); block <= uint64(f.ToBlock); block++ {
+		if n, ok := c.reverted[block]; ok {
+			add("BatchCommitted", block, []common.Hash{word(n)}, word(n), word(^n), contract.DaRef{Extra: []byte{}})
+		}
+	}
 	for n := until(c.deposits, uint64(f.FromBlock)-1); n < until(c.deposits, uint64(f.ToBlock)); n++ {
 		add("Deposited", c.deposits[n], []common.Hash{word(n), {}}, common.Address{}, uint64(5), word(n+1))
 	}
@@ -135,51 +152,149 @@ func (c *longChain) events(q quirk.Request) *quirk.Answer {
 	return quirk.Result(string(text))
 }
 
-// On a chain of ten million blocks, behind an endpoint that gives the logs of ten at a time and takes a millisecond for each,
-// a history, a deposit and a batch of long ago are found without going through all blocks.
-func TestHistoryOfALongChain(t *testing.T) {
+// newLongChain has 40 commits and deposits, far apart. recent is how many states it keeps; 0 for all.
+func newLongChain(t *testing.T, head, recent uint64) *longChain {
+	t.Helper()
 	parsed, err := contract.HoldfastMetaData.ParseABI()
 	if err != nil {
 		t.Fatal(err)
 	}
-	chain := &longChain{t: t, abi: parsed, address: common.Address{7}, head: 10_000_000}
+	c := &longChain{t: t, abi: parsed, address: common.Address{7}, head: head, recent: recent, most: 2000}
 	for i := range uint64(40) {
-		chain.commits = append(chain.commits, 1000+i*i*6000)
-		chain.deposits = append(chain.deposits, 500+i*200_000)
+		c.commits = append(c.commits, 100+i*i*head/1700)
+		c.deposits = append(c.deposits, 50+i*head/50)
 	}
-	endpoint := quirk.Before(t, "http://127.0.0.1:1")
-	endpoint.With(quirk.Instead(chain.answer))
-	c := layer1.NewContract(newClient(t, 1337, endpoint.URL), chain.address)
-	report := func(what string, began time.Time) {
-		t.Logf("%s: %s, %d queries of logs, %d of states", what, time.Since(began).Round(time.Millisecond), chain.logs.Swap(0), chain.states.Swap(0))
+	return c
+}
+
+// reader is a new client's view of the contract, with these quirks before the chain.
+func (c *longChain) reader(quirks ...quirk.Quirk) *layer1.Contract {
+	answer := quirk.Instead(c.answer)(nil)
+	for _, q := range quirks {
+		answer = q(answer)
 	}
-	began := time.Now()
-	h, err := c.History(t.Context(), layer1.Latest)
-	if err != nil || len(h.Commits) != 40 || h.Commits[7].Block != chain.commits[7] {
-		t.Fatalf("history of %d commits: %v", len(h.Commits), err)
+	endpoint := quirk.Before(c.t, "")
+	endpoint.With(func(quirk.Ask) quirk.Ask { return answer })
+	return layer1.NewContract(newClient(c.t, 1337, endpoint.URL), c.address)
+}
+
+// sealed states that each batch was sealed so many blocks before its commit.
+func (c *longChain) sealed(before int64) layer1.SealTimes {
+	return func(_ context.Context, n uint64, hash [32]byte) (int64, bool) {
+		return (int64(c.commits[n-1]) - before) * 12_000, hash == word(n)
 	}
-	report("history of 40 commits", began)
-	began = time.Now()
-	found, err := c.Deposits(t.Context(), 3, 5, 1, chain.head)
-	if err != nil || len(found) != 2 || found[0].Block.Number != chain.deposits[3] {
-		t.Fatalf("deposits: %v, %v", found, err)
+}
+
+func (c *longChain) report(what string, began time.Time) {
+	c.t.Logf("%s: %s, %d queries of logs, %d other requests", what, time.Since(began).Round(time.Millisecond), c.logs.Swap(0), c.others.Swap(0))
+}
+
+func (c *longChain) checkHistory(r *layer1.Contract) {
+	c.t.Helper()
+	defer c.report(fmt.Sprintf("history of %d commits", len(c.commits)), time.Now())
+	h, err := r.History(c.t.Context(), layer1.Latest)
+	if err != nil || len(h.Commits) != len(c.commits) {
+		c.t.Fatalf("history of %d commits: %v", len(h.Commits), err)
 	}
-	report("two deposits of long ago", began)
-	began = time.Now()
-	seen, err := c.Inspect(t.Context(), 2, layer1.Latest)
+	for i, e := range h.Commits {
+		if e.Block != c.commits[i] || e.HeaderHash != word(e.Number) {
+			c.t.Fatalf("batch %d is in block %d, want %d", i+1, e.Block, c.commits[i])
+		}
+	}
+}
+
+func (c *longChain) checkCommit(r *layer1.Contract, n uint64) {
+	c.t.Helper()
+	defer c.report(fmt.Sprintf("commit of batch %d", n), time.Now())
+	seen, err := r.Inspect(c.t.Context(), n, layer1.Latest)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if e, err := r.CommitOf(c.t.Context(), seen); err != nil || e.Block != c.commits[n-1] {
+		c.t.Fatalf("commit of batch %d: %+v, %v", n, e, err)
+	}
+}
+
+func (c *longChain) checkDeposit(r *layer1.Contract, i uint64) {
+	c.t.Helper()
+	defer c.report(fmt.Sprintf("deposit of %d blocks ago", c.head-c.deposits[i]), time.Now())
+	if found, err := r.Deposits(c.t.Context(), i, i+1, 1, c.head); err != nil || found[0].Block.Number != c.deposits[i] {
+		c.t.Fatalf("deposit %d: %v, %v", i, found, err)
+	}
+}
+
+// On a chain of ten million blocks, behind an endpoint that gives the logs of ten at a time and takes a millisecond for each,
+// a history, a deposit and a batch of long ago are found without going through all blocks.
+func TestHistoryOfALongChain(t *testing.T) {
+	t.Run("all states", func(t *testing.T) {
+		c := newLongChain(t, 10_000_000, 0)
+		r := c.reader()
+		c.checkCommit(r, 2)
+		c.checkHistory(r)
+		c.checkDeposit(r, 3)
+	})
+	t.Run("128 states", func(t *testing.T) {
+		c := newLongChain(t, 10_000_000, 128)
+		c.deposits = append(c.deposits, c.head-7200, c.head-5)
+		c.reverted = map[uint64]uint64{c.commits[20] + 1: 22, c.commits[20] + 2: 23}
+		r := c.reader()
+		c.checkCommit(r.Hinted(c.sealed(3)), 2)
+		c.checkHistory(r.Hinted(c.sealed(3)))
+		c.checkCommit(r, 3) // where the history found it
+		c.checkDeposit(r, 40)
+		c.checkDeposit(r, 41)
+	})
+}
+
+// A hint that leads past a commit costs time and changes no result, also where a reverted commit of that number was read.
+func TestWrongHints(t *testing.T) {
+	c := newLongChain(t, 3000, 128)
+	c.commits = []uint64{100, 1000, 2000}
+	for _, reverted := range []map[uint64]uint64{nil, {101: 2}} {
+		c.reverted = reverted
+		r := c.reader().Hinted(func(ctx context.Context, n uint64, hash [32]byte) (int64, bool) {
+			if n == 2 {
+				return c.sealed(-500)(ctx, n, hash)
+			}
+			return c.sealed(3)(ctx, n, hash)
+		})
+		c.checkCommit(r, 2)
+		c.checkHistory(r)
+	}
+}
+
+// With a commit in every tenth block all logs are read. HOLDFAST_SCAN_BLOCKS sets the chain's length, for a measurement.
+func TestScanOfEveryBlock(t *testing.T) {
+	head, err := strconv.ParseUint(cmp.Or(os.Getenv("HOLDFAST_SCAN_BLOCKS"), "5000"), 10, 64)
 	if err != nil {
 		t.Fatal(err)
 	}
-	commit, err := c.CommitOf(t.Context(), seen)
-	if err != nil || commit.Block != chain.commits[1] {
-		t.Fatalf("commit of batch 2: %+v, %v", commit, err)
+	c := busyChain(t, head)
+	c.checkHistory(c.reader())
+}
+
+func busyChain(t *testing.T, head uint64) *longChain {
+	t.Helper()
+	c := newLongChain(t, head, 128)
+	c.commits, c.most = nil, int64(head)
+	for block := uint64(5); block < head; block += 10 {
+		c.commits = append(c.commits, block)
 	}
-	report("the commit of a batch of long ago", began)
-	chain.recent = 128 // as nodes keep that are no archives
-	chain.deposits = append(chain.deposits, chain.head-50)
-	began = time.Now()
-	if found, err = c.Deposits(t.Context(), 40, 41, 1, chain.head); err != nil || found[0].Block.Number != chain.head-50 {
-		t.Fatalf("a new deposit: %v, %v", found, err)
+	return c
+}
+
+// Concurrent queries of which some are refused leave no block out, in either direction.
+func TestScanUnderARateLimit(t *testing.T) {
+	c := busyChain(t, 2000)
+	var asked atomic.Int64
+	r := c.reader(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if q.Method == "eth_getLogs" && asked.Add(1)%23 == 0 {
+			return quirk.Error(429, "too many requests")
+		}
+		return nil
+	}))
+	c.checkHistory(r)
+	if _, err := r.Deposits(t.Context(), 0, 40, 1, c.head); err != nil {
+		t.Error(err)
 	}
-	report("a new deposit, without old states", began)
 }

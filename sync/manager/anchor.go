@@ -79,7 +79,8 @@ func newL1(m *Manager, config L1Config) (*l1, error) {
 		config.Sidecars = kzg.NewProver()
 	}
 	x := &l1{
-		config: config, contract: layer1.NewContract(config.Client, config.Contract), errands: make(errands), able: map[cursor.Kind]uint64{},
+		config: config, contract: layer1.NewContract(config.Client, config.Contract).Hinted(m.sealTime),
+		errands: make(errands), able: map[cursor.Kind]uint64{},
 	}
 	alarm := func(error) { x.alarms.Add(1) } // the follower and the managers log it themselves
 	var err error

@@ -213,6 +213,14 @@ func (m *Manager) committedAs(ctx context.Context, events []layer1.CommitEvent, 
 	return event.Ref, err
 }
 
+// sealTime implements layer1.SealTimes by this replica's headers, or else the archive's.
+func (m *Manager) sealTime(ctx context.Context, n uint64, hash [32]byte) (ms int64, ok bool) {
+	if sealed, err := m.parts.Machine.SealedHeader(n); err == nil && sealed.Hash == hash {
+		return sealed.Header.SealTimeMs, true
+	}
+	return m.parts.DA.Archive().SealTime(ctx, n, hash)
+}
+
 // notePublished records a further place of a batch.
 func (m *Manager) notePublished(ctx context.Context, n uint64, sealed cursor.Hash, ref cursor.Ref) error {
 	record, ok := m.parts.Machine.Cursor().Batch(n)
