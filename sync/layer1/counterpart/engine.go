@@ -47,8 +47,9 @@ type consensus struct {
 	bodies map[[32]byte]body
 }
 
-// body is the content of a block.
+// body is a block with its content.
 type body struct {
+	embedded.Block
 	parent       [32]byte
 	transactions [][]byte
 	packed       []byte // its blobs
@@ -221,9 +222,9 @@ func (c *consensus) Adopt(tip [32]byte) error {
 	if c.closed {
 		return embedded.ErrClosed
 	}
-	b, err := blockAt(c.call, "eth_getBlockByHash", common.Hash(tip))
-	if err != nil {
-		return err
+	b := c.body(tip).Block // asked for a block of a side branch, ethrex answers with the canonical one of its number
+	if b.Hash != tip {
+		return fmt.Errorf("block %x: %w", tip, embedded.ErrUnknownBlock)
 	}
 	return c.adopt(b)
 }
@@ -304,10 +305,11 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 	if status.Status != engine.VALID {
 		return embedded.Block{}, fmt.Errorf("counterpart: %s calls its own block %s", c.kind, status.Status)
 	}
+	b := embedded.Block{Number: payload.Number, Hash: payload.BlockHash, TimeMs: int64(payload.Timestamp) * 1000, Transactions: len(payload.Transactions)}
 	c.shelf.Lock()
-	c.bodies[payload.BlockHash] = body{payload.ParentHash, payload.Transactions, packed}
-	c.shelf.Unlock()
-	return embedded.Block{Number: payload.Number, Hash: payload.BlockHash, TimeMs: int64(payload.Timestamp) * 1000, Transactions: len(payload.Transactions)}, nil
+	defer c.shelf.Unlock()
+	c.bodies[b.Hash] = body{b, payload.ParentHash, payload.Transactions, packed}
+	return b, nil
 }
 
 func (c *consensus) order(result any, method string, args ...any) error {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -21,7 +22,14 @@ func startEthrex(ctx context.Context, cfg embedded.Config) (Chain, error) {
 		return nil, err
 	}
 	e := &ethrex{}
-	err = e.start(ctx, cfg, Ethrex, e, func(dir, plain, auth string) (*program, error) { return launch(dir, path, plain, auth) })
+	err = e.start(ctx, cfg, Ethrex, e, func(dir, plain, auth string) (*program, error) {
+		if cfg.AllStates {
+			if failed := os.WriteFile(filepath.Join(dir, "all-states"), nil, 0o600); failed != nil {
+				return nil, failed
+			}
+		}
+		return launch(dir, path, plain, auth)
+	})
 	if err != nil {
 		return nil, err
 	}
