@@ -16,7 +16,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full test-web release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -trimpath -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -32,6 +32,9 @@ test-full: ## everything else: race detector, generated files, alert rules, fuzz
 
 test-web: ## of test-full: the console in Chromium, the examples in TypeScript and Python, and their lint
 	.ci/web
+
+test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
+	.ci/test-ethrex
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
 	@deploy/release/build '$(VERSION)'

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -198,7 +199,7 @@ func TestPoolConflict(t *testing.T) {
 	}
 	r.settle("committed", committed(2))
 	r.noAlarms()
-	unlikeAnvil(t, r.chain, "anvil has one pool for all transactions")
+	skipOn(t, r.chain, "this L1 has one pool for all transactions", counterpart.Anvil, counterpart.Ethrex)
 	r.foreignTxAt(submitterKey, 5) // a gap below: it waits in the plain pool and keeps the account there
 	r.mustCommitBlobs(3, 3)
 	var answer *layer1.AnswerError
@@ -231,7 +232,7 @@ func TestBothSidecarVersions(t *testing.T) {
 		return nil
 	}))
 	r.mustCommitBlobs(1, 1)
-	r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer { // before Osaka
+	mend := r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer { // before Osaka
 		if q.Method == "eth_call" && bytes.Contains(q.Params[0], []byte(`"0x0000000000000000000000000000000000000100"`)) {
 			return quirk.Result(`"0x"`)
 		}
@@ -240,6 +241,13 @@ func TestBothSidecarVersions(t *testing.T) {
 	r.mustCommitBlobs(2, 2)
 	if !bytes.Equal(sent, []byte{kzg.Version1, kzg.Version0}) {
 		t.Errorf("sent sidecars of versions %v", sent)
+	}
+	if r.chain.Kind() == counterpart.Ethrex { // it does not convert an old sidecar: the same transaction goes out with a new one
+		if _, refused := alarmed[*layer1.AnswerError](r); !refused {
+			t.Error("no alarm about the refused sidecar")
+		}
+		r.alarms = nil
+		mend()
 	}
 	r.settle("committed", committed(2))
 	r.noAlarms()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -49,7 +50,7 @@ func TestFollow(t *testing.T) {
 // "finalized" answered by an error before first finality is no failure.
 func TestFollowBeforeFinality(t *testing.T) {
 	chain := startChain(t, embedded.Config{SafeDepth: 50, FinalizedDepth: 100})
-	unlikeAnvil(t, chain, "anvil's genesis is final from the start")
+	skipOn(t, chain, "anvil's genesis is final from the start", counterpart.Anvil)
 	r := &rig{t: t, chain: chain, client: newClient(t, chain.ChainID(), chain.URL()), contract: [20]byte{1}}
 	r.reset()
 	r.mine(3)
@@ -268,7 +269,7 @@ func TestReceiptWithoutEffect(t *testing.T) {
 // whatever comes next.
 func TestTakenBackInTheSameBlock(t *testing.T) {
 	r := newRig(t)
-	unlikeAnvil(t, r.chain, "anvil orders a block's transactions by their fee caps")
+	skipOn(t, r.chain, "anvil orders a block's transactions by their fee caps", counterpart.Anvil)
 	r.rep.seal(t, 1)
 	r.proxy.With(states("eth_maxPriorityFeePerGas", "0x12a05f200")) // 5 gwei: more than the guardian pays, so the commit comes first
 	r.mustCommit(1, 1)
@@ -363,7 +364,7 @@ func TestReorgBelowFinality(t *testing.T) {
 // Without finality, a chain that shares nothing with the ring is named as such.
 func TestDeepReorg(t *testing.T) {
 	chain := startChain(t, embedded.Config{SafeDepth: 500, FinalizedDepth: 500})
-	unlikeAnvil(t, chain, "anvil's genesis is final from the start")
+	skipOn(t, chain, "anvil's genesis is final from the start", counterpart.Anvil)
 	r := &rig{t: t, chain: chain, client: newClient(t, chain.ChainID(), chain.URL()), contract: [20]byte{1}}
 	r.reset()
 	r.mine(70)

@@ -222,10 +222,10 @@ type capable struct {
 	t *testing.T
 }
 
-// unlikeAnvil skips a test of something that anvil alone does otherwise.
-func unlikeAnvil(t *testing.T, chain counterpart.Chain, because string) {
+// skipOn skips a test of something that these kinds of L1 do otherwise.
+func skipOn(t *testing.T, chain counterpart.Chain, because string, kinds ...counterpart.Kind) {
 	t.Helper()
-	if chain.Kind() == counterpart.Anvil {
+	if slices.Contains(kinds, chain.Kind()) {
 		t.Skip(because)
 	}
 }

@@ -83,7 +83,7 @@ func (*anvil) Kind() Kind { return Anvil }
 
 // Head is the newest block.
 func (a *anvil) Head() embedded.Block {
-	b, err := blockAt(a.call, "eth_getBlockByNumber", "latest")
+	b, err := a.blockAt("latest")
 	if err != nil && a.cfg.Logger != nil {
 		a.cfg.Logger.Error("counterpart cannot read anvil's head", "error", err)
 	}
@@ -92,7 +92,7 @@ func (a *anvil) Head() embedded.Block {
 
 // BlockAt is the block of a number.
 func (a *anvil) BlockAt(number uint64) (embedded.Block, error) {
-	return blockAt(a.call, "eth_getBlockByNumber", hexutil.EncodeUint64(number))
+	return a.blockAt(hexutil.EncodeUint64(number))
 }
 
 // Mine builds n blocks from the pool.

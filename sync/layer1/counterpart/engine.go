@@ -143,17 +143,17 @@ func (c *consensus) Head() embedded.Block {
 
 // BlockAt is the canonical block of a number.
 func (c *consensus) BlockAt(number uint64) (embedded.Block, error) {
-	return blockAt(c.call, "eth_getBlockByNumber", hexutil.EncodeUint64(number))
+	return c.blockAt(hexutil.EncodeUint64(number))
 }
 
 // blockAt reads a block.
-func blockAt(call func(any, string, ...any) error, method string, which any) (embedded.Block, error) {
+func (d *driver) blockAt(which string) (embedded.Block, error) {
 	var b *struct {
 		Number, Timestamp hexutil.Uint64
 		Hash              common.Hash
 		Transactions      []common.Hash
 	}
-	if err := call(&b, method, which, false); err != nil {
+	if err := d.call(&b, "eth_getBlockByNumber", which, false); err != nil {
 		return embedded.Block{}, err
 	}
 	if b == nil {
