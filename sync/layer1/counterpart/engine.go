@@ -4,6 +4,7 @@ package counterpart
 // driver hands a branch over whole before it adopts it.
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -40,7 +41,8 @@ type consensus struct {
 	pool   pool
 	engine *rpc.Client
 
-	head embedded.Block // guarded by driver.mu
+	head  embedded.Block // guarded by driver.mu
+	final common.Hash    // the finalized block; guarded by driver.mu
 
 	shelf sync.Mutex // guards bodies; nothing is called out while it is held
 	// bodies has every block that was built, canonical or not.
@@ -198,10 +200,15 @@ func (c *consensus) Fork(parent uint64, length int, fill bool) (embedded.Block, 
 func (c *consensus) fork(parent uint64, length int, fill bool) (embedded.Block, error) {
 	c.curtain.Lock()
 	defer c.curtain.Unlock()
-	back := c.head
+	back, final := c.head, c.final
 	tip, err := c.BlockAt(parent)
 	if err != nil {
 		return embedded.Block{}, err
+	}
+	if c.kind == Ethrex && tip.Hash == final { // ethrex does not move its head back to the finalized block itself
+		if err = c.forkchoice(back, common.Hash{}, c.body(final).parent); err != nil {
+			return embedded.Block{}, err
+		}
 	}
 	c.salt++
 	for range length {
@@ -212,7 +219,7 @@ func (c *consensus) fork(parent uint64, length int, fill bool) (embedded.Block, 
 			break
 		}
 	}
-	return tip, errors.Join(err, c.move(back))
+	return tip, errors.Join(err, c.forkchoice(back, common.Hash{}, final))
 }
 
 // Adopt makes a block canonical.
@@ -365,7 +372,7 @@ func (c *consensus) forkchoice(head embedded.Block, safe, finalized common.Hash)
 	if uint64(now) != head.Number {
 		return fmt.Errorf("counterpart: %s stays at block %d and does not go to %d, which is below its finalized block: %w", c.kind, now, head.Number, ErrCannot)
 	}
-	c.head = head
+	c.head, c.final = head, cmp.Or(finalized, c.final)
 	return nil
 }
 
