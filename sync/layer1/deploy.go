@@ -93,15 +93,13 @@ func Deploy(ctx context.Context, client *Client, signer Signer, p DeployParams) 
 	}
 	d.Contract, d.Block = r.Contract, r.Block
 	var seen Inspection
+	var last error
 	err = poll(ctx, func(ctx context.Context) (bool, error) {
-		var ierr error
-		seen, ierr = NewContract(client, d.Contract).Inspect(ctx, 0, AtNumber(d.Block))
-		if errors.Is(ierr, ErrNotFound) {
-			return false, nil // the endpoint that answers has not seen the receipt's block yet
-		}
-		return true, ierr
+		seen, last = NewContract(client, d.Contract).Inspect(ctx, 0, AtNumber(d.Block))
+		// The contract is paid for, so an endpoint that fails, or has not seen the receipt's block yet, is asked again.
+		return last == nil || errors.Is(last, ErrNoContract), nil
 	})
-	if err != nil {
+	if err = errors.Join(err, last); err != nil {
 		return Deployment{}, fmt.Errorf("deploy the contract at %x: %w", d.Contract, &SentError{TxHash: r.TxHash, Err: err})
 	}
 	if seen.State.LastRoot != p.GenesisRoot || seen.State.Submitter != p.Submitter {

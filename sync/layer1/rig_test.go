@@ -303,9 +303,10 @@ func newRig(t *testing.T) *rig {
 func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	t.Helper()
 	chain := startChain(t, cfg)
-	plain := quirk.Before(t, profiled(t, chain.URL()))
+	plain := quirk.Before(t, chain.URL())
 	client := newClient(t, chain.ChainID(), plain.URL)
 	r := &rig{t: t, chain: chain, proxy: plain, client: client, contract: deploy(t, chain, client).Contract}
+	profile(t, plain)
 	r.reset()
 	return r
 }
@@ -313,23 +314,21 @@ func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 // profileEnv names the make of endpoint that stands between every rig and its chain.
 const profileEnv = "HOLDFAST_PROFILE"
 
-// profiled returns the URL of an endpoint before url that answers as the make that the environment names; url if it names none.
-func profiled(t *testing.T, url string) string {
+// profile has an endpoint answer as the make that the environment names, if it names one.
+func profile(t *testing.T, e *quirk.Endpoint) {
 	t.Helper()
 	name := os.Getenv(profileEnv)
 	if name == "" {
-		return url
+		return
 	}
 	profiles := quirk.Profiles()
 	i := slices.IndexFunc(profiles, func(p quirk.Profile) bool { return p.Make == name })
 	if i < 0 {
 		t.Fatalf("%s=%q names no profile of package quirk", profileEnv, name)
 	}
-	e := quirk.Before(t, url)
 	for _, q := range profiles[i].Quirks() {
 		e.With(q)
 	}
-	return e.URL
 }
 
 // reset forgets the replicated state, for a rig that has not anchored yet.
