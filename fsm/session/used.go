@@ -16,8 +16,9 @@ import (
 const (
 	// MaxRefuseMs is the longest time for which a session can have used ids refused.
 	MaxRefuseMs = 24 * 60 * 60 * 1000
-	// MaxUsed and MaxUsedOfAccount are how many used ids the table keeps, in all and of one account.
-	MaxUsed          = 1 << 20
+	// MaxUsed is how many used ids the table keeps.
+	MaxUsed = 1 << 20
+	// MaxUsedOfAccount is how many of them may belong to one account.
 	MaxUsedOfAccount = 1 << 16
 
 	usedStepMs = 1000    // ids become free at whole seconds, so up to a second late
