@@ -91,7 +91,7 @@ func OpenProcesses(command []string, config Config, log *slog.Logger) (*Processe
 	}
 	p := &Processes{command: command, config: config.withDefaults(), ids: id, log: log, alone: make(chan struct{}, 1)}
 	p.slots = make(chan struct{}, p.config.Concurrency)
-	first, err := p.start(p.config.MemoryBytes, true)
+	first, err := p.start(context.Background(), p.config.MemoryBytes, true)
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +163,7 @@ func (p *Processes) byItself(ctx context.Context, input []byte) (*execution, err
 // The process is gone afterwards unless it can execute the next input.
 func (p *Processes) one(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
 	back := patience > 0
-	c, err := p.take(memoryBytes, back)
+	c, err := p.take(ctx, memoryBytes, back)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -199,7 +199,7 @@ func (p *Processes) Close(context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (p *Processes) take(memoryBytes int, back bool) (*process, error) {
+func (p *Processes) take(ctx context.Context, memoryBytes int, back bool) (*process, error) {
 	p.mu.Lock()
 	if n := len(p.idle); n > 0 && back {
 		c := p.idle[n-1]
@@ -208,7 +208,7 @@ func (p *Processes) take(memoryBytes int, back bool) (*process, error) {
 		return c, nil
 	}
 	p.mu.Unlock()
-	return p.start(memoryBytes, back)
+	return p.start(ctx, memoryBytes, back)
 }
 
 func (p *Processes) giveBack(c *process) {
@@ -217,7 +217,9 @@ func (p *Processes) giveBack(c *process) {
 	p.idle = append(p.idle, c)
 }
 
-func (p *Processes) start(memoryBytes int, back bool) (_ *process, err error) {
+// start starts a process and waits until it is ready. That can take longer than a leader's duty may outlast its term, so the
+// wait ends with ctx.
+func (p *Processes) start(ctx context.Context, memoryBytes int, back bool) (_ *process, err error) {
 	args := append(p.command[1:len(p.command):len(p.command)],
 		"--memory", strconv.Itoa(memoryBytes), "--input", strconv.Itoa(p.config.InputBytes), "--cache", p.config.CacheDir)
 	if back {
@@ -235,7 +237,11 @@ func (p *Processes) start(memoryBytes int, back bool) (_ *process, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("zkvm: begin the executor's process: %w", err)
 	}
+	alive := context.AfterFunc(ctx, c.kill)
 	id, err := readHello(c.out)
+	if !alive() {
+		err = errors.Join(err, ctx.Err())
+	}
 	if err == nil && id != p.ids {
 		err = fmt.Errorf("%w: it runs other guests than this program has", errProtocol)
 	}

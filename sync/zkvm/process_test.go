@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
@@ -60,6 +61,8 @@ func child(kind string) int {
 		return child("serve")
 	case "mute": // never answers
 		hello(os.Stdout)
+		_, _ = io.Copy(io.Discard, os.Stdin)
+	case "never ready":
 		_, _ = io.Copy(io.Discard, os.Stdin)
 	case "dies": // after the first bytes of a request
 		hello(os.Stdout)
@@ -218,6 +221,20 @@ func TestStarvedExecutionIsBegunAgain(t *testing.T) {
 	result, err := p.Execute(t.Context(), in.Append(nil))
 	if err != nil || result.Journal.HeaderHash != l.batches[n].Hash {
 		t.Fatalf("%v %+v", err, result)
+	}
+}
+
+// An execution ends with its context, also while its process is still starting.
+func TestStartEndsWithTheContext(t *testing.T) {
+	l, n := sample(t)
+	in := inputOf(t, l, n)
+	p, err := processes(t, "dies", zkvm.Config{Concurrency: 1})
+	check(err)
+	t.Setenv(childEnv, "never ready")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if _, err = p.Execute(ctx, in.Append(nil)); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("the execution ended with %v", err)
 	}
 }
 
