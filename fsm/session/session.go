@@ -102,6 +102,7 @@ type record struct {
 	resumed  uint64   // how often the session was resumed; determines its owner
 	refuseMs int64    // how long it has used client ids refused; 0 for not at all
 	receipts []stored // of sequences next-len(receipts) to next-1
+	array    []stored // that receipts is a part of, or nil
 	held     int      // receipts and their fills
 
 	written uint64   // generation of the last write
@@ -273,12 +274,23 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 	if t.limits.Owners {
 		kept.print = fingerprint(of)
 	}
-	if n := len(r.receipts); n == cap(r.receipts) { // append adds only a quarter, so a sliding window would copy each receipt four times
-		r.receipts = append(make([]stored, 0, 2*n+1), r.receipts...)
+	if len(r.receipts) == cap(r.receipts) {
+		r.makeRoom()
 	}
 	r.receipts = append(r.receipts, kept)
 	t.hold(r, kept.weight())
 	t.useID(r, of, &receipt.Receipt)
+}
+
+// makeRoom moves the receipts to the beginning of their array, or of a new one if they fill more than half of it. So a
+// sliding window allocates nothing.
+func (r *record) makeRoom() {
+	if n := len(r.receipts); len(r.array) <= 2*n {
+		r.array = make([]stored, 2*n+1)
+	}
+	n := copy(r.array, r.receipts)
+	clear(r.array[n:])
+	r.receipts = r.array[:n]
 }
 
 // Ack removes the receipts up to low. A number that was not used yet stands for all receipts.
@@ -301,7 +313,7 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 	}
 	kept := r.receipts[drop:]
 	if uint64(len(kept)) < drop { // frees the memory of the removed ones
-		kept = slices.Clone(kept)
+		kept, r.array = slices.Clone(kept), nil
 	}
 	r.receipts = kept
 }
@@ -433,7 +445,7 @@ func (t *Table) edit(i int) *record {
 	if r.written != t.generation {
 		t.own()
 		clone := *r
-		clone.receipts = slices.Clone(r.receipts)
+		clone.receipts, clone.array = slices.Clone(r.receipts), nil
 		clone.written = t.generation
 		r = &clone
 		t.sessions[i] = r
