@@ -280,10 +280,10 @@ func (s *Server) joinBook(ctx context.Context, key bookKey) (*marketBook, error)
 	if b := s.books.join(key); b != nil {
 		return b, nil
 	}
-	if err := s.places.take(ctx, party(ctx)); err != nil {
+	if err := s.sealed.places.take(ctx, party(ctx)); err != nil {
 		return nil, err
 	}
-	defer s.places.leave()
+	defer s.sealed.places.leave()
 	if b := s.books.join(key); b != nil {
 		return b, nil
 	}

@@ -553,7 +553,7 @@ Work beside the order flow waits for its share, and identities take turns. So a 
 | --- | --- |
 | Watches of all kinds | an eighth of the processors; a watcher that had to wait gets its news in one piece |
 | Reads of the open state | the state's lock for an eighth of the time |
-| Proofs and reads of sealed batches | half of the processors, in threads that make way for orders |
+| Proofs and reads of sealed batches | a sixteenth of the processors, in threads that make way for orders |
 | Reads of L1 and the archive | two calls of each method at a time, in such threads |
 | Snapshots and checkpoints | one at a time, in such threads |
 | Requests above 256 KiB | 31 MB a second |

@@ -80,10 +80,10 @@ func search[T any](ctx context.Context, s *Server, count uint32, o *pb.ReadOptio
 	if err = s.freshenOpen(ctx, o); err != nil {
 		return p, err
 	}
-	if err = s.places.take(ctx, party(ctx)); err != nil {
+	if err = s.sealed.places.take(ctx, party(ctx)); err != nil {
 		return p, err
 	}
-	defer s.places.leave()
+	defer s.sealed.places.leave()
 	var found iter.Seq[T]
 	if err = s.cfg.Machine.Read(func(r *fsm.Reader) (failed error) {
 		found, failed = view(r)

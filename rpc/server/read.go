@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
 // Each read uses one state from beginning to end, and its answer names that state.
@@ -72,6 +73,22 @@ func (s *Server) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
 	return s.freshen(ctx, o)
 }
 
+// asideShare is the part of the processors for proofs and other long reads. A low priority is not enough, because sending
+// their answers and collecting their garbage take as long again, at the usual priority.
+const asideShare = 1. / 16
+
+// readAside runs work at the caller's turn, in a thread that makes way for submissions.
+func (s *Server) readAside(ctx context.Context, work func() error) (err error) {
+	refused := s.sealed.do(ctx, party(ctx), func() (took time.Duration) {
+		err = aside.Run(func() error {
+			defer func(start time.Time) { took = time.Since(start) }(time.Now())
+			return work()
+		})
+		return took
+	})
+	return cmp.Or(refused, err)
+}
+
 // readBatch calls fn with the state of batch n, once the caller has a place on the processor (places.go).
 func (s *Server) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
 	view, err := s.cfg.Machine.View(n)
@@ -80,7 +97,7 @@ func (s *Server) readBatch(ctx context.Context, n uint64, prove bool, fn func(sr
 	}
 	defer view.Close()
 	at := fsm.Position{Lineage: s.cfg.Machine.Position().Lineage, Batch: n, Root: view.Root()}
-	return s.places.do(ctx, party(ctx), func() error {
+	return s.readAside(ctx, func() error {
 		return fn(source{state: view, view: view, position: at, prove: prove})
 	})
 }

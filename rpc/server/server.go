@@ -152,7 +152,7 @@ type Server struct {
 	prover   *prover // one for gRPC and HTTP, which share its limit of inputs
 
 	// Each kind of work beside the order flow has its own places or pace.
-	places   *places            // reads of sealed batches
+	sealed   *pace              // reads of sealed batches
 	outside  map[string]*places // reads of L1 and the archive, by method; never changed
 	readers  *pace              // reads of the open state
 	watchers *pace
@@ -200,7 +200,7 @@ func New(cfg Config) (*Server, error) {
 		health:  health.NewServer(),
 		codec:   wire.NewCodec(),
 
-		places:   newPlaces(aside.Spare(), MaxWaitingReads),
+		sealed:   &pace{places: newPlaces(aside.Spare(), MaxWaitingReads), share: asideShare * float64(aside.Processors())},
 		outside:  outsidePlaces(),
 		readers:  newPace(aside.Processors(), readShare),
 		watchers: newPace(1, watchShare*float64(aside.Processors())),

@@ -191,7 +191,7 @@ func (v *verifier) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) 
 	resp := &pb.VerifyProofResponse{Position: positionProto(at)}
 	var records []wire.Record
 	var fault error
-	if err := v.places.do(ctx, party(ctx), func() error {
+	if err := v.readAside(ctx, func() error {
 		records, fault = wire.CheckProof(root, req.GetProof())
 		return nil
 	}); err != nil {

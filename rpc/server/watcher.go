@@ -11,11 +11,11 @@ import (
 // watchShare is the part of the processors that watchers get.
 const watchShare = 1. / 8
 
-// Processor time of the replica, as profiles of `holdfast bench beside` show it.
+// Estimates of the processor time. `holdfast bench beside` shows their effect.
 const (
 	wakeCost     = 3 * time.Microsecond  // of looking for news
 	writeCost    = 20 * time.Microsecond // of a write to a connection
-	messageCost  = time.Microsecond
+	messageCost  = 2 * time.Microsecond
 	byteCost     = time.Nanosecond
 	textByteCost = 50 * time.Nanosecond // over HTTP, where each message is transcoded, and written by itself
 
