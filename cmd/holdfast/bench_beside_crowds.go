@@ -84,7 +84,7 @@ func (c crowd) stay(ctx context.Context, at devnet.Endpoint, served *atomic.Int6
 	defer func() { _ = conn.Close() }()
 	for err == nil {
 		if err = c.step(ctx, visitor{at, conn, served}); ctx.Err() != nil {
-			return nil //nolint:nilerr // the slice is over
+			return nil // the slice is over
 		}
 		served.Add(1)
 	}

@@ -88,10 +88,10 @@ func (p *process) transfer(to *replica) error {
 	return p.node.TransferLeadership(ctx, to.id)
 }
 
-// crown tries to make a replica the leader, and reports whether it leads.
-func (s *simulation) crown(r *replica) bool {
+// crown tries to make a replica the leader.
+func (s *simulation) crown(r *replica) {
 	_ = s.atLeader(func(p *process) error { return p.transfer(r) }) // refused if r leads already
-	return await(time.Second, r.now().node.IsLeader)
+	await(time.Second, r.now().node.IsLeader)
 }
 
 // revive starts the processes that have ended, as a supervisor does. It leaves the others alone, however ill they are.

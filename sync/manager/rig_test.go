@@ -64,7 +64,7 @@ func TestMain(m *testing.M) {
 }
 
 // pace is the factor by which blocks and polls are rarer on a kind of L1: a request to a program costs several times as much.
-func pace(kind counterpart.Kind) time.Duration {
+func pace(kind counterpart.Kind) int {
 	if kind == counterpart.Embedded {
 		return 1
 	}
@@ -161,7 +161,7 @@ func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	ctx := t.Context()
 	kind, err := counterpart.Chosen()
 	r.check(err)
-	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{Interval: pace(kind) * slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
+	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{Interval: time.Duration(pace(kind)) * slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
 	r.check(err)
 	t.Cleanup(func() { r.check(r.chain.Close()) })
 	client := func(timeout time.Duration) *layer1.Client {
@@ -342,11 +342,11 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	x.manager, err = manager.New(manager.Config{
 		NodeID:   x.id,
 		Seal:     manager.SealPolicy{MaxTransitions: 200, MaxBytes: 1 << 20, MaxAge: 200 * time.Millisecond},
-		Interval: cmp.Or(r.interval, slower*100*time.Millisecond), CensusInterval: slower * slower * 20 * time.Millisecond, ExecutionPatience: r.silence,
+		Interval: cmp.Or(r.interval, time.Duration(slower)*100*time.Millisecond), CensusInterval: time.Duration(slower*slower) * 20 * time.Millisecond, ExecutionPatience: r.silence,
 		Proofs: r.proofsConfig(x), Strategy: r.strategy, Submitters: allowed,
 		L1: &manager.L1Config{
 			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(2),
-			PollInterval: slower * poll, Depth: cmp.Or(r.counts, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
+			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.counts, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
 			Wait: cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
 		},
 	}, manager.Parts{
