@@ -125,6 +125,7 @@ func (d *disk) fill() error {
 	return nil
 }
 
-func (d *disk) clear() error { return os.Remove(d.ballast()) }
+// clear gives the space back for good: without the sync, the next power loss would fill the disk again.
+func (d *disk) clear() error { return errors.Join(os.Remove(d.ballast()), execute("sync", d.dir)) }
 
 func (d *disk) ballast() string { return filepath.Join(d.dir, "ballast") }
