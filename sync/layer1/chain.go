@@ -179,10 +179,7 @@ func (c *Client) Known(ctx context.Context, tx [32]byte) (bool, error) {
 // it. An *AnswerError is the refusal of one endpoint. After a *TransportError an
 // endpoint may have accepted the transaction.
 func (c *Client) SendRaw(ctx context.Context, raw []byte) error {
-	err := c.paced(ctx, func() error {
-		return c.broadcast(ctx, func() any { return new(common.Hash) }, "eth_sendRawTransaction", hexutil.Bytes(raw))
-	})
-	if err != nil {
+	if err := c.paced(ctx, func() error { return c.broadcast(ctx, raw) }); err != nil {
 		return fmt.Errorf("send transaction: %w", err)
 	}
 	return nil

@@ -10,10 +10,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -294,6 +296,37 @@ func TestSendsReachEveryEndpoint(t *testing.T) {
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
 	r.noAlarms()
+}
+
+// Two endpoints of one node both get a blob transaction, but never at the same time.
+func TestBlobsAreSentInTurn(t *testing.T) {
+	r := newRig(t)
+	var sends, atOnce atomic.Int32
+	var urls []string
+	for range 2 {
+		front := quirk.Before(t, r.chain.URL())
+		front.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+			if q.Method != "eth_sendRawTransaction" {
+				return nil
+			}
+			sends.Add(1)
+			defer atOnce.Add(-1)
+			if atOnce.Add(1) > 1 {
+				t.Error("the node gets the transaction twice at the same time")
+			}
+			time.Sleep(100 * time.Millisecond) // it verifies the blobs
+			return quirk.Result(fmt.Sprintf(`"0x%x"`, [32]byte{1}))
+		}))
+		urls = append(urls, front.URL)
+	}
+	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: r.chain.ChainID(), Timeout: 10 * time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if err = client.SendRaw(t.Context(), []byte{types.BlobTxType}); err != nil || sends.Load() != 2 {
+		t.Errorf("%d sends: %v", sends.Load(), err)
+	}
 }
 
 // A gateway that sends a transaction to a node twice says that it is known: it was taken, and whoever did it again would pay

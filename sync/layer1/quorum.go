@@ -13,6 +13,10 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/core/types"
 )
 
 // QuorumError means that too few endpoints agree on a block, a receipt, or the contract's state at a block.
@@ -149,26 +153,46 @@ func (c *Client) turn() {
 	}
 }
 
-// broadcast sends a request to every endpoint at once, so that an endpoint that
-// accepts a transaction and does not pass it on cannot stop anchoring. The outcome
-// is the best answer: accepted, then known or nonce used, then refused, then unknown.
-func (c *Client) broadcast(ctx context.Context, result func() any, method string, args ...any) error {
+// sendToAll sends a transaction to every endpoint, and returns their answers. A blob transaction goes to one after the other,
+// unless one is slow. Two endpoints may lead to one node, and ethrex drops the blobs of a transaction that arrives twice at
+// the same time: it then shows the transaction, and never mines it.
+func (c *Client) sendToAll(ctx context.Context, raw []byte) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs := make([]error, len(c.endpoints))
+	blobs := len(raw) > 0 && raw[0] == types.BlobTxType
+	errs, begun := make([]error, len(c.endpoints)), make(chan struct{})
 	var wg sync.WaitGroup
 	for i, e := range c.endpoints {
+		answered := make(chan struct{})
 		wg.Go(func() {
-			if errs[i] = c.ask(ctx, e, result(), method, args...); errs[i] == nil {
+			errs[i] = c.ask(ctx, e, new(common.Hash), sendMethod, hexutil.Bytes(raw))
+			close(answered)
+			if <-begun; errs[i] == nil {
 				time.AfterFunc(c.timeout/10, cancel) // a silent endpoint must not hold up the next transaction
 			}
 		})
+		if blobs && i < len(c.endpoints)-1 {
+			select {
+			case <-answered:
+			case <-time.After(c.timeout / 4):
+			}
+		}
 	}
+	close(begun)
 	wg.Wait()
+	return errs
+}
+
+const sendMethod = "eth_sendRawTransaction"
+
+// broadcast sends a transaction to every endpoint, so that an endpoint that
+// accepts it and does not pass it on cannot stop anchoring. The outcome
+// is the best answer: accepted, then known or nonce used, then refused, then unknown.
+func (c *Client) broadcast(ctx context.Context, raw []byte) error {
 	var refused *AnswerError
 	unsure := false
-	failed := &TransportError{Method: method}
-	for _, err := range errs {
+	failed := &TransportError{Method: sendMethod}
+	for _, err := range c.sendToAll(ctx, raw) {
 		var answer *AnswerError
 		switch {
 		case err == nil:
