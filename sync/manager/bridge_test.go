@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
@@ -414,7 +415,12 @@ func (b *bridge) reverted(x *replica, sequence uint64) {
 // again on the other branch, where nobody stands by the batch any more: L1 holds what this history removed, and wins.
 func TestRolledBackDepositsLandAgainWithTheirCommit(t *testing.T) {
 	t.Parallel()
-	b := newBridgeOn(newRigFrom(&rig{t: t, depth: 1, finalized: 400, strategy: consistency.L1Wins}, nil))
+	kind, err := counterpart.Chosen()
+	if err != nil {
+		t.Fatal(err)
+	}
+	minute := 400 / pace(kind) // of blocks: the next anchor may have to wait until the nonce of the removed one is final
+	b := newBridgeOn(newRigFrom(&rig{t: t, depth: 1, finalized: uint64(minute), strategy: consistency.L1Wins}, nil))
 	first, _ := b.deposit(bobKey, coin, 900_000_000)
 	b.credited(first)
 	b.settled()
@@ -428,7 +434,7 @@ func TestRolledBackDepositsLandAgainWithTheirCommit(t *testing.T) {
 	b.settled()
 	b.trade(100_000_000, gwei/2)
 	b.settled()
-	_, err := b.chain.Mine(400)
+	_, err = b.chain.Mine(minute)
 	b.check(err)
 	b.drain()
 	b.conserved()
