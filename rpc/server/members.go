@@ -49,6 +49,11 @@ func (m *members) ListMembers(ctx context.Context, req *pb.ListMembersRequest) (
 		})
 	}
 	seen := m.cfg.Cluster.Membership()
+	for i := range seen.Members { // the others may have a leader that cannot reach this replica
+		if self := &seen.Members[i]; seen.Leader == "" && self.ID == seen.Observer && self.Healthy {
+			self.Healthy, self.Problem = false, "hears from no leader"
+		}
+	}
 	voters, healthy := seen.Voters()
 	resp := &pb.ListMembersResponse{
 		ConfigurationIndex: seen.Index, Leader: seen.Leader, Term: seen.Term, CommitIndex: seen.CommitIndex, Observer: seen.Observer,
