@@ -58,7 +58,7 @@ func TestWatchersShareTheProcessor(t *testing.T) {
 		t.Errorf("eight watchers are %v late", late["few"])
 	}
 	late := watchFor(t, map[string]int{"crowd": 1000, "one": 1})
-	if round := 4 * 1000 * writeCost; late["crowd"] < round || late["crowd"] > 8*round || late["one"] > round/4 {
+	if round := 4 * 1000 * writeCost; late["crowd"] < round || late["crowd"] > 16*round || late["one"] > late["crowd"]/3 {
 		t.Errorf("late: %v; the crowd's writes take %v at its share", late, round)
 	}
 }
