@@ -408,19 +408,8 @@ func FuzzDecodeEvent(f *testing.F) {
 }
 
 func FuzzDecodeCursor(f *testing.F) {
-	w := newWorld(f, 4)
-	f.Add(w.c.Append(nil))
-	w.ready(3)
-	w.anchor(cursor.Commit, 1, 1, 1, 100)
-	w.must(intent(cursor.Commit, 2, 3, 2), verdict(cursor.LocalL1, 1, cursor.Foreign, ""))
-	if _, err := w.c.RollbackTo(1, 1, "r", []byte("e"), w.at); err != nil {
-		f.Fatal(err)
-	}
-	if err := w.c.Quarantine("b", 1, nil, w.at); err != nil {
-		f.Fatal(err)
-	}
-	w.must(w.queue(w.seen(100), w.seen(100)), cursor.RevertedAcked{Rollback: 1}, proved(1, 7), cursor.Planned{Plan: adoption(1)})
-	f.Add(w.c.Append(nil))
+	f.Add(newWorld(f, 4).c.Append(nil))
+	f.Add(eventful(f).Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c, err := cursor.Decode(b)
 		if err != nil {
@@ -430,4 +419,21 @@ func FuzzDecodeCursor(f *testing.F) {
 			t.Error("another encoding of the same cursor was accepted")
 		}
 	})
+}
+
+// eventful returns a cursor that has a record of every kind.
+func eventful(tb testing.TB) *cursor.Cursor {
+	tb.Helper()
+	w := newWorld(tb, 4)
+	w.ready(3)
+	w.anchor(cursor.Commit, 1, 1, 1, 100)
+	w.must(intent(cursor.Commit, 2, 3, 2), verdict(cursor.LocalL1, 1, cursor.Foreign, ""))
+	if _, err := w.c.RollbackTo(1, 1, "r", []byte("e"), w.at); err != nil {
+		tb.Fatal(err)
+	}
+	if err := w.c.Quarantine("b", 1, nil, w.at); err != nil {
+		tb.Fatal(err)
+	}
+	w.must(w.queue(w.seen(100), w.seen(100)), cursor.RevertedAcked{Rollback: 1}, proved(1, 7), cursor.Planned{Plan: adoption(1)})
+	return w.c
 }
