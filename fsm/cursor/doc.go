@@ -7,7 +7,8 @@
 //	err = c.Apply(cursor.Executed{Batch: 1, Sealed: header, Root: root, HeaderHash: header, Node: "node2"}, at)
 //	c.Heads().Executed // 1
 //
-// The package's example runs this. TestBatchPassesAllLayers takes a batch through all layers.
+// The package's example runs this. TestBatchPassesAllLayers takes a batch through all layers, and the files in
+// testdata/stories tell of replacements, reorganizations and rollbacks.
 //
 // # Duties of the caller
 //

@@ -1,190 +1,124 @@
 package cursor
 
-// Events carry facts about other layers into the cursor. Their encoding is
-// stable: a new fact gets a new number, and no number is ever used again.
+import (
+	"errors"
+	"fmt"
+	"slices"
 
-// Hash is a 32-byte digest.
-type Hash = [32]byte
-
-// Account is an L1 address of a submitter.
-type Account = [20]byte
-
-// Kind is the purpose of an anchor on L1.
-type Kind uint8
-
-// Kinds of anchors.
-const (
-	Commit Kind = 1
-	Verify Kind = 2
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// BlockRef names an L1 block by number and hash.
-type BlockRef struct {
-	Number uint64
-	Hash   Hash
-	TimeMs int64 // the block's timestamp, milliseconds since the Unix epoch
+// Event is one fact about another layer. A new event needs its type with the methods fields and apply, and a row in eventTypes.
+type Event interface {
+	// apply checks the event completely before it writes anything. It returns errRepeat if the cursor has the fact already.
+	apply(c *Cursor, at Context) error
 }
 
-// Ref names the place where one DA provider holds a batch's envelope.
-type Ref struct {
-	Provider   uint8
-	Codec      uint8 // codec of the envelope (sync/da)
-	Commitment Hash  // content commitment, against which every fetch is checked
-	Bytes      uint32
-	Extra      []byte // provider-specific, for example blob versioned hashes
+var errRepeat = errors.New("already recorded")
+
+// eventTypes gives each event its number in the log, its name, and the batch and nonce that a refusal names. No number is ever
+// used again.
+var eventTypes = []eventType{
+	row(1, "executed", func(e Executed) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(2, "published", func(e Published) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(3, "intent", func(e Intent) (batch, nonce uint64) { return e.First, e.Nonce }),
+	row(4, "replaced", func(e Replaced) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(5, "included", func(e Included) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(6, "failed", func(e Failed) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(7, "at_depth", func(e AtDepth) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[L1Observed](8, "l1_observed", nil),
+	row[L1Reorg](9, "l1_reorg", nil),
+	row(10, "verdict", func(e Verdict) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(11, "replica_root", func(e ReplicaRoot) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(12, "filler", func(e Filler) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[Deposited](13, "deposited", nil),
+	row[RevertedAcked](14, "reverted_acked", nil),
+	row(64, "ordered", func(e Ordered) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[OperatorAction](65, "operator_action", nil),
+	row(66, "proved", func(e Proved) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(67, "held", func(e Held) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(68, "taken_back", func(e TakenBack) (batch, nonce uint64) { return e.To, 0 }),
+	row(69, "planned", func(e Planned) (batch, nonce uint64) { return e.Plan.To, 0 }),
+	row[Stepped](70, "stepped", nil),
 }
 
-// Event is one fact about another layer. Only this package implements it.
-type Event interface{ eventType() eventType }
-
-// Executed states the zkVM layer's result for a batch. If the guest refused the
-// batch, the hashes are zero.
-type Executed struct {
-	Batch       uint64
-	Sealed      Hash // header hash of the executed batch: after a rollback the result must not count for the batch that took its number
-	Root        Hash
-	HeaderHash  Hash
-	JournalHash Hash
-	Node        string // replica whose executor computed the result
-	Detail      string // its difference from the replica's own result, at most MaxDetail bytes; empty if there is none
+type eventType struct {
+	number  uint8
+	name    string
+	is      func(Event) bool
+	walk    func(*codec, Event) Event // writes the event, or reads one if it is nil
+	subject func(Event) (batch, nonce uint64)
 }
 
-// Published states that a DA provider holds a batch, and returned it intact.
-type Published struct {
-	Batch  uint64
-	Sealed Hash // header hash of the batch, because another one may have its number by now
-	Ref    Ref
+// walkable is a pointer to an event. The order in which fields visits them is the layout in the log.
+type walkable[E any] interface {
+	*E
+	fields(c *codec)
 }
 
-// Intent announces one anchor before it is sent.
-type Intent struct {
-	Epoch        uint64
-	Kind         Kind
-	First, Last  uint64 // batches, inclusive
-	HeaderHashes []Hash // one per batch
-	Account      Account
-	Nonce        uint64
-	TxHash       Hash
-	RawTx        []byte // signed, without blob sidecars (rebuilt from payloads)
+func row[E Event, P walkable[E]](number uint8, name string, subject func(E) (batch, nonce uint64)) eventType {
+	return eventType{
+		number: number, name: name,
+		is: func(ev Event) bool { _, ok := ev.(E); return ok },
+		walk: func(c *codec, ev Event) Event {
+			e, _ := ev.(E)
+			P(&e).fields(c)
+			return e
+		},
+		subject: func(ev Event) (batch, nonce uint64) {
+			if e, ok := ev.(E); ok && subject != nil {
+				return subject(e)
+			}
+			return 0, 0
+		},
+	}
 }
 
-// Replaced is a further signed transaction at an anchor's nonce. It has higher
-// fees, or with Cancel it only consumes the nonce.
-type Replaced struct {
-	Kind    Kind
-	Account Account
-	Nonce   uint64
-	TxHash  Hash
-	RawTx   []byte
-	Cancel  bool
+func typeOf(ev Event) eventType {
+	for _, t := range eventTypes {
+		if t.is(ev) {
+			return t
+		}
+	}
+	panic(&InvariantError{Rule: fmt.Sprintf("%T has no row in eventTypes", ev)})
 }
 
-// Included states that a transaction at the nonce was mined with status 1, and
-// that the contract's own state agrees.
-type Included struct {
-	Kind    Kind
-	Account Account
-	Nonce   uint64
-	TxHash  Hash
-	Block   BlockRef
+// Name returns an event's name for logs, metrics and errors.
+func Name(ev Event) string { return typeOf(ev).name }
+
+// Apply applies one event. It returns nil or an [*IllegalError]. An event that repeats a recorded fact changes nothing.
+func (c *Cursor) Apply(ev Event, at Context) error {
+	c.own()
+	switch err := ev.apply(c, at); {
+	case err == nil:
+		c.advance()
+	case !errors.Is(err, errRepeat):
+		c.illegal++
+		batch, nonce := typeOf(ev).subject(ev)
+		return &IllegalError{Event: Name(ev), Batch: batch, Nonce: nonce, Reason: err}
+	}
+	return nil
 }
 
-// Filler is a signed transaction that only consumes a nonce without an anchor
-// below the next nonce. Without it L1 never mines a transaction above that
-// nonce. Such a gap appears if a reorganization takes back a transaction that
-// the account sent for another purpose.
-type Filler struct {
-	Kind    Kind
-	Account Account
-	Nonce   uint64
-	TxHash  Hash
-	RawTx   []byte
+// Append appends the event's canonical encoding: its number, then its fields.
+func Append(dst []byte, ev Event) []byte {
+	c, t := &codec{w: &command.Writer{Buf: dst}}, typeOf(ev)
+	c.w.U8(t.number)
+	t.walk(c, ev)
+	return c.w.Buf
 }
 
-// Failed states that the nonce was consumed without effect. Either the transaction
-// has status 0. Or, with a zero TxHash, a transaction that is none of the anchor's
-// attempts consumed the nonce, or the contract accepts nothing from the account any
-// more, or another block is in the place of the anchor's block. The latter are
-// conclusions from missing data, so a receipt may still correct them.
-type Failed struct {
-	Kind    Kind
-	Account Account
-	Nonce   uint64
-	TxHash  Hash
-	Block   BlockRef
-	Reason  string
+// DecodeEvent is the inverse of Append. It copies the bytes that it keeps.
+func DecodeEvent(b []byte) (ev Event, err error) {
+	c := &codec{r: command.NewReader(b)}
+	number := c.r.U8()
+	if i := slices.IndexFunc(eventTypes, func(t eventType) bool { return t.number == number }); i >= 0 {
+		ev = eventTypes[i].walk(c, nil)
+	} else {
+		c.r.Fail(command.ErrValue)
+	}
+	if err = c.r.Done(); err != nil {
+		return nil, fmt.Errorf("decode cursor event: %w", err)
+	}
+	return ev, nil
 }
-
-// AtDepth states that the anchor's block is deep enough to count.
-type AtDepth struct {
-	Kind    Kind
-	Account Account
-	Nonce   uint64
-}
-
-// L1Observed advances the follow point. Ring has the blocks since the last
-// observation, in order; the last one is Latest. If their numbers continue the
-// ring, they extend it. A gap, as after a long outage, restarts the ring.
-type L1Observed struct {
-	Latest, Safe, Finalized BlockRef
-	Ring                    []BlockRef
-}
-
-// L1Reorg takes back every block above Ancestor. Head is the head of the new
-// branch at that time. The branch's blocks come with the next L1Observed.
-type L1Reorg struct {
-	Ancestor BlockRef
-	Head     BlockRef
-}
-
-// ReplicaRoot is one replica's report of its root and digest at a batch.
-type ReplicaRoot struct {
-	Node   string
-	Batch  uint64
-	Sealed Hash // header hash of the reporter's batch, because another one may have the number by now
-	Root   Hash
-	Digest Hash
-}
-
-// Deposited extends the record of the L1 queue by deposits in blocks up to the
-// follow point, in the order of the queue.
-type Deposited struct{ Deposits []Deposit }
-
-// RevertedAcked states that the sequencer has read everything that this
-// rollback and the earlier ones removed. It is then released.
-type RevertedAcked struct{ Rollback uint64 }
-
-type eventType uint8
-
-const (
-	typeExecuted eventType = 1 + iota
-	typePublished
-	typeIntent
-	typeReplaced
-	typeIncluded
-	typeFailed
-	typeAtDepth
-	typeL1Observed
-	typeL1Reorg
-	typeVerdict
-	typeReplicaRoot
-	typeFiller
-	typeDeposited
-	typeRevertedAcked
-)
-
-func (Executed) eventType() eventType    { return typeExecuted }
-func (Published) eventType() eventType   { return typePublished }
-func (Intent) eventType() eventType      { return typeIntent }
-func (Replaced) eventType() eventType    { return typeReplaced }
-func (Included) eventType() eventType    { return typeIncluded }
-func (Failed) eventType() eventType      { return typeFailed }
-func (AtDepth) eventType() eventType     { return typeAtDepth }
-func (L1Observed) eventType() eventType  { return typeL1Observed }
-func (L1Reorg) eventType() eventType     { return typeL1Reorg }
-func (Verdict) eventType() eventType     { return typeVerdict }
-func (ReplicaRoot) eventType() eventType { return typeReplicaRoot }
-func (Filler) eventType() eventType      { return typeFiller }
-func (Deposited) eventType() eventType   { return typeDeposited }
-
-func (RevertedAcked) eventType() eventType { return typeRevertedAcked }

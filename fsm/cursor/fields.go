@@ -10,22 +10,6 @@ import (
 
 // The order of fields here is the wire layout.
 
-func (c *codec) executedEvent(e *Executed) {
-	c.uint(&e.Batch)
-	c.hash(&e.Sealed)
-	c.hash(&e.Root)
-	c.hash(&e.HeaderHash)
-	c.hash(&e.JournalHash)
-	c.text(&e.Node)
-	c.text(&e.Detail)
-}
-
-func (c *codec) publishedEvent(e *Published) {
-	c.uint(&e.Batch)
-	c.hash(&e.Sealed)
-	c.ref(&e.Ref)
-}
-
 func (c *codec) ref(r *Ref) {
 	c.u8(&r.Provider)
 	c.u8(&r.Codec)
@@ -34,82 +18,10 @@ func (c *codec) ref(r *Ref) {
 	c.bytes(&r.Extra, MaxText)
 }
 
-func (c *codec) intentEvent(e *Intent) {
-	c.uint(&e.Epoch)
-	enum(c, &e.Kind, Verify)
-	c.uint(&e.First)
-	c.uint(&e.Last)
-	list(c, &e.HeaderHashes, MaxRange, 32, (*codec).hash)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-	c.hash(&e.TxHash)
-	c.bytes(&e.RawTx, MaxRawTx)
-}
-
-func (c *codec) replacedEvent(e *Replaced) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-	c.hash(&e.TxHash)
-	c.bytes(&e.RawTx, MaxRawTx)
-	c.flag(&e.Cancel)
-}
-
-func (c *codec) includedEvent(e *Included) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-	c.hash(&e.TxHash)
-	c.block(&e.Block)
-}
-
-func (c *codec) failedEvent(e *Failed) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-	c.hash(&e.TxHash)
-	c.block(&e.Block)
-	c.text(&e.Reason)
-}
-
-func (c *codec) atDepthEvent(e *AtDepth) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-}
-
 func (c *codec) block(b *BlockRef) {
 	c.uint(&b.Number)
 	c.hash(&b.Hash)
 	c.ms(&b.TimeMs)
-}
-
-func (c *codec) observedEvent(e *L1Observed) {
-	c.block(&e.Latest)
-	c.block(&e.Safe)
-	c.block(&e.Finalized)
-	list(c, &e.Ring, MaxRing, 41, (*codec).block)
-}
-
-func (c *codec) reorgEvent(e *L1Reorg) {
-	c.block(&e.Ancestor)
-	c.block(&e.Head)
-}
-
-func (c *codec) replicaRootEvent(e *ReplicaRoot) {
-	c.text(&e.Node)
-	c.uint(&e.Batch)
-	c.hash(&e.Sealed)
-	c.hash(&e.Root)
-	c.hash(&e.Digest)
-}
-
-func (c *codec) fillerEvent(e *Filler) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-	c.hash(&e.TxHash)
-	c.bytes(&e.RawTx, MaxRawTx)
 }
 
 func (c *codec) execution(e *Execution) {
@@ -187,6 +99,9 @@ func (c *codec) haltRecord(h *HaltRecord) {
 	c.text(&h.Exit)
 	c.uint(&h.Index)
 	c.ms(&h.TimeMs)
+	if c.r != nil {
+		h.Cause = causeOf(h.Reason)
+	}
 }
 
 func (c *codec) quarantineRecord(q *QuarantineRecord) {

@@ -36,21 +36,54 @@ type Inbox struct {
 	ToHash   Hash
 }
 
+// queue is the record of the L1 queue.
+type queue struct {
+	inboxFrom uint64     // entries below this index are consumed for good
+	inboxHash Hash       // the rolling hash there
+	inbox     []*Deposit // consecutive indices from inboxFrom on, at most MaxInbox
+}
+
 // Inbox returns the range of the record.
-func (c *Cursor) Inbox() Inbox {
-	in := Inbox{From: c.inboxFrom, To: c.inboxFrom + uint64(len(c.inbox)), ToHash: c.inboxHash}
-	if n := len(c.inbox); n > 0 {
-		in.ToHash = c.inbox[n-1].Hash
+func (q *queue) Inbox() Inbox {
+	in := Inbox{From: q.inboxFrom, To: q.inboxFrom + uint64(len(q.inbox)), ToHash: q.inboxHash}
+	if n := len(q.inbox); n > 0 {
+		in.ToHash = q.inbox[n-1].Hash
 	}
 	return in
 }
 
 // Deposit returns a recorded entry of the L1 queue.
-func (c *Cursor) Deposit(index uint64) (Deposit, bool) {
-	if index < c.inboxFrom || index-c.inboxFrom >= uint64(len(c.inbox)) {
+func (q *queue) Deposit(index uint64) (Deposit, bool) {
+	if index < q.inboxFrom || index-q.inboxFrom >= uint64(len(q.inbox)) {
 		return Deposit{}, false
 	}
-	return *c.inbox[index-c.inboxFrom], true
+	return *q.inbox[index-q.inboxFrom], true
+}
+
+// recorded checks entries that repeat the record, and refuses those that contradict it.
+func (q *queue) recorded(ds []Deposit) error {
+	for i := range ds {
+		seen, ok := q.Deposit(ds[i].Index)
+		switch {
+		case !ok && ds[i].Index < q.inboxFrom: // consumed for good
+		case !ok:
+			return fmt.Errorf("deposit %d, next is %d: %w", ds[i].Index, q.Inbox().To, ErrInboxGap)
+		case seen != ds[i]:
+			return fmt.Errorf("deposit %d: %w", ds[i].Index, ErrContradiction)
+		}
+	}
+	return errRepeat
+}
+
+// orphanDeposits removes the entries from blocks above a height.
+func (q *queue) orphanDeposits(above uint64) (orphaned int) {
+	keep := len(q.inbox)
+	for keep > 0 && q.inbox[keep-1].Block.Number > above {
+		keep--
+	}
+	orphaned = len(q.inbox) - keep
+	q.inbox = q.inbox[:keep:keep]
+	return orphaned
 }
 
 // Creditable returns the index up to which, exclusive, recorded entries are deep enough on L1 to be credited. With
@@ -69,18 +102,16 @@ func (c *Cursor) Creditable(depth uint32) uint64 {
 	return c.inboxFrom + uint64(i)
 }
 
-// ConsumedWithin returns the newest batch that consumed no entry of the L1 queue at or above index to.
-func (c *Cursor) ConsumedWithin(to uint64) uint64 {
-	for _, b := range slices.Backward(c.batches) {
-		if b.InboxTo <= to {
-			return b.Number
-		}
-	}
-	return 0
+// Deposited extends the record of the L1 queue by deposits in blocks up to the
+// follow point, in the order of the queue.
+type Deposited struct{ Deposits []Deposit }
+
+func (e *Deposited) fields(c *codec) {
+	list(c, &e.Deposits, MaxDeposits, depositBytes, (*codec).deposit)
 }
 
-// deposited adds entries that continue the record.
-func (c *Cursor) deposited(e Deposited) error {
+// apply adds entries that continue the record.
+func (e Deposited) apply(c *Cursor, _ Context) error {
 	if len(e.Deposits) == 0 || len(e.Deposits) > MaxDeposits {
 		return fmt.Errorf("%d deposits: %w", len(e.Deposits), ErrMalformed)
 	}
@@ -125,32 +156,6 @@ func (c *Cursor) continues(d *Deposit, index uint64, hash Hash, last BlockRef) e
 	return c.onChain(d.Block)
 }
 
-// recorded checks entries that repeat the record, and refuses those that contradict it.
-func (c *Cursor) recorded(ds []Deposit) error {
-	for i := range ds {
-		seen, ok := c.Deposit(ds[i].Index)
-		switch {
-		case !ok && ds[i].Index < c.inboxFrom: // consumed for good
-		case !ok:
-			return fmt.Errorf("deposit %d, next is %d: %w", ds[i].Index, c.Inbox().To, ErrInboxGap)
-		case seen != ds[i]:
-			return fmt.Errorf("deposit %d: %w", ds[i].Index, ErrContradiction)
-		}
-	}
-	return errRepeat
-}
-
-// orphanDeposits removes the entries from blocks above a height.
-func (c *Cursor) orphanDeposits(above uint64) (orphaned int) {
-	keep := len(c.inbox)
-	for keep > 0 && c.inbox[keep-1].Block.Number > above {
-		keep--
-	}
-	orphaned = len(c.inbox) - keep
-	c.inbox = c.inbox[:keep:keep]
-	return orphaned
-}
-
 // settleInbox removes the entries that the newest finalized batch has consumed.
 func (c *Cursor) settleInbox() {
 	b := c.record(c.heads.Finalized)
@@ -176,22 +181,6 @@ func (c *Cursor) RewindInbox(next uint64, hash Hash) {
 	}
 }
 
-// revertedAcked notes that the content of the first rollbacks is no longer needed.
-func (c *Cursor) revertedAcked(e RevertedAcked) error {
-	switch {
-	case e.Rollback == 0 || e.Rollback > uint64(len(c.rollbacks)):
-		return fmt.Errorf("rollback %d of %d: %w", e.Rollback, len(c.rollbacks), ErrUnknownRollback)
-	case e.Rollback <= c.revertedAck:
-		return errRepeat
-	}
-	c.revertedAck = e.Rollback
-	return nil
-}
-
-// RevertedAcknowledged returns the newest rollback that the sequencer has acknowledged, with all before it; 0 if
-// there is none.
-func (c *Cursor) RevertedAcknowledged() uint64 { return c.revertedAck }
-
 func (c *codec) deposit(d *Deposit) {
 	c.uint(&d.Index)
 	c.u32(&d.Asset)
@@ -204,12 +193,6 @@ func (c *codec) deposit(d *Deposit) {
 
 // depositBytes is the least that an encoded entry takes.
 const depositBytes = 1 + 4 + 20 + 20 + 1 + 32 + 41
-
-func (c *codec) depositedEvent(e *Deposited) {
-	list(c, &e.Deposits, MaxDeposits, depositBytes, (*codec).deposit)
-}
-
-func (c *codec) revertedAckedEvent(e *RevertedAcked) { c.uint(&e.Rollback) }
 
 func (c *codec) inboxRecord(x *Cursor) {
 	c.uint(&x.inboxFrom)

@@ -2,6 +2,43 @@ package cursor
 
 import "fmt"
 
+// Epoch names the leadership that may anchor, by lineage and counter, with the evidence for the counter.
+type Epoch struct {
+	Lineage         [16]byte
+	Counter         uint64
+	ContractCounter uint64 // the contract's counter when this one was chosen
+	L1Block         uint64
+	L1Hash          Hash
+}
+
+// Epoch returns the anchor epoch.
+func (c *Cursor) Epoch() Epoch { return c.epoch }
+
+// Genesis records the lineage. It refuses a second one.
+func (c *Cursor) Genesis(lineage [16]byte, at Context) error {
+	if c.epoch.Lineage != ([16]byte{}) {
+		return c.refuse("genesis", 0, ErrLineage)
+	}
+	c.own()
+	c.epoch.Lineage = lineage
+	c.note(at, AuditGenesis, 0, fmt.Sprintf("%x", lineage), "")
+	return nil
+}
+
+// NewEpoch chooses the next anchor epoch of this lineage, and returns its counter. The counter is one above the larger of
+// the present one and the contract's.
+func (c *Cursor) NewEpoch(contractCounter, l1Block uint64, l1Hash Hash, at Context) (uint64, error) {
+	next := max(c.epoch.Counter, contractCounter)
+	if c.epoch.Lineage == ([16]byte{}) || next == ^uint64(0) {
+		return 0, c.refuse("epoch", 0, ErrMalformed)
+	}
+	c.own()
+	next++
+	c.epoch.Counter, c.epoch.ContractCounter, c.epoch.L1Block, c.epoch.L1Hash = next, contractCounter, l1Block, l1Hash
+	c.note(at, AuditEpoch, 0, fmt.Sprintf("%d", next), fmt.Sprintf("contract %d at L1 block %d %x", contractCounter, l1Block, l1Hash))
+	return next, nil
+}
+
 // A lineage that continues another one begins with the batches that L1 has of
 // the old one. It begins without anchors, because the contract no longer
 // accepts those of the old lineage.
@@ -29,8 +66,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	}
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
-		audit: c.audit, auditCount: c.auditCount, auditDigest: c.auditDigest, illegal: c.illegal,
-		revertedAck: c.revertedAck, inboxFrom: s.InboxNext, inboxHash: s.InboxHash,
+		trail: c.trail, illegal: c.illegal, revertedAck: c.revertedAck, queue: queue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized,

@@ -1,5 +1,7 @@
 package cursor
 
+import "fmt"
+
 // An operator's call is in the audit trail before it is carried out.
 
 // Bounds of an OperatorAction's fields, in bytes.
@@ -17,17 +19,13 @@ type OperatorAction struct {
 	Subject string // the fields of the request
 }
 
-const typeOperatorAction eventType = 65
-
-func (OperatorAction) eventType() eventType { return typeOperatorAction }
-
-func (c *codec) operatorActionEvent(e *OperatorAction) {
+func (e *OperatorAction) fields(c *codec) {
 	c.text(&e.Who)
 	c.text(&e.Method)
 	c.text(&e.Subject)
 }
 
-func (c *Cursor) operatorAction(e OperatorAction, at Context) error {
+func (e OperatorAction) apply(c *Cursor, at Context) error {
 	if e.Who == "" || e.Method == "" {
 		return ErrMalformed
 	}
@@ -36,5 +34,39 @@ func (c *Cursor) operatorAction(e OperatorAction, at Context) error {
 		detail += " " + Clip(e.Subject, MaxSubject)
 	}
 	c.note(at, AuditOperator, 0, Clip(e.Who, MaxWho), detail)
+	return nil
+}
+
+// Ordered states that an operator ordered a retry of a pending anchor, or with Cancel a transaction that only
+// consumes its nonce. The record itself changes no anchor; the transaction after it does.
+type Ordered struct {
+	Kind    Kind
+	Account Account
+	Nonce   uint64
+	Cancel  bool
+	Reason  string
+}
+
+func (e *Ordered) fields(c *codec) {
+	enum(c, &e.Kind, Verify)
+	c.fixed(e.Account[:])
+	c.uint(&e.Nonce)
+	c.flag(&e.Cancel)
+	c.text(&e.Reason)
+}
+
+func (e Ordered) apply(c *Cursor, at Context) error {
+	i, ok := c.anchorIndex(e.Kind, e.Account, e.Nonce)
+	if !ok {
+		return ErrUnknownAnchor
+	}
+	if c.anchors[i].Status != StatusPending {
+		return ErrStatus
+	}
+	what := "retry"
+	if e.Cancel {
+		what = "cancel"
+	}
+	c.note(at, AuditOrder, c.anchors[i].First, e.Kind.String(), fmt.Sprintf("%s nonce %d: %s", what, e.Nonce, e.Reason))
 	return nil
 }

@@ -64,15 +64,30 @@ func TestHaltsThatAReconciliationMustNotEnd(t *testing.T) {
 		c, at := cursor.New(), cursor.Context{Index: 9, TimeMs: 7}
 		halts := []func(){
 			func() { c.Halt(both, "operator: maintenance", "resume", at) },
-			func() { c.Halt(both, cursor.ReconcileReason+"L1 holds something else", "it ends by itself", at) },
+			func() { c.Halt(both, cursor.L1Differs.Mark("L1 holds something else"), "it ends by itself", at) },
 		}
 		if !operatorFirst {
 			halts[0], halts[1] = halts[1], halts[0]
 		}
 		halts[0]()
 		halts[1]()
-		if h := c.Halts(); len(h) != 2 || h[0].Reconcilable() || h[1].Reconcilable() || h[0].Scope != cursor.ScopeIntake || h[0].Exit != "resume" {
+		if h := c.Halts(); len(h) != 2 || h[0].Cause != cursor.NeedsOperator || h[1].Cause != cursor.NeedsOperator || h[0].Scope != cursor.ScopeIntake || h[0].Exit != "resume" {
 			t.Errorf("operator first: %t: %+v", operatorFirst, h)
+		}
+	}
+}
+
+// A snapshot has no field for a halt's cause. A replica that restores one knows the cause all the same.
+func TestAHaltKeepsItsCause(t *testing.T) {
+	for reason, want := range map[string]cursor.HaltCause{
+		"reconciliation: x": cursor.L1Differs, "local_l1 foreign: x": cursor.L1Differs,
+		"local_da divergent: x": cursor.NeedsOperator, "operator: reconciliation: x": cursor.NeedsOperator,
+	} {
+		c := cursor.New()
+		c.Halt(cursor.ScopeIntake, reason, "exit", cursor.Context{})
+		restored, err := cursor.Decode(c.Append(nil))
+		if err != nil || c.Halts()[0].Cause != want || restored.Halts()[0] != c.Halts()[0] {
+			t.Errorf("%s: %+v, %v", reason, c.Halts(), err)
 		}
 	}
 }

@@ -57,11 +57,7 @@ type Proof struct {
 	TimeMs  int64 // when it was recorded
 }
 
-const typeProved eventType = 66
-
-func (Proved) eventType() eventType { return typeProved }
-
-func (c *codec) provedEvent(e *Proved) {
+func (e *Proved) fields(c *codec) {
 	c.uint(&e.Batch)
 	c.hash(&e.HeaderHash)
 	enum(c, &e.System, ProofDevelopment)
@@ -79,9 +75,9 @@ func (c *codec) proof(p *Proof) {
 	c.ms(&p.TimeMs)
 }
 
-// proved records a proof. A further proof of the same program changes nothing, unless it names the recorded one as wrong.
+// apply records a proof. A further proof of the same program changes nothing, unless it names the recorded one as wrong.
 // A proof of another program or system replaces the recorded one, which the contract would no longer accept.
-func (c *Cursor) proved(e Proved, at Context) error {
+func (e Proved) apply(c *Cursor, at Context) error {
 	b, err := c.open(e.Batch)
 	if err != nil {
 		return err

@@ -30,123 +30,15 @@ type Held struct {
 	Block      BlockRef
 }
 
-// TakenBack states that L1 has only the batches up to To, although later ones had landed, and that the block that shows
-// this is at depth. The transactions of the later ones have no effect any more.
-type TakenBack struct {
-	To    uint64
-	Block BlockRef
+func (e *Held) fields(c *codec) {
+	enum(c, &e.Kind, Verify)
+	c.uint(&e.Batch)
+	c.hash(&e.HeaderHash)
+	c.hash(&e.TxHash)
+	c.block(&e.Block)
 }
 
-// ReasonTakenBack is the reason of an anchor whose batches were taken back.
-const ReasonTakenBack = "taken back by the contract's guardian"
-
-// Action is the kind of a reconciliation. Its values never change their meaning.
-type Action uint8
-
-// Actions of a reconciliation.
-const (
-	ActionAdopt    Action = 1 + iota // the state goes back to batch To, and adopts the batches that L1 has above it
-	ActionRollBack                   // the state goes back to batch To, the newest one on L1 or a later one
-	ActionReanchor                   // the batches that L1 took back are anchored again unchanged
-)
-
-// Plan describes a reconciliation.
-type Plan struct {
-	Action Action
-	To     uint64        // newest batch that stays
-	Adopts []Hash        // header hashes of the adopted batches from To+1 on; for ActionAdopt only
-	Ends   command.Scope // halts that end with the reconciliation; 0 for none
-	Who    string        // the author of the plan: an operator, or the strategy
-	Reason string
-}
-
-// Digest identifies the plan.
-func (p Plan) Digest() Hash {
-	c := encoder(nil)
-	c.plan(&p)
-	return sha256.Sum256(c.w.Buf)
-}
-
-// Planned begins a reconciliation. It is refused while another one is under way.
-type Planned struct{ Plan Plan }
-
-// Outcome is the state of a reconciliation. Its values never change their meaning.
-type Outcome uint8
-
-// Outcomes of a reconciliation.
-const (
-	UnderWay Outcome = 1 + iota
-	Done
-	Stopped // it cannot continue, and its halts stay
-)
-
-// Stepped states that the present reconciliation has done a step, or has ended.
-type Stepped struct {
-	Digest  Hash // of the plan
-	Step    string
-	Outcome Outcome
-	Detail  string
-}
-
-// Reconciliation is the record of the newest reconciliation.
-type Reconciliation struct {
-	Number  uint64 // from 1
-	Plan    Plan
-	Step    string // the newest step that was done
-	Outcome Outcome
-	Detail  string
-	BeganMs int64
-	Index   uint64 // of the newest step
-	TimeMs  int64
-}
-
-const (
-	typeHeld      eventType = 67
-	typeTakenBack eventType = 68
-	typePlanned   eventType = 69
-	typeStepped   eventType = 70
-)
-
-func (Held) eventType() eventType      { return typeHeld }
-func (TakenBack) eventType() eventType { return typeTakenBack }
-func (Planned) eventType() eventType   { return typePlanned }
-func (Stepped) eventType() eventType   { return typeStepped }
-
-func (a Action) String() string {
-	return nameFrom([]string{"", "adopt", "roll_back", "reanchor"}, uint8(a))
-}
-
-func (o Outcome) String() string {
-	return nameFrom([]string{"", "under_way", "done", "stopped"}, uint8(o))
-}
-
-// Reconciliation returns the newest reconciliation; false if there was none.
-func (c *Cursor) Reconciliation() (Reconciliation, bool) {
-	if c.reconciliation == nil {
-		return Reconciliation{}, false
-	}
-	return *c.reconciliation, true
-}
-
-// Reconciling returns the plan of the reconciliation that is under way.
-func (c *Cursor) Reconciling() (Plan, bool) {
-	if r := c.reconciliation; r != nil && r.Outcome == UnderWay {
-		return r.Plan, true
-	}
-	return Plan{}, false
-}
-
-// Landed returns the newest batch that came to L1, with all before it, in a block up to the given one. It counts batches
-// that are not committed yet, because their block is not deep enough or their payload was not read back.
-func (c *Cursor) Landed(block uint64) uint64 {
-	n := c.heads.Committed
-	for b := c.record(n + 1); b != nil && b.Commit != nil && b.Commit.Block.Number <= block; b = c.record(n + 1) {
-		n++
-	}
-	return n
-}
-
-func (c *Cursor) held(e Held) error {
+func (e Held) apply(c *Cursor, _ Context) error {
 	b, err := c.open(e.Batch)
 	if err != nil {
 		return err
@@ -179,7 +71,19 @@ func (c *Cursor) held(e Held) error {
 	return nil
 }
 
-func (c *Cursor) takenBack(e TakenBack, at Context) error {
+// TakenBack states that L1 has only the batches up to To, although later ones had landed, and that the block that shows
+// this is at depth. The transactions of the later ones have no effect any more.
+type TakenBack struct {
+	To    uint64
+	Block BlockRef
+}
+
+func (e *TakenBack) fields(c *codec) {
+	c.uint(&e.To)
+	c.block(&e.Block)
+}
+
+func (e TakenBack) apply(c *Cursor, at Context) error {
 	if err := c.onChain(e.Block); err != nil {
 		return err
 	}
@@ -216,23 +120,42 @@ func (c *Cursor) takenBack(e TakenBack, at Context) error {
 	return nil
 }
 
-// settleKept marks as deep the batches of a partly reverted anchor that stay. The block that shows the revert is later
-// than theirs, and is at depth.
-func (c *Cursor) settleKept(a *Anchor, to uint64) {
-	for n := a.First; n <= min(a.Last, to); n++ {
-		b := c.record(n)
-		if b == nil {
-			continue
-		}
-		if in := *b.inclusion(a.Kind); in != nil && !in.AtDepth {
-			deep := *in
-			deep.AtDepth = true
-			c.editBatch(n, func(b *Batch) { *b.inclusion(a.Kind) = &deep })
-		}
-	}
+// ReasonTakenBack is the reason of an anchor whose batches were taken back.
+const ReasonTakenBack = "taken back by the contract's guardian"
+
+// Action is the kind of a reconciliation. Its values never change their meaning.
+type Action uint8
+
+// Actions of a reconciliation.
+const (
+	ActionAdopt    Action = 1 + iota // the state goes back to batch To, and adopts the batches that L1 has above it
+	ActionRollBack                   // the state goes back to batch To, the newest one on L1 or a later one
+	ActionReanchor                   // the batches that L1 took back are anchored again unchanged
+)
+
+// Plan describes a reconciliation.
+type Plan struct {
+	Action Action
+	To     uint64        // newest batch that stays
+	Adopts []Hash        // header hashes of the adopted batches from To+1 on; for ActionAdopt only
+	Ends   command.Scope // halts that end with the reconciliation; 0 for none
+	Who    string        // the author of the plan: an operator, or the strategy
+	Reason string
 }
 
-func (c *Cursor) planned(e Planned, at Context) error {
+// Digest identifies the plan.
+func (p Plan) Digest() Hash {
+	c := encoder(nil)
+	c.plan(&p)
+	return sha256.Sum256(c.w.Buf)
+}
+
+// Planned begins a reconciliation. It is refused while another one is under way.
+type Planned struct{ Plan Plan }
+
+func (e *Planned) fields(c *codec) { c.plan(&e.Plan) }
+
+func (e Planned) apply(c *Cursor, at Context) error {
 	p := e.Plan
 	if p.Action == 0 || p.Action > ActionReanchor || p.Who == "" || (p.Action == ActionAdopt) != (len(p.Adopts) > 0) {
 		return ErrMalformed
@@ -260,7 +183,32 @@ func (c *Cursor) planned(e Planned, at Context) error {
 	return nil
 }
 
-func (c *Cursor) stepped(e Stepped, at Context) error {
+// Outcome is the state of a reconciliation. Its values never change their meaning.
+type Outcome uint8
+
+// Outcomes of a reconciliation.
+const (
+	UnderWay Outcome = 1 + iota
+	Done
+	Stopped // it cannot continue, and its halts stay
+)
+
+// Stepped states that the present reconciliation has done a step, or has ended.
+type Stepped struct {
+	Digest  Hash // of the plan
+	Step    string
+	Outcome Outcome
+	Detail  string
+}
+
+func (e *Stepped) fields(c *codec) {
+	c.hash(&e.Digest)
+	c.text(&e.Step)
+	enum(c, &e.Outcome, Stopped)
+	c.text(&e.Detail)
+}
+
+func (e Stepped) apply(c *Cursor, at Context) error {
 	r := c.reconciliation
 	switch {
 	case r == nil || r.Plan.Digest() != e.Digest:
@@ -281,17 +229,50 @@ func (c *Cursor) stepped(e Stepped, at Context) error {
 	return nil
 }
 
-func (c *codec) heldEvent(e *Held) {
-	enum(c, &e.Kind, Verify)
-	c.uint(&e.Batch)
-	c.hash(&e.HeaderHash)
-	c.hash(&e.TxHash)
-	c.block(&e.Block)
+// Reconciliation is the record of the newest reconciliation.
+type Reconciliation struct {
+	Number  uint64 // from 1
+	Plan    Plan
+	Step    string // the newest step that was done
+	Outcome Outcome
+	Detail  string
+	BeganMs int64
+	Index   uint64 // of the newest step
+	TimeMs  int64
 }
 
-func (c *codec) takenBackEvent(e *TakenBack) {
-	c.uint(&e.To)
-	c.block(&e.Block)
+func (a Action) String() string {
+	return nameFrom([]string{"", "adopt", "roll_back", "reanchor"}, uint8(a))
+}
+
+func (o Outcome) String() string {
+	return nameFrom([]string{"", "under_way", "done", "stopped"}, uint8(o))
+}
+
+// Reconciliation returns the newest reconciliation; false if there was none.
+func (c *Cursor) Reconciliation() (Reconciliation, bool) {
+	if c.reconciliation == nil {
+		return Reconciliation{}, false
+	}
+	return *c.reconciliation, true
+}
+
+// Reconciling returns the plan of the reconciliation that is under way.
+func (c *Cursor) Reconciling() (Plan, bool) {
+	if r := c.reconciliation; r != nil && r.Outcome == UnderWay {
+		return r.Plan, true
+	}
+	return Plan{}, false
+}
+
+// Landed returns the newest batch that came to L1, with all before it, in a block up to the given one. It counts batches
+// that are not committed yet, because their block is not deep enough or their payload was not read back.
+func (c *Cursor) Landed(block uint64) uint64 {
+	n := c.heads.Committed
+	for b := c.record(n + 1); b != nil && b.Commit != nil && b.Commit.Block.Number <= block; b = c.record(n + 1) {
+		n++
+	}
+	return n
 }
 
 func (c *codec) plan(p *Plan) {
@@ -304,15 +285,6 @@ func (c *codec) plan(p *Plan) {
 	}
 	c.text(&p.Who)
 	c.text(&p.Reason)
-}
-
-func (c *codec) plannedEvent(e *Planned) { c.plan(&e.Plan) }
-
-func (c *codec) steppedEvent(e *Stepped) {
-	c.hash(&e.Digest)
-	c.text(&e.Step)
-	enum(c, &e.Outcome, Stopped)
-	c.text(&e.Detail)
 }
 
 func (c *codec) reconciliationRecord(r *Reconciliation) {

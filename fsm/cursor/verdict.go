@@ -113,7 +113,7 @@ func (c *Cursor) LastVerdict(pair Pair) (VerdictRecord, bool) {
 	return VerdictRecord{}, false
 }
 
-func (c *Cursor) verdict(e Verdict, at Context) error {
+func (e Verdict) apply(c *Cursor, at Context) error {
 	if !e.wellFormed() {
 		return ErrMalformed
 	}
@@ -151,7 +151,7 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	}
 }
 
-func (c *codec) verdictFields(e *Verdict) {
+func (e *Verdict) fields(c *codec) {
 	enum(c, &e.Pair, Audit)
 	c.uint(&e.Batch)
 	enum(c, &e.Finding, Unknown)
@@ -160,7 +160,7 @@ func (c *codec) verdictFields(e *Verdict) {
 }
 
 func (c *codec) verdictRecord(v *VerdictRecord) {
-	c.verdictFields(&v.Verdict)
+	v.fields(c)
 	c.uint(&v.FirstIndex)
 	c.ms(&v.FirstMs)
 	c.uint(&v.Index)

@@ -195,7 +195,7 @@ func (m *Manager) followStep(ctx context.Context) (bool, error) {
 	another, is := errors.AsType[*layer1.AnotherChainError](err)
 	m.l1.another.Store(is)
 	if is { // a reconciliation ends the halt once the endpoints serve the chain again
-		return false, errors.Join(err, m.halt(ctx, command.ScopeAnchoring, cursor.ReconcileReason+another.Error(), layer1.AnotherChainExit))
+		return false, errors.Join(err, m.halt(ctx, command.ScopeAnchoring, cursor.L1Differs.Mark(another.Error()), layer1.AnotherChainExit))
 	}
 	_, fork := errors.AsType[*layer1.InboxForkError](err)
 	if fork || errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
@@ -332,7 +332,7 @@ func (m *Manager) ours(ctx context.Context, seen layer1.Inspection) error {
 			exit = fmt.Sprintf("recover again from L1, which is at batch %d; or revert L1's later batches (`holdfast contract revert --from %d`), and %s", n, last.Number+1, exit)
 		}
 	}
-	return errors.Join(err, m.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.ReconcileReason+err.Error(), exit))
+	return errors.Join(err, m.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(err.Error()), exit))
 }
 
 // commitNext sends one commit of the next batches that may go out, if there are any.

@@ -69,7 +69,7 @@ func suspicious(cur *cursor.Cursor) bool {
 	if v, ok := cur.LastVerdict(cursor.LocalL1); ok && v.Finding.Stops() {
 		return true
 	}
-	return slices.ContainsFunc(cur.Halts(), cursor.HaltRecord.Reconcilable)
+	return slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool { return h.Cause == cursor.L1Differs })
 }
 
 // enact carries out a decision.
@@ -83,7 +83,7 @@ func (m *Manager) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.Dec
 	case reconcile.Act:
 		return true, m.record(ctx, cursor.Planned{Plan: d.Plan})
 	case reconcile.Wait, reconcile.Stop:
-		return false, m.halt(ctx, d.Halts, cursor.ReconcileReason+d.Reason, d.Exit)
+		return false, m.halt(ctx, d.Halts, cursor.L1Differs.Mark(d.Reason), d.Exit)
 	case reconcile.Nothing:
 		if m.config.Strategy == consistency.L1Wins { // the cause is gone: a reorganization or the guardian removed it
 			return false, m.resume(ctx, cur, command.ScopeIntake|command.ScopeAnchoring, "L1 holds what this history holds")
@@ -98,7 +98,7 @@ func (m *Manager) resume(ctx context.Context, cur *cursor.Cursor, scopes command
 	if scopes == 0 {
 		return nil
 	}
-	r := command.Resume{Scope: scopes, Reason: clip(cursor.ReconcileReason+reason, command.MaxReason), TimeMs: m.parts.Cluster.TimeMs()}
+	r := command.Resume{Scope: scopes, Reason: clip(cursor.L1Differs.Mark(reason), command.MaxReason), TimeMs: m.parts.Cluster.TimeMs()}
 	return m.propose(ctx, command.TypeResume, r.Append(nil))
 }
 
@@ -111,7 +111,7 @@ func (m *Manager) pursue(ctx context.Context, cur *cursor.Cursor, plan cursor.Pl
 	var err error
 	switch {
 	case plan.Action != cursor.ActionReanchor && record.Step == "":
-		if err = m.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.ReconcileReason+plan.Reason, failingExit); err == nil {
+		if err = m.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(plan.Reason), failingExit); err == nil {
 			err = m.stepped(ctx, plan, stepHalted)
 		}
 	case plan.Action == cursor.ActionAdopt:
@@ -195,7 +195,7 @@ func (m *Manager) recordTakenBack(ctx context.Context, cur *cursor.Cursor) error
 // rollBack takes the state back to where a plan wants it.
 func (m *Manager) rollBack(ctx context.Context, plan cursor.Plan) error {
 	c := command.Rollback{
-		ToBatch: plan.To, Reason: clip(cursor.ReconcileReason+plan.Reason, command.MaxReason),
+		ToBatch: plan.To, Reason: clip(cursor.L1Differs.Mark(plan.Reason), command.MaxReason),
 		Evidence: cursor.Append(nil, cursor.Planned{Plan: plan}), TimeMs: m.parts.Cluster.TimeMs(),
 	}
 	return m.propose(ctx, command.TypeRollback, c.Append(nil))

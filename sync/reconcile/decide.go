@@ -254,7 +254,7 @@ func (in *Input) act(d Decision, plan cursor.Plan, where string) Decision {
 func Ends(c *cursor.Cursor, scopes command.Scope) (ends command.Scope) {
 	for _, s := range []command.Scope{command.ScopeIntake, command.ScopeAnchoring} {
 		i := slices.IndexFunc(c.Halts(), func(h cursor.HaltRecord) bool { return h.Scope == s })
-		if i < 0 && scopes&s != 0 || i >= 0 && c.Halts()[i].Reconcilable() {
+		if i < 0 && scopes&s != 0 || i >= 0 && c.Halts()[i].Cause == cursor.L1Differs {
 			ends |= s
 		}
 	}

@@ -271,7 +271,7 @@ func TestReconciliationEndsItsOwnHaltsAlone(t *testing.T) {
 		t.Errorf("ends %b, want anchoring alone", got)
 	}
 	c = cursor.New()
-	c.Halt(command.ScopeIntake, cursor.ReconcileReason+"x", "x", at)
+	c.Halt(command.ScopeIntake, cursor.L1Differs.Mark("x"), "x", at)
 	if got := reconcile.Ends(c, 0); got != command.ScopeIntake {
 		t.Errorf("ends %b, want intake", got)
 	}

@@ -1,0 +1,89 @@
+package cursor
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// trail keeps the actions of operators and reconciliations visible. Its digest also covers entries that are no longer kept.
+type trail struct {
+	audit       []AuditEntry // the newest last, at most MaxAudit
+	auditCount  uint64
+	auditDigest Hash // SHA-256 chain over every entry that was ever made
+}
+
+// AuditKind is the kind of an audit entry. Its values never change their meaning.
+type AuditKind uint8
+
+// Kinds of audit entries.
+const (
+	AuditGenesis AuditKind = 1 + iota
+	AuditEpoch
+	AuditRollback
+	AuditReorg
+	AuditHalt
+	AuditResume
+	AuditQuarantine
+	AuditVerdict
+	AuditActivation
+	AuditAnchorFailed
+	AuditOrder    // an operator had an anchor retried or cancelled
+	AuditOperator // a caller asked for a method that changes the cluster
+	AuditAdoption // a batch that another history sealed became part of the state
+	AuditReconciliation
+	AuditTakenBack // L1 no longer has batches that it had
+)
+
+// AuditEntry is one line of the audit trail.
+type AuditEntry struct {
+	Number  uint64 // from 1, without gaps
+	Index   uint64
+	TimeMs  int64
+	Kind    AuditKind
+	Batch   uint64 // the batch that it concerns, 0 if none
+	Subject string // node, scope or layers
+	Detail  string
+}
+
+// Audit returns the newest audit entries, oldest first, the number of all entries that were ever made, and the running
+// digest over them.
+func (t *trail) Audit() (entries []AuditEntry, count uint64, digest Hash) {
+	return slices.Clone(t.audit), t.auditCount, t.auditDigest
+}
+
+func (t *trail) note(at Context, kind AuditKind, batch uint64, subject, detail string) {
+	t.auditCount++
+	e := AuditEntry{
+		Number: t.auditCount, Index: at.Index, TimeMs: at.TimeMs, Kind: kind, Batch: batch,
+		Subject: Clip(subject, MaxText), Detail: Clip(detail, MaxText),
+	}
+	enc := encoder(t.auditDigest[:])
+	enc.auditEntry(&e)
+	t.auditDigest = sha256.Sum256(enc.w.Buf)
+	if len(t.audit) >= MaxAudit {
+		t.audit = slices.Delete(t.audit, 0, len(t.audit)-MaxAudit+1)
+	}
+	t.audit = append(t.audit, e)
+}
+
+// Activation notes a replicated activation in the audit trail.
+func (c *Cursor) Activation(batch uint64, detail string, at Context) {
+	c.own()
+	c.note(at, AuditActivation, batch, "", detail)
+}
+
+// Adoption notes in the audit trail that a batch of another history became part of the state.
+func (c *Cursor) Adoption(batch uint64, headerHash Hash, reason string, at Context) {
+	c.own()
+	c.note(at, AuditAdoption, batch, fmt.Sprintf("%x", headerHash), reason)
+}
+
+// Clip returns the longest beginning of s that has at most limit bytes and ends with a whole character.
+func Clip(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit], "")
+}
