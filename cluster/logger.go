@@ -85,7 +85,19 @@ func kindOf(attrs []slog.Attr) string {
 	return b.String()
 }
 
+// routine reports whether a line is a step of a snapshot that goes well. A busy replica takes one every minute.
+func routine(msg string) bool {
+	switch msg {
+	case "starting snapshot up to", "creating new snapshot", "reaping snapshot", "compacting logs", "no logs to truncate", "snapshot complete up to":
+		return true
+	}
+	return false
+}
+
 func (l *raftLogger) emit(level slog.Level, msg string, args []any) {
+	if routine(msg) {
+		level = slog.LevelDebug
+	}
 	ctx := context.Background()
 	if !l.to.Enabled(ctx, level) {
 		return

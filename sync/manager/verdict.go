@@ -63,8 +63,8 @@ func (m *Manager) verdictStep(ctx context.Context) (bool, error) {
 	return false, m.haltOn(ctx, report)
 }
 
-// recordVerdict records a verdict that differs from the last one of its pair. A finding that may go by itself, such as lag, is
-// logged when it begins.
+// recordVerdict records a verdict that differs from the last one of its pair. A finding that may go by itself is logged when it
+// begins. Lag is not logged: it begins anew between any two blocks of a healthy L1, and lag without progress is a stall.
 func (m *Manager) recordVerdict(ctx context.Context, cur *cursor.Cursor, v cursor.Verdict) error {
 	v.Detail = clip(v.Detail, cursor.MaxText)
 	last, known := cur.LastVerdict(v.Pair)
@@ -80,7 +80,7 @@ func (m *Manager) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curso
 		return fmt.Errorf("record verdict: %w", err)
 	}
 	delete(m.verdicts.since, v.Pair) // its next figures are recorded after another interval
-	if v.Finding != cursor.Consistent && (!lasts || v.Cause.Fatal()) {
+	if v.Finding != cursor.Consistent && v.Finding != cursor.Lagging && (!lasts || v.Cause.Fatal()) {
 		m.log.WarnContext(ctx, "layers disagree", slog.String("pair", v.Pair.String()), slog.Uint64("batch", v.Batch),
 			slog.String("finding", v.Finding.String()), slog.String("cause", v.Cause.String()), slog.String("detail", v.Detail))
 	}
