@@ -48,8 +48,8 @@ func TestIntakeSlowsBeyondALimit(t *testing.T) {
 	}
 }
 
-// history is a cursor of one sealed batch of 100 transitions, which nobody has executed, and more in the open batch.
-func history(applied uint64) *cursor.Cursor {
+// unexecuted is a cursor of one sealed batch of 100 transitions, which nobody has executed, and more in the open batch.
+func unexecuted(applied uint64) *cursor.Cursor {
 	c := cursor.New()
 	c.SetApplied(applied)
 	c.Seal(cursor.Batch{Number: 1, FirstSequence: 1, LastSequence: 100})
@@ -66,8 +66,8 @@ func TestBacklog(t *testing.T) {
 	}{
 		"nothing":        {cursor.New(), backlog{}},
 		"only open":      {open, backlog{}},
-		"a batch":        {history(100), backlog{100, 100}},
-		"batch and more": {history(130), backlog{130, 130}},
+		"a batch":        {unexecuted(100), backlog{100, 100}},
+		"batch and more": {unexecuted(130), backlog{130, 130}},
 	} {
 		if got := backlogOf(c.cursor); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
@@ -99,7 +99,7 @@ func TestSlowedIntakeOfANode(t *testing.T) {
 			_, _, err := l.node.Submit(t.Context(), []command.Submission{submission(1, seq)}, nil)
 			return err
 		}
-		l.ledger.cursor.Store(history(150))
+		l.ledger.cursor.Store(unexecuted(150))
 		if err := submit(1); err != nil {
 			t.Fatalf("the slowed rate is not 0: %v", err)
 		}
@@ -114,7 +114,7 @@ func TestSlowedIntakeOfANode(t *testing.T) {
 		if err := submit(2); err != nil {
 			t.Fatalf("after the delay that it named: %v", err)
 		}
-		l.ledger.cursor.Store(history(149))
+		l.ledger.cursor.Store(unexecuted(149))
 		for seq := uint64(3); seq < 10; seq++ {
 			if err := submit(seq); err != nil {
 				t.Fatalf("caught up: %v", err)

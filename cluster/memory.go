@@ -73,7 +73,7 @@ import (
 // did not say so. The replica that acknowledged entries together with it is lost. The third one was away since
 // before the copy was made, or heard nothing after it for the second between two beats. When the absent one returns, it
 // still knows which entries were committed, up to half a second before it stopped. It refuses to delete them, names them,
-// and says so to the others (keptLog). A snapshot that replaces its whole log is not compared.
+// and says so to the others (history.go).
 
 // memory is the record that a replica keeps about itself and the others. It is safe for concurrent use, and Raft never
 // waits for its writes.
@@ -155,7 +155,7 @@ func (m *memory) write() error {
 }
 
 // keep writes the record while it changes, until ctx ends. A full disk is no error: the next write may succeed.
-func (m *memory) keep(ctx context.Context, committed func() uint64) error {
+func (m *memory) keep(ctx context.Context, committed func() (uint64, history)) error {
 	tick := time.NewTicker(memoryInterval / 10)
 	defer tick.Stop()
 	for {
@@ -171,8 +171,9 @@ func (m *memory) keep(ctx context.Context, committed func() uint64) error {
 }
 
 // update writes the record if it is time to.
-func (m *memory) update(committed uint64) error {
+func (m *memory) update(committed uint64, terms history) error {
 	m.mu.Lock()
+	m.record.History = terms
 	if committed > m.record.GetCommitted() {
 		m.record.Committed, m.changed = committed, true
 	}
@@ -190,6 +191,13 @@ func (m *memory) committed() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.record.GetCommitted()
+}
+
+// history returns the terms of the committed entries, as of the last update.
+func (m *memory) history() history {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.record.GetHistory()
 }
 
 // biography returns the biography that this replica tells the others: the one on its disk.

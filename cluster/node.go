@@ -316,7 +316,7 @@ func (n *Node) start() {
 	n.spawn(n.prove)
 	n.spawn(func() { n.watchHome(n.life) })
 	n.spawn(func() {
-		if err := n.memory.keep(n.life, n.raft.CommitIndex); err != nil {
+		if err := n.memory.keep(n.life, n.committed); err != nil {
 			n.fatal(err)
 		}
 	})

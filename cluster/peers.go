@@ -286,5 +286,6 @@ func (n *Node) nodeStatus() *peerv1.NodeStatus {
 		DiskRefuses:    n.disk.short(), SlowestWriteUs: n.slowestUs.Load(),
 		WallClockMs: n.clock.wall().UnixMilli(),
 		Process:     n.process, Unproven: n.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.memoryProblem(),
+		History: n.memory.history(),
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,6 +142,9 @@ func (s *stores) lastIndex() uint64 {
 	last, _ := s.log.LastIndex()
 	return last
 }
+
+// snapshotEnd returns the last entry of the newest snapshot; zero if there is none.
+func (s *stores) snapshotEnd() logPoint { return *cmp.Or(s.config.newest.Load(), &logPoint{}) }
 
 func (s *stores) close() error {
 	var errs []error

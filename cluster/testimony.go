@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -22,6 +21,7 @@ type testimony struct {
 	double   atomic.Pointer[string]         // address at which another process answers under this replica's name, while it does
 	doubled  atomic.Int64                   // when another process of this replica's name last called here, in Unix nanoseconds
 	kept     atomic.Pointer[CommittedError] // committed entries that a leader wanted deleted
+	forks    sync.Map                       // *CommittedError by id of a replica with another history
 }
 
 const (
@@ -42,7 +42,7 @@ func (n *Node) bearWitness() (err error) {
 	if n.dir == nil {
 		n.refill.Store(n.memory.refill())
 	}
-	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.mayVote})
+	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.mayVote, mayFollow: n.mayFollow})
 	n.stores.stable = &voteGate{StableStore: n.stores.stable, dir: n.dir, mayVote: n.mayVote}
 	n.stores.log = &keptLog{LogStore: n.stores.log, node: n}
 	n.stores.snapshots = &homeSnapshots{SnapshotStore: n.stores.snapshots, dir: n.dir}
@@ -191,45 +191,6 @@ func (n *Node) disown(reason string) {
 		n.logger.Warn("the reason for the refill was not noted", slog.Any("error", err))
 	}
 	n.spawn(n.awaitInvitation)
-}
-
-// keptLog refuses to delete committed entries that no snapshot holds: a leader that lacks them was elected by replicas that
-// forgot them.
-type keptLog struct {
-	raft.LogStore
-	node *Node
-}
-
-// DeleteRange implements raft.LogStore.
-func (l *keptLog) DeleteRange(first, last uint64) error {
-	n, from := l.node, first
-	list, err := n.stores.snapshots.List()
-	if err != nil {
-		return fmt.Errorf("cluster: list snapshots: %w", err)
-	}
-	if len(list) > 0 {
-		from = max(from, list[0].Index+1)
-	}
-	to := min(last, max(n.memory.committed(), n.machine.AppliedIndex()))
-	if from > to {
-		return l.LogStore.DeleteRange(first, last)
-	}
-	leader, _ := n.Leader()
-	lost := &CommittedError{First: from, Last: to, Leader: leader}
-	if said := n.kept.Swap(lost); said == nil || *said != *lost {
-		n.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
-	}
-	return lost
-}
-
-// CommittedError says that a leader wanted committed entries deleted.
-type CommittedError struct {
-	First, Last uint64
-	Leader      string
-}
-
-func (e *CommittedError) Error() string {
-	return fmt.Sprintf("cluster: entries %d to %d were committed, and %s leads without them; stop it, and see deploy/runbooks/HoldfastReplicaForgot.md", e.First, e.Last, e.Leader)
 }
 
 // memoryProblem says what is wrong with the promises of this replica or of another; empty if nothing is.

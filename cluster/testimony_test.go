@@ -387,25 +387,3 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	}
 	eventually(t, "the copy to see that the original has ended", func() bool { return n.answersElsewhere() == "" })
 }
-
-// Rule: invariant 6: no leader makes a replica delete entries that were committed, and the replica names them.
-func TestCommittedEntriesStay(t *testing.T) {
-	for store, tune := range logStores {
-		t.Run(store, func(t *testing.T) {
-			g := newTCP(t, 1, tune)
-			g.submitted(t, 1)
-			n := g.replicas[0].node
-			last := n.machine.AppliedIndex()
-			err := n.stores.log.DeleteRange(last, last+5)
-			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
-				t.Errorf("entry %d: %v", last, err)
-			}
-			if !strings.Contains(n.memoryProblem(), fmt.Sprintf("entries %d to %d", last, last)) {
-				t.Errorf("it says %q", n.memoryProblem())
-			}
-			if err = n.stores.log.DeleteRange(last+1, last+5); err != nil {
-				t.Errorf("entries that were never committed: %v", err)
-			}
-		})
-	}
-}

@@ -74,7 +74,7 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.incoming }
 
 // deliver hands a message to Raft's main goroutine.
 func (t *transport) deliver(rpc raft.RPC) {
-	if err := t.refused(); err != nil {
+	if err := t.admit(rpc.Command); err != nil {
 		rpc.Respond(nil, err)
 		return
 	}

@@ -12,9 +12,10 @@ import (
 // witness answers a transport's questions about its replica, and notes promises. A transport has none until the stores are
 // open.
 type witness struct {
-	memory  *memory
-	aside   func() bool  // whether the replica takes no part
-	mayVote func() error // why it gives no vote, not even to itself
+	memory    *memory
+	aside     func() bool                              // whether the replica takes no part
+	mayVote   func() error                             // why it gives no vote, not even to itself
+	mayFollow func(leader string, snapshot bool) error // why it takes nothing from this leader
 }
 
 var errAside = errors.New("cluster: this replica takes no part: the others have not confirmed what it remembers")
@@ -23,6 +24,21 @@ var errAside = errors.New("cluster: this replica takes no part: the others have 
 func (t *transport) refused() error {
 	if w := t.witness.Load(); w != nil && w.aside() {
 		return errAside
+	}
+	return nil
+}
+
+// admit returns why this replica does not take a message; nil if it does.
+func (t *transport) admit(message any) error {
+	w := t.witness.Load()
+	if err := t.refused(); err != nil || w == nil {
+		return err
+	}
+	switch q := message.(type) {
+	case *raft.AppendEntriesRequest:
+		return w.mayFollow(string(q.ID), false)
+	case *raft.InstallSnapshotRequest:
+		return w.mayFollow(string(q.ID), true)
 	}
 	return nil
 }

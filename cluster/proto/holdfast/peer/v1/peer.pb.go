@@ -592,6 +592,8 @@ type NodeStatus struct {
 	// Why the word of this replica does not count, or what it noticed of others'
 	// words; empty if all is well.
 	MemoryProblem string `protobuf:"bytes,23,opt,name=memory_problem,json=memoryProblem,proto3" json:"memory_problem,omitempty"`
+	// The newest terms of its committed entries, oldest first.
+	History       []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -787,6 +789,86 @@ func (x *NodeStatus) GetMemoryProblem() string {
 	return ""
 }
 
+func (x *NodeStatus) GetHistory() []*Span {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+// Span says that a run of committed entries has one term. The term may have more entries.
+type Span struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The term of the entries.
+	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	// Index of the first one.
+	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	// Index of the last one.
+	Last uint64 `protobuf:"varint,3,opt,name=last,proto3" json:"last,omitempty"`
+	// When its leader appended the first one, in milliseconds since the Unix epoch; 0 if unknown.
+	FirstMs       int64 `protobuf:"varint,4,opt,name=first_ms,json=firstMs,proto3" json:"first_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Span) Reset() {
+	*x = Span{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Span) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Span) ProtoMessage() {}
+
+func (x *Span) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Span.ProtoReflect.Descriptor instead.
+func (*Span) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Span) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Span) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *Span) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *Span) GetFirstMs() int64 {
+	if x != nil {
+		return x.FirstMs
+	}
+	return 0
+}
+
 // Run is one run of a replica's process on its data directory.
 type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -800,7 +882,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +894,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +907,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Run) GetId() uint64 {
@@ -859,7 +941,7 @@ type Biography struct {
 
 func (x *Biography) Reset() {
 	*x = Biography{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +953,7 @@ func (x *Biography) String() string {
 func (*Biography) ProtoMessage() {}
 
 func (x *Biography) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +966,7 @@ func (x *Biography) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Biography.ProtoReflect.Descriptor instead.
 func (*Biography) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Biography) GetInvited() uint64 {
@@ -929,7 +1011,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1023,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1036,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Promise) GetInvited() uint64 {
@@ -1009,14 +1091,16 @@ type Memory struct {
 	// An index that was committed.
 	Committed uint64 `protobuf:"varint,3,opt,name=committed,proto3" json:"committed,omitempty"`
 	// The record of its refill, for a replica without a directory.
-	Refill        []byte `protobuf:"bytes,4,opt,name=refill,proto3" json:"refill,omitempty"`
+	Refill []byte `protobuf:"bytes,4,opt,name=refill,proto3" json:"refill,omitempty"`
+	// The newest terms of its committed entries, oldest first.
+	History       []*Span `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Memory) Reset() {
 	*x = Memory{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1112,7 @@ func (x *Memory) String() string {
 func (*Memory) ProtoMessage() {}
 
 func (x *Memory) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1125,7 @@ func (x *Memory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Memory.ProtoReflect.Descriptor instead.
 func (*Memory) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Memory) GetBiography() *Biography {
@@ -1072,6 +1156,13 @@ func (x *Memory) GetRefill() []byte {
 	return nil
 }
 
+func (x *Memory) GetHistory() []*Span {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
 // Audit is what a replica found when it compared what the leader recorded of L1
 // with what its own L1 endpoints show.
 type Audit struct {
@@ -1096,7 +1187,7 @@ type Audit struct {
 
 func (x *Audit) Reset() {
 	*x = Audit{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1199,7 @@ func (x *Audit) String() string {
 func (*Audit) ProtoMessage() {}
 
 func (x *Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1212,7 @@ func (x *Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audit.ProtoReflect.Descriptor instead.
 func (*Audit) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Audit) GetTerm() uint64 {
@@ -1186,7 +1277,7 @@ type ExchangeRequest struct {
 
 func (x *ExchangeRequest) Reset() {
 	*x = ExchangeRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1198,7 +1289,7 @@ func (x *ExchangeRequest) String() string {
 func (*ExchangeRequest) ProtoMessage() {}
 
 func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1211,7 +1302,7 @@ func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExchangeRequest) GetStatus() *NodeStatus {
@@ -1249,7 +1340,7 @@ type ExchangeResponse struct {
 
 func (x *ExchangeResponse) Reset() {
 	*x = ExchangeResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1261,7 +1352,7 @@ func (x *ExchangeResponse) String() string {
 func (*ExchangeResponse) ProtoMessage() {}
 
 func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1274,7 +1365,7 @@ func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExchangeResponse) GetStatus() *NodeStatus {
@@ -1329,7 +1420,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1432,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1445,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExecuteRequest) GetNode() string {
@@ -1408,7 +1499,7 @@ type Execution struct {
 
 func (x *Execution) Reset() {
 	*x = Execution{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1511,7 @@ func (x *Execution) String() string {
 func (*Execution) ProtoMessage() {}
 
 func (x *Execution) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1524,7 @@ func (x *Execution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Execution.ProtoReflect.Descriptor instead.
 func (*Execution) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Execution) GetNode() string {
@@ -1496,7 +1587,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1508,7 +1599,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1521,7 +1612,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExecuteResponse) GetExecution() *Execution {
@@ -1566,7 +1657,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xfe\x05\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xb0\x06\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -1597,7 +1688,13 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\aprocess\x18\x14 \x01(\x06R\aprocess\x12\x1a\n" +
 	"\bunproven\x18\x15 \x01(\bR\bunproven\x129\n" +
 	"\tbiography\x18\x16 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12%\n" +
-	"\x0ememory_problem\x18\x17 \x01(\tR\rmemoryProblem\"+\n" +
+	"\x0ememory_problem\x18\x17 \x01(\tR\rmemoryProblem\x120\n" +
+	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\"_\n" +
+	"\x04Span\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x03 \x01(\x04R\x04last\x12\x19\n" +
+	"\bfirst_ms\x18\x04 \x01(\x03R\afirstMs\"+\n" +
 	"\x03Run\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x14\n" +
 	"\x05beats\x18\x02 \x01(\x04R\x05beats\"h\n" +
@@ -1611,12 +1708,13 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x03run\x18\x03 \x01(\v2\x15.holdfast.peer.v1.RunR\x03run\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05voted\x18\x06 \x01(\x04R\x05voted\"\x8d\x02\n" +
+	"\x05voted\x18\x06 \x01(\x04R\x05voted\"\xbf\x02\n" +
 	"\x06Memory\x129\n" +
 	"\tbiography\x18\x01 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12<\n" +
 	"\x06others\x18\x02 \x03(\v2$.holdfast.peer.v1.Memory.OthersEntryR\x06others\x12\x1c\n" +
 	"\tcommitted\x18\x03 \x01(\x04R\tcommitted\x12\x16\n" +
-	"\x06refill\x18\x04 \x01(\fR\x06refill\x1aT\n" +
+	"\x06refill\x18\x04 \x01(\fR\x06refill\x120\n" +
+	"\ahistory\x18\x05 \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x1aT\n" +
 	"\vOthersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.holdfast.peer.v1.PromiseR\x05value:\x028\x01\"\xa3\x01\n" +
@@ -1679,7 +1777,7 @@ func file_holdfast_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_holdfast_peer_v1_peer_proto_rawDescData
 }
 
-var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*ConfirmTermRequest)(nil),  // 0: holdfast.peer.v1.ConfirmTermRequest
 	(*ConfirmTermResponse)(nil), // 1: holdfast.peer.v1.ConfirmTermResponse
@@ -1691,50 +1789,53 @@ var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*LeaderGoneRequest)(nil),   // 7: holdfast.peer.v1.LeaderGoneRequest
 	(*LeaderGoneResponse)(nil),  // 8: holdfast.peer.v1.LeaderGoneResponse
 	(*NodeStatus)(nil),          // 9: holdfast.peer.v1.NodeStatus
-	(*Run)(nil),                 // 10: holdfast.peer.v1.Run
-	(*Biography)(nil),           // 11: holdfast.peer.v1.Biography
-	(*Promise)(nil),             // 12: holdfast.peer.v1.Promise
-	(*Memory)(nil),              // 13: holdfast.peer.v1.Memory
-	(*Audit)(nil),               // 14: holdfast.peer.v1.Audit
-	(*ExchangeRequest)(nil),     // 15: holdfast.peer.v1.ExchangeRequest
-	(*ExchangeResponse)(nil),    // 16: holdfast.peer.v1.ExchangeResponse
-	(*ExecuteRequest)(nil),      // 17: holdfast.peer.v1.ExecuteRequest
-	(*Execution)(nil),           // 18: holdfast.peer.v1.Execution
-	(*ExecuteResponse)(nil),     // 19: holdfast.peer.v1.ExecuteResponse
-	nil,                         // 20: holdfast.peer.v1.Memory.OthersEntry
+	(*Span)(nil),                // 10: holdfast.peer.v1.Span
+	(*Run)(nil),                 // 11: holdfast.peer.v1.Run
+	(*Biography)(nil),           // 12: holdfast.peer.v1.Biography
+	(*Promise)(nil),             // 13: holdfast.peer.v1.Promise
+	(*Memory)(nil),              // 14: holdfast.peer.v1.Memory
+	(*Audit)(nil),               // 15: holdfast.peer.v1.Audit
+	(*ExchangeRequest)(nil),     // 16: holdfast.peer.v1.ExchangeRequest
+	(*ExchangeResponse)(nil),    // 17: holdfast.peer.v1.ExchangeResponse
+	(*ExecuteRequest)(nil),      // 18: holdfast.peer.v1.ExecuteRequest
+	(*Execution)(nil),           // 19: holdfast.peer.v1.Execution
+	(*ExecuteResponse)(nil),     // 20: holdfast.peer.v1.ExecuteResponse
+	nil,                         // 21: holdfast.peer.v1.Memory.OthersEntry
 }
 var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	4,  // 0: holdfast.peer.v1.ReportRootRequest.root:type_name -> holdfast.peer.v1.Root
 	4,  // 1: holdfast.peer.v1.ReportRootResponse.root:type_name -> holdfast.peer.v1.Root
-	14, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
-	11, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
-	10, // 4: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
-	10, // 5: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
-	11, // 6: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
-	20, // 7: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
-	9,  // 8: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
-	12, // 9: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
-	9,  // 10: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
-	12, // 11: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
-	18, // 12: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
-	12, // 13: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
-	0,  // 14: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
-	2,  // 15: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
-	5,  // 16: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
-	7,  // 17: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
-	15, // 18: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
-	17, // 19: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
-	1,  // 20: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
-	3,  // 21: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
-	6,  // 22: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
-	8,  // 23: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
-	16, // 24: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
-	19, // 25: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
-	20, // [20:26] is the sub-list for method output_type
-	14, // [14:20] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	15, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
+	12, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
+	10, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
+	11, // 5: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
+	11, // 6: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
+	12, // 7: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
+	21, // 8: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
+	10, // 9: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
+	9,  // 10: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
+	13, // 11: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
+	9,  // 12: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
+	13, // 13: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
+	19, // 14: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
+	13, // 15: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
+	0,  // 16: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
+	2,  // 17: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
+	5,  // 18: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
+	7,  // 19: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
+	16, // 20: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
+	18, // 21: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
+	1,  // 22: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
+	3,  // 23: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
+	6,  // 24: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
+	8,  // 25: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
+	17, // 26: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
+	20, // 27: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
+	22, // [22:28] is the sub-list for method output_type
+	16, // [16:22] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_peer_v1_peer_proto_init() }
@@ -1748,7 +1849,7 @@ func file_holdfast_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_peer_v1_peer_proto_rawDesc), len(file_holdfast_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

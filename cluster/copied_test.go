@@ -1,0 +1,18 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestMissingVoters(t *testing.T) {
+	for want, leads := range map[string]map[string]bool{
+		"":    {"b": true, "c": false, "d": false},
+		"e":   {"b": false, "c": false, "d": false},
+		"d e": {"b": true, "c": false, "nonvoter": false},
+	} {
+		if got := strings.Join(missingVoters("a", strings.Fields("a b c d e"), leads), " "); got != want {
+			t.Errorf("after %v: %q, want %q", leads, got, want)
+		}
+	}
+}

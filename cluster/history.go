@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"sort"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+)
+
+// A leader that lacks committed entries was elected by replicas that forgot them. This replica keeps those entries, and names
+// them.
+//
+// If the leader sends conflicting entries, the log refuses to delete its own (keptLog). But Raft sees no conflict in a snapshot,
+// or in entries whose term the forgetful replicas used a second time. So each replica keeps the terms of its committed entries,
+// also after the log has dropped them, and sends them with its status. Along one log, terms never fall and each term begins
+// once. A replica follows no leader whose terms cannot lie on one log with its own.
+
+// keptSpans is the number of terms in a history.
+const keptSpans = 32
+
+// history has the newest terms of a replica's committed entries, oldest first. It is replaced, never changed.
+type history []*peerv1.Span
+
+func (h history) end() uint64 {
+	if len(h) == 0 {
+		return 0
+	}
+	return h[len(h)-1].GetLast()
+}
+
+// through returns the history up to a commit index. At the newest snapshot and below, the log may hold entries that were
+// never committed, so their terms are not taken. An entry that has the term of a later committed one is committed too.
+func (h history) through(committed uint64, snapshot logPoint, log raft.LogStore) history {
+	termAt := func(index uint64) uint64 {
+		var entry raft.Log
+		if index == snapshot.index {
+			return snapshot.term
+		} else if log.GetLog(index, &entry) != nil {
+			return 0
+		}
+		return entry.Term
+	}
+	var newer history
+	for last := committed; last > h.end() && last >= snapshot.index && len(newer) < keptSpans; last = newer[0].GetFirst() - 1 {
+		span := &peerv1.Span{Term: termAt(last), Last: last}
+		if span.GetTerm() == 0 {
+			break
+		}
+		if n := len(h); n > 0 && h[n-1].GetTerm() == span.GetTerm() {
+			span.First, span.FirstMs = h[n-1].GetFirst(), h[n-1].GetFirstMs()
+			h, newer = h[:n-1], slices.Insert(newer, 0, span)
+			break
+		}
+		from := h.end() + 1
+		span.First = from + uint64(sort.Search(int(last-from), func(i int) bool { return termAt(from+uint64(i)) == span.GetTerm() }))
+		if e := new(raft.Log); log.GetLog(span.GetFirst(), e) == nil && e.Term == span.GetTerm() {
+			span.FirstMs = max(0, e.AppendedAt.UnixMilli())
+		}
+		newer = slices.Insert(newer, 0, span)
+	}
+	all := slices.Concat(h, newer)
+	return all[max(0, len(all)-keptSpans):]
+}
+
+// leaves returns the first index of h that is known to be another entry in the other history; 0 if there is none.
+func (h history) leaves(other history) uint64 {
+	for _, ours := range h {
+		for _, theirs := range other {
+			switch {
+			case ours.GetTerm() < theirs.GetTerm() && ours.GetLast() >= theirs.GetFirst():
+				return max(ours.GetFirst(), theirs.GetFirst())
+			case ours.GetTerm() > theirs.GetTerm() && ours.GetFirst() <= theirs.GetLast(),
+				ours.GetFirst() == theirs.GetFirst() && ours.GetFirstMs() != theirs.GetFirstMs() && min(ours.GetFirstMs(), theirs.GetFirstMs()) > 0:
+				return ours.GetFirst()
+			}
+		}
+	}
+	return 0
+}
+
+// committed returns Raft's commit index, and the history up to it.
+func (n *Node) committed() (uint64, history) {
+	index := n.raft.CommitIndex()
+	return index, n.memory.history().through(index, n.stores.snapshotEnd(), n.stores.log)
+}
+
+// compareHistory notes whether another replica lacks entries that this one has committed.
+func (n *Node) compareHistory(id string, theirs history) {
+	ours := n.memory.history()
+	if first := ours.leaves(theirs); first != 0 {
+		n.forks.Store(id, &CommittedError{First: first, Last: ours.end(), Leader: id})
+	} else if _, was := n.forks.LoadAndDelete(id); was {
+		n.kept.Store(nil)
+	}
+}
+
+// mayFollow refuses the messages of a leader with another history. Before a snapshot it asks the leader again. If the leader
+// does not answer, its last status counts.
+func (n *Node) mayFollow(leader string, snapshot bool) error {
+	if snapshot && len(n.memory.history()) > 0 {
+		n.ask(leader, proveLimit)
+	}
+	fork, _ := n.forks.Load(leader)
+	if lost, ok := fork.(*CommittedError); ok {
+		return n.keepEntries(lost)
+	}
+	return nil
+}
+
+// keepEntries raises the alarm about committed entries that a leader lacks, and returns it.
+func (n *Node) keepEntries(lost *CommittedError) error {
+	if said := n.kept.Swap(lost); said == nil || *said != *lost {
+		n.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
+	}
+	return lost
+}
+
+// keptLog refuses to delete committed entries that no snapshot holds.
+type keptLog struct {
+	raft.LogStore
+	node *Node
+}
+
+// DeleteRange implements raft.LogStore.
+func (l *keptLog) DeleteRange(first, last uint64) error {
+	n, from := l.node, first
+	list, err := n.stores.snapshots.List()
+	if err != nil {
+		return fmt.Errorf("cluster: list snapshots: %w", err)
+	}
+	if len(list) > 0 {
+		from = max(from, list[0].Index+1)
+	}
+	to := min(last, max(n.memory.committed(), n.machine.AppliedIndex()))
+	if from > to {
+		return l.LogStore.DeleteRange(first, last)
+	}
+	leader, _ := n.Leader()
+	return n.keepEntries(&CommittedError{First: from, Last: to, Leader: leader})
+}
+
+// CommittedError says that a leader wanted committed entries deleted.
+type CommittedError struct {
+	First, Last uint64
+	Leader      string
+}
+
+func (e *CommittedError) Error() string {
+	return fmt.Sprintf("cluster: entries %d to %d were committed, and %s leads without them; stop it, and see deploy/runbooks/HoldfastReplicaForgot.md", e.First, e.Last, e.Leader)
+}

@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/raft"
+	"pgregory.net/rapid"
+)
+
+// Replicas that saw any parts of one log never differ, whatever their logs hold below their snapshots. Replicas that saw
+// all of two logs differ at the first entry whose terms do.
+func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
+	terms := rapid.Map(rapid.SliceOfN(rapid.Uint64Range(1, 6), 1, 30), func(s []uint64) []uint64 { return slices.Sorted(slices.Values(s)) })
+	rapid.Check(t, func(t *rapid.T) {
+		seen := func(log []uint64, snapshots bool) (h history) {
+			for committed := 0; committed < len(log); {
+				committed = rapid.IntRange(committed+1, len(log)).Draw(t, "committed")
+				store, snapshot := raft.NewInmemStore(), logPoint{}
+				if at := rapid.IntRange(0, len(log)).Draw(t, "snapshot"); snapshots && at > 0 {
+					snapshot = logPoint{uint64(at), log[at-1]}
+				}
+				for i, term := range log {
+					if uint64(i) < snapshot.index {
+						term = 9 // of a leader that committed nothing
+					}
+					_ = store.StoreLog(&raft.Log{Index: uint64(i + 1), Term: term})
+				}
+				h = h.through(uint64(committed), snapshot, store)
+			}
+			return h
+		}
+		a, b := terms.Draw(t, "a"), terms.Draw(t, "b")
+		if at := seen(a, true).leaves(seen(a, false)); at != 0 {
+			t.Fatalf("one log differs from itself at %d", at)
+		}
+		var want uint64
+		for i := min(len(a), len(b)); i > 0; i-- {
+			if a[i-1] != b[i-1] {
+				want = uint64(i)
+			}
+		}
+		if got := seen(a, false).leaves(seen(b, false)); got != want {
+			t.Fatalf("the logs differ from %d on, the histories from %d on", want, got)
+		}
+	})
+}
+
+// Rule: invariant 6: no leader makes a replica delete entries that were committed, and the replica names them.
+func TestCommittedEntriesStay(t *testing.T) {
+	for store, tune := range logStores {
+		t.Run(store, func(t *testing.T) {
+			g := newTCP(t, 1, tune)
+			g.submitted(t, 1)
+			n := g.replicas[0].node
+			last := n.machine.AppliedIndex()
+			err := n.stores.log.DeleteRange(last, last+5)
+			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
+				t.Errorf("entry %d: %v", last, err)
+			}
+			if !strings.Contains(n.memoryProblem(), fmt.Sprintf("entries %d to %d", last, last)) {
+				t.Errorf("it says %q", n.memoryProblem())
+			}
+			if err = n.stores.log.DeleteRange(last+1, last+5); err != nil {
+				t.Errorf("entries that were never committed: %v", err)
+			}
+		})
+	}
+}

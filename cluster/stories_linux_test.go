@@ -1,0 +1,107 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/datadriven"
+)
+
+// Each file in testdata tells one story of replicas a, b, c ... over TCP and on real disks: steps, a line "----", and what the
+// replicas answer. A step that asks waits for the answer in the file, a minute at most.
+//
+//	group size= store=    opens the replicas
+//	submit order=         submits until the order is acknowledged
+//	kill ID...            once the replica has written what it remembers
+//	start ID... [await=]  await is raft.await_voters
+//	lead ID
+//	compact ID            takes a snapshot, which empties the log
+//	copy ID, put-back ID, wipe ID
+//	filled ID             waits until all are healthy voters
+//	orders                asks each running replica which orders it holds
+//	problem ID            asks why it takes no part; numbers are shown as N
+func TestStories(t *testing.T) {
+	t.Parallel()
+	for _, path := range glob(t, "testdata/*.txt") {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			t.Parallel()
+			s := &story{t: t, copies: map[string]string{}}
+			datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string { return s.step(d) })
+		})
+	}
+}
+
+type story struct {
+	t      *testing.T
+	g      *group
+	orders []uint64
+	copies map[string]string // by id
+}
+
+func (s *story) step(d *datadriven.TestData) (answer string) {
+	switch d.Cmd {
+	case "group":
+		var size int
+		d.ScanArgs(s.t, "size", &size)
+		s.g = newTCP(s.t, size, func(c *Config) { d.ScanArgs(s.t, "store", &c.LogStore); c.TrailingLogs = 1 })
+	case "submit":
+		s.orders = append(s.orders, 0)
+		d.ScanArgs(s.t, "order", &s.orders[len(s.orders)-1])
+		s.g.submitted(s.t, s.orders[len(s.orders)-1])
+	case "orders", "problem":
+		_ = deadlineDo(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
+	default:
+		for _, r := range s.g.replicas {
+			if d.HasArg(r.id) {
+				s.act(d, r)
+			}
+		}
+	}
+	return answer
+}
+
+func (s *story) ask(d *datadriven.TestData) string {
+	var b strings.Builder
+	for _, r := range s.g.replicas {
+		if d.HasArg(r.id) {
+			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.memoryProblem(), "N"), r.node.mayVote() == nil)
+		} else if d.Cmd == "orders" && r.node != nil {
+			fmt.Fprintln(&b, r.id, slices.DeleteFunc(slices.Clone(s.orders), func(o uint64) bool { _, ok := r.ledger.has(o, 1); return !ok }))
+		}
+	}
+	return b.String()
+}
+
+func (s *story) act(d *datadriven.TestData, r *replica) {
+	switch d.Cmd {
+	case "kill":
+		if err := errors.Join(r.node.memory.update(r.node.committed()), r.node.memory.write()); err != nil {
+			d.Fatalf(s.t, "%v", err)
+		}
+		s.g.crash(r)
+	case "start":
+		d.MaybeScanArgs(s.t, "await", &r.cfg.AwaitVoters)
+		s.g.open(r)
+	case "lead":
+		s.g.handOver(r)
+	case "compact":
+		if err := r.node.raft.Snapshot().Error(); err != nil {
+			d.Fatalf(s.t, "%v", err)
+		}
+	case "copy":
+		s.copies[r.id] = copyDirectory(s.t, r.cfg.DataDir)
+	case "put-back":
+		putBack(s.t, r, s.copies[r.id])
+	case "wipe":
+		remove(s.t, r.cfg.DataDir)
+	case "filled":
+		s.g.filled(s.t, r)
+	default:
+		d.Fatalf(s.t, "no step is called %s", d.Cmd)
+	}
+}
