@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gofrs/flock"
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Raft's configuration holds the address of each member, and only a leader changes it. Replicas that have all moved look
@@ -54,20 +54,13 @@ func moves(members, peers []Peer) (out []Move) {
 // Readdress notes the addresses of peers in the data directory of a stopped replica. From its next start on, the replica
 // looks for the members at these addresses, and for itself too. Readdress returns the addresses that change.
 func Readdress(dir string, peers []Peer) (changed []Move, err error) {
-	if _, err = os.Stat(filepath.Join(dir, versionFile)); err != nil {
-		return nil, fmt.Errorf("cluster: %s is no replica's data directory: %w", dir, err)
-	}
-	lock := flock.New(filepath.Join(dir, lockFile))
-	held, err := lock.TryLock()
+	d, err := storage.LockStopped(dir)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: lock data directory: %w", err)
+		return nil, err
 	}
-	if !held {
-		return nil, fmt.Errorf("%w: %s%s: stop the replica first", ErrLocked, dir, holder(lock.Path()))
-	}
-	defer func() { err = errors.Join(err, lock.Unlock()) }()
+	defer func() { err = errors.Join(err, d.Close()) }()
 	b := newBook(Config{})
-	if err = b.recall(&directory{path: dir}); err != nil {
+	if err = b.recall(d); err != nil {
 		return nil, err
 	}
 	if len(b.remembered) == 0 {
@@ -95,8 +88,8 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 }
 
 // recallMoves reads the addresses that Readdress noted.
-func (b *book) recallMoves(d *directory) error {
-	raw, err := os.ReadFile(filepath.Join(d.path, addressesFile))
+func (b *book) recallMoves(d *storage.Directory) error {
+	raw, err := os.ReadFile(filepath.Join(d.Path, addressesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -182,7 +175,7 @@ func (n *Node) commitAddresses(ctx context.Context) {
 
 // forgetMoves removes the note of new addresses once the committed configuration has the same addresses.
 func (n *Node) forgetMoves() {
-	if !n.book.hasMoved() || n.configurationIndex() > n.raft.CommitIndex() {
+	if !n.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
 	for id, s := range n.servers() {
@@ -190,7 +183,7 @@ func (n *Node) forgetMoves() {
 			return
 		}
 	}
-	if err := os.Remove(filepath.Join(n.dir.path, addressesFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(n.dir.Path, addressesFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		n.logger.Warn("the note of new addresses stays", slog.Any("error", err))
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
@@ -85,7 +86,7 @@ func TestAllMembersMove(t *testing.T) {
 	if err := deadlineDo(t, func() bool { return said.has("raft.peers has other addresses") && said.has("readdress") }); err != nil {
 		t.Error(err)
 	}
-	if _, err := Readdress(first.cfg.DataDir, first.cfg.Peers); !errors.Is(err, ErrLocked) {
+	if _, err := Readdress(first.cfg.DataDir, first.cfg.Peers); !errors.Is(err, storage.ErrLocked) {
 		t.Errorf("the addresses of a replica that runs are changed: %v", err)
 	}
 	if err := node.Close(ctx); err != nil {

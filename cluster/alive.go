@@ -6,7 +6,7 @@ import "context"
 // and the state machine, which applies entries. It says nothing about the other replicas: a replica without a leader is
 // alive. A replica that installs a snapshot is alive too; its loops answer when the snapshot is restored.
 func (n *Node) Alive(ctx context.Context) error {
-	if n.installing() {
+	if n.stores.Config.Installing() {
 		return nil
 	}
 	answered := make(chan struct{})

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // BenchmarkSubmit: three replicas in one process, loopback TCP, fsync on; each
 // caller has one transition in flight.
 func BenchmarkSubmit(b *testing.B) {
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		for _, callers := range []int{1, 64, 1024} {
 			b.Run(fmt.Sprintf("%s/callers=%d", store, callers), func(b *testing.B) {
 				g := newTCP(b, 3, func(c *Config) { c.LogStore = store })

@@ -30,14 +30,14 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	case <-n.done:
 		return nil, nil, ErrClosed
 	}
-	list, err := n.stores.snapshots.List()
+	list, err := n.stores.Snapshots.List()
 	if err != nil {
 		return nil, nil, fmt.Errorf("cluster: list snapshots: %w", err)
 	}
 	if len(list) == 0 {
 		return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", raft.ErrNothingNewToSnapshot)
 	}
-	meta, content, err := n.stores.snapshots.Open(list[0].ID)
+	meta, content, err := n.stores.Snapshots.Open(list[0].ID)
 	if err != nil {
 		return nil, nil, fmt.Errorf("cluster: open snapshot %s: %w", list[0].ID, err)
 	}

@@ -53,7 +53,7 @@ func (n *Node) deadVoter(began time.Time) (id string, silent time.Duration) {
 
 // bury records the removal in the audit trail, then removes the voter.
 func (n *Node) bury(ctx context.Context, id string, silent time.Duration) error {
-	prev := n.configurationIndex()
+	prev := n.stores.Config.Index()
 	if err := n.checkWithout(id, false); err != nil {
 		return err
 	}

@@ -12,25 +12,13 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // A Config is never repaired silently: zero values have documented defaults, and Validate reports everything else that does
 // not fit, all at once.
-
-// Log stores.
-const (
-	StoreBoltDB = "boltdb"
-	StoreWAL    = "wal"
-)
-
-// Peer is one member of the static configuration.
-type Peer struct {
-	ID      string
-	Addr    string // Raft and peer service, host:port
-	RPCAddr string // public API, handed out by Leader
-}
 
 // Config says how a node runs. Zero durations and limits mean the default.
 type Config struct {
@@ -130,6 +118,9 @@ type Config struct {
 	Seams    Seams
 }
 
+// Peer is one member of the static configuration.
+type Peer = storage.Peer
+
 // Seams replace the parts that touch the outside, for simulation and fault injection. The zero value replaces nothing. The
 // fields are independent of each other.
 type Seams struct {
@@ -223,8 +214,8 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("cluster: %w: the certificate is of %s and this node is %s", mtls.ErrIdentity, id.URI(), want.URI()))
 		}
 	}
-	if d.LogStore != "" && d.LogStore != StoreBoltDB && d.LogStore != StoreWAL {
-		bad("log store %q is neither %q nor %q", d.LogStore, StoreBoltDB, StoreWAL)
+	if d.LogStore != "" && d.LogStore != storage.StoreBoltDB && d.LogStore != storage.StoreWAL {
+		bad("log store %q is neither %q nor %q", d.LogStore, storage.StoreBoltDB, storage.StoreWAL)
 	}
 	if d.LeaderLeaseTimeout > d.HeartbeatTimeout {
 		bad("leader lease %v exceeds the heartbeat timeout %v", d.LeaderLeaseTimeout, d.HeartbeatTimeout)
@@ -320,4 +311,13 @@ func (c Config) raftConfig() *raft.Config {
 	// BatchApplyCh stays off: one dispatcher hands over whole groups, and with
 	// the buffer most futures issued around a shutdown never resolve.
 	return rc
+}
+
+func (c Config) storageConfig() storage.Config {
+	s := c.Seams
+	return storage.Config{
+		DataDir: c.DataDir, NodeID: c.NodeID, Cluster: c.Cluster, Lineage: c.Lineage, LogStore: c.LogStore, OnFatal: c.OnFatal,
+		SnapshotRetain: c.SnapshotRetain, DiskReserve: c.DiskReserve, DiskBudget: c.DiskBudget, LogBudget: c.LogBudget,
+		Seams: storage.Seams{LogStore: s.LogStore, Stable: s.Stable, Snapshots: s.Snapshots, WrapLogStore: s.WrapLogStore, Space: s.Space},
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -32,8 +31,8 @@ func (n *Node) stableFile() (is, noted string) {
 	if n.dir == nil {
 		return "", ""
 	}
-	raw, _ := n.stores.stable.Get(fileKey) // stores answer "not found" with errors of their own
-	return fileIdentity(filepath.Join(n.dir.path, stableFile)), string(raw)
+	raw, _ := n.stores.Stable.Get(fileKey) // stores answer "not found" with errors of their own
+	return n.dir.StableIdentity(), string(raw)
 }
 
 // mayBeCopy reports whether this replica must hear all voters before it takes part.
@@ -50,11 +49,11 @@ func (n *Node) adoptFiles() error {
 		return nil
 	}
 	if noted != "" {
-		if err := durable.SyncTree(n.dir.path); err != nil {
+		if err := durable.SyncTree(n.dir.Path); err != nil {
 			return fmt.Errorf("cluster: sync the copied data directory: %w", err)
 		}
 	}
-	_ = n.stores.stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
+	_ = n.stores.Stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
 	return nil
 }
 

@@ -3,24 +3,24 @@ package cluster
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	raftwal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -51,7 +51,7 @@ func mustFail(t *testing.T, g *group, r *replica) error {
 
 func waitLineage(t *testing.T, r *replica) {
 	t.Helper()
-	err := deadlineDo(t, func() bool { l, err := r.node.dir.lineage(); return err == nil && l == r.ledger.Position().Lineage })
+	err := deadlineDo(t, func() bool { l, err := r.node.dir.Lineage(); return err == nil && l == r.ledger.Position().Lineage })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,10 +105,10 @@ func TestDamagedStores(t *testing.T) {
 			}
 		},
 	}
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		g, r := single(t, store)
 		mark := func() bool {
-			v, err := r.node.stores.stable.GetUint64(logMarkKey)
+			v, err := r.node.stores.Stable.GetUint64(logMarkKey)
 			return err == nil && v >= 50
 		}
 		if err := deadlineDo(t, mark); err != nil {
@@ -129,7 +129,7 @@ func TestDamagedStores(t *testing.T) {
 					t.Fatal(err)
 				}
 				breakIt(t, r.cfg.DataDir)
-				if err := mustFail(t, g, r); !errors.Is(err, ErrDamagedLog) {
+				if err := mustFail(t, g, r); !errors.Is(err, storage.ErrDamagedLog) {
 					t.Fatalf("want ErrDamagedLog, got %v", err)
 				}
 			})
@@ -171,7 +171,7 @@ func glob(t *testing.T, pattern string) []string {
 // Bad input: a directory of another lineage, cluster, node or store is refused,
 // and untouched by the refusal.
 func TestForeignDirectories(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	waitLineage(t, r)
 	g.crash(r)
 	version := filepath.Join(r.cfg.DataDir, versionFile)
@@ -187,13 +187,13 @@ func TestForeignDirectories(t *testing.T) {
 	} {
 		r.cfg = good
 		change(&r.cfg)
-		var foreign *ForeignError
+		var foreign *storage.ForeignError
 		if err = mustFail(t, g, r); !errors.As(err, &foreign) || foreign.What != what {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	r.cfg = good
-	r.cfg.LogStore = StoreWAL
+	r.cfg.LogStore = storage.StoreWAL
 	_ = mustFail(t, g, r)
 	after, err := os.ReadFile(version)
 	if err != nil || !bytes.Equal(before, after) {
@@ -249,7 +249,7 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 		other.crash(r)
 	}
 	g.open(victim)
-	var foreign *ForeignError
+	var foreign *storage.ForeignError
 	select {
 	case err := <-victim.fatals:
 		if !errors.As(err, &foreign) || foreign.What != "lineage" {
@@ -272,10 +272,10 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 
 // Bad input: a directory in use, a port in use, plaintext beyond loopback.
 func TestResourcesInUse(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	second := &replica{id: r.id, cfg: r.cfg}
 	second.cfg.Bind = "127.0.0.1:0"
-	if err := mustFail(t, g, second); !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d", os.Getpid())) {
+	if err := mustFail(t, g, second); !errors.Is(err, storage.ErrLocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d", os.Getpid())) {
 		t.Errorf("lock held: %v", err)
 	}
 	third := &replica{id: r.id, cfg: r.cfg}
@@ -319,7 +319,7 @@ func TestValidateReportsEverything(t *testing.T) {
 
 // facts 14: left-over temporary snapshots and files are swept at start.
 func TestTemporaryFilesAreSwept(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	if err := r.node.raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
@@ -347,7 +347,7 @@ func TestTemporaryFilesAreSwept(t *testing.T) {
 
 // The hello is refused unless it is whole and from a member.
 func TestStrangersAreRefused(t *testing.T) {
-	_, r := single(t, StoreBoltDB)
+	_, r := single(t, storage.StoreBoltDB)
 	good := hello{kind: kindRaft, cluster: clusterID("holdfast"), node: "a"}
 	for name, h := range map[string][]byte{
 		"http":            []byte("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n"),
@@ -392,64 +392,9 @@ func FuzzReadHello(f *testing.F) {
 	})
 }
 
-type listOnly struct {
-	raft.SnapshotStore
-	list []*raft.SnapshotMeta
-}
-
-func (l listOnly) List() ([]*raft.SnapshotMeta, error) { return l.list, nil }
-
-// Bad input: when the newest snapshot is damaged, an older one serves only if
-// the log goes on from it without a gap.
-func TestOlderSnapshotsNeedTheirLog(t *testing.T) {
-	for _, c := range []struct{ first, want int }{{first: 12, want: 1}, {first: 11, want: 2}, {first: 5, want: 2}, {first: 0, want: 1}} {
-		log := raft.NewInmemStore()
-		if c.first > 0 {
-			if err := log.StoreLog(&raft.Log{Index: uint64(c.first)}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		store := &reachable{SnapshotStore: listOnly{list: []*raft.SnapshotMeta{{Index: 20}, {Index: 10}}}, log: log}
-		got, err := store.List()
-		if err != nil || len(got) != c.want || got[0].Index != 20 {
-			t.Errorf("log from %d on: %d snapshots, error %v; want %d", c.first, len(got), err, c.want)
-		}
-	}
-}
-
-// A hung disk ends the process, a pause of the process does not: after it, the clock says that a write took
-// as long as the pause, and the disk is well.
-func TestPauseIsNoHungDisk(t *testing.T) {
-	var w writeWatch
-	var o hangObserver
-	done := w.begin(&w.log)
-	o.look(&w)
-	if o.look(&w) {
-		t.Fatal("one look after a pause calls the disk hung")
-	}
-	done()
-	for range 10 * hangTicks {
-		done = w.begin(&w.log)
-		if o.look(&w) {
-			t.Fatal("many writes are taken for one")
-		}
-		done()
-	}
-	w.begin(&w.log)
-	looks := 1
-	for !o.look(&w) {
-		if looks++; looks > hangTicks+1 {
-			t.Fatalf("a write that runs at %d looks is not called hung", looks)
-		}
-	}
-	if looks != hangTicks+1 {
-		t.Fatalf("called hung after %d looks, want %d", looks, hangTicks+1)
-	}
-}
-
 // A VERSION file of another layout is named, and one that is not whole is never guessed at.
 func TestVersionFile(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	g.crash(r)
 	path := filepath.Join(r.cfg.DataDir, versionFile)
 	whole, err := os.ReadFile(path)
@@ -460,19 +405,19 @@ func TestVersionFile(t *testing.T) {
 		"empty": nil, "cut": whole[:len(whole)/2], "another file": []byte("[]"),
 		"unknown field": []byte(strings.Replace(string(whole), "{", `{"colour": "blue",`, 1)),
 		"lineage":       []byte(strings.Replace(string(whole), `"lineage": "`, `"lineage": "0`, 1)),
-		"log store":     []byte(strings.Replace(string(whole), StoreBoltDB, "paper", 1)),
+		"log store":     []byte(strings.Replace(string(whole), storage.StoreBoltDB, "paper", 1)),
 	} {
 		if err := os.WriteFile(path, raw, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := mustFail(t, g, r); !errors.Is(err, ErrVersionFile) {
+		if err := mustFail(t, g, r); !errors.Is(err, storage.ErrVersionFile) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
 	if err := os.WriteFile(path, []byte(`{"layout": 99, "colour": "blue"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if layout, ok := errors.AsType[*LayoutError](mustFail(t, g, r)); !ok || layout.Found != 99 {
+	if layout, ok := errors.AsType[*storage.LayoutError](mustFail(t, g, r)); !ok || layout.Found != 99 {
 		t.Errorf("a later layout: %v", layout)
 	}
 	if err := os.WriteFile(path, whole, 0o600); err != nil {
@@ -481,48 +426,22 @@ func TestVersionFile(t *testing.T) {
 	g.open(r)
 }
 
-// A VERSION file that is taken says what it said when it is written again.
-func FuzzVersionFile(f *testing.F) {
-	f.Add([]byte(`{"layout":1,"node_id":"a","cluster":"holdfast","lineage":"000102030405060708090a0b0c0d0e0f","log_store":"wal","initialized":true}`))
-	f.Add([]byte(`{"layout":2}`))
-	f.Add([]byte(`{"layout":1,"log_store":"boltdb"} {}`))
-	f.Fuzz(func(t *testing.T, raw []byte) {
-		r, err := decodeVersion(raw)
-		if err != nil {
-			if !errors.Is(err, ErrVersionFile) {
-				t.Fatal(err)
-			}
-			return
-		}
-		if r.Layout != layoutVersion {
-			return
-		}
-		again, err := json.Marshal(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if same, err := decodeVersion(again); err != nil || !reflect.DeepEqual(same, r) {
-			t.Fatalf("%+v became %+v: %v", r, same, err)
-		}
-	})
-}
-
 // MoveLog: the node has all entries in the other store, also after a move that was interrupted; the same back.
 func TestMoveLog(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	r.cfg.LogStore = "" // what the directory says
 	dir := r.cfg.DataDir
-	for _, store := range []string{StoreWAL, StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreWAL, storage.StoreBoltDB, storage.StoreWAL} {
 		g.crash(r)
 		before := records(t, dir)
 		half, err := openStore(dir, store)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err = errors.Join((&summedLog{half}).StoreLog(&raft.Log{Index: 7, Data: []byte("interrupted")}), half.Close()); err != nil {
+		if err = errors.Join(half.StoreLog(&raft.Log{Index: 7, Data: []byte("interrupted")}), half.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if err = MoveLog(dir, store); err != nil {
+		if err = storage.MoveLog(dir, store); err != nil {
 			t.Fatal(err)
 		}
 		if after := records(t, dir); !slices.EqualFunc(before, after, sameRecord) {
@@ -533,10 +452,10 @@ func TestMoveLog(t *testing.T) {
 			t.Errorf("the log is in %s, want %s", l.node.cfg.LogStore, store)
 		}
 	}
-	if err := MoveLog(dir, StoreBoltDB); !errors.Is(err, ErrLocked) {
+	if err := storage.MoveLog(dir, storage.StoreBoltDB); !errors.Is(err, storage.ErrLocked) {
 		t.Errorf("of a running node: %v", err)
 	}
-	if err := MoveLog(dir, "sqlite"); err == nil {
+	if err := storage.MoveLog(dir, "sqlite"); err == nil {
 		t.Error("moved to sqlite")
 	}
 }
@@ -551,16 +470,19 @@ type closableLog interface {
 }
 
 func openStore(dir, store string) (closableLog, error) {
-	if store == StoreWAL {
-		return openWAL(filepath.Join(dir, walDir), hclog.NewNullLogger())
+	if store == storage.StoreWAL {
+		if err := os.MkdirAll(filepath.Join(dir, walDir), 0o750); err != nil {
+			return nil, err
+		}
+		return raftwal.Open(filepath.Join(dir, walDir))
 	}
-	return openBolt(filepath.Join(dir, stableFile))
+	return raftboltdb.NewBoltStore(filepath.Join(dir, stableFile))
 }
 
 // records reads the whole log of a node that is down.
 func records(t *testing.T, dir string) []*raft.Log {
 	t.Helper()
-	o, err := OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

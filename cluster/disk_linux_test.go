@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -22,7 +23,7 @@ func TestFullFileSystems(t *testing.T) {
 	if os.Getenv("HOLDFAST_TMPFS") == "" {
 		t.Skip("HOLDFAST_TMPFS is not set: mounts tmpfs, as root")
 	}
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) { fillFileSystems(t, store) })
 	}
 }
@@ -60,8 +61,8 @@ func fillFileSystems(t *testing.T, store string) {
 	for _, r := range g.replicas { // somebody else takes the rest
 		fill(t, r, 0)
 	}
-	eventually(t, "the floor to be noticed", func() bool { return leader.node.disk.status().full })
-	if err := leader.node.raft.Snapshot().Error(); err == nil || !strings.Contains(err.Error(), ErrDiskFull.Error()) {
+	eventually(t, "the floor to be noticed", func() bool { return leader.node.disk.Status().Full })
+	if err := leader.node.raft.Snapshot().Error(); err == nil || !strings.Contains(err.Error(), storage.ErrDiskFull.Error()) {
 		t.Errorf("a snapshot on a full disk: %v", err)
 	}
 	if left, err := filepath.Glob(filepath.Join(leader.cfg.DataDir, snapshotsDir, "*"+durable.Suffix)); err != nil || len(left) > 0 {
@@ -70,7 +71,7 @@ func fillFileSystems(t *testing.T, store string) {
 	if _, err := leader.node.ReadBarrier(bounded60(t)); err != nil {
 		t.Errorf("no reads on full disks: %v", err)
 	}
-	if err := leader.node.stores.log.StoreLog(&raft.Log{Index: 1 << 40}); !errors.Is(err, ErrDiskFull) {
+	if err := leader.node.stores.Log.StoreLog(&raft.Log{Index: 1 << 40}); !errors.Is(err, storage.ErrDiskFull) {
 		t.Errorf("the log takes an entry: %v", err)
 	}
 	for _, r := range g.replicas {
@@ -94,7 +95,7 @@ func fillFileSystems(t *testing.T, store string) {
 // fill leaves so many bytes of a replica's file system.
 func fill(t *testing.T, r *replica, leave uint64) {
 	t.Helper()
-	on, err := FileSystemOf(r.cfg.DataDir)
+	on, err := storage.FileSystemOf(r.cfg.DataDir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A leader hands leadership over when its disk is full or slow, or when it commits nothing, and another voter is
@@ -63,7 +64,7 @@ func (n *Node) watchDisk() {
 }
 
 func (n *Node) lookAtDisk(w *diskWatch, now time.Time) {
-	d := n.disk.look()
+	d := n.disk.Look()
 	if w.short++; d.Refuses == "" {
 		w.short = 0
 	}
@@ -90,8 +91,8 @@ func (n *Node) lookAtDisk(w *diskWatch, now time.Time) {
 
 // measure takes the slowest write since the last look.
 func (n *Node) measure(w *diskWatch) {
-	ended := n.stores.watch.peak()
-	peak := max(ended, n.stores.watch.running())
+	ended := n.stores.Writes.Peak()
+	peak := max(ended, n.stores.Writes.Running())
 	switch {
 	case ended >= n.cfg.DiskSlowLimit:
 		w.slow++
@@ -106,7 +107,7 @@ func (n *Node) measure(w *diskWatch) {
 }
 
 // unfit says why this leader should hand over; empty if it should not, or if this replica does not lead.
-func (n *Node) unfit(w *diskWatch, d Disk, now time.Time) string {
+func (n *Node) unfit(w *diskWatch, d storage.Disk, now time.Time) string {
 	if n.raft.State() != raft.Leader {
 		w.stalled = stall{}
 		n.stalledFor.Store(0)
@@ -175,7 +176,7 @@ func (n *Node) judgeRoom(own string) *DiskError {
 // room returns why transitions are refused for want of room; nil if they are not. It asks the guard first, because
 // the disk may have filled since the loop looked.
 func (n *Node) room() *DiskError {
-	if own := n.disk.short(); own != "" {
+	if own := n.disk.Refuses(); own != "" {
 		return n.judgeRoom(own)
 	}
 	return n.noRoom.Load()
@@ -229,7 +230,7 @@ func (n *Node) Yield(ctx context.Context, why string) error {
 
 // trimLog takes a snapshot once the log has reached half of its budget. Behind the snapshot it keeps as many of
 // the newest entries as fit into a quarter of the budget, but at least minTrailing.
-func (n *Node) trimLog(w *diskWatch, d Disk, now time.Time) {
+func (n *Node) trimLog(w *diskWatch, d storage.Disk, now time.Time) {
 	if d.Log < d.LogBudget/2 || now.Sub(w.trimmed) < trimAgain || n.disk == nil {
 		return
 	}
@@ -239,7 +240,7 @@ func (n *Node) trimLog(w *diskWatch, d Disk, now time.Time) {
 	w.trimmed = now
 	usual := n.raft.ReloadableConfig()
 	short := usual
-	short.TrailingLogs = min(n.cfg.TrailingLogs, max(minTrailing, n.disk.log.fit(d.LogBudget/4)))
+	short.TrailingLogs = min(n.cfg.TrailingLogs, max(minTrailing, n.disk.EntriesWithin(d.LogBudget/4)))
 	if err := n.raft.ReloadConfig(short); err != nil {
 		w.cutting.Store(false)
 		n.logger.Error("the log's length was not changed", slog.Any("error", err))

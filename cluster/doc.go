@@ -14,7 +14,7 @@
 //     feed in [Config.Seals], or replicas do not exchange roots.
 //   - End the process in OnFatal. Any goroutine may call it, more than once, and it
 //     must not block for long. The node is of no use afterwards: after a
-//     [StoreError] it acknowledges nothing and does not vote.
+//     [storage.StoreError] it acknowledges nothing and does not vote.
 //   - After an [UnknownOutcomeError], retry with the same session and sequence, and
 //     with no others. A [NotLeaderError], [OverloadError] or [ErrClosed] says
 //     that nothing was applied and nothing will be.
@@ -28,7 +28,7 @@
 // root exchange, executions, status). It groups transitions into Raft entries, classifies
 // every outcome, serves linearizable reads on any replica, and runs the
 // leader's duties in a context that ends with leadership. There is no second
-// election and no second term: Raft's term is the only one.
+// election and no second term: Raft's term is the only one. Package [storage] has the directory and the stores.
 //
 // # A submission, and where a replica may die
 //
@@ -193,7 +193,7 @@
 // more than the replica's own disk, the replica is filled like an emptied one. If a majority
 // forgot, no replica leads (memory.go has the argument). A process takes no part while another one
 // answers at its member's address under the same name. A node whose data directory is
-// deleted or replaced ends (home.go). A replica whose files were copied waits for all voters, because
+// deleted or replaced ends (storage/home.go). A replica whose files were copied waits for all voters, because
 // the one that remembers may be down (copied.go).
 //
 // # Timeouts
@@ -226,27 +226,6 @@
 //
 // With its status, each replica reports whether the leader's record of L1 agrees with its own endpoints ([Node.SetAudit],
 // [Node.Audits]). Nothing here decides by it.
-//
-// # Data directory
-//
-//	LOCK              flock, held while the node is open; names the process that holds it
-//	VERSION           JSON: layout version, node id, cluster, lineage, log store, numbers of empty directories
-//	MEMBERS           JSON: the members, as last seen: whom to ask when the stores are gone
-//	ADDRESSES         JSON: where the members are by now, until the configuration in the log says so
-//	REFILL            JSON: the others fill this replica: why, from which index on it may vote, whether it is to have one again
-//	QUARANTINED       JSON: why this replica may not start again
-//	raft.db           stable store, and the log of the boltdb store
-//	wal/              the log of the wal store
-//	snapshots/        Raft snapshots, each with a checksum of its meta.json
-//	damaged/          snapshots that could not be restored, when an older one could;
-//	                  refill-N/: stores that were set aside, at most three times
-//
-// Left-over *.tmp here and among the snapshots are removed at open.
-//
-// Each record of the log carries a checksum. All records are read at open, once and in order, and the log's budget limits
-// how many there are. A record that fails its checksum is reported ([RecordError]) before the replica serves anything, and
-// the stores are set aside. [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a
-// recovered cluster begins with.
 //
 // # Wire
 //

@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"errors"
-	"os"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
 	"github.com/hashicorp/raft"
-	raftwal "github.com/hashicorp/raft-wal"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // fatalOf waits for what ends a replica's process.
@@ -60,106 +60,23 @@ func TestAFailedWriteThatTookEffectEndsTheProcess(t *testing.T) {
 			if b.append(term, end, 10, 0) {
 				t.Error("a write that failed is acknowledged")
 			}
-			if _, ok := errors.AsType[*StoreError](fatalOf(t, r)); !ok {
+			if _, ok := errors.AsType[*storage.StoreError](fatalOf(t, r)); !ok {
 				t.Error("the process does not end with a StoreError")
 			}
 			if c.append(term+1, end, 1, 0) {
 				t.Error("another entry is acknowledged in place of one that may be on disk")
 			}
-			if c.vote(term+2, logPoint{end.index + 20, term + 1}) {
+			if c.vote(term+2, storage.LogPoint{Index: end.Index + 20, Term: term + 1}) {
 				t.Error("a vote is given that was not written")
 			}
 			g.restart(r)
-			if last := r.node.raft.LastIndex(); last != end.index+10 {
-				t.Errorf("after a restart the log ends at %d, want %d", last, end.index+10)
+			if last := r.node.raft.LastIndex(); last != end.Index+10 {
+				t.Errorf("after a restart the log ends at %d, want %d", last, end.Index+10)
 			}
 			if c.vote(term+3, end) {
 				t.Error("a vote for a log that lacks what the disk holds")
 			}
 		})
-	}
-}
-
-// A write for which bbolt finds no room leaves the log as it was, and the replica goes on.
-func TestNoRoomInATransactionEndsNothing(t *testing.T) {
-	t.Parallel()
-	stop := &failStop{fatal: func(err error) { t.Errorf("the process ends: %v", err) }}
-	store := raft.NewInmemStore()
-	full := &fullLog{LogStore: store}
-	log := &failStopLog{LogStore: full, stop: stop, transactional: true}
-	full.on = true
-	if err := log.StoreLog(&raft.Log{Index: 1}); !errors.Is(err, syscall.ENOSPC) {
-		t.Fatal(err)
-	}
-	full.on = false
-	if err := log.StoreLog(&raft.Log{Index: 1}); err != nil {
-		t.Fatalf("there is room again: %v", err)
-	}
-	stop.fatal = func(error) {}
-	full.on = true
-	if err := log.StoreLog(&raft.Log{Index: 2}); err == nil || stop.refused() != nil {
-		t.Fatalf("%v, refused %v", err, stop.refused())
-	}
-	full.on = false
-	if err := log.DeleteRange(1, 1); err != nil {
-		t.Fatal(err)
-	}
-	full.on = true
-	if err := log.StoreLog(&raft.Log{Index: 1}); err == nil || stop.refused() == nil {
-		t.Errorf("Raft takes a deleted entry for its last, and the process goes on: %v", err)
-	}
-}
-
-type fullLog struct {
-	raft.LogStore
-	on bool
-}
-
-func (l *fullLog) StoreLogs(entries []*raft.Log) error {
-	if l.on {
-		return syscall.ENOSPC
-	}
-	return l.LogStore.StoreLogs(entries)
-}
-
-// raft-wal writes nothing any more once it could not make a new segment. The process ends, and the next one writes.
-func TestALogThatCannotRotateEndsTheProcess(t *testing.T) { //nolint:paralleltest // sets the size of all segments
-	size := raftwal.DefaultSegmentSize
-	raftwal.DefaultSegmentSize = 256 << 10
-	defer func() { raftwal.DefaultSegmentSize = size }()
-	dir := t.TempDir()
-	open := func() (*failStopLog, *raftwal.WAL, *error) {
-		wal, err := raftwal.Open(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ended := new(error)
-		return &failStopLog{LogStore: wal, stop: &failStop{fatal: func(err error) { *ended = err }}}, wal, ended
-	}
-	log, wal, ended := open()
-	err := log.StoreLog(&raft.Log{Index: 1})
-	if err = errors.Join(err, os.Rename(dir, dir+".away")); err != nil { // open files stay, and no new one can be made
-		t.Fatal(err)
-	}
-	next := uint64(2)
-	for ; log.StoreLog(&raft.Log{Index: next, Data: make([]byte, 4096)}) == nil; next++ {
-		if next > 1<<12 {
-			t.Fatal("no segment was ever full")
-		}
-	}
-	if !errors.Is(*ended, raftwal.ErrSealed) {
-		t.Errorf("the process ends with %v", *ended)
-	}
-	_ = wal.Close() // fails as the log does
-	if err := os.Rename(dir+".away", dir); err != nil {
-		t.Fatal(err)
-	}
-	log, wal, _ = open()
-	defer func() { _ = wal.Close() }()
-	if last, err := log.LastIndex(); err != nil || last+1 < next {
-		t.Errorf("the log ends at %d, %v; %d entries were written", last, err, next-1)
-	} else if err = log.StoreLog(&raft.Log{Index: last + 1}); err != nil {
-		t.Errorf("no write after the restart: %v", err)
 	}
 }
 
@@ -237,7 +154,7 @@ func TestHalfAVoteOfAnOlderReleaseIsNotGiven(t *testing.T) {
 		}
 	}
 	g.open(r)
-	if b.vote(term+1, logPoint{1, 1}) {
+	if b.vote(term+1, storage.LogPoint{Index: 1, Term: 1}) {
 		t.Error("the vote goes to a candidate whose log lacks what was committed")
 	}
 	for _, when := range []string{"refused", "not repeated"} {

@@ -472,3 +472,23 @@ func (g *group) tolerant(t *testing.T) *replica {
 	}
 	return l
 }
+
+// The names in a data directory and in its stable store. Released directories have them, so the tests spell them out.
+const (
+	versionFile    = "VERSION"
+	quarantineFile = "QUARANTINED"
+	refillFile     = "REFILL"
+	stableFile     = "raft.db"
+	walDir         = "wal"
+	snapshotsDir   = "snapshots"
+	damagedDir     = "damaged"
+	claimsFile     = "claims.crc32c"
+	trialFile      = "trial.tmp"
+)
+
+var (
+	keyTerm          = []byte("CurrentTerm")
+	keyVoteTerm      = []byte("LastVoteTerm")
+	keyVoteCandidate = []byte("LastVoteCand")
+	logMarkKey       = []byte("HoldfastLogMark")
+)

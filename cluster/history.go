@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A leader that lacks committed entries was elected by replicas that forgot them. This replica keeps those entries, and names
@@ -34,18 +35,18 @@ func (h history) end() uint64 {
 
 // through returns the history up to a commit index. At the newest snapshot and below, the log may hold entries that were
 // never committed, so their terms are not taken. An entry that has the term of a later committed one is committed too.
-func (h history) through(committed uint64, snapshot logPoint, log raft.LogStore) history {
+func (h history) through(committed uint64, snapshot storage.LogPoint, log raft.LogStore) history {
 	termAt := func(index uint64) uint64 {
 		var entry raft.Log
-		if index == snapshot.index {
-			return snapshot.term
+		if index == snapshot.Index {
+			return snapshot.Term
 		} else if log.GetLog(index, &entry) != nil {
 			return 0
 		}
 		return entry.Term
 	}
 	var newer history
-	for last := committed; last > h.end() && last >= snapshot.index && len(newer) < keptSpans; last = newer[0].GetFirst() - 1 {
+	for last := committed; last > h.end() && last >= snapshot.Index && len(newer) < keptSpans; last = newer[0].GetFirst() - 1 {
 		span := &peerv1.Span{Term: termAt(last), Last: last}
 		if span.GetTerm() == 0 {
 			break
@@ -85,7 +86,7 @@ func (h history) leaves(other history) uint64 {
 // committed returns Raft's commit index, and the history up to it.
 func (n *Node) committed() (uint64, history) {
 	index := n.raft.CommitIndex()
-	return index, n.memory.history().through(index, n.stores.snapshotEnd(), n.stores.log)
+	return index, n.memory.history().through(index, n.stores.SnapshotEnd(), n.stores.Log)
 }
 
 // compareHistory notes whether another replica lacks entries that this one has committed.
@@ -128,7 +129,7 @@ type keptLog struct {
 // DeleteRange implements raft.LogStore.
 func (l *keptLog) DeleteRange(first, last uint64) error {
 	n, from := l.node, first
-	list, err := n.stores.snapshots.List()
+	list, err := n.stores.Snapshots.List()
 	if err != nil {
 		return fmt.Errorf("cluster: list snapshots: %w", err)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Replicas that saw any parts of one log never differ, whatever their logs hold below their snapshots. Replicas that saw
@@ -19,12 +21,12 @@ func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
 		seen := func(log []uint64, snapshots bool) (h history) {
 			for committed := 0; committed < len(log); {
 				committed = rapid.IntRange(committed+1, len(log)).Draw(t, "committed")
-				store, snapshot := raft.NewInmemStore(), logPoint{}
+				store, snapshot := raft.NewInmemStore(), storage.LogPoint{}
 				if at := rapid.IntRange(0, len(log)).Draw(t, "snapshot"); snapshots && at > 0 {
-					snapshot = logPoint{uint64(at), log[at-1]}
+					snapshot = storage.LogPoint{Index: uint64(at), Term: log[at-1]}
 				}
 				for i, term := range log {
-					if uint64(i) < snapshot.index {
+					if uint64(i) < snapshot.Index {
 						term = 9 // of a leader that committed nothing
 					}
 					_ = store.StoreLog(&raft.Log{Index: uint64(i + 1), Term: term})
@@ -57,14 +59,14 @@ func TestCommittedEntriesStay(t *testing.T) {
 			g.submitted(t, 1)
 			n := g.replicas[0].node
 			last := n.machine.AppliedIndex()
-			err := n.stores.log.DeleteRange(last, last+5)
+			err := n.stores.Log.DeleteRange(last, last+5)
 			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
 				t.Errorf("entry %d: %v", last, err)
 			}
 			if !strings.Contains(n.memoryProblem(), fmt.Sprintf("entries %d to %d", last, last)) {
 				t.Errorf("it says %q", n.memoryProblem())
 			}
-			if err = n.stores.log.DeleteRange(last+1, last+5); err != nil {
+			if err = n.stores.Log.DeleteRange(last+1, last+5); err != nil {
 				t.Errorf("entries that were never committed: %v", err)
 			}
 		})

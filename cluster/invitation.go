@@ -150,7 +150,7 @@ func (n *Node) invites(id string) (invited, voter bool) {
 	if !ok || !n.IsLeader() {
 		return false, false
 	}
-	return s.Suffrage != raft.Voter && n.configurationIndex() <= n.raft.CommitIndex(), s.Suffrage == raft.Voter
+	return s.Suffrage != raft.Voter && n.stores.Config.Index() <= n.raft.CommitIndex(), s.Suffrage == raft.Voter
 }
 
 // gathering finds a moment at which all replicas were empty. If the same directory is
@@ -218,7 +218,7 @@ func (g *gathering) missing() string {
 // have a history. The numbers of the directories are on the disk before the replica
 // makes its first promise.
 func (n *Node) beginWith(directories []uint64) error {
-	if err := n.dir.setBegan(directories); err != nil {
+	if err := n.dir.SetBegan(directories); err != nil {
 		return err
 	}
 	bootstrapped := make(chan error, 1)
@@ -231,7 +231,7 @@ func (n *Node) beginWith(directories []uint64) error {
 	case <-n.done:
 		return ErrClosed
 	}
-	if err := n.dir.setInitialized(); err != nil {
+	if err := n.dir.SetInitialized(); err != nil {
 		return err
 	}
 	n.empty.Store(0)

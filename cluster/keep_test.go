@@ -9,8 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -53,7 +52,7 @@ func TestAFollowerThatRestoresSlowlyCatchesUp(t *testing.T) {
 		if behind := leader.ledger.Position().Index - slow.ledger.Position().Index; behind > 64 {
 			t.Errorf("after 30 s it is %d entries behind, and has restored %d snapshots", behind, machine.restores.Load())
 		}
-		if first, err := leader.node.stores.log.FirstIndex(); err != nil || leader.node.raft.LastIndex()-first > 200 {
+		if first, err := leader.node.stores.Log.FirstIndex(); err != nil || leader.node.raft.LastIndex()-first > 200 {
 			t.Errorf("the leader still keeps entries from %d to %d (%v)", first, leader.node.raft.LastIndex(), err)
 		}
 		cancel()
@@ -76,7 +75,7 @@ func (l *heldLedger) Restore(content io.ReadCloser) error {
 // A leader closes though a follower still restores the snapshot that it was sent.
 func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, func(c *Config) { c.LogStore, c.TrailingLogs = StoreBoltDB, 8 })
+	g := newTCP(t, 3, func(c *Config) { c.LogStore, c.TrailingLogs = storage.StoreBoltDB, 8 })
 	leader := g.leader()
 	follower := g.followers(leader)[0]
 	c := &client{g: g, session: 1}
@@ -102,36 +101,4 @@ func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	g.open(leader)
 	c.commit(t)
 	g.equal()
-}
-
-// Entries are kept for a member from the snapshot that it is sent until it has all, and not for one that is gone.
-func TestEntriesAreKeptForAMemberThatRestores(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var k keeper
-		limit := func(want uint64, when string) {
-			t.Helper()
-			if got := k.before(100); got != want {
-				t.Errorf("%s: compaction up to 100 goes to %d, want %d", when, got, want)
-			}
-		}
-		request := func(prev uint64, n int) *raft.AppendEntriesRequest {
-			return &raft.AppendEntriesRequest{PrevLogEntry: prev, Entries: make([]*raft.Log, n)}
-		}
-		limit(100, "nobody restores")
-		k.begin("b", 51)
-		k.confirmed("b", request(99, 0), 8)
-		time.Sleep(time.Hour)
-		limit(50, "b restores for an hour")
-		k.end("b")
-		k.confirmed("b", request(50, 8), 8)
-		limit(57, "b has 8 more")
-		k.begin("c", 41)
-		limit(40, "c restores as well")
-		k.end("c")
-		time.Sleep(keepLimit + 1)
-		k.confirmed("b", request(58, 8), 8)
-		limit(65, "c is gone")
-		k.confirmed("b", request(66, 3), 8)
-		limit(100, "b has all")
-	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // No byte of Raft or of the peer service is exchanged before both ends know
@@ -109,7 +110,7 @@ type identity struct {
 	tls *mtls.Store
 	// foreign is told about each refusal because of another lineage, with the
 	// peer's address or id.
-	foreign func(peer string, err *ForeignError)
+	foreign func(peer string, err *storage.ForeignError)
 }
 
 // judge returns the answer to a hello and, if it is a refusal, why.
@@ -117,7 +118,7 @@ func (id *identity) judge(h hello) (uint8, error) {
 	ours := id.lineage()
 	switch {
 	case h.cluster != clusterID(id.cluster):
-		return helloOtherCluster, &ForeignError{
+		return helloOtherCluster, &storage.ForeignError{
 			Where: "peer " + h.node, What: "cluster",
 			Ours: id.cluster, Theirs: hex.EncodeToString(h.cluster[:]),
 		}
@@ -126,7 +127,7 @@ func (id *identity) judge(h hello) (uint8, error) {
 	case h.kind == kindRaft && id.uninvited():
 		return helloNotMember, errUninvited
 	case ours != ([16]byte{}) && h.lineage != ([16]byte{}) && ours != h.lineage:
-		return helloOtherLineage, &ForeignError{
+		return helloOtherLineage, &storage.ForeignError{
 			Where: "peer " + h.node, What: "lineage",
 			Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(h.lineage[:]),
 		}
@@ -168,11 +169,11 @@ func (id *identity) dial(ctx context.Context, kind byte, addr string) (_ net.Con
 	case helloAccept:
 		return conn, conn.SetDeadline(time.Time{})
 	case helloOtherLineage:
-		foreign := &ForeignError{Where: "peer " + addr, What: "lineage", Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(answer[1:])}
+		foreign := &storage.ForeignError{Where: "peer " + addr, What: "lineage", Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(answer[1:])}
 		id.foreign(addr, foreign)
 		return nil, foreign
 	case helloOtherCluster:
-		return nil, &ForeignError{Where: "peer " + addr, What: "cluster", Ours: id.cluster, Theirs: "another name"}
+		return nil, &storage.ForeignError{Where: "peer " + addr, What: "cluster", Ours: id.cluster, Theirs: "another name"}
 	case helloNeedsTLS:
 		return nil, fmt.Errorf("%w: peer %s speaks TLS and this node has no credentials", ErrPlaintext, addr)
 	case helloNotMember:

@@ -90,7 +90,7 @@ func (m *Membership) Tolerance() int {
 // judges by the statuses that it hears.
 func (n *Node) Membership() Membership {
 	m := Membership{
-		Index: n.configurationIndex(), Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex(), Observer: n.cfg.NodeID,
+		Index: n.stores.Config.Index(), Term: n.raft.CurrentTerm(), CommitIndex: n.raft.CommitIndex(), Observer: n.cfg.NodeID,
 	}
 	m.Leader, _ = n.Leader()
 	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
@@ -106,8 +106,8 @@ func (n *Node) member(s raft.Server, leader string) Member {
 	m.Addr = string(s.Address)
 	if p.ID == n.cfg.NodeID {
 		m.Heard, m.Term, m.LastIndex, m.AppliedIndex = true, n.raft.CurrentTerm(), n.raft.LastIndex(), n.machine.AppliedIndex()
-		m.LastWrite = time.Duration(n.stores.watch.lastUs.Load()) * time.Microsecond
-		m.Installing, m.Version = n.installing(), n.version()
+		m.LastWrite = time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond
+		m.Installing, m.Version = n.stores.Config.Installing(), n.version()
 	} else if h, ok := n.peers.lastHeard(p.ID); ok {
 		m.Heard, m.SinceContact = true, time.Since(h.at)
 		m.Term, m.LastIndex, m.AppliedIndex = h.status.GetTerm(), h.status.GetLastIndex(), h.status.GetAppliedIndex()
@@ -186,7 +186,7 @@ func (n *Node) AddNonvoter(ctx context.Context, id, addr string, seen uint64) (u
 	for _, s := range n.servers() {
 		switch {
 		case string(s.ID) == id && string(s.Address) == addr && s.Suffrage != raft.Voter:
-			return n.configurationIndex(), nil // it is invited already
+			return n.stores.Config.Index(), nil // it is invited already
 		case string(s.ID) == id:
 			return 0, noChange("%s is a member already, at %s: replace it, or remove it first", id, s.Address)
 		case string(s.Address) == addr:
@@ -212,7 +212,7 @@ func (n *Node) Promote(ctx context.Context, id string, seen uint64, force bool, 
 		return 0, noChange("%s is not a member: add it first", id)
 	}
 	if s.Suffrage == raft.Voter {
-		return n.configurationIndex(), nil
+		return n.stores.Config.Index(), nil
 	}
 	if err := n.expect(seen); err != nil {
 		return 0, err
@@ -278,7 +278,7 @@ func (n *Node) Demote(ctx context.Context, id string, seen uint64, force bool) (
 	case !ok:
 		return 0, noChange("%s is not a member", id)
 	case s.Suffrage != raft.Voter:
-		return n.configurationIndex(), nil
+		return n.stores.Config.Index(), nil
 	}
 	if err := n.checkWithout(id, force); err != nil {
 		return 0, err
@@ -369,7 +369,7 @@ func (n *Node) succession(ctx context.Context, r Replacement, member bool, progr
 
 // expect refuses a change that was decided on another configuration than the newest.
 func (n *Node) expect(seen uint64) error {
-	if newest := n.configurationIndex(); seen != 0 && seen != newest {
+	if newest := n.stores.Config.Index(); seen != 0 && seen != newest {
 		return &ConfigurationChangedError{Seen: seen, Newest: newest}
 	}
 	return nil
@@ -409,7 +409,7 @@ func (n *Node) change(ctx context.Context, seen uint64, begin func(prev uint64) 
 	if !n.IsLeader() {
 		return 0, n.notLeader()
 	}
-	prev := n.configurationIndex()
+	prev := n.stores.Config.Index()
 	if err := n.expect(seen); err != nil {
 		return 0, err
 	}
@@ -422,7 +422,7 @@ func (n *Node) change(ctx context.Context, seen uint64, begin func(prev uint64) 
 			n.refresh()
 			return future.Index(), nil
 		}
-		if newest := n.configurationIndex(); newest != prev && n.IsLeader() {
+		if newest := n.stores.Config.Index(); newest != prev && n.IsLeader() {
 			return 0, &ConfigurationChangedError{Seen: prev, Newest: newest}
 		}
 		return 0, n.classify(err)

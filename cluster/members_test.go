@@ -16,13 +16,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
 // small makes logs short, so that whoever comes later gets a snapshot.
 func small(c *Config) {
 	c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 16, 8, 50*time.Millisecond
-	c.LogStore = StoreBoltDB // raft-wal still finds deleted entries in its newest file, so that nobody needs a snapshot
+	c.LogStore = storage.StoreBoltDB // raft-wal still finds deleted entries in its newest file, so that nobody needs a snapshot
 	c.ExchangeInterval = 50 * time.Millisecond
 }
 
@@ -135,7 +136,7 @@ func TestReplaceAnEmptiedMember(t *testing.T) {
 		voters, healthy := m.Voters()
 		return voters == 3 && healthy == 3 && m.Tolerance() == 1
 	})
-	if first, err := victim.node.stores.log.FirstIndex(); err != nil || first <= 1 {
+	if first, err := victim.node.stores.Log.FirstIndex(); err != nil || first <= 1 {
 		t.Errorf("the log of %s begins at %d (%v): it did not come by a snapshot", victim.id, first, err)
 	}
 	g.restart(victim) // with join still configured: it has a state now
@@ -365,31 +366,6 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 			t.Errorf("%d voters, never fewer than 3", got)
 		}
 	})
-}
-
-// The index of the newest configuration is that of Raft, whatever goes from either end of the log.
-func TestConfigurationIndex(t *testing.T) {
-	w := &configWatch{}
-	for _, step := range []struct {
-		do   func()
-		want uint64
-	}{
-		{func() {}, 0},
-		{func() { w.saw(1) }, 1},
-		{func() { w.saw(7) }, 7},
-		{func() { w.cut(8) }, 7},
-		{func() { w.cut(7) }, 1},
-		{func() { w.saw(9) }, 9},
-		{func() { w.below(1) }, 9},
-		{func() { w.cut(2) }, 1},
-		{func() { w.below(12) }, 12},
-		{func() { w.cut(1) }, 12},
-		{func() { w.saw(20); w.below(12) }, 20},
-	} {
-		if step.do(); w.index() != step.want {
-			t.Errorf("index %d, want %d", w.index(), step.want)
-		}
-	}
 }
 
 // A replica that was removed while it was down is told so, says it once, and calls nobody any more; added again it takes

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // # Why a replica's promises are compared with the others' memory
@@ -117,7 +118,7 @@ func openMemory(stable raft.StableStore) (*memory, error) {
 	b := m.record.GetBiography()
 	b.Runs, b.Latest = b.GetRuns()+1, append(b.GetLatest(), &peerv1.Run{Id: draw()})
 	b.Latest = b.GetLatest()[max(0, len(b.GetLatest())-keptRuns):]
-	if err := m.write(); err != nil && !noRoom(err) {
+	if err := m.write(); err != nil && !storage.NoRoom(err) {
 		return nil, err
 	}
 	return m, nil
@@ -164,7 +165,7 @@ func (m *memory) keep(ctx context.Context, committed func() (uint64, history)) e
 		case <-ctx.Done():
 			return nil
 		}
-		if err := m.update(committed()); err != nil && !noRoom(err) {
+		if err := m.update(committed()); err != nil && !storage.NoRoom(err) {
 			return err
 		}
 	}
@@ -290,7 +291,7 @@ func contains(b *peerv1.Biography, p *peerv1.Promise) bool {
 }
 
 // noteRefill keeps the refill record of a replica without a directory.
-func (m *memory) noteRefill(r *refillRecord) error {
+func (m *memory) noteRefill(r *storage.RefillRecord) error {
 	var raw []byte
 	if r != nil {
 		raw, _ = json.Marshal(r) // has plain fields alone
@@ -302,8 +303,8 @@ func (m *memory) noteRefill(r *refillRecord) error {
 }
 
 // refill returns what noteRefill kept.
-func (m *memory) refill() *refillRecord {
-	r := &refillRecord{}
+func (m *memory) refill() *storage.RefillRecord {
+	r := &storage.RefillRecord{}
 	if raw := m.record.GetRefill(); raw == nil || json.Unmarshal(raw, r) != nil {
 		return nil
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Mutual TLS; peer identity checked against membership.
@@ -148,7 +149,7 @@ func (g *gate) identity(node string, own *mtls.Store, members ...string) *identi
 		node: node, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{1} }, tls: own,
 		member:  func(id string) bool { return slices.Contains(members, id) },
 		at:      func(string) (string, bool) { return "a", true },
-		foreign: func(string, *ForeignError) {},
+		foreign: func(string, *storage.ForeignError) {},
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -45,8 +46,8 @@ type Node struct {
 	cfg     Config
 	logger  *slog.Logger
 	machine Machine
-	dir     *directory // nil without a data directory
-	stores  *stores
+	dir     *storage.Directory // nil without a data directory
+	stores  *storage.Stores
 	raft    *raft.Raft
 	book    *book
 	id      *identity
@@ -59,7 +60,7 @@ type Node struct {
 	commits *committer
 	clock   *logClock
 	intake  *intake
-	disk    *diskGuard // nil in memory
+	disk    *storage.DiskGuard // nil in memory
 	roots   *rootBook
 	confirm *rounds[readIndex] // rounds of this node as leader
 	remote  *rounds[readIndex] // rounds asked of the leader
@@ -73,7 +74,7 @@ type Node struct {
 	quarantined atomic.Bool
 	uninvited   atomic.Bool   // no Raft message is taken, see awaitInvitation
 	empty       atomic.Uint64 // number of the directory while a history may begin with it, else 0
-	refill      atomic.Pointer[refillRecord]
+	refill      atomic.Pointer[storage.RefillRecord]
 	testimony
 	greeted    chan struct{}             // signalled when another replica's status has changed
 	remembered []Peer                    // content of the MEMBERS file; used by followMembers alone
@@ -141,14 +142,14 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 func (n *Node) open(ctx context.Context) (err error) {
 	cfg := n.cfg
 	if cfg.DataDir != "" {
-		if n.dir, err = openDirectory(cfg); err != nil {
+		if n.dir, err = storage.OpenDirectory(cfg.storageConfig()); err != nil {
 			return err
 		}
-		n.cfg.LogStore = n.dir.record.LogStore // the configuration may leave it open
-		for _, left := range n.dir.swept {
+		n.cfg.LogStore = n.dir.LogStore() // the configuration may leave it open
+		for _, left := range n.dir.Swept {
 			n.logger.Info("left-over file removed", slog.String("path", left))
 		}
-		r, rerr := n.dir.refillRecord()
+		r, rerr := n.dir.Refill()
 		if rerr != nil {
 			return rerr
 		}
@@ -182,11 +183,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 // openRaft opens the stores and starts Raft on them.
 func (n *Node) openRaft(hlog *raftLogger) (err error) {
 	cfg := n.cfg
-	n.disk = newDiskGuard(cfg)
-	if n.stores, err = openStores(cfg, n.dir, n.disk, n.network, n.machine.SnapshotIndex, hlog); err != nil {
+	n.disk = storage.NewDiskGuard(cfg.storageConfig())
+	if n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.keep, &n.network.terms, n.machine.SnapshotIndex, hlog); err != nil {
 		return err
 	}
-	if err = n.stores.checkLog(n.dir.initialized()); err != nil {
+	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
 		return err
 	}
 	if err = n.bearWitness(); err != nil {
@@ -198,17 +199,16 @@ func (n *Node) openRaft(hlog *raftLogger) (err error) {
 	if err != nil {
 		return err
 	}
-	n.follow = newReplication(n.network, n.stores.lastIndex, n.book.now)
-	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.log, n.stores.stable, n.stores.snapshots, n.follow)
+	n.follow = newReplication(n.network, n.stores.LastIndex, n.book.now)
+	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.follow)
 	if err != nil {
-		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.damagedSnapshot(cfg.DataDir)))
+		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
 	}
-	n.network.follow(n.raft, n.stores.config)
-	n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	if err = n.stores.setAside(cfg.DataDir, n.stores.files.refused()); err != nil { // Raft has started from another one
+	if n.damaged, err = n.stores.Started(n.raft, cfg.DataDir); err != nil {
 		return err
 	}
-	n.damaged = n.stores.aside
+	n.network.follow(n.raft, n.stores.Config)
+	n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
 	n.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
@@ -249,30 +249,30 @@ func (n *Node) openNetwork(ctx context.Context, hlog *raftLogger) error {
 // Otherwise it leaves them empty, and awaitInvitation decides. It reports whether this replica
 // remembers its promises, or never made any.
 func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
-	exists, err := raft.HasExistingState(n.stores.log, n.stores.stable, n.stores.snapshots)
+	exists, err := raft.HasExistingState(n.stores.Log, n.stores.Stable, n.stores.Snapshots)
 	if err != nil {
-		return false, fmt.Errorf("%w: read state: %w", ErrDamagedLog, err)
+		return false, fmt.Errorf("%w: read state: %w", storage.ErrDamagedLog, err)
 	}
 	if !exists {
-		if n.dir.initialized() {
-			return false, fmt.Errorf("%w: %s was in use and its stores are empty", ErrDamagedLog, n.dir.path)
+		if n.dir.Initialized() {
+			return false, fmt.Errorf("%w: %s was in use and its stores are empty", storage.ErrDamagedLog, n.dir.Path)
 		}
 		if n.cfg.Join || n.refill.Load() != nil {
 			return false, nil
 		}
 		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
-			number, failed := n.dir.number()
+			number, failed := n.dir.Number()
 			if failed != nil {
 				return false, failed
 			}
 			n.empty.Store(number)
 			return false, nil
 		}
-		if err = raft.BootstrapCluster(rc, n.stores.log, n.stores.stable, n.stores.snapshots, n.network, n.founders()); err != nil {
+		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, n.founders()); err != nil {
 			return false, fmt.Errorf("cluster: bootstrap: %w", err)
 		}
 	}
-	reach, err := n.stores.reach()
+	reach, err := n.stores.Reach()
 	if err != nil {
 		return false, err
 	}
@@ -280,7 +280,7 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		return !n.cfg.Join && n.refill.Load() == nil, nil
 	}
 	r := n.refill.Load()
-	return r == nil || !r.Forgot || r.Since != 0, n.dir.setInitialized()
+	return r == nil || !r.Forgot || r.Since != 0, n.dir.SetInitialized()
 }
 
 // start starts the goroutines that run beside Raft.
@@ -296,12 +296,12 @@ func (n *Node) start() {
 	n.spawn(n.commits.run)
 	n.spawn(n.commits.settle)
 	n.spawn(n.learnLineage)
-	n.spawn(func() { n.stores.watch.run(n.life, n.cfg.DiskHangLimit, n.diskHung) })
+	n.spawn(func() { n.stores.Writes.Run(n.life, n.cfg.DiskHangLimit, n.diskHung) })
 	n.spawn(n.watchDisk)
 	n.spawn(n.watchClock)
 	n.spawn(n.compareAddresses)
 	n.spawn(func() {
-		if err := n.stores.markLog(n.life, n.raft.CommitIndex); err != nil {
+		if err := n.stores.MarkLog(n.life, n.raft.CommitIndex); err != nil {
 			n.fatal(err)
 		}
 	})
@@ -314,7 +314,7 @@ func (n *Node) start() {
 		n.spawn(n.awaitInvitation)
 	}
 	n.spawn(n.prove)
-	n.spawn(func() { n.watchHome(n.life) })
+	n.spawn(func() { n.dir.Watch(n.life, n.fatal) })
 	n.spawn(func() {
 		if err := n.memory.keep(n.life, n.committed); err != nil {
 			n.fatal(err)
@@ -341,9 +341,9 @@ func (n *Node) learnLineage() {
 	for n.life.Err() == nil {
 		index := n.machine.AppliedIndex()
 		if lineage := n.machine.Position().Lineage; lineage != ([16]byte{}) {
-			err := errors.Join(n.dir.setInitialized(), n.dir.setLineage(lineage))
+			err := errors.Join(n.dir.SetInitialized(), n.dir.SetLineage(lineage))
 			if err == nil && n.cfg.Lineage != ([16]byte{}) && n.cfg.Lineage != lineage {
-				err = &ForeignError{
+				err = &storage.ForeignError{
 					Where: "state", What: "lineage",
 					Ours: hex.EncodeToString(n.cfg.Lineage[:]), Theirs: hex.EncodeToString(lineage[:]),
 				}
@@ -364,7 +364,7 @@ func (n *Node) lineage() [16]byte {
 	if l := n.machine.Position().Lineage; l != ([16]byte{}) {
 		return l
 	}
-	if l, err := n.dir.lineage(); err == nil && l != ([16]byte{}) {
+	if l, err := n.dir.Lineage(); err == nil && l != ([16]byte{}) {
 		return l
 	}
 	return n.cfg.Lineage
@@ -372,7 +372,7 @@ func (n *Node) lineage() [16]byte {
 
 // sawForeign notes that a peer refused this node's lineage. If a majority does, this directory
 // belongs to another history, and the process ends.
-func (n *Node) sawForeign(peer string, err *ForeignError) {
+func (n *Node) sawForeign(peer string, err *storage.ForeignError) {
 	n.mu.Lock()
 	n.foreign[peer] = true
 	count := len(n.foreign)
@@ -393,7 +393,7 @@ func (n *Node) version() uint32 { return n.cfg.Seams.Version }
 
 // fatal ends the process. If the data directory is gone, it names that as the cause, because most
 // writes fail then.
-func (n *Node) fatal(err error) { n.cfg.OnFatal(cmp.Or(n.dir.moved(), err)) }
+func (n *Node) fatal(err error) { n.cfg.OnFatal(cmp.Or(n.dir.Moved(), err)) }
 
 func (n *Node) closing() bool { return n.isClosing.Load() }
 
@@ -500,7 +500,7 @@ func (n *Node) release() error {
 		errs = append(errs, n.cfg.Listener.Close())
 	}
 	if n.stores != nil {
-		errs = append(errs, n.stores.close())
+		errs = append(errs, n.stores.Close())
 	}
-	return errors.Join(append(errs, n.dir.close())...)
+	return errors.Join(append(errs, n.dir.Close())...)
 }

@@ -13,13 +13,14 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // After a crash of the leader nothing acknowledged is lost, and an
 // unknown outcome is resolved by a retry with the same session and sequence.
 func TestFailoverLosesNothing(t *testing.T) {
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			g := newTCP(t, 3, func(c *Config) { c.LogStore = store })
 			g.leader()
@@ -545,7 +546,7 @@ func TestHungDiskEndsLeadership(t *testing.T) {
 		if l.node.raft.State() != raft.Leader {
 			t.Fatal("the test shows nothing: leadership went by itself")
 		}
-		var hung *DiskHungError
+		var hung *storage.DiskHungError
 		if err := <-l.fatals; !errors.As(err, &hung) {
 			t.Fatalf("fatal: %v", err)
 		}

@@ -8,15 +8,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/hashicorp/raft"
-	"pgregory.net/rapid"
-
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // A snapshot that cannot be restored is set aside (kept, named, counted), and the next is tried.
 func TestDamagedSnapshotIsSetAside(t *testing.T) {
-	g, r := single(t, StoreBoltDB)
+	g, r := single(t, storage.StoreBoltDB)
 	var ids []string
 	for i := range 2 {
 		meta, content, err := r.node.Checkpoint(t.Context())
@@ -63,60 +61,25 @@ func TestDamagedSnapshotIsSetAside(t *testing.T) {
 	}
 }
 
-// A record with any bit flipped is named and never read; one that was not passes as it is.
-func TestEveryFlippedBitOfARecordIsFound(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		inner := raft.NewInmemStore()
-		log := &summedLog{inner}
-		data := rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "data")
-		entry := &raft.Log{Index: rapid.Uint64Range(1, 1<<40).Draw(t, "index"), Term: rapid.Uint64().Draw(t, "term"), Type: raft.LogCommand, Data: data}
-		if err := log.StoreLogs([]*raft.Log{entry}); err != nil {
-			t.Fatal(err)
-		}
-		var got raft.Log
-		if err := log.GetLog(entry.Index, &got); err != nil || !bytes.Equal(got.Data, data) || got.Term != entry.Term || entry.Extensions != nil {
-			t.Fatalf("%+v, %v", got, err)
-		}
-		bad := got
-		bad.Data, bad.Extensions = bytes.Clone(got.Data), bytes.Clone(got.Extensions)
-		switch where := rapid.IntRange(0, 3).Draw(t, "where"); {
-		case where == 0:
-			bad.Term ^= 1 << rapid.IntRange(0, 63).Draw(t, "bit")
-		case where == 1:
-			bad.Type ^= 1
-		case where == 2 && len(data) > 0:
-			bad.Data[rapid.IntRange(0, len(data)-1).Draw(t, "at")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-		default:
-			bad.Extensions[rapid.IntRange(0, len(bad.Extensions)-1).Draw(t, "at")] ^= 1 << rapid.IntRange(0, 7).Draw(t, "bit")
-		}
-		if err := inner.StoreLog(&bad); err != nil {
-			t.Fatal(err)
-		}
-		if err := log.GetLog(entry.Index, &got); !errors.Is(err, ErrDamagedLog) {
-			t.Fatalf("%+v is read as %+v: %v", bad, got, err)
-		}
-	})
-}
-
 // An interrupted seed is begun again; a directory that holds a node's state is refused; until it is whole no node
 // starts on it.
 func TestSeed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	broken := errors.New("interrupted")
-	c := SeedConfig{Cluster: "holdfast", LogStore: StoreWAL, Lineage: [16]byte{5}, Index: 3, Term: 2, Peers: []Peer{{ID: "a", Addr: "127.0.0.1:1"}}}
-	if err := Seed(dir, c, func(io.Writer) error { return broken }); !errors.Is(err, broken) {
+	c := storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreWAL, Lineage: [16]byte{5}, Index: 3, Term: 2, Peers: []Peer{{ID: "a", Addr: "127.0.0.1:1"}}}
+	if err := storage.Seed(dir, c, func(io.Writer) error { return broken }); !errors.Is(err, broken) {
 		t.Fatal(err)
 	}
-	if _, err := OpenOffline(dir); !errors.Is(err, os.ErrNotExist) {
+	if _, err := storage.OpenOffline(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("half a directory opens: %v", err)
 	}
-	if err := Vacant(dir); err != nil { // whoever begins again asks before
+	if err := storage.Vacant(dir); err != nil { // whoever begins again asks before
 		t.Errorf("after an interrupted seed: %v", err)
 	}
-	if err := Seed(dir, c, func(w io.Writer) error { _, err := w.Write([]byte("state")); return err }); err != nil {
+	if err := storage.Seed(dir, c, func(w io.Writer) error { _, err := w.Write([]byte("state")); return err }); err != nil {
 		t.Fatal(err)
 	}
-	o, err := OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,13 +87,13 @@ func TestSeed(t *testing.T) {
 	if err != nil || len(list) != 1 || list[0].Index != 3 || list[0].Term != 2 || o.Lineage != c.Lineage || o.Vote().Term != 2 || o.NodeID != "" {
 		t.Errorf("%+v %+v, %v", o, list, err)
 	}
-	if _, err = OpenOffline(dir); !errors.Is(err, ErrLocked) {
+	if _, err = storage.OpenOffline(dir); !errors.Is(err, storage.ErrLocked) {
 		t.Errorf("opened twice: %v", err)
 	}
 	if err = o.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Seed(dir, c, func(io.Writer) error { return nil }); !errors.Is(err, ErrNotEmpty) {
+	if err := storage.Seed(dir, c, func(io.Writer) error { return nil }); !errors.Is(err, storage.ErrNotEmpty) {
 		t.Errorf("over what there is: %v", err)
 	}
 }

@@ -2,21 +2,16 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A replica whose stores are damaged sets all of them aside, and is from then on like an emptied one. It takes no Raft
@@ -26,10 +21,6 @@ import (
 // no replica leads, and nothing happens.
 
 const (
-	refillFile   = "REFILL"
-	refillPrefix = "refill-"
-	// maxRefills is how many times the stores are set aside before an operator has to look at the disk.
-	maxRefills = 3
 	// refillWait is how long the leader waits for one member to catch up before it
 	// looks at the others again.
 	refillWait = time.Minute
@@ -37,127 +28,22 @@ const (
 	refillBackoff = 5 * time.Second
 )
 
-// refillRecord is the content of the REFILL file. The file exists from before the stores are set aside, or from the
-// invitation, until the replica is filled and has back the vote that it had.
-type refillRecord struct {
-	Reason string `json:"reason"`
-	Aside  string `json:"aside,omitempty"` // where the stores are kept, within the directory
-	Moved  bool   `json:"moved"`           // all stores are there
-	Voter  bool   `json:"voter"`           // a leader has said that this replica's name has a vote
-	// Since is an index that was committed when the leader invited the replica. Configurations below it may be from
-	// before the vote was taken.
-	Since uint64 `json:"since,omitempty"`
-	// Forgot says that the stores are whole, but older than the replica's promises (testimony.go). It ends once the log
-	// holds the entries that were committed at Since.
-	Forgot bool `json:"forgot,omitempty"`
-}
-
-// refillRecord reads the file, nil if there is none. It completes a move of the stores that a crash interrupted. If the
-// file cannot be read, the stores may be incomplete, and are set aside.
-func (d *directory) refillRecord() (*refillRecord, error) {
-	if d == nil {
-		return nil, nil
-	}
-	raw, err := os.ReadFile(filepath.Join(d.path, refillFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	r := &refillRecord{}
-	if err == nil {
-		err = json.Unmarshal(raw, r)
-	}
-	if err != nil {
-		return d.setAside(fmt.Errorf("%s cannot be read: %w", refillFile, err))
-	}
-	if !r.Moved {
-		return r, d.moveStores(r)
-	}
-	return r, nil
-}
-
-func (d *directory) writeRefill(r *refillRecord) error {
-	raw, err := json.MarshalIndent(r, "", "  ")
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(d.path, refillFile), append(raw, '\n'), 0o600)
-	}
-	if err != nil {
-		return fmt.Errorf("cluster: write %s: %w", refillFile, err)
-	}
-	return nil
-}
-
-// endRefill removes the file.
-func (d *directory) endRefill() error {
-	if err := errors.Join(os.Remove(filepath.Join(d.path, refillFile)), durable.SyncDirectory(d.path)); err != nil {
-		return fmt.Errorf("cluster: remove %s: %w", refillFile, err)
-	}
-	return nil
-}
-
 // noteRefill writes the record, or removes it if r is nil. A node without a directory keeps it in the stable store.
-func (n *Node) noteRefill(r *refillRecord) error {
+func (n *Node) noteRefill(r *storage.RefillRecord) error {
 	switch {
 	case n.dir == nil:
 		return n.memory.noteRefill(r)
 	case r == nil:
-		return n.dir.endRefill()
+		return n.dir.EndRefill()
 	default:
-		return n.dir.writeRefill(r)
+		return n.dir.WriteRefill(r)
 	}
-}
-
-// setAside moves the stores to the damaged ones and keeps them there. After a crash on the way, the next start completes
-// the move.
-func (d *directory) setAside(reason error) (*refillRecord, error) {
-	kept := filepath.Join(d.path, damagedDir)
-	entries, err := os.ReadDir(kept)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cluster: set the stores aside: %w", err)
-	}
-	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), refillPrefix) })
-	if len(entries) >= maxRefills {
-		return nil, fmt.Errorf("%w; the stores were set aside %d times before: look at the disk, remove %s, and start again",
-			reason, len(entries), filepath.Join(kept, refillPrefix+"*"))
-	}
-	r := &refillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, len(entries)+1))}
-	if err = d.writeRefill(r); err != nil {
-		return nil, err
-	}
-	return r, d.moveStores(r)
-}
-
-func (d *directory) moveStores(r *refillRecord) error {
-	to := filepath.Join(d.path, r.Aside)
-	err := os.MkdirAll(to, 0o750)
-	for _, name := range seedFiles {
-		if err == nil {
-			if err = os.Rename(filepath.Join(d.path, name), filepath.Join(to, name)); errors.Is(err, fs.ErrNotExist) {
-				err = nil
-			}
-		}
-	}
-	if err = errors.Join(err, durable.SyncDirectory(to), durable.SyncDirectory(d.path)); err != nil {
-		return fmt.Errorf("cluster: set the stores aside: %w", err)
-	}
-	if err = d.forgetStores(); err != nil {
-		return err
-	}
-	r.Moved = true
-	return d.writeRefill(r)
-}
-
-// forgetStores notes that the directory is expected to hold no stores. It still belongs to its node and its lineage.
-func (d *directory) forgetStores() error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.record.Initialized, d.record.Number, d.record.Began = false, 0, nil
-	return d.write()
 }
 
 // refillable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
 // that this process may not use, is not damaged.
 func (n *Node) refillable(err error) bool {
-	if !errors.Is(err, ErrDamagedLog) && !errors.Is(err, ErrDamagedSnapshot) {
+	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
 		return false
 	}
 	for _, passing := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission} {
@@ -171,17 +57,17 @@ func (n *Node) refillable(err error) bool {
 // startOver sets the stores aside because of cause, and opens Raft with empty ones.
 func (n *Node) startOver(hlog *raftLogger, cause error) error {
 	if n.stores != nil {
-		err := n.stores.close()
+		err := n.stores.Close()
 		n.stores = nil
 		if err != nil {
 			return errors.Join(cause, err)
 		}
 	}
-	r, err := n.dir.setAside(cause)
+	r, err := n.dir.SetAside(cause)
 	if err != nil {
 		return err
 	}
-	aside := filepath.Join(n.dir.path, r.Aside)
+	aside := filepath.Join(n.dir.Path, r.Aside)
 	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
 	n.refill.Store(r)
 	if err = n.openRaft(hlog); err != nil {
@@ -193,7 +79,7 @@ func (n *Node) startOver(hlog *raftLogger, cause error) error {
 
 // forgot notes that the leader knows this replica, which holds nothing, as a voter.
 func (n *Node) forgot() error {
-	r := refillRecord{Reason: "empty, while its name has a vote", Moved: true}
+	r := storage.RefillRecord{Reason: "empty, while its name has a vote", Moved: true}
 	if known := n.refill.Load(); known != nil {
 		r = *known
 	}
@@ -212,7 +98,7 @@ func (n *Node) forgot() error {
 
 // enter lets this replica take part after a leader invited it. committed is the leader's commit index at that time.
 func (n *Node) enter(committed uint64) error {
-	r := refillRecord{Reason: "empty", Moved: true}
+	r := storage.RefillRecord{Reason: "empty", Moved: true}
 	if known := n.refill.Load(); known != nil {
 		r = *known
 	}
@@ -224,23 +110,6 @@ func (n *Node) enter(committed uint64) error {
 	n.empty.Store(0) // before the first entry: from then on no replica may count this one as empty
 	n.uninvited.Store(false)
 	return nil
-}
-
-// voteGate is Raft's stable store. Raft writes a vote there before it gives it, so an error prevents the vote.
-type voteGate struct {
-	raft.StableStore
-	dir     *directory
-	mayVote func() error
-}
-
-// SetUint64 implements raft.StableStore.
-func (g *voteGate) SetUint64(key []byte, value uint64) error {
-	if string(key) == string(keyVoteTerm) {
-		if err := errors.Join(g.mayVote(), g.dir.moved()); err != nil {
-			return err
-		}
-	}
-	return g.StableStore.SetUint64(key, value)
 }
 
 var errNotFilled = errors.New("cluster: a replica that is not filled yet gives no vote")
@@ -259,7 +128,7 @@ func (n *Node) mayVote() error {
 	case r.Forgot:
 		return errNotFilled
 	}
-	if reach, err := n.stores.reach(); err != nil || reach < r.Since {
+	if reach, err := n.stores.Reach(); err != nil || reach < r.Since {
 		return errors.Join(errNotFilled, err)
 	}
 	return nil
@@ -276,7 +145,7 @@ func (n *Node) regain() {
 		}
 		return
 	}
-	if r == nil || n.uninvited.Load() || n.machine.Position().Lineage == ([16]byte{}) || n.machine.AppliedIndex() < r.Since || n.configurationIndex() > n.raft.CommitIndex() {
+	if r == nil || n.uninvited.Load() || n.machine.Position().Lineage == ([16]byte{}) || n.machine.AppliedIndex() < r.Since || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
 	if s, member := n.servers()[n.cfg.NodeID]; !member || r.Voter && s.Suffrage != raft.Voter {
@@ -333,6 +202,3 @@ func (n *Node) refillMember(ctx context.Context, id string, suffrage raft.Server
 	}
 	return nil
 }
-
-// wantsVote reports whether the leader is to give a vote back.
-func (r *refillRecord) wantsVote() bool { return r != nil && r.Voter }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // damageSnapshots flips a bit in each snapshot of a replica that is down.
@@ -40,7 +41,7 @@ func damageSnapshots(t *testing.T, r *replica) {
 // damageRecord flips a bit in the newest record of the log of a replica that is down.
 func damageRecord(t *testing.T, r *replica) {
 	t.Helper()
-	o, err := OpenOffline(r.cfg.DataDir)
+	o, err := storage.OpenOffline(r.cfg.DataDir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	} {
 		f.more(t)
 		eventually(t, "a snapshot", func() bool {
-			list, err := victim.node.stores.snapshots.List()
+			list, err := victim.node.stores.Snapshots.List()
 			return err == nil && len(list) > 0
 		})
 		g.crash(victim)
@@ -129,7 +130,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	}
 	g.crash(victim)
 	damageRecord(t, victim)
-	if err := mustFail(t, g, victim); !errors.Is(err, ErrDamagedLog) || !strings.Contains(err.Error(), "look at the disk") {
+	if err := mustFail(t, g, victim); !errors.Is(err, storage.ErrDamagedLog) || !strings.Contains(err.Error(), "look at the disk") {
 		t.Errorf("damaged for the fourth time: %v", err)
 	}
 	f.stop()
@@ -209,11 +210,11 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	if _, err := wiped.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: holder.id, Term: 9}); status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("a replica that may have forgotten a vote confirms a term: %v", err)
 	}
-	first, err := holder.node.stores.log.FirstIndex()
+	first, err := holder.node.stores.Log.FirstIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := holder.node.stores.snapshots.List(); err != nil || first == 0 || before == 0 || holder.node.IsLeader() {
+	if _, err := holder.node.stores.Snapshots.List(); err != nil || first == 0 || before == 0 || holder.node.IsLeader() {
 		t.Errorf("the holder's log begins at %d (%v), it knew %d, leads %t", first, err, before, holder.node.IsLeader())
 	}
 }
@@ -258,7 +259,7 @@ func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return resp.GetInvited() && resp.GetStatus().GetCommitIndex() >= leader.node.configurationIndex()
+		return resp.GetInvited() && resp.GetStatus().GetCommitIndex() >= leader.node.stores.Config.Index()
 	}
 	eventually(t, "the invitation", func() bool { leader = g.leader(); return invited() })
 	for _, r := range g.replicas {
@@ -372,14 +373,14 @@ func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
 		waitLineage(t, r)
 	}
 	for _, c := range []struct {
-		record refillRecord
+		record storage.RefillRecord
 		ends   bool
 	}{
-		{refillRecord{Moved: true, Voter: true, Since: 1 << 40}, false},
-		{refillRecord{Moved: true, Since: 1 << 40}, false},
-		{refillRecord{Moved: true, Voter: true, Since: 1}, true},
+		{storage.RefillRecord{Moved: true, Voter: true, Since: 1 << 40}, false},
+		{storage.RefillRecord{Moved: true, Since: 1 << 40}, false},
+		{storage.RefillRecord{Moved: true, Voter: true, Since: 1}, true},
 	} {
-		if err := n.dir.writeRefill(&c.record); err != nil {
+		if err := n.dir.WriteRefill(&c.record); err != nil {
 			t.Fatal(err)
 		}
 		n.refill.Store(&c.record)
@@ -436,16 +437,16 @@ func TestWhatIsNotDamage(t *testing.T) {
 		seams Seams
 		want  bool
 	}{
-		{errors.Join(ErrDamagedLog, raft.ErrLogNotFound), peers, Seams{}, true},
-		{ErrDamagedSnapshot, peers, Seams{}, true},
-		{errors.Join(ErrDamagedLog, os.ErrPermission), peers, Seams{}, false},
-		{errors.Join(ErrDamagedLog, syscall.ENOSPC), peers, Seams{}, false},
+		{errors.Join(storage.ErrDamagedLog, raft.ErrLogNotFound), peers, Seams{}, true},
+		{storage.ErrDamagedSnapshot, peers, Seams{}, true},
+		{errors.Join(storage.ErrDamagedLog, os.ErrPermission), peers, Seams{}, false},
+		{errors.Join(storage.ErrDamagedLog, syscall.ENOSPC), peers, Seams{}, false},
 		{errors.New("in use"), peers, Seams{}, false},
-		{ErrDamagedLog, peers[:1], Seams{}, false}, // nobody fills it
-		{ErrDamagedLog, peers, Seams{LogStore: raft.NewInmemStore()}, false},
+		{storage.ErrDamagedLog, peers[:1], Seams{}, false}, // nobody fills it
+		{storage.ErrDamagedLog, peers, Seams{LogStore: raft.NewInmemStore()}, false},
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
-		n := &Node{cfg: cfg, dir: &directory{}, mux: &mux{}, book: newBook(cfg), machine: newLedger()}
+		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, book: newBook(cfg), machine: newLedger()}
 		if got := n.refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,22 +11,22 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// Beside Raft's stores, a directory keeps the members, and the numbers of the
-// directories with which its history began. So a replica that loses the stores still
-// knows which replicas to ask.
+// Beside Raft's stores, a directory keeps the members. So a replica that loses the stores still knows
+// which replicas to ask.
 
 // membersFile holds the members as they were last seen.
 const membersFile = "MEMBERS"
 
 // recall reads the members of the last run. A file that cannot be decoded counts as
 // absent: the replica then asks the peers that it was configured with.
-func (b *book) recall(d *directory) error {
+func (b *book) recall(d *storage.Directory) error {
 	if d == nil {
 		return nil
 	}
-	raw, err := os.ReadFile(filepath.Join(d.path, membersFile))
+	raw, err := os.ReadFile(filepath.Join(d.Path, membersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cluster: read %s: %w", membersFile, err)
 	}
@@ -48,7 +46,7 @@ func (n *Node) rememberMembers() {
 	}
 	raw, err := json.MarshalIndent(members, "", "  ")
 	if err == nil {
-		err = durable.WriteFile(filepath.Join(n.dir.path, membersFile), append(raw, '\n'), 0o600)
+		err = durable.WriteFile(filepath.Join(n.dir.Path, membersFile), append(raw, '\n'), 0o600)
 	}
 	if err == nil {
 		n.remembered, n.unnoted = members, false
@@ -56,43 +54,4 @@ func (n *Node) rememberMembers() {
 		n.unnoted = true
 		n.logger.Warn("members not noted", slog.Any("error", err))
 	}
-}
-
-// number returns the number that identifies the directory, and draws it at the first
-// call.
-func (d *directory) number() (uint64, error) {
-	var drawn [8]byte
-	_, _ = rand.Read(drawn[:])                      // never fails
-	number := binary.BigEndian.Uint64(drawn[:]) | 1 // 0 is for none
-	if d == nil {
-		return number, nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.record.Number == 0 {
-		d.record.Number = number
-		return number, d.write()
-	}
-	return d.record.Number, nil
-}
-
-// setBegan notes which directories were empty when this one's history began.
-func (d *directory) setBegan(numbers []uint64) error {
-	if d == nil {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.record.Began = slices.Clone(numbers)
-	return d.write()
-}
-
-// began returns what setBegan noted.
-func (d *directory) began() []uint64 {
-	if d == nil {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.record.Began
 }

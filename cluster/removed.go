@@ -22,7 +22,7 @@ var errNotMember = errors.New("cluster: this replica is no member there")
 func (n *Node) removed(ctx context.Context, id string) bool {
 	gone := func() bool {
 		_, member := n.servers()[id]
-		return !member && n.IsLeader() && n.configurationIndex() <= n.raft.CommitIndex()
+		return !member && n.IsLeader() && n.stores.Config.Index() <= n.raft.CommitIndex()
 	}
 	if !gone() {
 		return false

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -297,7 +298,7 @@ func (n *Node) takeRoot(p *peerv1.Root, from string) error {
 		return fmt.Errorf("cluster: %q may not state a root for %q", from, r.Node)
 	}
 	if ours := n.machine.Position().Lineage; ours != ([16]byte{}) && ours != r.Lineage {
-		return &ForeignError{
+		return &storage.ForeignError{
 			Where: "peer " + r.Node, What: "lineage",
 			Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(r.Lineage[:]),
 		}
@@ -421,9 +422,9 @@ func (n *Node) recordQuarantine(r Root, majority claim) {
 // ends the process.
 func (n *Node) quarantineSelf(r Root, majority claim) {
 	n.quarantined.Store(true)
-	q := &QuarantinedError{Batch: r.Batch, Root: hex.EncodeToString(r.Root[:]), Majority: hex.EncodeToString(majority.root[:])}
+	q := &storage.QuarantinedError{Batch: r.Batch, Root: hex.EncodeToString(r.Root[:]), Majority: hex.EncodeToString(majority.root[:])}
 	if n.dir != nil {
-		q.Dir = n.dir.path
+		q.Dir = n.dir.Path
 	}
 	n.logger.Error("this replica is in the minority", slog.Uint64("batch", r.Batch),
 		slog.String("root", q.Root), slog.String("majority", q.Majority))
@@ -434,7 +435,7 @@ func (n *Node) quarantineSelf(r Root, majority claim) {
 		}
 		cancel()
 	}
-	if err := n.dir.quarantine(q); err != nil {
+	if err := n.dir.Quarantine(q); err != nil {
 		n.logger.Error("quarantine not written", slog.Any("error", err))
 	}
 	n.fatal(q)

@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -74,7 +75,7 @@ func TestMinorityIsQuarantined(t *testing.T) {
 			}
 			bad[victim.id].Store(true)
 			seal(t, l)
-			var q *QuarantinedError
+			var q *storage.QuarantinedError
 			select {
 			case err := <-victim.fatals:
 				if !errors.As(err, &q) || q.Batch != 1 {

@@ -3,15 +3,12 @@ package cluster
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // snapshot takes one at a replica, behind n more transitions, and returns its directory.
@@ -33,7 +30,7 @@ func (g *group) snapshotAlone(t *testing.T, c *client, r *replica, n int) string
 	if err := r.node.raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	list, err := r.node.stores.snapshots.List()
+	list, err := r.node.stores.Snapshots.List()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +126,7 @@ func TestNoClaimOfASnapshotIsBelieved(t *testing.T) {
 
 // Where the log does not reach back to an older snapshot, the others fill the replica again.
 func TestAGapBehindADamagedSnapshotIsFilled(t *testing.T) {
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
 			g := newTCP(t, 3, func(c *Config) { c.LogStore, c.TrailingLogs = store, 8 })
@@ -148,53 +145,5 @@ func TestAGapBehindADamagedSnapshotIsFilled(t *testing.T) {
 			c.commit(t)
 			g.equal()
 		})
-	}
-}
-
-// A snapshot whose claims change on the disk while the replica runs is not sent to another one.
-func TestADamagedSnapshotIsNotOpened(t *testing.T) {
-	t.Parallel()
-	files, err := openSnapshotFiles(t.TempDir(), 1, hclog.NewNullLogger())
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, wire := raft.NewInmemTransport("")
-	members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a:1"}}}
-	sink, err := files.Create(1, 7, 3, members, 2, wire)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err = sink.Write([]byte("state")); err != nil {
-		t.Fatal(err)
-	}
-	if err = sink.Close(); err != nil {
-		t.Fatal(err)
-	}
-	meta, content, err := files.Open(sink.ID())
-	if err != nil || meta.Index != 7 || !slices.Equal(meta.Configuration.Servers, members.Servers) {
-		t.Fatalf("%+v, %v", meta, err)
-	}
-	if err = content.Close(); err != nil {
-		t.Fatal(err)
-	}
-	rewrite(t, filepath.Join(files.path, sink.ID()), func(c map[string]any) { firstServer(c)["ID"] = "b" })
-	if _, _, err = files.Open(sink.ID()); !errors.Is(err, ErrDamagedSnapshot) {
-		t.Errorf("it opens: %v", err)
-	}
-}
-
-// A snapshot that Raft was given has an index at which the log has no entry. Any other index that a log holds was applied.
-func TestARestoredSnapshotIsKnownByItsGap(t *testing.T) {
-	log := raft.NewInmemStore()
-	for _, index := range []uint64{1, 2, 3, 5, 6} {
-		if err := log.StoreLog(&raft.Log{Index: index}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	files := &snapshotFiles{log: log}
-	for index, want := range map[uint64]bool{3: false, 4: true, 5: false, 12: false} {
-		if got := files.restored(index); got != want {
-			t.Errorf("index %d: restored %v, want %v", index, got, want)
-		}
 	}
 }

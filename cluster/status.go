@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
@@ -38,7 +39,7 @@ type Status struct {
 	AppliedIndex uint64
 	SinceLeader  time.Duration // since the last contact with a leader, 0 on the leader
 	LastWrite    time.Duration // of the last write to the log
-	Disk         Disk
+	Disk         storage.Disk
 	NoRoom       string        // why no transitions are taken here for want of room on this disk or others; empty if they are
 	Stalled      time.Duration // how long this leader has committed none of the waiting entries
 	Clock        Clock
@@ -56,11 +57,11 @@ func (n *Node) Status() Status {
 	s := Status{
 		NodeID: n.cfg.NodeID, State: n.raft.State().String(), Accepting: n.accepting(), Term: n.raft.CurrentTerm(),
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.machine.AppliedIndex(),
-		LastWrite:   time.Duration(n.stores.watch.lastUs.Load()) * time.Microsecond,
+		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
 		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(), Position: n.machine.Position(),
 	}
 	s.Memory = n.memoryProblem()
-	s.Disk, s.Stalled = n.disk.status(), time.Duration(n.stalledFor.Load())
+	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.stalledFor.Load())
 	s.Disk.SlowestWrite = time.Duration(n.slowestUs.Load()) * time.Microsecond
 	if e := n.room(); e != nil {
 		s.NoRoom = e.Reason

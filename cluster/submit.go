@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -400,7 +401,7 @@ func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 	if !n.accepting() {
 		return nil, n.refusal()
 	}
-	if e := n.room(); e != nil && (t == command.TypeSessionOpen || n.disk.status().full) {
+	if e := n.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
 		return nil, e // the duties' small commands still have room until the floor
 	}
 	return n.propose(ctx, t, body)
@@ -451,7 +452,7 @@ func (n *Node) classify(err error) error {
 		return errors.Join(n.notLeader(), fmt.Errorf("%w: %w", ErrNotApplied, err))
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the log does not take more"}
-	case errors.Is(err, raft.ErrAbortedByRestore), errors.Is(err, ErrDiskFull):
+	case errors.Is(err, raft.ErrAbortedByRestore), errors.Is(err, storage.ErrDiskFull):
 		return fmt.Errorf("%w: %w", ErrNotApplied, err)
 	default:
 		return &UnknownOutcomeError{Cause: err}

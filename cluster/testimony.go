@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // testimony says whether the other replicas can rely on this node's promises.
@@ -36,17 +37,15 @@ var errUnproven = errors.New("cluster: this replica has not asked the others yet
 // bearWitness puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores are
 // known to be whole.
 func (n *Node) bearWitness() (err error) {
-	if n.memory, err = openMemory(n.stores.stable); err != nil {
+	if n.memory, err = openMemory(n.stores.Stable); err != nil {
 		return err
 	}
 	if n.dir == nil {
 		n.refill.Store(n.memory.refill())
 	}
 	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.mayVote, mayFollow: n.mayFollow})
-	n.stores.stable = &voteGate{StableStore: n.stores.stable, dir: n.dir, mayVote: n.mayVote}
-	n.stores.log = &keptLog{LogStore: n.stores.log, node: n}
-	n.stores.snapshots = &homeSnapshots{SnapshotStore: n.stores.snapshots, dir: n.dir}
-	return n.dir.settle()
+	n.stores.Log = &keptLog{LogStore: n.stores.Log, node: n}
+	return n.stores.Gate(n.dir, n.mayVote)
 }
 
 // standsAside reports whether this replica takes no Raft message.
@@ -155,11 +154,7 @@ func (n *Node) forgotten(p *peerv1.Promise) string {
 		return fmt.Sprintf("run %d of this replica up to record %d, but its directory does not: it is an older copy, or another process runs on a copy", p.GetRuns(), p.GetRun().GetBeats())
 	}
 	for {
-		term, last := n.raft.CurrentTerm(), n.raft.LastIndex()
-		voted, err := n.stores.stable.GetUint64(keyVoteTerm)
-		if err != nil {
-			voted = 0 // stores answer "not found" with errors of their own
-		}
+		term, last, voted := n.raft.CurrentTerm(), n.raft.LastIndex(), n.stores.VotedIn()
 		switch {
 		case n.raft.CurrentTerm() != term:
 			continue
@@ -179,7 +174,7 @@ func (n *Node) disown(reason string) {
 	if !n.uninvited.CompareAndSwap(false, true) {
 		return
 	}
-	r := refillRecord{}
+	r := storage.RefillRecord{}
 	if known := n.refill.Load(); known != nil {
 		r = *known
 	}

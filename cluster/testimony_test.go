@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
@@ -106,7 +107,7 @@ func (g *group) knownTo(t *testing.T, r *replica, others ...*replica) {
 	for _, o := range others {
 		eventually(t, o.id+" to note the run of "+r.id, func() bool {
 			noted, b := &peerv1.Memory{}, r.node.memory.biography()
-			raw, err := o.node.stores.stable.Get(memoryKey)
+			raw, err := o.node.stores.Stable.Get(memoryKey)
 			return err == nil && proto.Unmarshal(raw, noted) == nil && noted.GetOthers()[r.id].GetRun().GetId() == b.GetLatest()[len(b.GetLatest())-1].GetId()
 		})
 	}
@@ -114,8 +115,8 @@ func (g *group) knownTo(t *testing.T, r *replica, others ...*replica) {
 
 // logStores are the settings that choose each log store.
 var logStores = map[string]func(*Config){
-	StoreBoltDB: func(c *Config) { c.LogStore = StoreBoltDB },
-	StoreWAL:    func(c *Config) { c.LogStore = StoreWAL },
+	storage.StoreBoltDB: func(c *Config) { c.LogStore = storage.StoreBoltDB },
+	storage.StoreWAL:    func(c *Config) { c.LogStore = storage.StoreWAL },
 }
 
 // Rule: invariant 6: a member whose disk comes back from an older copy elects nobody together with members that were away
@@ -210,12 +211,12 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 		for _, r := range victims {
 			forgets(t, r)
 		}
-		last, err := honest.node.stores.reach()
+		last, err := honest.node.stores.Reach()
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * honest.cfg.HeartbeatTimeout) // two elections could have been held
-		if now, err := honest.node.stores.reach(); err != nil || now < last {
+		if now, err := honest.node.stores.Reach(); err != nil || now < last {
 			t.Errorf("the honest one's log ended at %d and ends at %d, %v", last, now, err)
 		}
 		if slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.node.IsLeader() }) {
@@ -317,15 +318,15 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 				if err := change(victim.cfg.DataDir, filepath.Join(t.TempDir(), "away")); err != nil {
 					t.Fatal(err)
 				}
-				if err := victim.node.stores.stable.SetUint64([]byte("LastVoteTerm"), 1<<40); !errors.As(err, new(*MovedError)) {
+				if err := victim.node.stores.Stable.SetUint64([]byte("LastVoteTerm"), 1<<40); !errors.As(err, new(*storage.MovedError)) {
 					t.Errorf("%s: a vote is given: %v", name, err)
 				}
-				if _, err := victim.node.stores.snapshots.Create(1, 1, 1, victim.node.founders(), 1, victim.node.network); !errors.As(err, new(*MovedError)) {
+				if _, err := victim.node.stores.Snapshots.Create(1, 1, 1, victim.node.founders(), 1, victim.node.network); !errors.As(err, new(*storage.MovedError)) {
 					t.Errorf("%s: a snapshot is made: %v", name, err)
 				}
 				select {
 				case err := <-victim.fatals:
-					if !errors.As(err, new(*MovedError)) {
+					if !errors.As(err, new(*storage.MovedError)) {
 						t.Errorf("%s: it ended with %v", name, err)
 					}
 				case <-time.After(time.Minute):

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Every Raft message passes a transport, in both directions. It changes four things that hashicorp/raft does.
@@ -30,8 +32,8 @@ type transport struct {
 	Wire
 	incoming chan raft.RPC // for Raft's main goroutine
 	node     atomic.Pointer[follower]
-	terms    termFence
-	keep     keeper
+	terms    storage.TermFence
+	keep     storage.Keeper
 	witness  atomic.Pointer[witness]
 	full     int // entries in a full request
 	done     chan struct{}
@@ -41,13 +43,12 @@ type transport struct {
 // follower answers a transport's questions about its replica.
 type follower struct {
 	in        func(term uint64) bool // whether it follows in a term
-	snapshots *configWatch
+	snapshots *storage.ConfigWatch
 }
 
 // follow is called when Raft has started. Before, nothing takes the fast path.
-func (t *transport) follow(r *raft.Raft, snapshots *configWatch) {
+func (t *transport) follow(r *raft.Raft, snapshots *storage.ConfigWatch) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
-	snapshots.raft.Store(r)
 	t.node.Store(&follower{in, snapshots})
 }
 
@@ -109,8 +110,8 @@ func (t *transport) continuesSnapshot(q *raft.AppendEntriesRequest) bool {
 	if n == nil || q.PrevLogEntry == 0 {
 		return false
 	}
-	end := n.snapshots.restored()
-	return end != nil && *end == logPoint{q.PrevLogEntry, q.PrevLogTerm}
+	end := n.snapshots.Restored()
+	return end != nil && *end == storage.LogPoint{Index: q.PrevLogEntry, Term: q.PrevLogTerm}
 }
 
 // compared is the last index at which a follower that accepts the request has the leader's log.
@@ -128,10 +129,10 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 // pass lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
 func (t *transport) pass(rpc raft.RPC, handle func(raft.RPC)) bool {
 	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
-	if !ok || t.refused() != nil || !t.terms.enter(beat.Term) {
+	if !ok || t.refused() != nil || !t.terms.Enter(beat.Term) {
 		return false
 	}
-	defer t.terms.leave()
+	defer t.terms.Leave()
 	if n := t.node.Load(); n == nil || !n.in(beat.Term) {
 		return false
 	}
@@ -143,7 +144,7 @@ func (t *transport) pass(rpc raft.RPC, handle func(raft.RPC)) bool {
 // more in.
 func (t *transport) Close() error {
 	err := t.Wire.Close()
-	t.terms.close()
+	t.terms.Close()
 	t.once.Do(func() { close(t.done) })
 	return err //nolint:wrapcheck // Raft's own
 }
@@ -172,8 +173,8 @@ func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	if err := t.refused(); err != nil {
 		return err
 	}
-	t.keep.begin(id, q.LastLogIndex)
-	defer t.keep.end(id)
+	t.keep.Begin(id, q.LastLogIndex)
+	defer t.keep.End(id)
 	return t.Wire.InstallSnapshot(id, target, q, p, data) //nolint:wrapcheck // Raft's own
 }
 
@@ -245,46 +246,4 @@ func (d *drainedPipeline) drain() {
 			return
 		}
 	}
-}
-
-// termFence keeps heartbeats off the fast path while Raft's term changes.
-//
-// Raft handles a heartbeat in the goroutine of its connection, beside the main goroutine. A heartbeat of another term, or one
-// that meets a candidate, sets term and state from there: a term that was raised for a vote goes back, and a candidate leads
-// in a term that another replica won (hashicorp/raft #695). So the fence admits heartbeats of the newest term alone, and a
-// new term waits until those that were admitted before are done.
-type termFence struct {
-	mu     sync.RWMutex  // held for reading while a heartbeat is on the fast path
-	newest atomic.Uint64 // term that Raft last wrote, or is writing; changed under mu
-	closed bool          // guarded by mu
-}
-
-// enter reports whether a heartbeat may go on. The caller calls leave if it may.
-func (f *termFence) enter(term uint64) bool {
-	f.mu.RLock()
-	if f.closed || f.newest.Load() != term {
-		f.mu.RUnlock()
-		return false
-	}
-	return true
-}
-
-func (f *termFence) leave() { f.mu.RUnlock() }
-
-// raise begins a new term. It reports false if the term is the newest already: then nothing changes, and a heartbeat on the
-// fast path may be the caller.
-func (f *termFence) raise(term uint64) bool {
-	if f.newest.Load() == term {
-		return false
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.newest.Store(term)
-	return true
-}
-
-func (f *termFence) close() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.closed = true
 }

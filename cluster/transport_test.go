@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A sender does not hang in a pipeline whose answers nobody reads any more: Raft's reader goes at the first answer that is
@@ -74,8 +76,8 @@ func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := newTransport(inner, 1)
-	server.node.Store(&follower{in: func(uint64) bool { return true }, snapshots: &configWatch{}})
-	server.terms.raise(1)
+	server.node.Store(&follower{in: func(uint64) bool { return true }, snapshots: &storage.ConfigWatch{}})
+	server.terms.Raise(1)
 	entered, leave := make(chan struct{}), make(chan struct{})
 	server.SetHeartbeatHandler(func(rpc raft.RPC) {
 		entered <- struct{}{}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -35,7 +36,7 @@ func play(t *testing.T, r, to *replica) *actor {
 		t.Fatal(err)
 	}
 	id := &identity{
-		node: r.id, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }, foreign: func(string, *ForeignError) {},
+		node: r.id, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }, foreign: func(string, *storage.ForeignError) {},
 		member: func(string) bool { return true }, at: func(string) (string, bool) { return "", false }, uninvited: func() bool { return false },
 	}
 	m := newMux(l, id, func(string, error) {})
@@ -76,13 +77,13 @@ func (a *actor) until(call func() error) {
 }
 
 // append sends n entries of a term behind prev, and a commit index.
-func (a *actor) append(term uint64, prev logPoint, n int, commit uint64) bool {
+func (a *actor) append(term uint64, prev storage.LogPoint, n int, commit uint64) bool {
 	a.t.Helper()
 	q := &raft.AppendEntriesRequest{
-		RPCHeader: a.header(), Term: term, PrevLogEntry: prev.index, PrevLogTerm: prev.term, LeaderCommitIndex: commit,
+		RPCHeader: a.header(), Term: term, PrevLogEntry: prev.Index, PrevLogTerm: prev.Term, LeaderCommitIndex: commit,
 	}
 	for i := range uint64(n) {
-		q.Entries = append(q.Entries, &raft.Log{Index: prev.index + 1 + i, Term: term, Type: raft.LogNoop})
+		q.Entries = append(q.Entries, &raft.Log{Index: prev.Index + 1 + i, Term: term, Type: raft.LogNoop})
 	}
 	var p raft.AppendEntriesResponse
 	a.until(func() error {
@@ -93,10 +94,10 @@ func (a *actor) append(term uint64, prev logPoint, n int, commit uint64) bool {
 }
 
 // vote asks for a vote, with a log that ends at last.
-func (a *actor) vote(term uint64, last logPoint) bool {
+func (a *actor) vote(term uint64, last storage.LogPoint) bool {
 	a.t.Helper()
 	q := &raft.RequestVoteRequest{
-		RPCHeader: a.header(), Term: term, LastLogIndex: last.index, LastLogTerm: last.term, LeadershipTransfer: true,
+		RPCHeader: a.header(), Term: term, LastLogIndex: last.Index, LastLogTerm: last.Term, LeadershipTransfer: true,
 	}
 	var p raft.RequestVoteResponse
 	a.until(func() error {
@@ -107,7 +108,7 @@ func (a *actor) vote(term uint64, last logPoint) bool {
 }
 
 // alone leaves one replica of three running and gives the names of the others to actors. It returns the end of its log.
-func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor, end logPoint) {
+func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor, end storage.LogPoint) {
 	t.Helper()
 	g = newTCP(t, 3, func(cfg *Config) {
 		cfg.HeartbeatTimeout = 20 * time.Second // it stands for no election by itself
@@ -133,10 +134,10 @@ func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor,
 	b, c = play(t, g.replicas[1], r), play(t, g.replicas[2], r)
 	var last raft.Log
 	index := r.node.raft.LastIndex()
-	if err := r.node.stores.log.GetLog(index, &last); err != nil {
+	if err := r.node.stores.Log.GetLog(index, &last); err != nil {
 		t.Fatal(err)
 	}
-	return g, r, b, c, logPoint{index, last.Term}
+	return g, r, b, c, storage.LogPoint{Index: index, Term: last.Term}
 }
 
 // Invariant 6: a former leader that returns applies nothing that was never committed, whatever commit index the leader names.
@@ -144,21 +145,21 @@ func TestAFollowerCommitsOnlyWhatWasCompared(t *testing.T) {
 	t.Parallel()
 	_, r, b, c, end := alone(t, nil)
 	term := r.node.raft.CurrentTerm() + 1
-	if !b.append(term, end, 3, end.index) {
+	if !b.append(term, end, 3, end.Index) {
 		t.Fatal("three entries of a leader are refused")
 	}
 	// Another leader has committed three others in their place, and has compared none of them yet.
-	if !c.append(term+1, end, 0, end.index+3) {
+	if !c.append(term+1, end, 0, end.Index+3) {
 		t.Fatal("a request without entries is refused")
 	}
-	if got := r.node.raft.CommitIndex(); got != end.index {
-		t.Errorf("committed up to %d, the leader's message compared the log up to %d", got, end.index)
+	if got := r.node.raft.CommitIndex(); got != end.Index {
+		t.Errorf("committed up to %d, the leader's message compared the log up to %d", got, end.Index)
 	}
-	if !c.append(term+1, end, 3, end.index+3) {
+	if !c.append(term+1, end, 3, end.Index+3) {
 		t.Fatal("the leader's own entries are refused")
 	}
-	if got := r.node.raft.CommitIndex(); got != end.index+3 {
-		t.Errorf("committed up to %d, want %d", got, end.index+3)
+	if got := r.node.raft.CommitIndex(); got != end.Index+3 {
+		t.Errorf("committed up to %d, want %d", got, end.Index+3)
 	}
 }
 
@@ -244,7 +245,7 @@ func TestAHeartbeatTakesNoTermBack(t *testing.T) {
 	term := r.node.raft.CurrentTerm() + 5
 	slow.arm(term)
 	var wg sync.WaitGroup
-	wg.Go(func() { b.append(term, logPoint{}, 0, 0) }) // a heartbeat
+	wg.Go(func() { b.append(term, storage.LogPoint{}, 0, 0) }) // a heartbeat
 	<-slow.begun
 	voted := make(chan bool, 1)
 	wg.Go(func() { voted <- c.vote(term+1, end) })
@@ -276,13 +277,13 @@ func TestHeartbeatsPassABusyReplica(t *testing.T) {
 	release := sync.OnceFunc(func() { close(busy) })
 	t.Cleanup(release)
 	term := r.node.raft.CurrentTerm() + 1
-	if !b.append(term, logPoint{}, 0, 0) {
+	if !b.append(term, storage.LogPoint{}, 0, 0) {
 		t.Fatal("the first heartbeat of a term is refused")
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { b.append(term, end, 7, 0) })
 	<-begun
-	if !b.append(term, logPoint{}, 0, 0) {
+	if !b.append(term, storage.LogPoint{}, 0, 0) {
 		t.Error("a heartbeat is refused while the log is written")
 	}
 	release()
@@ -309,7 +310,7 @@ func (l *heldLog) StoreLogs(entries []*raft.Log) error {
 // A follower that took entries which were never committed, and then a snapshot that ends among them, goes on with its leader,
 // and keeps none of them.
 func TestASnapshotWithinAnUncommittedEnd(t *testing.T) {
-	for _, store := range []string{StoreBoltDB, StoreWAL} {
+	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
 			g, r, b, c, end := alone(t, func(cfg *Config) { cfg.LogStore = store })
@@ -318,28 +319,28 @@ func TestASnapshotWithinAnUncommittedEnd(t *testing.T) {
 				t.Fatal("the entries of a leader are refused")
 			}
 			state := read(r.ledger, func(s *ledgerState) ledgerState { return *s })
-			snapshot := logPoint{end.index + 3, term + 1}
-			state.Index = snapshot.index
+			snapshot := storage.LogPoint{Index: end.Index + 3, Term: term + 1}
+			state.Index = snapshot.Index
 			var content bytes.Buffer
 			if err := gob.NewEncoder(&content).Encode(state); err != nil {
 				t.Fatal(err)
 			}
 			var p raft.InstallSnapshotResponse
 			err := c.InstallSnapshot("a", raft.ServerAddress(r.cfg.Bind), &raft.InstallSnapshotRequest{
-				RPCHeader: c.header(), SnapshotVersion: 1, Term: term + 1, LastLogIndex: snapshot.index, LastLogTerm: snapshot.term,
+				RPCHeader: c.header(), SnapshotVersion: 1, Term: term + 1, LastLogIndex: snapshot.Index, LastLogTerm: snapshot.Term,
 				Size: int64(content.Len()), Configuration: raft.EncodeConfiguration(r.node.raft.GetConfiguration().Configuration()), ConfigurationIndex: 1,
 			}, &p, bytes.NewReader(content.Bytes()))
 			if err != nil || !p.Success {
 				t.Fatalf("the snapshot is not installed: %v", err)
 			}
-			if !c.append(term+1, snapshot, 1, snapshot.index+1) {
+			if !c.append(term+1, snapshot, 1, snapshot.Index+1) {
 				t.Error("the entry behind the snapshot is refused")
 			}
-			if first, err := r.node.stores.log.FirstIndex(); err != nil || first != snapshot.index+1 {
+			if first, err := r.node.stores.Log.FirstIndex(); err != nil || first != snapshot.Index+1 {
 				t.Errorf("the log begins at %d (%v): entries that were never committed are still there", first, err)
 			}
 			g.restart(r)
-			if !c.append(term+1, logPoint{snapshot.index + 1, term + 1}, 1, 0) {
+			if !c.append(term+1, storage.LogPoint{Index: snapshot.Index + 1, Term: term + 1}, 1, 0) {
 				t.Error("the next entry is refused after a restart")
 			}
 		})
@@ -366,7 +367,7 @@ func TestAFullDiskAtAConflict(t *testing.T) {
 		next := g.leader(old)
 		c.commit(t)
 		vs[old.id].free.Store(0)
-		old.node.disk.look()
+		old.node.disk.Look()
 		for _, o := range g.followers(old) {
 			g.net.separate(old.id, o.id, false)
 		}

@@ -52,7 +52,7 @@ func (t *transport) led(q *raft.AppendEntriesRequest) {
 
 // confirmed notes that a member has the log up to the end of a request.
 func (t *transport) confirmed(id raft.ServerID, q *raft.AppendEntriesRequest) {
-	t.keep.confirmed(id, q, t.full)
+	t.keep.Confirmed(id, q, t.full)
 	if w := t.witness.Load(); w != nil {
 		w.memory.holds(string(id), q.Term, compared(q))
 	}

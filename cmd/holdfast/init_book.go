@@ -1,7 +1,5 @@
 package main
 
-// Init ends successfully only when the book is on every replica's disk, in the archive and on L1, under one root.
-
 import (
 	"context"
 	"errors"
@@ -10,12 +8,14 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
+
+// Init ends successfully only when the book is on every replica's disk, in the archive and on L1, under one root.
 
 // beginning is the book that a cluster begins with. It is nil if the cluster begins empty.
 type beginning struct {
@@ -29,7 +29,7 @@ func (a *app) readBeginning(f *initFlags, dir string, report *initReport) (*begi
 		return nil, nil
 	}
 	for i := range f.replicas {
-		if err := cluster.Vacant(f.dataPath(dir, i)); err != nil {
+		if err := storage.Vacant(f.dataPath(dir, i)); err != nil {
 			return nil, &exitError{exitUsage, fmt.Errorf("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)}
 		}
 	}
@@ -98,7 +98,7 @@ func (b *beginning) write(ctx context.Context, base *config.Config, dataDirs []s
 	seed := seedConfig(base)
 	seed.Lineage, seed.Index, seed.Term = genesis.Lineage, 1, 1
 	for _, dir := range dataDirs {
-		if err = cluster.Seed(dir, seed, func(w io.Writer) error { return b.state.WriteGenesis(w, genesis) }); err != nil {
+		if err = storage.Seed(dir, seed, func(w io.Writer) error { return b.state.WriteGenesis(w, genesis) }); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,5 @@
 package main
 
-// These commands read the directory of a stopped replica, or a file, and change nothing.
-
 import (
 	"bufio"
 	"encoding/hex"
@@ -13,10 +11,12 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
+
+// These commands read the directory of a stopped replica, or a file, and change nothing.
 
 func newSnapshot(a *app) *cobra.Command {
 	return group("snapshot", "Inspect or verify the snapshots of a stopped replica, or a file", newSnapshotInspect(a), newSnapshotVerify(a))
@@ -75,7 +75,7 @@ func (f *snapshotFlags) each(look func(io.Reader) (fsm.SnapshotSummary, error)) 
 		add(f.file, 0, in, nil)
 		return docs, damaged, nil
 	}
-	o, err := cluster.OpenOffline(f.dir)
+	o, err := storage.OpenOffline(f.dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -187,7 +187,7 @@ func recordKind(l *raft.Log) (string, error) {
 
 // readLog reads every record from one index to another. With entries it also lists them.
 func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error) {
-	o, err := cluster.OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -294,10 +294,10 @@ configuration names raft.log_store, change it there as well.`,
 			if dir == "" {
 				return usage("--data-dir must name the data directory of a stopped replica")
 			}
-			if to != cluster.StoreWAL && to != cluster.StoreBoltDB {
+			if to != storage.StoreWAL && to != storage.StoreBoltDB {
 				return usage("--to is %q; must be wal or boltdb", to)
 			}
-			if err := cluster.MoveLog(dir, to); err != nil {
+			if err := storage.MoveLog(dir, to); err != nil {
 				return recoveryError(err)
 			}
 			doc, err := readLog(dir, 0, 0, false)
@@ -308,6 +308,6 @@ configuration names raft.log_store, change it there as well.`,
 		},
 	}
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a stopped replica")
-	c.Flags().StringVar(&to, "to", cluster.StoreWAL, "wal or boltdb")
+	c.Flags().StringVar(&to, "to", storage.StoreWAL, "wal or boltdb")
 	return c
 }

@@ -1,8 +1,5 @@
 package main
 
-// A recovery that may lose data needs the operator's consent, after the plan has named the possible loss. No recovery
-// overwrites existing files.
-
 import (
 	"context"
 	"encoding/hex"
@@ -17,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -25,6 +23,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
+
+// A recovery that may lose data needs the operator's consent, after the plan has named the possible loss. No recovery
+// overwrites existing files.
 
 const recoverHelp = `First look at the plan: --dry-run prints the sources of the state, how much has to be
 read, how long that takes, and which data cannot be recovered. If a recovery is
@@ -129,8 +130,8 @@ func machineConfig() fsm.Config {
 	return fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take}
 }
 
-func seedConfig(cfg *config.Config) cluster.SeedConfig {
-	c := cluster.SeedConfig{Cluster: cfg.Node.Cluster, LogStore: cfg.Raft.LogStore}
+func seedConfig(cfg *config.Config) storage.SeedConfig {
+	c := storage.SeedConfig{Cluster: cfg.Node.Cluster, LogStore: cfg.Raft.LogStore}
 	for _, p := range cfg.Raft.Peers {
 		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
 	}
@@ -220,9 +221,9 @@ func recoveryError(err error) error {
 	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, recovery.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
 		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, recovery.ErrNoBook):
 		return &exitError{exitNotFound, err}
-	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged), errors.Is(err, cluster.ErrDamagedLog), errors.Is(err, cluster.ErrDamagedSnapshot):
+	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged), errors.Is(err, storage.ErrDamagedLog), errors.Is(err, storage.ErrDamagedSnapshot):
 		return &exitError{exitInconsistent, err}
-	case errors.Is(err, recovery.ErrTarget), errors.Is(err, cluster.ErrNotEmpty):
+	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty):
 		return &exitError{exitUsage, err}
 	}
 	return err

@@ -34,38 +34,38 @@ var mutants = []mutant{
 		"q.LeaderCommitIndex = last": "",
 	}},
 	{"every heartbeat takes the fast path", "transport.go", map[string]string{
-		" || !t.terms.enter(beat.Term)": "",
-		"defer t.terms.leave()":         "_ = beat",
+		" || !t.terms.Enter(beat.Term)": "",
+		"defer t.terms.Leave()":         "_ = beat",
 		" || !n.in(beat.Term)":          "",
 	}},
-	{"a vote is written term first, and repeated after a start", "failstop.go", map[string]string{
+	{"a vote is written term first, and repeated after a start", "storage/votes.go", map[string]string{
 		"p.held = value\n\t\treturn nil": "p.held = value",
 		"return nobody, nil":             "",
 	}},
-	{"a log that cannot rotate does not end the process", "failstop.go", map[string]string{
+	{"a log that cannot rotate does not end the process", "storage/failstop.go", map[string]string{
 		`"github.com/hashicorp/raft"`:                 `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
 		"noRoom(err) && l.transactional && !l.cut &&": "errors.Is(err, raftwal.ErrSealed) || noRoom(err) && l.transactional && !l.cut &&",
 	}},
-	{"the log's end is deleted without room for its replacement", "disklog.go", map[string]string{
+	{"the log's end is deleted without room for its replacement", "storage/disklog.go", map[string]string{
 		"err = l.guard.take(0)": "",
 		" && !l.replacing":      "",
 	}},
-	{"`meta.json` is believed", "snapshotfiles.go", map[string]string{
+	{"`meta.json` is believed", "storage/snapshotfiles.go", map[string]string{
 		"(summed bool, err error) {": "(summed bool, err error) { return true, nil",
 	}},
-	{"a write that fails after it took effect does not end the process", "failstop.go", map[string]string{
+	{"a write that fails after it took effect does not end the process", "storage/failstop.go", map[string]string{
 		"noRoom(err) && l.transactional && !l.cut &&": "!l.endsBefore(entries[0].Index) || noRoom(err) && l.transactional && !l.cut &&",
 	}},
 	{"a silent connection is not replaced", "peers.go", map[string]string{
 		"if silent {": "if silent && false {",
 	}},
-	{"no entries are kept for a member that restores", "disklog.go", map[string]string{
+	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
 		"last = l.keep.before(last)": "",
 	}},
 	{"a replica ignores what the others remember of it", "testimony.go", map[string]string{
 		`n.disown(by + " remembers " + forgotten)`: "",
 	}},
-	{"a node does not look at its directory", "home.go", map[string]string{
+	{"a node does not look at its directory", "storage/home.go", map[string]string{
 		"return &MovedError{Path: path}": "",
 	}},
 	{"Raft's own transfer is used", "transfer.go", map[string]string{
@@ -124,7 +124,7 @@ func (m mutant) hunt(t *testing.T) (seed uint64, finding string) {
 	t.Helper()
 	dir := t.TempDir()
 	path, text := m.apply(t)
-	source, overlay := filepath.Join(dir, m.file), filepath.Join(dir, "overlay.json")
+	source, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")
 	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{path: source}})
 	if err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600)); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
@@ -147,9 +148,9 @@ func (p *process) end(err error) {
 	switch {
 	case p.isOff():
 		return
-	case errors.As(err, new(*cluster.DiskHungError)):
+	case errors.As(err, new(*storage.DiskHungError)):
 		takes = shutdownTimeout
-	case !errors.As(err, new(*cluster.StoreError)) && !errors.As(err, new(*cluster.MovedError)):
+	case !errors.As(err, new(*storage.StoreError)) && !errors.As(err, new(*storage.MovedError)):
 		p.sim.checks.fail("%s: node: %w", p.replica.id, err)
 	}
 	p.alarms.messages.Store(err.Error(), nil)

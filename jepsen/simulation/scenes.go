@@ -17,6 +17,7 @@ import (
 	raftwal "github.com/hashicorp/raft-wal"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A scene brings faults in an order that chance would seldom find. It forges no message: it only does what networks, disks,
@@ -148,7 +149,7 @@ func flippedBit(s *simulation, _ *replica, followers []*replica) {
 	if s.must(err); !flipped {
 		return
 	}
-	if err = s.open(r, d); errors.Is(err, cluster.ErrDamagedLog) {
+	if err = s.open(r, d); errors.Is(err, storage.ErrDamagedLog) {
 		s.start(r, s.emptyDisk()) // the log continues no older snapshot, and a node cannot set simulated stores aside
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -167,7 +167,7 @@ func (r *rig) recovered(to recovery.Target, evidence string, guardian layer1.Sig
 	for errors.Is(err, recovery.ErrMoved) { // as long as anchors of the lost cluster are mined
 		plan, perr := recovery.PlanL1(r.t.Context(), recovery.Config{
 			Contract: layer1.NewContract(r.client, r.contract), Client: r.client, Set: r.da, Machine: fsm.Config{NodeID: "recovery"}, Directory: seed,
-			Cluster: cluster.SeedConfig{Cluster: "holdfast", LogStore: cluster.StoreBoltDB, Peers: r.peers},
+			Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: r.peers},
 			Genesis: genesis, TakeOver: guardian, Evidence: evidence, Poll: poll,
 		}, to, "")
 		r.check(perr)

@@ -1,9 +1,5 @@
 package manager_test
 
-// The fault matrix (sync/README.md): each row is a fault on a running cluster, what must be found, what must be done about
-// it, and the same end for all: equal roots on every replica, L1 and the archive hold what the replicas hold, and nothing
-// that was acknowledged is missing unless a rollback reports it. In the middle of each the leader dies.
-
 import (
 	"bytes"
 	"encoding/hex"
@@ -18,6 +14,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -28,6 +25,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
+
+// The fault matrix (sync/README.md): each row is a fault on a running cluster, what must be found, what must be done about
+// it, and the same end for all: equal roots on every replica, L1 and the archive hold what the replicas hold, and nothing
+// that was acknowledged is missing unless a rollback reports it. In the middle of each the leader dies.
 
 // world is the cluster of a row.
 type world struct {
@@ -407,7 +408,7 @@ func (w *world) corrupt(leader bool) {
 // quarantined checks that a replica ended itself because it is in the minority, and that the others have that on record.
 func (w *world) quarantined(x *replica) {
 	w.t.Helper()
-	if _, ok := errors.AsType[*cluster.QuarantinedError](w.why(x)); !ok {
+	if _, ok := errors.AsType[*storage.QuarantinedError](w.why(x)); !ok {
 		w.t.Errorf("%s ended with %v", x.id, w.why(x))
 	}
 	w.close(x)

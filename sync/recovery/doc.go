@@ -8,7 +8,7 @@
 //     each header names its parent, and the newest header hash is the one that the
 //     contract holds. Without an L1 the recovered cluster begins halted.
 //   - A recovery overwrites no state: the target directory must hold no node's state
-//     (cluster.Seed).
+//     (storage.Seed).
 //   - A cluster that was recovered from outside Raft goes on under a lineage of its
 //     own. It accepts nothing until the guardian has handed the contract to that lineage
 //     (takeOver). The take-over names the cluster's newest batch. If the recovery makes the

@@ -1,7 +1,5 @@
 package recovery
 
-// Evidence is an old node's data directory. It is opened under its lock, read, and never changed.
-
 import (
 	"context"
 	"errors"
@@ -10,9 +8,11 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
+
+// Evidence is an old node's data directory. It is opened under its lock, read, and never changed.
 
 // Held describes the last state that a node's directory holds.
 type Held struct {
@@ -39,7 +39,7 @@ func ReadEvidence(ctx context.Context, dir string, config fsm.Config) (Held, err
 
 // loadNode restores the newest snapshot of a directory that can be restored and applies the log behind it.
 func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machine, _ Held, err error) {
-	o, err := cluster.OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	if err != nil {
 		return nil, Held{}, err
 	}
@@ -78,7 +78,7 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 }
 
 // restoreNewest restores the newest intact snapshot that the log continues, and returns its index.
-func restoreNewest(o *cluster.Offline, config fsm.Config, first uint64) (*fsm.Machine, uint64, error) {
+func restoreNewest(o *storage.Offline, config fsm.Config, first uint64) (*fsm.Machine, uint64, error) {
 	list, err := o.Snapshots()
 	if err != nil {
 		return nil, 0, err
@@ -104,7 +104,7 @@ func restoreNewest(o *cluster.Offline, config fsm.Config, first uint64) (*fsm.Ma
 	return fsm.New(config), 0, nil
 }
 
-func restoreOne(o *cluster.Offline, id string, machine *fsm.Machine) error {
+func restoreOne(o *storage.Offline, id string, machine *fsm.Machine) error {
 	_, content, err := o.Open(id)
 	if err != nil {
 		return err

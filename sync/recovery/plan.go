@@ -1,7 +1,5 @@
 package recovery
 
-// Planning reads L1's events, manifests and headers. It reads no payload and no state, except the evidence that the caller names.
-
 import (
 	"context"
 	"errors"
@@ -11,12 +9,14 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+// Planning reads L1's events, manifests and headers. It reads no payload and no state, except the evidence that the caller names.
 
 // Errors of recoveries.
 var (
@@ -43,7 +43,7 @@ type Config struct {
 	// empty, it is Directory with ".recovery" appended.
 	Directory, Work string
 	// Cluster has the new cluster's name, log store and voters.
-	Cluster cluster.SeedConfig
+	Cluster storage.SeedConfig
 	// Genesis has the chain, the contract and the limits of the new lineage. The other fields come from the recovered state.
 	Genesis command.Genesis
 	// TakeOver, if not nil, is the guardian's signer, which hands the contract to the new lineage.

@@ -1,8 +1,5 @@
 package recovery
 
-// The survivor's directory is read and never changed. Its state goes into a new directory under a new lineage, and the old
-// directory stays as evidence.
-
 import (
 	"context"
 	"errors"
@@ -11,9 +8,12 @@ import (
 	"os"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
+
+// The survivor's directory is read and never changed. Its state goes into a new directory under a new lineage, and the old
+// directory stays as evidence.
 
 // QuorumPlan is the recovery of a cluster that lost its majority, from one survivor.
 type QuorumPlan struct {
@@ -78,7 +78,7 @@ func (q *QuorumPlan) describe(ctx context.Context) error {
 func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	p, c := q.plan, q.plan.config
 	began := c.Now()
-	if err := cluster.Vacant(c.Directory); err != nil {
+	if err := storage.Vacant(c.Directory); err != nil {
 		return nil, err
 	}
 	if err := p.openWork(); err != nil {
@@ -99,7 +99,7 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	defer snapshot.Release()
 	seed := c.Cluster
 	seed.Lineage, seed.Index, seed.Term = standing.Lineage, q.machine.AppliedIndex(), max(q.Held.Term, 1)
-	err = cluster.Seed(c.Directory, seed, func(w io.Writer) error {
+	err = storage.Seed(c.Directory, seed, func(w io.Writer) error {
 		return snapshot.Persist(&bareSink{Writer: w})
 	})
 	if err != nil {

@@ -1,7 +1,5 @@
 package recovery
 
-// The state is written only after its newest header hash was compared with the contract's.
-
 import (
 	"cmp"
 	"context"
@@ -14,14 +12,16 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+// The state is written only after its newest header hash was compared with the contract's.
 
 const (
 	stateFile   = "state"
@@ -44,7 +44,7 @@ func (p *Plan) DryRun() *Report {
 // data directory. To continue an interrupted run, plan and run again.
 func (p *Plan) Run(ctx context.Context) (*Report, error) {
 	began := p.config.Now()
-	if err := cluster.Vacant(p.config.Directory); err != nil {
+	if err := storage.Vacant(p.config.Directory); err != nil {
 		return nil, err
 	}
 	state, handover, err := p.restored(ctx)
@@ -454,7 +454,7 @@ func (p *Plan) stand(ctx context.Context, s *fsm.Standing) error {
 func (p *Plan) write(state *fsm.Replayer, h fsm.Handover) error {
 	seed := p.config.Cluster
 	seed.Lineage, seed.Index, seed.Term = h.Genesis.Lineage, h.Index, 1
-	err := cluster.Seed(p.config.Directory, seed, func(w io.Writer) error {
+	err := storage.Seed(p.config.Directory, seed, func(w io.Writer) error {
 		return state.WriteSnapshot(&reporting{w: w, tell: func(n int64) {
 			p.config.Progress(Progress{Stage: StageWrite, Bytes: n})
 		}}, h)

@@ -1,8 +1,5 @@
 package recovery
 
-// A span of time is read and proved without touching a cluster. Beside the span's batches, only those between the nearest
-// checkpoint and the span are read, because they give the state at its beginning.
-
 import (
 	"bufio"
 	"cmp"
@@ -17,14 +14,17 @@ import (
 	"sort"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
+
+// A span of time is read and proved without touching a cluster. Beside the span's batches, only those between the nearest
+// checkpoint and the span are read, because they give the state at its beginning.
 
 // ErrEmptySpan means that L1 holds no batch of the span.
 var ErrEmptySpan = errors.New("recovery: no anchored batch lies in this span of time")
@@ -156,7 +156,7 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	began := p.config.Now()
 	out := s.out
 	if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
-		return nil, fmt.Errorf("recovery: %w: %s", cluster.ErrNotEmpty, out)
+		return nil, fmt.Errorf("recovery: %w: %s", storage.ErrNotEmpty, out)
 	}
 	if err := os.Remove(out); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails now, and not at the final rename
 		return nil, fmt.Errorf("recovery: put a new directory in place of %s: %w", out, err)

@@ -25,6 +25,7 @@ import (
 	"gocloud.dev/blob"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -154,8 +155,8 @@ func (w *world) survivor(tail int) string {
 	w.t.Helper()
 	dir := filepath.Join(w.t.TempDir(), "survivor")
 	snapshot := w.snapshot()
-	w.check(cluster.Seed(dir, cluster.SeedConfig{
-		Cluster: "holdfast", LogStore: cluster.StoreBoltDB, Lineage: firstLineage, Index: w.index, Term: 5,
+	w.check(storage.Seed(dir, storage.SeedConfig{
+		Cluster: "holdfast", LogStore: storage.StoreBoltDB, Lineage: firstLineage, Index: w.index, Term: 5,
 		Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}},
 	}, func(out io.Writer) error {
 		_, err := out.Write(snapshot)
@@ -329,7 +330,7 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 		t.Errorf("lost %+v, acknowledged up to %d", l, mark.Sequence)
 	}
 
-	o, err := cluster.OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	w.check(err)
 	_, last, err := o.Range()
 	w.check(err)
@@ -343,10 +344,10 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 	}
 	w.check(o.Close())
 	flipRecord(t, filepath.Join(dir, "raft.db"), target)
-	o, err = cluster.OpenOffline(dir)
+	o, err = storage.OpenOffline(dir)
 	w.check(err)
-	var bad *cluster.RecordError
-	if _, err = o.Record(target); !errors.As(err, &bad) || bad.Index != target || !errors.Is(err, cluster.ErrDamagedLog) {
+	var bad *storage.RecordError
+	if _, err = o.Record(target); !errors.As(err, &bad) || bad.Index != target || !errors.Is(err, storage.ErrDamagedLog) {
 		t.Errorf("record %d: %v", target, err)
 	}
 	w.check(o.Close())
@@ -429,7 +430,7 @@ func TestRecoverRange(t *testing.T) {
 	w.check(os.WriteFile(filepath.Join(out+".recovery", "range", "6.payload"), nil, 0o600))
 	w.check(os.Mkdir(out, 0o750))
 	w.check(os.WriteFile(filepath.Join(out, "mine"), nil, 0o600))
-	if _, err = plan.Run(t.Context()); !errors.Is(err, cluster.ErrNotEmpty) {
+	if _, err = plan.Run(t.Context()); !errors.Is(err, storage.ErrNotEmpty) {
 		t.Fatalf("over what there is: %v", err)
 	}
 	w.check(os.Remove(filepath.Join(out, "mine")))

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -277,7 +278,7 @@ func (w *world) checkpoint() *recovery.Manifest {
 func (w *world) config(dir string) recovery.Config {
 	return recovery.Config{
 		Contract: w.contract, Client: w.client, Set: w.set, Machine: fsm.Config{NodeID: "new"}, Directory: dir,
-		Cluster: cluster.SeedConfig{Cluster: "holdfast", LogStore: cluster.StoreBoltDB, Peers: []cluster.Peer{
+		Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{
 			{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"},
 		}},
 		Genesis: w.genesis(), TakeOver: w.signer(guardian), Poll: 20 * time.Millisecond,
@@ -287,7 +288,7 @@ func (w *world) config(dir string) recovery.Config {
 // recovered restores a machine from a directory that a recovery has made.
 func (w *world) recovered(dir string) *fsm.Machine {
 	w.t.Helper()
-	o, err := cluster.OpenOffline(dir)
+	o, err := storage.OpenOffline(dir)
 	w.check(err)
 	defer func() { w.check(o.Close()) }()
 	list, err := o.Snapshots()

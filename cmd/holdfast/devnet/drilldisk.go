@@ -1,8 +1,5 @@
 package devnet
 
-// A drill fills a disk with ballast and removes it at the end. The ballast is a file without blocks, which only the
-// replica's budget counts.
-
 import (
 	"context"
 	"errors"
@@ -14,7 +11,7 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -125,7 +122,7 @@ func diskFailing(ctx context.Context, d *drill, leader *member) (heal func() err
 		return nil, "", fmt.Errorf("limit the file size of %s: %w", leader.config.Node.ID, err)
 	}
 	heal = sync.OnceValue(func() error {
-		if d.o.LogStore == cluster.StoreWAL { // the process ends after a failed write to this store, which may take a while
+		if d.o.LogStore == storage.StoreWAL { // the process ends after a failed write to this store, which may take a while
 			select {
 			case <-leader.done:
 			case <-ctx.Done():

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 )
 
@@ -27,7 +27,7 @@ func (x *examination) disk(context.Context) []Finding {
 	}
 	there, exists := existing(dir)
 	out := []Finding{x.writes(dir, there, exists)}
-	on, err := cluster.FileSystemOf(there)
+	on, err := storage.FileSystemOf(there)
 	if err != nil {
 		return append(out, wrong("file system", "check the mount of "+dir, "%v", err))
 	}
@@ -39,16 +39,16 @@ func (x *examination) disk(context.Context) []Finding {
 
 func (x *examination) refusedNext() string {
 	var (
-		foreign    *cluster.ForeignError
-		quarantine *cluster.QuarantinedError
-		layout     *cluster.LayoutError
+		foreign    *storage.ForeignError
+		quarantine *storage.QuarantinedError
+		layout     *storage.LayoutError
 	)
 	switch {
 	case errors.As(x.home.err, &foreign):
 		return "correct node.id, node.cluster or node.data_dir: the directory is another replica's"
 	case errors.As(x.home.err, &quarantine), errors.As(x.home.err, &layout):
 		return "do what the message says, then run this again"
-	case errors.Is(x.home.err, cluster.ErrDamagedLog), errors.Is(x.home.err, cluster.ErrVersionFile):
+	case errors.Is(x.home.err, storage.ErrDamagedLog), errors.Is(x.home.err, storage.ErrVersionFile):
 		return "move the directory away and start with an empty one: the other replicas fill it"
 	}
 	return "set node.data_dir to a directory that this user may write"

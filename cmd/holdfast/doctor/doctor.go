@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -59,7 +59,7 @@ type examination struct {
 
 // home is the result of the check of the data directory.
 type home struct {
-	cluster.Examination
+	storage.Examination
 	err error
 }
 
@@ -89,7 +89,7 @@ func Run(ctx context.Context, o Options) []Finding {
 }
 
 func examineHome(cfg *config.Config) home {
-	seen, err := cluster.Examine(cluster.Config{
+	seen, err := storage.Examine(storage.Config{
 		NodeID: cfg.Node.ID, Cluster: cfg.Node.Cluster, DataDir: cfg.Node.DataDir, LogStore: cfg.Raft.LogStore,
 	})
 	return home{Examination: seen, err: err}

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -47,7 +47,7 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 			"%s does not exist, and the cluster has run before", dir)}
 	}
 	out := []Finding{x.tryArchive(ctx, cfg, dir)}
-	if on, err := cluster.FileSystemOf(dir); err == nil {
+	if on, err := storage.FileSystemOf(dir); err == nil {
 		out = append(out, x.room(archiveKey, dir, on.Free))
 	}
 	return out

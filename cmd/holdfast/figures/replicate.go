@@ -1,7 +1,5 @@
 package figures
 
-// Each round of each log store has a new cluster with new directories. All its replicas end before the next one begins.
-
 import (
 	"context"
 	"encoding/binary"
@@ -20,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -31,6 +30,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
+
+// Each round of each log store has a new cluster with new directories. All its replicas end before the next one begins.
 
 // ReplicateOptions are the options of Replicate.
 type ReplicateOptions struct {
@@ -46,7 +47,7 @@ type ReplicateOptions struct {
 // DefaultReplicate returns the options of `holdfast bench replicate` without flags.
 func DefaultReplicate() ReplicateOptions {
 	return ReplicateOptions{
-		Rounds: 5, Replicas: 3, LogStores: []string{cluster.StoreBoltDB, cluster.StoreWAL}, Callers: []int{1, 64, 1024},
+		Rounds: 5, Replicas: 3, LogStores: []string{storage.StoreBoltDB, storage.StoreWAL}, Callers: []int{1, 64, 1024},
 		Duration: time.Second, Seed: 1,
 	}
 }
@@ -58,7 +59,7 @@ func (o ReplicateOptions) Validate() error {
 		errs = append(errs, &OptionError{"replicas", o.Replicas, "1, 3 or 5"})
 	}
 	for _, name := range o.LogStores {
-		if name != cluster.StoreBoltDB && name != cluster.StoreWAL {
+		if name != storage.StoreBoltDB && name != storage.StoreWAL {
 			errs = append(errs, &OptionError{"log-store", name, "boltdb or wal"})
 		}
 	}

@@ -1,8 +1,5 @@
 package figures
 
-// A restore reads its snapshot from the disk, not from the cache. Its result is compared with the state that was written.
-// Memory figures are the system's figures for this process, less the amount that the process had before there was a state.
-
 import (
 	"bytes"
 	"context"
@@ -17,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -24,6 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
+
+// A restore reads its snapshot from the disk, not from the cache. Its result is compared with the state that was written.
+// Memory figures are the system's figures for this process, less the amount that the process had before there was a state.
 
 // RestoreOptions are the options of Restore.
 type RestoreOptions struct {
@@ -140,7 +141,7 @@ func (r *restoreRun) open(ctx context.Context) error {
 	r.addr = listener.Addr().String()
 	peer := cluster.Peer{ID: "node1", Addr: r.addr}
 	r.g = &replicas{}
-	if err = r.g.start(ctx, r.dir, cluster.StoreWAL, 0, []cluster.Peer{peer}, listener); err != nil {
+	if err = r.g.start(ctx, r.dir, storage.StoreWAL, 0, []cluster.Peer{peer}, listener); err != nil {
 		return err
 	}
 	if err = r.g.elect(ctx); err != nil {

@@ -1,8 +1,5 @@
 package figures
 
-// Only the disk stalls: a stall happens inside the write that Raft waits for. Every election counts, whichever replica
-// begins it.
-
 import (
 	"context"
 	"encoding/binary"
@@ -18,10 +15,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
+
+// Only the disk stalls: a stall happens inside the write that Raft waits for. Every election counts, whichever replica
+// begins it.
 
 // StallsOptions are the options of Stalls.
 type StallsOptions struct {
@@ -38,7 +39,7 @@ type StallsOptions struct {
 // DefaultStalls returns the options of `holdfast bench stalls` without flags.
 func DefaultStalls() StallsOptions {
 	return StallsOptions{
-		Replicas: 3, LogStore: cluster.StoreWAL, Callers: 1024, Duration: 10 * time.Minute, Stall: 200 * time.Millisecond, Every: 2 * time.Second, Seed: 1,
+		Replicas: 3, LogStore: storage.StoreWAL, Callers: 1024, Duration: 10 * time.Minute, Stall: 200 * time.Millisecond, Every: 2 * time.Second, Seed: 1,
 	}
 }
 

@@ -1,9 +1,8 @@
-package cluster
+package storage
 
 import (
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -54,7 +53,8 @@ func (f *failStop) fail(what string, err error) error {
 	return e
 }
 
-func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
+// NoRoom reports whether a write failed on a full disk or quota.
+func NoRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 // failStopLog ends the process when a write to the log fails, unless the log is certain to be unchanged.
 type failStopLog struct {
@@ -76,7 +76,7 @@ func (l *failStopLog) StoreLogs(entries []*raft.Log) error {
 		return nil
 	}
 	// Raft takes the deleted entries for the end of its log until others are written.
-	if noRoom(err) && l.transactional && !l.cut && l.endsBefore(entries[0].Index) {
+	if NoRoom(err) && l.transactional && !l.cut && l.endsBefore(entries[0].Index) {
 		return err
 	}
 	return l.stop.fail(fmt.Sprintf("entries from %d on to the log", entries[0].Index), err)
@@ -100,93 +100,8 @@ func (l *failStopLog) DeleteRange(first, last uint64) error {
 		}
 		return nil
 	}
-	if noRoom(err) && l.transactional && !l.endsBefore(last) {
+	if NoRoom(err) && l.transactional && !l.endsBefore(last) {
 		return err
 	}
 	return l.stop.fail(fmt.Sprintf("the deletion of entries %d to %d of the log", first, last), err)
-}
-
-var (
-	keyTerm          = []byte("CurrentTerm") // Raft's own
-	keyVoteTerm      = []byte("LastVoteTerm")
-	keyVoteCandidate = []byte("LastVoteCand")
-)
-
-// promises is Raft's stable store: its term and its vote.
-//
-// Raft writes a vote as two records, first the term and then the candidate. A crash in between would leave the new term beside
-// the candidate of an older vote, which then gets the vote without a comparison of logs (hashicorp/raft #661). So the term
-// goes last here. A crash in between leaves the old term beside the new candidate: a vote of a term that is over, since Raft
-// writes its current term before it votes.
-//
-// An older release may have left half a vote, which looks like a whole one. So this replica does not repeat a vote from
-// before this start: the candidate wins the next term instead.
-type promises struct {
-	raft.StableStore
-	stop  *failStop
-	terms *termFence
-
-	mu    sync.Mutex // guards what follows
-	held  uint64     // term of a vote whose candidate is not written yet
-	voted bool       // since this start
-}
-
-// nobody is the candidate that Raft reads for a vote from before this start.
-var nobody = []byte{0}
-
-// Get implements raft.StableStore.
-func (p *promises) Get(key []byte) ([]byte, error) {
-	value, err := p.StableStore.Get(key)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if err == nil && len(value) > 0 && string(key) == string(keyVoteCandidate) && !p.voted {
-		return nobody, nil
-	}
-	return value, err
-}
-
-// SetUint64 implements raft.StableStore.
-func (p *promises) SetUint64(key []byte, value uint64) error {
-	switch string(key) {
-	case string(keyTerm):
-		if p.terms.raise(value) {
-			// Raft panics on an error. After one this replica gives no vote and acknowledges nothing, so that nobody relies on
-			// its term.
-			_ = p.write("the term", func() error { return p.StableStore.SetUint64(key, value) })
-		}
-		return nil
-	case string(keyVoteTerm):
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.held = value
-		return nil
-	}
-	return p.StableStore.SetUint64(key, value)
-}
-
-// Set implements raft.StableStore.
-func (p *promises) Set(key, value []byte) error {
-	if string(key) != string(keyVoteCandidate) {
-		return p.StableStore.Set(key, value)
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	err := p.write("a vote", func() error {
-		if err := p.StableStore.Set(key, value); err != nil {
-			return err
-		}
-		return p.StableStore.SetUint64(keyVoteTerm, p.held)
-	})
-	p.voted = p.voted || err == nil
-	return err
-}
-
-func (p *promises) write(what string, write func() error) error {
-	if err := p.stop.refused(); err != nil {
-		return err
-	}
-	if err := write(); err != nil {
-		return p.stop.fail(what, err)
-	}
-	return nil
 }

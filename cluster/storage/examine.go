@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"errors"
@@ -33,12 +33,12 @@ func Examine(cfg Config) (Examination, error) {
 	if x.Running {
 		x.Holder = holder(filepath.Join(cfg.DataDir, lockFile))
 	}
-	d := &directory{path: cfg.DataDir}
+	d := &Directory{Path: cfg.DataDir}
 	if err = d.checkQuarantine(); err == nil {
 		_, err = d.readVersion(cfg)
 	}
 	if err == nil {
-		x.Lineage, err = d.lineage()
+		x.Lineage, err = d.Lineage()
 	}
 	return x, err
 }

@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"sync"
@@ -14,8 +14,8 @@ import (
 // keepLimit is how long entries are kept for a member that confirms none of them.
 const keepLimit = time.Minute
 
-// keeper knows which entries this leader keeps for each member.
-type keeper struct {
+// Keeper knows which entries this leader keeps for each member.
+type Keeper struct {
 	mu    sync.Mutex // guards needs
 	needs map[raft.ServerID]*need
 }
@@ -27,9 +27,9 @@ type need struct {
 	moved     time.Time // when has last changed
 }
 
-// begin notes that this leader sends a member the snapshot of an index. The caller calls end when the member has restored
+// Begin notes that this leader sends a member the snapshot of an index. The caller calls end when the member has restored
 // the snapshot, or failed to.
-func (k *keeper) begin(id raft.ServerID, index uint64) {
+func (k *Keeper) Begin(id raft.ServerID, index uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.needs == nil {
@@ -44,7 +44,8 @@ func (k *keeper) begin(id raft.ServerID, index uint64) {
 	n.receiving++
 }
 
-func (k *keeper) end(id raft.ServerID) {
+// End notes that a snapshot is no longer being sent.
+func (k *Keeper) End(id raft.ServerID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if n := k.needs[id]; n != nil {
@@ -53,9 +54,9 @@ func (k *keeper) end(id raft.ServerID) {
 	}
 }
 
-// confirmed notes that a member has the entries of a request. A request that was not full reached the end of the log, so
+// Confirmed notes that a member has the entries of a request. A request that was not full reached the end of the log, so
 // the member has caught up.
-func (k *keeper) confirmed(id raft.ServerID, q *raft.AppendEntriesRequest, full int) {
+func (k *Keeper) Confirmed(id raft.ServerID, q *raft.AppendEntriesRequest, full int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	n := k.needs[id]
@@ -64,12 +65,12 @@ func (k *keeper) confirmed(id raft.ServerID, q *raft.AppendEntriesRequest, full 
 	case len(q.Entries) < full:
 		delete(k.needs, id)
 	default:
-		n.has, n.moved = compared(q), time.Now()
+		n.has, n.moved = q.PrevLogEntry+uint64(len(q.Entries)), time.Now()
 	}
 }
 
 // before returns the index up to which a compaction may go: last, or less if a member still needs entries.
-func (k *keeper) before(last uint64) uint64 {
+func (k *Keeper) before(last uint64) uint64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id, n := range k.needs {

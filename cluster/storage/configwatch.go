@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"sync"
@@ -10,29 +10,29 @@ import (
 // Raft does not report the index of its newest configuration, nor that it installs a snapshot.
 // Both pass through the stores, so the stores report them here.
 
-// configWatch follows the index of the newest configuration in the log or in the newest snapshot.
-type configWatch struct {
+// ConfigWatch follows the index of the newest configuration in the log or in the newest snapshot.
+type ConfigWatch struct {
 	mu      sync.Mutex // guards the fields below
 	floor   uint64     // index of the configuration in the newest snapshot
 	indexes []uint64   // of the configurations in the log, ascending
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
-	newest   atomic.Pointer[logPoint]  // end of the newest whole snapshot, nil if there is none
+	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
 	raft     atomic.Pointer[raft.Raft] // nil until it has started
 }
 
-// restored returns the end of the newest snapshot. It is nil if there is none, or if Raft has not
-// restored it yet.
-func (w *configWatch) restored() *logPoint {
+// Restored returns the end of the newest snapshot. It is nil if there is none, or if Raft has not
+// Restored it yet.
+func (w *ConfigWatch) Restored() *LogPoint {
 	r, end := w.raft.Load(), w.newest.Load()
-	if r == nil || end == nil || r.AppliedIndex() < end.index {
+	if r == nil || end == nil || r.AppliedIndex() < end.Index {
 		return nil
 	}
 	return end
 }
 
-// index returns the index of the newest configuration, committed or not.
-func (w *configWatch) index() uint64 {
+// Index returns the index of the newest configuration, committed or not.
+func (w *ConfigWatch) Index() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if n := len(w.indexes); n > 0 {
@@ -42,14 +42,14 @@ func (w *configWatch) index() uint64 {
 }
 
 // saw takes the index of a log entry that holds a configuration.
-func (w *configWatch) saw(index uint64) {
+func (w *ConfigWatch) saw(index uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.indexes = append(w.indexes, index)
 }
 
 // below takes the index of the configuration in a snapshot.
-func (w *configWatch) below(index uint64) {
+func (w *ConfigWatch) below(index uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.floor = max(w.floor, index)
@@ -60,7 +60,7 @@ func (w *configWatch) below(index uint64) {
 
 // cut forgets the configurations from an index on, because Raft deletes these entries from the end
 // of the log.
-func (w *configWatch) cut(from uint64) {
+func (w *ConfigWatch) cut(from uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for n := len(w.indexes); n > 0 && w.indexes[n-1] >= from; n-- {
@@ -72,7 +72,7 @@ func (w *configWatch) cut(from uint64) {
 // receives it.
 type watchedSnapshots struct {
 	raft.SnapshotStore
-	watch *configWatch
+	watch *ConfigWatch
 }
 
 // Create implements raft.SnapshotStore.
@@ -82,13 +82,13 @@ func (s *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 		return nil, err
 	}
 	s.watch.snapshot.Store(index)
-	return &watchedSink{SnapshotSink: sink, watch: s.watch, end: &logPoint{index, term}, configuration: configurationIndex}, nil
+	return &watchedSink{SnapshotSink: sink, watch: s.watch, end: &LogPoint{Index: index, Term: term}, configuration: configurationIndex}, nil
 }
 
 type watchedSink struct {
 	raft.SnapshotSink
-	watch         *configWatch
-	end           *logPoint
+	watch         *ConfigWatch
+	end           *LogPoint
 	configuration uint64
 }
 
@@ -108,9 +108,6 @@ func (s *watchedSink) Cancel() error {
 	return s.SnapshotSink.Cancel()
 }
 
-// configurationIndex returns the Raft index of the newest configuration.
-func (n *Node) configurationIndex() uint64 { return n.stores.config.index() }
-
-// installing reports whether this node is receiving or restoring a snapshot of the leader. A
+// Installing reports whether this node is receiving or restoring a snapshot of the leader. A
 // snapshot that the node takes itself never goes beyond the index that it has applied.
-func (n *Node) installing() bool { return n.raft.AppliedIndex() < n.stores.config.snapshot.Load() }
+func (w *ConfigWatch) Installing() bool { return w.raft.Load().AppliedIndex() < w.snapshot.Load() }

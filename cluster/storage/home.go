@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"context"
@@ -31,13 +31,13 @@ func (e *MovedError) Error() string {
 }
 
 // settle notes the identity of the files that the node has opened.
-func (d *directory) settle() error {
+func (d *Directory) settle() error {
 	if d == nil {
 		return nil
 	}
 	d.home = map[string]os.FileInfo{}
 	for _, name := range homeFiles {
-		path := filepath.Join(d.path, name)
+		path := filepath.Join(d.Path, name)
 		info, err := os.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // it belongs to the log store that is not in use
@@ -50,9 +50,9 @@ func (d *directory) settle() error {
 	return nil
 }
 
-// moved returns a MovedError if a path leads to another file than at open, or to none. It ignores other errors of the file
+// Moved returns a MovedError if a path leads to another file than at open, or to none. It ignores other errors of the file
 // system.
-func (d *directory) moved() error {
+func (d *Directory) Moved() error {
 	if d == nil {
 		return nil
 	}
@@ -64,8 +64,8 @@ func (d *directory) moved() error {
 	return nil
 }
 
-// watchHome ends the node once its directory was deleted or replaced.
-func (n *Node) watchHome(ctx context.Context) {
+// Watch calls fatal once the directory was deleted or replaced.
+func (d *Directory) Watch(ctx context.Context, fatal func(error)) {
 	tick := time.NewTicker(homeInterval)
 	defer tick.Stop()
 	for {
@@ -74,8 +74,8 @@ func (n *Node) watchHome(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if err := n.dir.moved(); err != nil {
-			n.fatal(err)
+		if err := d.Moved(); err != nil {
+			fatal(err)
 			return
 		}
 	}
@@ -85,12 +85,12 @@ func (n *Node) watchHome(ctx context.Context) {
 // the directory anew.
 type homeSnapshots struct {
 	raft.SnapshotStore
-	dir *directory
+	dir *Directory
 }
 
 // Create implements raft.SnapshotStore.
 func (s *homeSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	if err := s.dir.moved(); err != nil {
+	if err := s.dir.Moved(); err != nil {
 		return nil, err
 	}
 	return s.SnapshotStore.Create(version, index, term, configuration, configurationIndex, trans) //nolint:wrapcheck // a layer

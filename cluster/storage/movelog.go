@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"errors"
@@ -30,11 +30,11 @@ func MoveLog(path, to string) (err error) {
 	if err = o.Close(); err != nil || o.LogStore == to {
 		return err
 	}
-	d, err := openDirectory(owner)
+	d, err := OpenDirectory(owner)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, d.close()) }()
+	defer func() { err = errors.Join(err, d.Close()) }()
 	if to == StoreWAL { // what an interrupted move left there
 		if err = os.RemoveAll(filepath.Join(path, walDir)); err != nil {
 			return fmt.Errorf("cluster: move the log: %w", err)

@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"errors"
@@ -14,22 +14,22 @@ import (
 // leader and that were never committed (hashicorp/raft #697). Those must go: Raft would compare the leader's next entry
 // with them and refuse it for ever, and would send them on if this replica led.
 
-// logPoint is the index and the term of an entry.
-type logPoint struct{ index, term uint64 }
+// LogPoint is the index and the term of an entry.
+type LogPoint struct{ Index, Term uint64 }
 
 // joinedLog removes entries that do not continue to the newest snapshot, before the next entry is written.
 type joinedLog struct {
 	raft.LogStore
-	snapshots *configWatch
-	joined    *logPoint // newest snapshot that the log was compared with; used by the writer alone
+	snapshots *ConfigWatch
+	joined    *LogPoint // newest snapshot that the log was compared with; used by the writer alone
 }
 
 func (l *joinedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 func (l *joinedLog) StoreLogs(entries []*raft.Log) error {
-	if end := l.snapshots.restored(); end != nil && end != l.joined {
+	if end := l.snapshots.Restored(); end != nil && end != l.joined {
 		if err := l.join(*end, entries[0].Index); err != nil {
-			return fmt.Errorf("cluster: join the log to the snapshot of index %d: %w", end.index, err)
+			return fmt.Errorf("cluster: join the log to the snapshot of index %d: %w", end.Index, err)
 		}
 		l.joined = end
 	}
@@ -38,7 +38,7 @@ func (l *joinedLog) StoreLogs(entries []*raft.Log) error {
 
 // join removes all entries if next would leave a gap after them. It removes the entries up to the snapshot's end if the log
 // has another entry there, or none.
-func (l *joinedLog) join(snapshot logPoint, next uint64) error {
+func (l *joinedLog) join(snapshot LogPoint, next uint64) error {
 	first, last, err := rangeOf(l)
 	if err != nil || first == 0 {
 		return err
@@ -46,13 +46,13 @@ func (l *joinedLog) join(snapshot logPoint, next uint64) error {
 	if next > last+1 {
 		return l.DeleteRange(first, last)
 	}
-	if snapshot.index < first || snapshot.index > last {
+	if snapshot.Index < first || snapshot.Index > last {
 		return nil
 	}
 	var end raft.Log
-	err = l.GetLog(snapshot.index, &end)
-	if errors.Is(err, raft.ErrLogNotFound) || err == nil && end.Term != snapshot.term {
-		return l.DeleteRange(first, snapshot.index)
+	err = l.GetLog(snapshot.Index, &end)
+	if errors.Is(err, raft.ErrLogNotFound) || err == nil && end.Term != snapshot.Term {
+		return l.DeleteRange(first, snapshot.Index)
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"errors"
@@ -16,8 +16,8 @@ import (
 // guardedLog is Raft's log. It refuses entries for which there is no room.
 type guardedLog struct {
 	raft.LogStore
-	guard     *diskGuard
-	keep      *keeper
+	guard     *DiskGuard
+	keep      *Keeper
 	replacing bool // the end of the log was deleted, and the next write replaces it; used by the writer alone
 }
 
@@ -55,7 +55,7 @@ func (l *guardedLog) DeleteRange(first, last uint64) error {
 	}
 	replacing := last >= end
 	if replacing {
-		l.guard.look()
+		l.guard.Look()
 		err = l.guard.take(0)
 	} else if l.guard.roomyLog() {
 		last = l.keep.before(last)
@@ -77,7 +77,7 @@ func (l *guardedLog) DeleteRange(first, last uint64) error {
 // that failed.
 type guardedSnapshots struct {
 	raft.SnapshotStore
-	guard *diskGuard
+	guard *DiskGuard
 }
 
 // Create implements raft.SnapshotStore.
@@ -99,7 +99,7 @@ func (s *guardedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 
 type guardedSink struct {
 	raft.SnapshotSink
-	guard *diskGuard
+	guard *DiskGuard
 	once  sync.Once
 }
 

@@ -1,8 +1,10 @@
-package cluster
+package storage
 
 import (
 	"bytes"
 	"cmp"
+	"crypto/rand"
+	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -10,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/gofrs/flock"
@@ -47,29 +50,25 @@ type versionRecord struct {
 	Began  []uint64 `json:"began,omitempty"`
 }
 
-// directory is the locked data directory. A nil directory keeps nothing.
-type directory struct {
-	path  string
+// Directory is the locked data directory. A nil directory keeps nothing.
+type Directory struct {
+	Path  string
 	lock  *flock.Flock
-	swept []string               // files that an earlier process left unfinished, and that were removed
+	Swept []string               // files that an earlier process left unfinished, and that were removed
 	home  map[string]os.FileInfo // by path, see home.go; never changed after open
 
 	mu     sync.Mutex // guards record and the VERSION file
 	record versionRecord
 }
 
-// openDirectory locks and checks the directory. On error nothing stays locked.
-func openDirectory(cfg Config) (_ *directory, err error) {
+// OpenDirectory locks and checks the directory. On error nothing stays locked.
+func OpenDirectory(cfg Config) (_ *Directory, err error) {
 	if err = os.MkdirAll(cfg.DataDir, 0o750); err != nil {
 		return nil, fmt.Errorf("cluster: create data directory: %w", err)
 	}
-	d := &directory{path: cfg.DataDir, lock: flock.New(filepath.Join(cfg.DataDir, lockFile))}
-	held, err := d.lock.TryLock()
-	if err != nil {
-		return nil, fmt.Errorf("cluster: lock data directory: %w", err)
-	}
-	if !held {
-		return nil, fmt.Errorf("%w: %s%s", ErrLocked, cfg.DataDir, holder(d.lock.Path()))
+	d := &Directory{Path: cfg.DataDir}
+	if d.lock, err = lock(d.Path); err != nil {
+		return nil, err
 	}
 	defer func() {
 		if err != nil {
@@ -90,6 +89,36 @@ func openDirectory(cfg Config) (_ *directory, err error) {
 	_ = os.WriteFile(d.lock.Path(), fmt.Appendf(nil, lockText, os.Getpid()), 0o600)
 	return d, nil
 }
+
+func lock(dir string) (*flock.Flock, error) {
+	l := flock.New(filepath.Join(dir, lockFile))
+	held, err := l.TryLock()
+	if err != nil {
+		return nil, fmt.Errorf("cluster: lock data directory: %w", err)
+	}
+	if !held {
+		return nil, fmt.Errorf("%w: %s%s", ErrLocked, dir, holder(l.Path()))
+	}
+	return l, nil
+}
+
+// LockStopped locks the directory of a stopped replica, and reads nothing in it.
+func LockStopped(path string) (d *Directory, err error) {
+	if _, err = os.Stat(filepath.Join(path, versionFile)); err != nil {
+		return nil, fmt.Errorf("cluster: %s is no replica's data directory: %w", path, err)
+	}
+	d = &Directory{Path: path}
+	if d.lock, err = lock(path); errors.Is(err, ErrLocked) {
+		err = fmt.Errorf("%w: stop the replica first", err)
+	}
+	return d, err
+}
+
+// LogStore returns the name of the store that holds the log.
+func (d *Directory) LogStore() string { return d.record.LogStore }
+
+// StableIdentity tells the file of the stable store from its copies. It is empty where the system cannot.
+func (d *Directory) StableIdentity() string { return fileIdentity(filepath.Join(d.Path, stableFile)) }
 
 // lockText is the text that a lock's holder writes into the file.
 const lockText = "process %d\n"
@@ -127,7 +156,7 @@ func decodeVersion(raw []byte) (versionRecord, error) {
 	return r, nil
 }
 
-func (d *directory) checkVersion(cfg Config) error {
+func (d *Directory) checkVersion(cfg Config) error {
 	named, err := d.readVersion(cfg)
 	if err != nil || named {
 		return err
@@ -138,11 +167,11 @@ func (d *directory) checkVersion(cfg Config) error {
 
 // readVersion compares the VERSION file with the configuration. named is false if there is no such file, or if the file
 // names no node yet.
-func (d *directory) readVersion(cfg Config) (named bool, err error) {
-	raw, err := os.ReadFile(filepath.Join(d.path, versionFile))
+func (d *Directory) readVersion(cfg Config) (named bool, err error) {
+	raw, err := os.ReadFile(filepath.Join(d.Path, versionFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err = os.Stat(filepath.Join(d.path, stableFile)); err == nil {
-			return false, fmt.Errorf("%w: %s holds a Raft store but no %s file", ErrDamagedLog, d.path, versionFile)
+		if _, err = os.Stat(filepath.Join(d.Path, stableFile)); err == nil {
+			return false, fmt.Errorf("%w: %s holds a Raft store but no %s file", ErrDamagedLog, d.Path, versionFile)
 		}
 		d.record = versionRecord{Layout: layoutVersion, Cluster: cfg.Cluster, LogStore: cmp.Or(cfg.LogStore, StoreWAL)}
 		return false, nil
@@ -151,31 +180,31 @@ func (d *directory) readVersion(cfg Config) (named bool, err error) {
 		return false, fmt.Errorf("cluster: read version file: %w", err)
 	}
 	if d.record, err = decodeVersion(raw); err != nil {
-		return false, fmt.Errorf("%s: %w", d.path, err)
+		return false, fmt.Errorf("%s: %w", d.Path, err)
 	}
 	r := d.record
 	switch {
 	case r.Layout != layoutVersion:
-		return false, &LayoutError{Dir: d.path, Found: r.Layout, Known: layoutVersion}
+		return false, &LayoutError{Dir: d.Path, Found: r.Layout, Known: layoutVersion}
 	case r.NodeID != cfg.NodeID && r.NodeID != "": // a recovered directory belongs to no node yet
-		return false, &ForeignError{Where: d.path, What: "node id", Ours: cfg.NodeID, Theirs: r.NodeID}
+		return false, &ForeignError{Where: d.Path, What: "node id", Ours: cfg.NodeID, Theirs: r.NodeID}
 	case r.Cluster != cfg.Cluster:
-		return false, &ForeignError{Where: d.path, What: "cluster", Ours: cfg.Cluster, Theirs: r.Cluster}
+		return false, &ForeignError{Where: d.Path, What: "cluster", Ours: cfg.Cluster, Theirs: r.Cluster}
 	case cfg.LogStore != "" && r.LogStore != cfg.LogStore:
-		return false, fmt.Errorf("cluster: %s was written with log store %q, configured is %q", d.path, r.LogStore, cfg.LogStore)
+		return false, fmt.Errorf("cluster: %s was written with log store %q, configured is %q", d.Path, r.LogStore, cfg.LogStore)
 	}
-	theirs, err := d.lineage()
+	theirs, err := d.Lineage()
 	if err != nil {
 		return false, err
 	}
 	if cfg.Lineage != ([16]byte{}) && theirs != ([16]byte{}) && theirs != cfg.Lineage {
-		return false, &ForeignError{Where: d.path, What: "lineage", Ours: hex.EncodeToString(cfg.Lineage[:]), Theirs: r.Lineage}
+		return false, &ForeignError{Where: d.Path, What: "lineage", Ours: hex.EncodeToString(cfg.Lineage[:]), Theirs: r.Lineage}
 	}
 	return r.NodeID != "", nil
 }
 
-// lineage returns the recorded lineage, zero while it is not known.
-func (d *directory) lineage() ([16]byte, error) {
+// Lineage returns the recorded lineage, zero while it is not known.
+func (d *Directory) Lineage() ([16]byte, error) {
 	var l [16]byte
 	if d == nil {
 		return l, nil
@@ -187,14 +216,14 @@ func (d *directory) lineage() ([16]byte, error) {
 	}
 	b, err := hex.DecodeString(d.record.Lineage)
 	if err != nil || len(b) != len(l) {
-		return l, fmt.Errorf("cluster: version file of %s: lineage %q is not 16 bytes of hex", d.path, d.record.Lineage)
+		return l, fmt.Errorf("cluster: version file of %s: lineage %q is not 16 bytes of hex", d.Path, d.record.Lineage)
 	}
 	return [16]byte(b), nil
 }
 
-// setLineage records the lineage, or refuses another one than the recorded.
-func (d *directory) setLineage(l [16]byte) error {
-	known, err := d.lineage()
+// SetLineage records the lineage, or refuses another one than the recorded.
+func (d *Directory) SetLineage(l [16]byte) error {
+	known, err := d.Lineage()
 	if err != nil || d == nil {
 		return err
 	}
@@ -202,7 +231,7 @@ func (d *directory) setLineage(l [16]byte) error {
 		return nil
 	}
 	if known != ([16]byte{}) {
-		return &ForeignError{Where: d.path, What: "lineage", Ours: hex.EncodeToString(l[:]), Theirs: hex.EncodeToString(known[:])}
+		return &ForeignError{Where: d.Path, What: "lineage", Ours: hex.EncodeToString(l[:]), Theirs: hex.EncodeToString(known[:])}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -210,7 +239,8 @@ func (d *directory) setLineage(l [16]byte) error {
 	return d.write()
 }
 
-func (d *directory) initialized() bool {
+// Initialized reports whether the directory must hold stores.
+func (d *Directory) Initialized() bool {
 	if d == nil {
 		return false
 	}
@@ -219,7 +249,8 @@ func (d *directory) initialized() bool {
 	return d.record.Initialized
 }
 
-func (d *directory) setInitialized() error {
+// SetInitialized notes that the directory holds stores from now on.
+func (d *Directory) SetInitialized() error {
 	if d == nil {
 		return nil
 	}
@@ -233,22 +264,22 @@ func (d *directory) setInitialized() error {
 }
 
 // write replaces the VERSION file; mu is held or the directory not shared yet.
-func (d *directory) write() error {
+func (d *Directory) write() error {
 	raw, err := json.MarshalIndent(d.record, "", "  ")
 	if err != nil {
 		return fmt.Errorf("cluster: encode version file: %w", err)
 	}
-	if err := durable.WriteFile(filepath.Join(d.path, versionFile), append(raw, '\n'), 0o600); err != nil {
+	if err := durable.WriteFile(filepath.Join(d.Path, versionFile), append(raw, '\n'), 0o600); err != nil {
 		return fmt.Errorf("cluster: write version file: %w", err)
 	}
 	return nil
 }
 
 // sweep removes the files that a crash or a full disk left unfinished: snapshots, and files that were to replace others.
-func (d *directory) sweep() error {
-	for _, dir := range []string{d.path, filepath.Join(d.path, snapshotsDir)} {
+func (d *Directory) sweep() error {
+	for _, dir := range []string{d.Path, filepath.Join(d.Path, snapshotsDir)} {
 		swept, err := durable.Sweep(dir)
-		d.swept = append(d.swept, swept...)
+		d.Swept = append(d.Swept, swept...)
 		if err != nil {
 			return fmt.Errorf("cluster: sweep: %w", err)
 		}
@@ -263,8 +294,8 @@ type quarantineRecord struct {
 	Exit     string `json:"exit"`
 }
 
-func (d *directory) checkQuarantine() error {
-	raw, err := os.ReadFile(filepath.Join(d.path, quarantineFile))
+func (d *Directory) checkQuarantine() error {
+	raw, err := os.ReadFile(filepath.Join(d.Path, quarantineFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -273,13 +304,13 @@ func (d *directory) checkQuarantine() error {
 	}
 	var r quarantineRecord
 	if err := json.Unmarshal(raw, &r); err != nil {
-		return errors.Join(&QuarantinedError{Dir: d.path}, fmt.Errorf("cluster: quarantine file: %w", err))
+		return errors.Join(&QuarantinedError{Dir: d.Path}, fmt.Errorf("cluster: quarantine file: %w", err))
 	}
-	return &QuarantinedError{Dir: d.path, Batch: r.Batch, Root: r.Root, Majority: r.Majority}
+	return &QuarantinedError{Dir: d.Path, Batch: r.Batch, Root: r.Root, Majority: r.Majority}
 }
 
-// quarantine makes every later open of the directory fail with q.
-func (d *directory) quarantine(q *QuarantinedError) error {
+// Quarantine makes every later open of the directory fail with q.
+func (d *Directory) Quarantine(q *QuarantinedError) error {
 	if d == nil {
 		return nil
 	}
@@ -290,15 +321,55 @@ func (d *directory) quarantine(q *QuarantinedError) error {
 	if err != nil {
 		return fmt.Errorf("cluster: encode quarantine file: %w", err)
 	}
-	if err := durable.WriteFile(filepath.Join(d.path, quarantineFile), append(raw, '\n'), 0o600); err != nil {
+	if err := durable.WriteFile(filepath.Join(d.Path, quarantineFile), append(raw, '\n'), 0o600); err != nil {
 		return fmt.Errorf("cluster: write quarantine file: %w", err)
 	}
 	return nil
 }
 
-func (d *directory) close() error {
+// Close unlocks the directory.
+func (d *Directory) Close() error {
 	if d == nil {
 		return nil
 	}
 	return d.lock.Unlock()
+}
+
+// Number returns the number that identifies the directory, and draws it at the first
+// call.
+func (d *Directory) Number() (uint64, error) {
+	var drawn [8]byte
+	_, _ = rand.Read(drawn[:])                      // never fails
+	number := binary.BigEndian.Uint64(drawn[:]) | 1 // 0 is for none
+	if d == nil {
+		return number, nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.record.Number == 0 {
+		d.record.Number = number
+		return number, d.write()
+	}
+	return d.record.Number, nil
+}
+
+// SetBegan notes which directories were empty when this one's history began.
+func (d *Directory) SetBegan(numbers []uint64) error {
+	if d == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.record.Began = slices.Clone(numbers)
+	return d.write()
+}
+
+// Began returns what setBegan noted.
+func (d *Directory) Began() []uint64 {
+	if d == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.record.Began
 }

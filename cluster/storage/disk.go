@@ -1,4 +1,4 @@
-package cluster
+package storage
 
 import (
 	"errors"
@@ -38,18 +38,6 @@ const (
 // written.
 var ErrDiskFull = errors.New("cluster: too little room on the disk")
 
-// DiskError says that transitions are refused because this replica's disk, or the disks of too many voters, lack room.
-// Nothing was applied.
-type DiskError struct {
-	Node       string // that refuses
-	Reason     string // which room is short, and when transitions are taken again
-	RetryAfter time.Duration
-}
-
-func (e *DiskError) Error() string {
-	return fmt.Sprintf("cluster: %s takes no transitions: %s", e.Node, e.Reason)
-}
-
 // Disk describes the file system of the data directory and the room that the Raft store takes there, in bytes.
 type Disk struct {
 	Path    string // empty without a data directory
@@ -65,7 +53,7 @@ type Disk struct {
 	// SlowestWrite is how long the slowest of the latest writes to the log took.
 	SlowestWrite time.Duration
 
-	full bool // the log and snapshots take nothing more
+	Full bool // the log and snapshots take nothing more
 }
 
 // FileSystem describes the file system that holds a directory.
@@ -74,8 +62,8 @@ type FileSystem struct {
 	Unfit       string // why a log should not be kept there; empty if nothing is known against it
 }
 
-// diskGuard knows how much room there is. A nil guard sets no limits.
-type diskGuard struct {
+// DiskGuard knows how much room there is. A nil guard sets no limits.
+type DiskGuard struct {
 	dir       string
 	reserve   uint64
 	budget    uint64
@@ -91,7 +79,8 @@ type diskGuard struct {
 	mu sync.Mutex // one look at a time
 }
 
-func newDiskGuard(cfg Config) *diskGuard {
+// NewDiskGuard takes a first look at the disk. It returns nil for a node in memory.
+func NewDiskGuard(cfg Config) *DiskGuard {
 	space := cfg.Seams.Space
 	if space == nil {
 		if cfg.DataDir == "" {
@@ -102,35 +91,35 @@ func newDiskGuard(cfg Config) *diskGuard {
 			return on.Free, on.Total, err
 		}
 	}
-	g := &diskGuard{
+	g := &DiskGuard{
 		dir: cfg.DataDir, reserve: cfg.DiskReserve, budget: cfg.DiskBudget, logBudget: cfg.LogBudget, space: space, log: &logSizes{},
 	}
 	if cfg.LogStore == StoreWAL {
 		g.segment = uint64(raftwal.DefaultSegmentSize)
 	}
 	g.seen.Store(&Disk{})
-	g.look()
+	g.Look()
 	return g
 }
 
-// status returns the result of the newest look.
-func (g *diskGuard) status() Disk {
+// Status returns the result of the newest look.
+func (g *DiskGuard) Status() Disk {
 	if g == nil {
 		return Disk{}
 	}
 	return *g.seen.Load()
 }
 
-// short says why transitions are refused; empty if they are not.
-func (g *diskGuard) short() string {
+// Refuses says why transitions are refused; empty if they are not.
+func (g *DiskGuard) Refuses() string {
 	if g == nil {
 		return ""
 	}
 	return g.seen.Load().Refuses
 }
 
-// look measures the room, and decides whether transitions are refused.
-func (g *diskGuard) look() Disk {
+// Look measures the room, and decides whether transitions are refused.
+func (g *DiskGuard) Look() Disk {
 	if g == nil {
 		return Disk{}
 	}
@@ -147,14 +136,14 @@ func (g *diskGuard) look() Disk {
 	if left := g.budget - min(g.budget, d.Used); g.budget > 0 && left < d.Free {
 		d.Free, where = left, "disk.budget_bytes"
 	}
-	d.full = err != nil || d.Free < g.floor()
+	d.Full = err != nil || d.Free < g.floor()
 	d.Refuses = g.refuses(d, before, where, err)
 	g.seen.Store(d)
 	return *d
 }
 
 // refuses says why transitions are refused after a look; empty if they are not. mu is held.
-func (g *diskGuard) refuses(d, before *Disk, where string, err error) string {
+func (g *DiskGuard) refuses(d, before *Disk, where string, err error) string {
 	kept := max(g.reserve, g.floor())
 	line, back := kept, kept+g.reserve/backShare
 	if before.Refuses != "" {
@@ -182,28 +171,28 @@ func (g *diskGuard) refuses(d, before *Disk, where string, err error) string {
 
 // floor is the free space below which the log and snapshots take nothing. It has room for one more segment, because
 // raft-wal never writes again once it found no room for one.
-func (g *diskGuard) floor() uint64 { return g.reserve/floorShare + g.segment }
+func (g *DiskGuard) floor() uint64 { return g.reserve/floorShare + g.segment }
 
 // take counts bytes that are about to be written, or refuses them below the floor.
-func (g *diskGuard) take(bytes int) error {
+func (g *DiskGuard) take(bytes int) error {
 	if g == nil {
 		return nil
 	}
-	if g.spent.Add(int64(bytes)) >= lookBytes || g.seen.Load().full {
-		g.look()
+	if g.spent.Add(int64(bytes)) >= lookBytes || g.seen.Load().Full {
+		g.Look()
 	}
-	if d := g.seen.Load(); d.full {
+	if d := g.seen.Load(); d.Full {
 		return fmt.Errorf("%w: %d MiB are free on %s, the last %d MiB are kept for votes", ErrDiskFull, d.Free>>20, g.dir, g.floor()>>20)
 	}
 	return nil
 }
 
 // fits refuses a snapshot of a size that would leave less free space than the floor.
-func (g *diskGuard) fits(size uint64) error {
+func (g *DiskGuard) fits(size uint64) error {
 	if g == nil {
 		return nil
 	}
-	if d := g.look(); d.Free < g.floor()+size {
+	if d := g.Look(); d.Free < g.floor()+size {
 		return fmt.Errorf("%w: a snapshot of about %d MiB, %d MiB are free on %s", ErrDiskFull, size>>20, d.Free>>20, g.dir)
 	}
 	return nil
@@ -211,17 +200,17 @@ func (g *diskGuard) fits(size uint64) error {
 
 // failed takes the error of a write that did not succeed. Transitions are then refused until a trial succeeds, because a
 // quota or a read-only mount may forbid a write for which the file system reports room.
-func (g *diskGuard) failed(err error) {
+func (g *DiskGuard) failed(err error) {
 	if g == nil || g.dir == "" {
 		return
 	}
 	why := err.Error()
 	g.broken.Store(&why)
-	g.look()
+	g.Look()
 }
 
 // try writes a small file, syncs it, and removes it.
-func (g *diskGuard) try() (err error) {
+func (g *DiskGuard) try() (err error) {
 	f, err := os.OpenFile(filepath.Join(g.dir, trialFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -259,22 +248,25 @@ func usedBy(dir string) (sum uint64, err error) {
 }
 
 // holds counts an entry that is in the log already.
-func (g *diskGuard) holds(index uint64, bytes int) {
+func (g *DiskGuard) holds(index uint64, bytes int) {
 	if g != nil {
 		g.log.add(index, bytes)
 	}
 }
 
 // deleted forgets entries that were deleted from the log.
-func (g *diskGuard) deleted(first, last uint64) {
+func (g *DiskGuard) deleted(first, last uint64) {
 	if g != nil {
 		g.log.cut(first, last)
 	}
 }
 
+// EntriesWithin returns how many of the newest entries of the log take at most the given number of bytes.
+func (g *DiskGuard) EntriesWithin(bytes uint64) uint64 { return g.log.fit(bytes) }
+
 // roomyLog reports whether the disk has room and the log holds less than half of its budget.
-func (g *diskGuard) roomyLog() bool {
-	return g == nil || g.short() == "" && g.log.bytes() < g.logBudget/2
+func (g *DiskGuard) roomyLog() bool {
+	return g == nil || g.Refuses() == "" && g.log.bytes() < g.logBudget/2
 }
 
 // logSizes knows the sizes of the entries in the log.

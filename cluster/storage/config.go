@@ -1,0 +1,36 @@
+package storage
+
+import "github.com/hashicorp/raft"
+
+// Log stores.
+const (
+	StoreBoltDB = "boltdb"
+	StoreWAL    = "wal"
+)
+
+// Config names a directory's owner and sets its limits. cluster.Config explains the fields, and has their defaults.
+type Config struct {
+	DataDir, NodeID, Cluster           string
+	Lineage                            [16]byte
+	LogStore                           string
+	SnapshotRetain                     int
+	DiskReserve, DiskBudget, LogBudget uint64
+	OnFatal                            func(error)
+	Seams                              Seams
+}
+
+// Seams replace the files and the file system, for simulation and fault injection.
+type Seams struct {
+	LogStore     raft.LogStore
+	Stable       raft.StableStore
+	Snapshots    raft.SnapshotStore
+	WrapLogStore func(raft.LogStore) raft.LogStore
+	Space        func() (free, total uint64, err error)
+}
+
+// Peer is one member of a group.
+type Peer struct {
+	ID      string
+	Addr    string // Raft and peer service, host:port
+	RPCAddr string // public API
+}

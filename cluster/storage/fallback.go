@@ -1,0 +1,100 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+)
+
+// If the newest snapshot is damaged, an older one and the log take its place.
+
+// reachable shows the newest snapshot, and of the older ones only those that the log continues. Raft falls back to an
+// older one when the newest is damaged, and would otherwise go on after a gap.
+type reachable struct {
+	raft.SnapshotStore
+	log raft.LogStore
+
+	mu     sync.Mutex
+	opened []string // ids, in the order in which Raft tried them at its start
+}
+
+// Open implements raft.SnapshotStore.
+func (r *reachable) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	r.mu.Lock()
+	r.opened = append(r.opened, id)
+	r.mu.Unlock()
+	return r.SnapshotStore.Open(id)
+}
+
+// refused returns the snapshots that Raft tried at its start before the one that it took.
+func (r *reachable) refused() []string {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.opened) == 0 {
+		return nil
+	}
+	return slices.Clone(r.opened[:len(r.opened)-1])
+}
+
+// List implements raft.SnapshotStore.
+func (r *reachable) List() ([]*raft.SnapshotMeta, error) {
+	all, err := r.SnapshotStore.List()
+	if err != nil || len(all) < 2 {
+		return all, err
+	}
+	first, err := r.log.FirstIndex()
+	if err != nil {
+		return nil, err
+	}
+	kept := all[:1:1]
+	for _, m := range all[1:] {
+		if first > 0 && first <= m.Index+1 {
+			kept = append(kept, m)
+		}
+	}
+	return kept, nil
+}
+
+// setAside moves damaged snapshots to a directory that Raft does not read, and keeps them there.
+func (s *Stores) setAside(dir string, ids []string) error {
+	for _, id := range ids {
+		if err := os.MkdirAll(filepath.Join(dir, damagedDir), 0o750); err != nil {
+			return fmt.Errorf("cluster: set a damaged snapshot aside: %w", err)
+		}
+		to := filepath.Join(dir, damagedDir, id)
+		if err := os.Rename(filepath.Join(dir, snapshotsDir, id), to); err != nil {
+			return fmt.Errorf("cluster: set a damaged snapshot aside: %w", err)
+		}
+		s.aside = append(s.aside, to)
+	}
+	return nil
+}
+
+// DamagedSnapshot says what is wrong with the snapshots after Raft could not
+// start from them; nil if there are none.
+func (s *Stores) DamagedSnapshot(dir string) error {
+	list, err := s.Snapshots.List()
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	var errs []error
+	for _, m := range list {
+		_, content, err := s.Snapshots.Open(m.ID)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", filepath.Join(dir, snapshotsDir, m.ID), err))
+			continue
+		}
+		_ = content.Close()
+		errs = append(errs, fmt.Errorf("%s: the state machine refuses it", filepath.Join(dir, snapshotsDir, m.ID)))
+	}
+	return fmt.Errorf("%w: %w; exit: move %s away; %s", ErrDamagedSnapshot, errors.Join(errs...), dir, refillExit)
+}

@@ -1,0 +1,131 @@
+package storage
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
+)
+
+// Damaged stores are set aside, never deleted. A crash on the way leaves a record from which the next start goes on.
+
+const (
+	refillFile   = "REFILL"
+	refillPrefix = "refill-"
+	// maxRefills is how many times the stores are set aside before an operator has to look at the disk.
+	maxRefills = 3
+)
+
+// RefillRecord is the content of the REFILL file. The file exists from before the stores are set aside, or from the
+// invitation, until the replica is filled and has back the vote that it had.
+type RefillRecord struct {
+	Reason string `json:"reason"`
+	Aside  string `json:"aside,omitempty"` // where the stores are kept, within the directory
+	Moved  bool   `json:"moved"`           // all stores are there
+	Voter  bool   `json:"voter"`           // a leader has said that this replica's name has a vote
+	// Since is an index that was committed when the leader invited the replica. Configurations below it may be from
+	// before the vote was taken.
+	Since uint64 `json:"since,omitempty"`
+	// Forgot says that the stores are whole, but older than the replica's promises (testimony.go). It ends once the log
+	// holds the entries that were committed at Since.
+	Forgot bool `json:"forgot,omitempty"`
+}
+
+// WantsVote reports whether the leader is to give a vote back.
+func (r *RefillRecord) WantsVote() bool { return r != nil && r.Voter }
+
+// RefillRecord reads the file, nil if there is none. It completes a move of the stores that a crash interrupted. If the
+// file cannot be read, the stores may be incomplete, and are set aside.
+func (d *Directory) Refill() (*RefillRecord, error) {
+	if d == nil {
+		return nil, nil
+	}
+	raw, err := os.ReadFile(filepath.Join(d.Path, refillFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	r := &RefillRecord{}
+	if err == nil {
+		err = json.Unmarshal(raw, r)
+	}
+	if err != nil {
+		return d.SetAside(fmt.Errorf("%s cannot be read: %w", refillFile, err))
+	}
+	if !r.Moved {
+		return r, d.moveStores(r)
+	}
+	return r, nil
+}
+
+func (d *Directory) WriteRefill(r *RefillRecord) error {
+	raw, err := json.MarshalIndent(r, "", "  ")
+	if err == nil {
+		err = durable.WriteFile(filepath.Join(d.Path, refillFile), append(raw, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("cluster: write %s: %w", refillFile, err)
+	}
+	return nil
+}
+
+// EndRefill removes the file.
+func (d *Directory) EndRefill() error {
+	if err := errors.Join(os.Remove(filepath.Join(d.Path, refillFile)), durable.SyncDirectory(d.Path)); err != nil {
+		return fmt.Errorf("cluster: remove %s: %w", refillFile, err)
+	}
+	return nil
+}
+
+// SetAside moves the stores to the damaged ones and keeps them there. After a crash on the way, the next start completes
+// the move.
+func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
+	kept := filepath.Join(d.Path, damagedDir)
+	entries, err := os.ReadDir(kept)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("cluster: set the stores aside: %w", err)
+	}
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), refillPrefix) })
+	if len(entries) >= maxRefills {
+		return nil, fmt.Errorf("%w; the stores were set aside %d times before: look at the disk, remove %s, and start again",
+			reason, len(entries), filepath.Join(kept, refillPrefix+"*"))
+	}
+	r := &RefillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, len(entries)+1))}
+	if err = d.WriteRefill(r); err != nil {
+		return nil, err
+	}
+	return r, d.moveStores(r)
+}
+
+func (d *Directory) moveStores(r *RefillRecord) error {
+	to := filepath.Join(d.Path, r.Aside)
+	err := os.MkdirAll(to, 0o750)
+	for _, name := range seedFiles {
+		if err == nil {
+			if err = os.Rename(filepath.Join(d.Path, name), filepath.Join(to, name)); errors.Is(err, fs.ErrNotExist) {
+				err = nil
+			}
+		}
+	}
+	if err = errors.Join(err, durable.SyncDirectory(to), durable.SyncDirectory(d.Path)); err != nil {
+		return fmt.Errorf("cluster: set the stores aside: %w", err)
+	}
+	if err = d.forgetStores(); err != nil {
+		return err
+	}
+	r.Moved = true
+	return d.WriteRefill(r)
+}
+
+// forgetStores notes that the directory is expected to hold no stores. It still belongs to its node and its lineage.
+func (d *Directory) forgetStores() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.record.Initialized, d.record.Number, d.record.Began = false, 0, nil
+	return d.write()
+}

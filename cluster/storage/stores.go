@@ -1,0 +1,269 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	raftwal "github.com/hashicorp/raft-wal"
+	"go.etcd.io/bbolt"
+)
+
+const logCacheEntries = 256
+
+// Stores are the log, the stable store and the snapshots, as Raft uses them.
+type Stores struct {
+	Log       raft.LogStore
+	Stable    raft.StableStore
+	Snapshots raft.SnapshotStore
+	files     *reachable // snapshots, if they are this directory's
+	aside     []string   // damaged snapshots that were set aside, by their new paths
+	Writes    *WriteWatch
+	Config    *ConfigWatch
+	guard     *DiskGuard
+	closers   []func() error
+}
+
+// Open opens the stores. indexOf reads the index of a snapshot from the beginning of its content.
+func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *TermFence,
+	indexOf func(io.Reader) (uint64, error), logger hclog.Logger,
+) (_ *Stores, err error) {
+	s := &Stores{Writes: &WriteWatch{}, Config: &ConfigWatch{}}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.Close())
+		}
+	}()
+	s.Log, s.Stable, s.Snapshots = cfg.Seams.LogStore, cfg.Seams.Stable, cfg.Seams.Snapshots
+	if s.Log == nil || s.Stable == nil {
+		if err = s.openDisk(cfg, dir, logger); err != nil {
+			return nil, err
+		}
+	}
+	if s.Snapshots == nil {
+		files, failed := openSnapshotFiles(cfg.DataDir, cfg.SnapshotRetain, logger)
+		if failed != nil {
+			return nil, failed
+		}
+		files.indexOf, files.log = indexOf, s.Log
+		damaged, failed := files.damaged()
+		if err = errors.Join(failed, s.setAside(cfg.DataDir, damaged)); err != nil {
+			return nil, err
+		}
+		s.files = &reachable{SnapshotStore: files, log: s.Log}
+		s.Snapshots = s.files
+	}
+	s.Snapshots = &watchedSnapshots{SnapshotStore: &guardedSnapshots{SnapshotStore: s.Snapshots, guard: guard}, watch: s.Config}
+	_, wal := s.Log.(*raftwal.WAL)
+	if cfg.Seams.WrapLogStore != nil {
+		s.Log = cfg.Seams.WrapLogStore(s.Log)
+	}
+	stop := &failStop{fatal: cfg.OnFatal}
+	s.Log = &failStopLog{LogStore: &summedLog{s.Log}, stop: stop, transactional: !wal}
+	cache, err := raft.NewLogCache(logCacheEntries, &watchedLog{LogStore: s.Log, watch: s.Writes, config: s.Config})
+	if err != nil {
+		return nil, fmt.Errorf("cluster: log cache: %w", err)
+	}
+	s.Log, s.guard = &joinedLog{LogStore: &guardedLog{LogStore: cache, guard: guard, keep: keep}, snapshots: s.Config}, guard
+	s.Stable = &promises{StableStore: &watchedStable{StableStore: s.Stable, watch: s.Writes}, stop: stop, terms: terms}
+	return s, nil
+}
+
+func (s *Stores) openDisk(cfg Config, dir *Directory, logger hclog.Logger) error {
+	path := filepath.Join(cfg.DataDir, stableFile)
+	if err := checkStable(path, dir.Initialized()); err != nil {
+		return err
+	}
+	bolt, err := openBolt(path)
+	if err != nil {
+		return err
+	}
+	s.closers = append(s.closers, bolt.Close)
+	if s.Stable == nil {
+		s.Stable = bolt
+	}
+	if s.Log != nil {
+		return nil
+	}
+	if cfg.LogStore == StoreBoltDB {
+		s.Log = bolt
+		return nil
+	}
+	wal := filepath.Join(cfg.DataDir, walDir)
+	if err = checkWAL(wal, dir.Initialized()); err != nil {
+		return err
+	}
+	log, err := openWAL(wal, logger)
+	if err != nil {
+		return err
+	}
+	s.closers = append(s.closers, log.Close)
+	s.Log = log
+	return nil
+}
+
+// openBolt opens the stable store, which is the log of the boltdb store too.
+func openBolt(path string) (*raftboltdb.BoltStore, error) {
+	bolt, err := raftboltdb.New(raftboltdb.Options{
+		Path:                    path,
+		BoltOptions:             &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType},
+		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cluster: open Raft store: %w", err)
+	}
+	return bolt, nil
+}
+
+// openWAL opens the log of the wal store, and makes it if there is none.
+func openWAL(dir string, logger hclog.Logger) (*raftwal.WAL, error) {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return nil, fmt.Errorf("cluster: create log directory: %w", err)
+	}
+	log, err := raftwal.Open(dir, raftwal.WithLogger(logger))
+	if err != nil {
+		return nil, fmt.Errorf("%w: open log: %w", ErrDamagedLog, err)
+	}
+	return log, nil
+}
+
+// LastIndex returns the index at which the log ends; 0 if it cannot be read.
+func (s *Stores) LastIndex() uint64 {
+	last, _ := s.Log.LastIndex()
+	return last
+}
+
+// SnapshotEnd returns the last entry of the newest snapshot; zero if there is none.
+func (s *Stores) SnapshotEnd() LogPoint { return *cmp.Or(s.Config.newest.Load(), &LogPoint{}) }
+
+// Close closes the files. Raft must have stopped.
+func (s *Stores) Close() error {
+	var errs []error
+	for _, v := range slices.Backward(s.closers) {
+		errs = append(errs, v())
+	}
+	return errors.Join(errs...)
+}
+
+// logMarkKey holds a commit index in the stable store, so that a log whose end
+// was lost is noticed: raft-wal, for one, takes an empty last segment for one
+// that was just created.
+var logMarkKey = []byte("HoldfastLogMark")
+
+const logMarkInterval = time.Second
+
+// CheckLog refuses a log with a damaged record, with a missing record that no snapshot covers, or with an end below an
+// index that was committed. Below the newest snapshot records may be missing: a follower that took it from the leader
+// keeps some from before the gap, and goes on after it.
+func (s *Stores) CheckLog(initialized bool) error {
+	first, err := s.Log.FirstIndex()
+	if err != nil {
+		return fmt.Errorf("%w: first index: %w", ErrDamagedLog, err)
+	}
+	last, err := s.Log.LastIndex()
+	if err != nil {
+		return fmt.Errorf("%w: last index: %w", ErrDamagedLog, err)
+	}
+	snapshots, err := s.Snapshots.List()
+	if err != nil {
+		return fmt.Errorf("cluster: list snapshots: %w", err)
+	}
+	var snapshot uint64
+	if len(snapshots) > 0 {
+		snapshot = snapshots[0].Index
+	}
+	if first > snapshot+1 {
+		return fmt.Errorf("%w: it begins at %d, the newest whole snapshot ends at %d", ErrDamagedLog, first, snapshot)
+	}
+	for index := max(first, 1); index <= last; index++ { // Raft ends the process at one that it cannot read
+		var l raft.Log
+		if err = s.Log.GetLog(index, &l); errors.Is(err, raft.ErrLogNotFound) && index <= snapshot {
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("%w: entry %d of %d to %d: %w", ErrDamagedLog, index, first, last, err)
+		}
+		if l.Type == raft.LogConfiguration {
+			s.Config.saw(index)
+		}
+		s.guard.holds(index, len(l.Data))
+	}
+	if len(snapshots) > 0 {
+		s.Config.below(snapshots[0].ConfigurationIndex)
+		s.Config.newest.Store(&LogPoint{Index: snapshots[0].Index, Term: snapshots[0].Term})
+	}
+	reach := max(last, snapshot)
+	mark, err := s.Stable.GetUint64(logMarkKey)
+	if err != nil {
+		mark = 0 // stores answer "not found" with errors of their own
+	}
+	if initialized {
+		mark = max(mark, 1) // the bootstrap configuration
+	}
+	if reach < mark {
+		return fmt.Errorf("%w: it ends at %d, %d was committed", ErrDamagedLog, reach, mark)
+	}
+	return nil
+}
+
+// Reach returns the last index that an entry or a snapshot has; 0 if there is neither.
+func (s *Stores) Reach() (uint64, error) {
+	last, err := s.Log.LastIndex()
+	if err != nil {
+		return 0, fmt.Errorf("%w: last index: %w", ErrDamagedLog, err)
+	}
+	snapshots, err := s.Snapshots.List()
+	if err != nil {
+		return 0, fmt.Errorf("cluster: list snapshots: %w", err)
+	}
+	if len(snapshots) > 0 {
+		last = max(last, snapshots[0].Index)
+	}
+	return last, nil
+}
+
+// MarkLog keeps the mark near the commit index until ctx ends. Committed
+// entries are in this replica's log and are never removed from its end.
+func (s *Stores) MarkLog(ctx context.Context, commit func() uint64) error {
+	tick := time.NewTicker(logMarkInterval)
+	defer tick.Stop()
+	var marked uint64
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		if now := commit(); now > marked {
+			if err := s.Stable.SetUint64(logMarkKey, now); err != nil {
+				return fmt.Errorf("cluster: mark the log: %w", err)
+			}
+			marked = now
+		}
+	}
+}
+
+// Gate makes the stores refuse a vote while mayVote returns an error, and refuse votes and snapshots once the directory was
+// deleted or replaced. Call it before Raft starts.
+func (s *Stores) Gate(dir *Directory, mayVote func() error) error {
+	s.Stable = &voteGate{StableStore: s.Stable, dir: dir, mayVote: mayVote}
+	s.Snapshots = &homeSnapshots{SnapshotStore: s.Snapshots, dir: dir}
+	return dir.settle()
+}
+
+// Started takes the Raft that has started on the stores. It sets aside the snapshots that Raft could not restore, and returns
+// the new paths of all damaged ones.
+func (s *Stores) Started(r *raft.Raft, dir string) (damaged []string, err error) {
+	s.Config.raft.Store(r)
+	err = s.setAside(dir, s.files.refused())
+	return s.aside, err
+}
