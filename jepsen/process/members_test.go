@@ -28,6 +28,7 @@ func TestReplaceAMember(t *testing.T) {
 	c, l := underLoad(t, options{env: []string{
 		"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=500ms",
 		"HOLDFAST_RAFT_LOG_STORE=boltdb", // raft-wal still finds deleted entries in its newest file, and sends no snapshot
+		"HOLDFAST_LOG_LEVEL=debug",       // which names each snapshot
 	}})
 	c.awaitCommit()
 	leader := c.awaitLeader()

@@ -6,9 +6,7 @@ package process_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"os"
@@ -40,24 +38,11 @@ func (c *cluster) openCredentials() []grpc.DialOption {
 
 // metric reads one metric of a replica, without labels.
 func (r *replica) metric(ctx context.Context, name string) (float64, error) {
-	host, port, _ := strings.Cut(r.rpc, ":")
-	n, err := strconv.Atoi(port)
+	text, err := fetch(ctx, http.MethodGet, r.http()+"/metrics", "", http.Header{})
 	if err != nil {
 		return 0, err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://%s:%d/metrics", host, n+100), http.NoBody)
-	if err != nil {
-		return 0, err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, err
-	}
-	text, err := io.ReadAll(resp.Body)
-	if err = errors.Join(err, resp.Body.Close()); err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		if value, ok := strings.CutPrefix(line, name+" "); ok {
 			return strconv.ParseFloat(strings.TrimSpace(value), 64)
 		}

@@ -163,7 +163,7 @@ func rolesText(roles []Role) string {
 
 // outgoing adds the caller's identity to a call that is passed on.
 func (s *Server) outgoing(ctx context.Context) (context.Context, error) {
-	pairs := []string{forwardedKey, s.cfg.NodeID}
+	pairs := appendCallerSpan(ctx, []string{forwardedKey, s.cfg.NodeID})
 	if s.cfg.Credentials != nil {
 		c := callerOf(ctx)
 		if !c.proven {

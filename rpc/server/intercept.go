@@ -64,7 +64,7 @@ func (s *Server) leave(ctx context.Context, method string, start time.Time, err 
 		s.log.ErrorContext(ctx, "call failed unexpectedly", "method", method, "error", err)
 	}
 	if s.cfg.Observe != nil {
-		s.cfg.Observe.Call(method, status.Code(err).String(), time.Since(start))
+		s.cfg.Observe.Call(ctx, method, status.Code(err).String(), time.Since(start))
 	}
 	return err
 }

@@ -83,9 +83,9 @@ func (e *RefusedError) Unwrap() error { return e.Err }
 // Observer takes measurements. It must not block.
 type Observer interface {
 	// Call reports a call that has ended; code is the name of its gRPC code.
-	Call(method, code string, took time.Duration)
+	Call(ctx context.Context, method, code string, took time.Duration)
 	// Submitted reports a group of transitions that got its receipts or failed.
-	Submitted(transitions int, ok bool, took time.Duration)
+	Submitted(ctx context.Context, transitions int, o cluster.Outcome, took time.Duration)
 }
 
 // Config is the replica that a Server serves, and the server's limits.

@@ -180,7 +180,7 @@ func (q *sequencer) answer(ctx context.Context, g *group) (*wire.Raw, error) {
 		return nil, &cluster.UnknownOutcomeError{Cause: context.Cause(ctx)}
 	}
 	if q.cfg.Observe != nil {
-		q.cfg.Observe.Submitted(g.count, o.Err == nil, time.Since(g.started))
+		q.cfg.Observe.Submitted(ctx, g.count, o, time.Since(g.started))
 	}
 	if o.Err != nil {
 		return nil, o.Err

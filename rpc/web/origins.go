@@ -54,7 +54,7 @@ func (h *Handler) preflight(w http.ResponseWriter, r *http.Request) {
 	default:
 		w.Header().Set("Access-Control-Allow-Methods", "GET, POST")
 		w.Header().Set("Access-Control-Allow-Headers",
-			"Content-Type, Connect-Protocol-Version, Connect-Timeout-Ms, Grpc-Timeout, Last-Event-ID, X-Grpc-Web, X-User-Agent")
+			"Content-Type, Connect-Protocol-Version, Connect-Timeout-Ms, Grpc-Timeout, Last-Event-ID, Traceparent, Tracestate, X-Grpc-Web, X-User-Agent")
 		w.Header().Set("Access-Control-Max-Age", "7200") // in seconds; Chromium accepts no more
 		w.WriteHeader(http.StatusNoContent)
 	}

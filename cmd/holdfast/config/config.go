@@ -30,6 +30,7 @@ type Config struct {
 	ZKVM        ZKVM        `yaml:"zkvm"`
 	Risk        Risk        `yaml:"risk"`
 	Log         Log         `yaml:"log"`
+	Traces      Traces      `yaml:"traces"`
 }
 
 // Node names the replica and its place on disk.
@@ -424,6 +425,7 @@ func Default() Config {
 		},
 		Checkpoints: Checkpoints{Interval: time.Hour, Keep: 3},
 		Log:         Log{Level: "info", Format: "text"},
+		Traces:      Traces{PerSecond: 10},
 	}
 }
 

@@ -32,6 +32,7 @@ func (c *Config) Validate() error {
 	v.oneOf("log.level", c.Log.Level, "debug", "info", "warn", "error")
 	v.oneOf("log.format", c.Log.Format, "text", "json")
 	c.validateZKVM(v)
+	c.validateTraces(v)
 	if c.Risk.ShallowDeposits != (c.Risk.DepositDepth > 0) {
 		v.fault("risk.deposit_depth", "must be above 0 if risk.shallow_deposits is true, and 0 if not")
 	}

@@ -22,7 +22,7 @@ import (
 func ownKeys() []string {
 	return []string{
 		"node.id", "node.data_dir", "disk.", "raft.bind", "raft.advertise", "raft.log_store", "raft.peers", "raft.join", "rpc.bind", "rpc.advertise",
-		"http.", "tls.directory", "l1.endpoints", "l1.submitter_key", "l1.prover_key", "da.archive", "da.beacon", "da.altda", "zkvm.keys", "zkvm.cache_dir", "log.",
+		"http.", "tls.directory", "l1.endpoints", "l1.submitter_key", "l1.prover_key", "da.archive", "da.beacon", "da.altda", "zkvm.keys", "zkvm.cache_dir", "log.", "traces.",
 	}
 }
 

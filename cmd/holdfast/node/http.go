@@ -43,6 +43,7 @@ const (
 // site serves a replica's HTTP.
 type site struct {
 	profiles    bool
+	traces      bool
 	metrics     http.Handler
 	machine     fataler
 	ready       readier
@@ -57,8 +58,10 @@ func newSite(cfg *config.Config, registry *prometheus.Registry, machine fataler,
 		runtime.SetMutexProfileFraction(contentionsPerSample)
 		runtime.SetBlockProfileRate(int(blockedPerSample))
 	}
-	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry}))
-	s := &site{profiles: cfg.HTTP.Profiles, metrics: metrics, machine: machine, ready: api, may: api, leader: leader}
+	// Only OpenMetrics carries exemplars. It renames buckets in Prometheus 2 (le="1.0"), so it comes with traces alone.
+	traces := cfg.Traces.Endpoint != ""
+	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry, EnableOpenMetrics: traces}))
+	s := &site{profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, may: api, leader: leader}
 	if cfg.HTTP.TLS {
 		s.credentials = credentials
 	}
@@ -91,6 +94,9 @@ func (s *site) serve(ctx context.Context, l net.Listener) error {
 		l = tls.NewListener(l, s.credentials.HTTPConfig())
 	}
 	h := server.HTTPServer(s.mux())
+	if s.traces {
+		h.Handler = withCallerSpan(h.Handler)
+	}
 	h.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug) // a failed handshake is the client's fault, not this replica's
 	stop := context.AfterFunc(ctx, func() { _ = h.Close() })
 	defer stop()

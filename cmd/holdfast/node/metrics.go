@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"math"
 	"math/big"
 	"strconv"
@@ -10,15 +11,18 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	dto "github.com/prometheus/client_model/go"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/traces"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
@@ -38,6 +42,7 @@ type metrics struct {
 	proving     prometheus.Histogram
 	receipts    outcomeMetrics // of submits and submissions, looked up once
 	errors      outcomeMetrics
+	tracer      *traces.Tracer // nil without traces
 
 	source atomic.Pointer[source]
 }
@@ -97,17 +102,25 @@ func newMetrics(version string) *metrics {
 func (m *metrics) observe(s source) { m.source.Store(&s) }
 
 // Call implements server.Observer.
-func (m *metrics) Call(method, code string, took time.Duration) {
-	m.calls.WithLabelValues(method, code).Observe(took.Seconds())
+func (m *metrics) Call(ctx context.Context, method, code string, took time.Duration) {
+	var span trace.SpanContext
+	if m.tracer != nil {
+		span = server.CallerSpan(ctx)
+	}
+	measure(m.calls.WithLabelValues(method, code), took, span)
 }
 
 // Submitted implements server.Observer.
-func (m *metrics) Submitted(transitions int, ok bool, took time.Duration) {
+func (m *metrics) Submitted(ctx context.Context, transitions int, o cluster.Outcome, took time.Duration) {
 	to := &m.receipts
-	if !ok {
+	if o.Err != nil {
 		to = &m.errors
 	}
-	to.took.Observe(took.Seconds())
+	var span trace.SpanContext
+	if m.tracer != nil {
+		span = m.tracer.Submitted(server.CallerSpan(ctx), transitions, o, took)
+	}
+	measure(to.took, took, span)
 	to.count.Add(float64(transitions))
 }
 

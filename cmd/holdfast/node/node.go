@@ -143,6 +143,11 @@ type parts struct {
 // serve serves the API and HTTP until ctx ends or a part fails. Then it drains them.
 func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error) error {
 	cfg, machine, sockets, log := o.Config, p.machine, p.sockets, p.log
+	stopTraces, err := p.metrics.startTraces(ctx, o, machine, log)
+	if err != nil {
+		return err
+	}
+	defer stopTraces()
 	api, err := p.newServer(o)
 	if err != nil {
 		return err
