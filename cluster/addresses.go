@@ -88,7 +88,7 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 }
 
 // recallMoves reads the addresses that Readdress noted.
-func (b *book) recallMoves(d *storage.Directory) error {
+func (b *addressBook) recallMoves(d *storage.Directory) error {
 	raw, err := os.ReadFile(filepath.Join(d.Path, addressesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -106,7 +106,7 @@ func (b *book) recallMoves(d *storage.Directory) error {
 }
 
 // now returns the present address of a member that has the address addr in Raft's configuration.
-func (b *book) now(id, addr string) string {
+func (b *addressBook) now(id, addr string) string {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	if to := b.moved[id]; to != "" {
@@ -190,13 +190,13 @@ func (n *Node) forgetMoves() {
 	n.book.settle()
 }
 
-func (b *book) hasMoved() bool {
+func (b *addressBook) hasMoved() bool {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	return len(b.moved) > 0
 }
 
-func (b *book) settle() {
+func (b *addressBook) settle() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.moved = nil

@@ -45,13 +45,14 @@ const heardOfLate = 5 * time.Second
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
 // one was restored instead. ErrHistoryExists ends the process, because only an operator
 // can decide how to go on.
-func (n *Node) begin(ctx context.Context) (restored bool, err error) {
+func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
+	n := ls.node
 	if n.cfg.Begin == nil {
 		return false, nil
 	}
 	said := ""
 	for {
-		write, err := n.cfg.Begin(ctx, n.beginning())
+		write, err := n.cfg.Begin(ctx, ls.beginning())
 		switch {
 		case errors.Is(err, ErrWaitForVoters):
 			if said != err.Error() {
@@ -74,11 +75,12 @@ func (n *Node) begin(ctx context.Context) (restored bool, err error) {
 		case write == nil:
 			return false, nil
 		}
-		return true, n.restore(ctx, write)
+		return true, ls.restore(ctx, write)
 	}
 }
 
-func (n *Node) beginning() Beginning {
+func (ls *leadership) beginning() Beginning {
+	n := ls.node
 	b := Beginning{Index: n.machine.AppliedIndex()}
 	for _, id := range n.voters() {
 		if id == n.cfg.NodeID {
@@ -99,7 +101,8 @@ func (n *Node) beginning() Beginning {
 
 // restore replaces the state of the whole group by a recovered one: Raft installs it on
 // every replica.
-func (n *Node) restore(ctx context.Context, write func(io.Writer) error) (err error) {
+func (ls *leadership) restore(ctx context.Context, write func(io.Writer) error) (err error) {
+	n := ls.node
 	f, err := os.CreateTemp(n.cfg.DataDir, "recovered.*"+durable.Suffix)
 	if err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)

@@ -15,8 +15,8 @@ import (
 // this directory was last in use, and the peers that the node was configured with.
 // Raft does not know where a member serves the API, so each member says that itself.
 
-// book knows the addresses of this replica and the others.
-type book struct {
+// addressBook knows the addresses of this replica and the others.
+type addressBook struct {
 	self       string
 	static     map[string]Peer // as configured, by id; never changed
 	remembered []Peer          // members of the last run; never changed after open
@@ -27,8 +27,8 @@ type book struct {
 	rpc     map[string]string // addresses of the API, by id, as the replicas reported them
 }
 
-func newBook(cfg Config) *book {
-	b := &book{self: cfg.NodeID, static: map[string]Peer{}, rpc: map[string]string{}}
+func newBook(cfg Config) *addressBook {
+	b := &addressBook{self: cfg.NodeID, static: map[string]Peer{}, rpc: map[string]string{}}
 	for _, p := range cfg.Peers {
 		b.static[p.ID] = p
 	}
@@ -37,7 +37,7 @@ func newBook(cfg Config) *book {
 
 // configure takes Raft's newest configuration and reports whether it changed the
 // members or their addresses.
-func (b *book) configure(servers []raft.Server) bool {
+func (b *addressBook) configure(servers []raft.Server) bool {
 	servers = slices.Clone(servers)
 	for i, s := range servers {
 		servers[i].Address = raft.ServerAddress(b.now(string(s.ID), string(s.Address)))
@@ -52,7 +52,7 @@ func (b *book) configure(servers []raft.Server) bool {
 }
 
 // hear notes the address at which a replica says that it serves the API.
-func (b *book) hear(id, rpc string) {
+func (b *addressBook) hear(id, rpc string) {
 	if rpc == "" {
 		return
 	}
@@ -63,7 +63,7 @@ func (b *book) hear(id, rpc string) {
 
 // peers returns the members, or the configured peers while there are no members.
 // This node is included, and the order is by id.
-func (b *book) peers() []Peer {
+func (b *addressBook) peers() []Peer {
 	if m := b.members(); len(m) > 0 {
 		return m
 	}
@@ -72,7 +72,7 @@ func (b *book) peers() []Peer {
 
 // members returns the members in Raft's newest configuration. This node is included,
 // and the order is by id.
-func (b *book) members() []Peer {
+func (b *addressBook) members() []Peer {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	out := make([]Peer, 0, len(b.servers))
@@ -86,7 +86,7 @@ func (b *book) members() []Peer {
 func comparePeers(a, b Peer) int { return strings.Compare(a.ID, b.ID) }
 
 // at returns a member with its API address. mu is held.
-func (b *book) at(s raft.Server) Peer {
+func (b *addressBook) at(s raft.Server) Peer {
 	p := Peer{ID: string(s.ID), Addr: string(s.Address), RPCAddr: b.rpc[string(s.ID)]}
 	if p.RPCAddr == "" && b.static[p.ID].Addr == p.Addr {
 		p.RPCAddr = b.static[p.ID].RPCAddr
@@ -96,7 +96,7 @@ func (b *book) at(s raft.Server) Peer {
 
 // peer looks a replica up among the members, then among the members of the last run,
 // then among the configured peers.
-func (b *book) peer(id string) (Peer, bool) {
+func (b *addressBook) peer(id string) (Peer, bool) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	for _, s := range b.servers {
@@ -114,7 +114,7 @@ func (b *book) peer(id string) (Peer, bool) {
 }
 
 // others returns all replicas that this one knows of, members or not, except itself.
-func (b *book) others() []Peer {
+func (b *addressBook) others() []Peer {
 	b.mu.RLock()
 	known := map[string]bool{}
 	for _, s := range b.servers {
@@ -138,7 +138,7 @@ func (b *book) others() []Peer {
 }
 
 // idAt returns the id of the replica at an address.
-func (b *book) idAt(addr string) (id string, ok bool) {
+func (b *addressBook) idAt(addr string) (id string, ok bool) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	for _, s := range b.servers {

@@ -42,7 +42,7 @@ func (n *Node) hear(s *peerv1.NodeStatus) {
 		return
 	}
 	n.memory.heard(s.GetNode(), s.GetBiography())
-	n.compareHistory(s.GetNode(), s.GetHistory())
+	n.testimony.compareHistory(s.GetNode(), s.GetHistory())
 	n.peers.hear(s, n.machine.AppliedIndex())
 	n.book.hear(s.GetNode(), s.GetRpcAddress())
 	if err := n.compatible(s.GetNode(), s.GetVersion()); err != nil && s.GetLeader() {

@@ -27,7 +27,8 @@ var fileKey = []byte("HoldfastFile")
 
 // stableFile returns the identity of the stable store's file, and the one that is noted in it. Either may be unknown, and
 // is empty then.
-func (n *Node) stableFile() (is, noted string) {
+func (ty *testimony) stableFile() (is, noted string) {
+	n := ty.node
 	if n.dir == nil {
 		return "", ""
 	}
@@ -36,32 +37,33 @@ func (n *Node) stableFile() (is, noted string) {
 }
 
 // mayBeCopy reports whether this replica must hear all voters before it takes part.
-func (n *Node) mayBeCopy() bool {
-	is, noted := n.stableFile()
+func (ty *testimony) mayBeCopy() bool {
+	is, noted := ty.stableFile()
 	copied := is != "" && noted != "" && is != noted
-	return n.cfg.AwaitVoters == AwaitAlways || n.cfg.AwaitVoters != AwaitNever && copied
+	return ty.node.cfg.AwaitVoters == AwaitAlways || ty.node.cfg.AwaitVoters != AwaitNever && copied
 }
 
 // adoptFiles makes a copy durable, which cp and rsync do not, and notes that the directory is no copy from now on.
-func (n *Node) adoptFiles() error {
-	is, noted := n.stableFile()
+func (ty *testimony) adoptFiles() error {
+	is, noted := ty.stableFile()
 	if is == "" || is == noted {
 		return nil
 	}
 	if noted != "" {
-		if err := durable.SyncTree(n.dir.Path); err != nil {
+		if err := durable.SyncTree(ty.node.dir.Path); err != nil {
 			return fmt.Errorf("cluster: sync the copied data directory: %w", err)
 		}
 	}
-	_ = n.stores.Stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
+	_ = ty.node.stores.Stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
 	return nil
 }
 
 // askVoters asks the other replicas what they remember of this one: once, or until enough have answered if it may be a copy.
-func (n *Node) askVoters() {
-	defer n.awaited.Store(nil)
+func (ty *testimony) askVoters() {
+	n := ty.node
+	defer ty.awaited.Store(nil)
 	leads := map[string]bool{} // by replica that has answered
-	for careful := n.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
+	for careful := ty.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
 		var mu sync.Mutex // guards leads
 		var asked sync.WaitGroup
 		for _, p := range n.book.others() {
@@ -75,10 +77,10 @@ func (n *Node) askVoters() {
 		}
 		asked.Wait()
 		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")
-		if !careful || silent == "" || n.uninvited.Load() {
+		if !careful || silent == "" || n.entrance.uninvited.Load() {
 			return
 		}
-		if n.awaited.Swap(&silent) == nil {
+		if ty.awaited.Swap(&silent) == nil {
 			n.logger.Warn("the data directory may be an older copy: this replica takes no part until the other voters have answered; "+
 				"start them, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
 		}

@@ -36,8 +36,13 @@ const (
 	diskRetry   = time.Second
 )
 
-// diskWatch is the memory of the loop that looks at the disk. Only that loop uses it, except for cutting.
+// diskWatch looks at the disk in a loop. Other goroutines use only its atomic fields.
 type diskWatch struct {
+	node       *Node
+	noRoom     atomic.Pointer[DiskError] // why transitions are refused for want of room, if they are
+	slowestUs  atomic.Uint64             // of the latest writes to the log
+	stalledFor atomic.Int64              // how long this leader has committed none of the waiting entries, in nanoseconds
+
 	peaks   []time.Duration // slowest writes, of the newest looks
 	slow    int             // looks in a row at which the disk was slow
 	short   int             // looks in a row at which there was no room
@@ -48,22 +53,22 @@ type diskWatch struct {
 	stalled stall
 }
 
-// watchDisk looks at the disk until the node closes.
-func (n *Node) watchDisk() {
+// run looks at the disk until the node closes.
+func (w *diskWatch) run() {
 	tick := time.NewTicker(diskInterval)
 	defer tick.Stop()
-	var w diskWatch
 	for {
-		n.lookAtDisk(&w, time.Now())
+		w.look(time.Now())
 		select {
 		case <-tick.C:
-		case <-n.done:
+		case <-w.node.done:
 			return
 		}
 	}
 }
 
-func (n *Node) lookAtDisk(w *diskWatch, now time.Time) {
+func (w *diskWatch) look(now time.Time) {
+	n := w.node
 	d := n.disk.Look()
 	if w.short++; d.Refuses == "" {
 		w.short = 0
@@ -75,10 +80,10 @@ func (n *Node) lookAtDisk(w *diskWatch, now time.Time) {
 			n.logger.Info("there is room for transitions again", slog.Uint64("free_bytes", d.Free))
 		}
 	}
-	n.measure(w)
-	n.trimLog(w, d, now)
-	n.noRoom.Store(n.judgeRoom(d.Refuses))
-	if why := n.unfit(w, d, now); why != "" && now.Sub(w.yielded) >= yieldAgain {
+	w.measure()
+	w.trimLog(d, now)
+	w.noRoom.Store(w.judgeRoom(d.Refuses))
+	if why := w.unfit(d, now); why != "" && now.Sub(w.yielded) >= yieldAgain {
 		err := n.Yield(n.life, why)
 		if !errors.Is(err, errNobodyBetter) {
 			w.yielded = now
@@ -90,7 +95,8 @@ func (n *Node) lookAtDisk(w *diskWatch, now time.Time) {
 }
 
 // measure takes the slowest write since the last look.
-func (n *Node) measure(w *diskWatch) {
+func (w *diskWatch) measure() {
+	n := w.node
 	ended := n.stores.Writes.Peak()
 	peak := max(ended, n.stores.Writes.Running())
 	switch {
@@ -103,18 +109,19 @@ func (n *Node) measure(w *diskWatch) {
 	if len(w.peaks) > slowMemory {
 		w.peaks = slices.Delete(w.peaks, 0, 1)
 	}
-	n.slowestUs.Store(uint64(slices.Max(w.peaks).Microseconds()))
+	w.slowestUs.Store(uint64(slices.Max(w.peaks).Microseconds()))
 }
 
 // unfit says why this leader should hand over; empty if it should not, or if this replica does not lead.
-func (n *Node) unfit(w *diskWatch, d storage.Disk, now time.Time) string {
+func (w *diskWatch) unfit(d storage.Disk, now time.Time) string {
+	n := w.node
 	if n.raft.State() != raft.Leader {
 		w.stalled = stall{}
-		n.stalledFor.Store(0)
+		w.stalledFor.Store(0)
 		return ""
 	}
 	idle := w.stalled.look(n.raft.CurrentTerm(), n.raft.CommitIndex(), n.raft.LastIndex(), now)
-	n.stalledFor.Store(int64(idle))
+	w.stalledFor.Store(int64(idle))
 	switch {
 	case w.short >= shortLooks:
 		return d.Refuses
@@ -147,7 +154,8 @@ func (s *stall) look(term, commit, last uint64, now time.Time) time.Duration {
 // this replica's own disk, if any. A leader also refuses transitions if some voters report no room and the voters
 // with room are no majority: its new entries would stand in their logs without being committed. Silent voters
 // count neither as having room nor as lacking it.
-func (n *Node) judgeRoom(own string) *DiskError {
+func (w *diskWatch) judgeRoom(own string) *DiskError {
+	n := w.node
 	if own != "" {
 		return &DiskError{Node: n.cfg.NodeID, Reason: own, RetryAfter: diskRetry}
 	}
@@ -175,11 +183,11 @@ func (n *Node) judgeRoom(own string) *DiskError {
 
 // room returns why transitions are refused for want of room; nil if they are not. It asks the guard first, because
 // the disk may have filled since the loop looked.
-func (n *Node) room() *DiskError {
-	if own := n.disk.Refuses(); own != "" {
-		return n.judgeRoom(own)
+func (w *diskWatch) room() *DiskError {
+	if own := w.node.disk.Refuses(); own != "" {
+		return w.judgeRoom(own)
 	}
-	return n.noRoom.Load()
+	return w.noRoom.Load()
 }
 
 func (n *Node) heardLately(id string) (*peerv1.NodeStatus, bool) {
@@ -193,7 +201,8 @@ func (n *Node) heardLately(id string) (*peerv1.NodeStatus, bool) {
 // betterPlaced returns the voter with the longest log among those that have room, a disk that is not slow, and no
 // snapshot to install. It is empty if there is none. It is also empty if too few of the other voters have room,
 // because their leader would refuse transitions as well.
-func (n *Node) betterPlaced() (best string) {
+func (w *diskWatch) betterPlaced() (best string) {
+	n := w.node
 	voters := n.voters()
 	fit, longest := 0, uint64(0)
 	for _, id := range voters {
@@ -218,7 +227,7 @@ var errNobodyBetter = errors.New("cluster: no other voter reports a disk that ha
 
 // Yield hands leadership to the voter that is best placed, and logs why.
 func (n *Node) Yield(ctx context.Context, why string) error {
-	to := n.betterPlaced()
+	to := n.space.betterPlaced()
 	if to == "" {
 		return errNobodyBetter
 	}
@@ -230,7 +239,8 @@ func (n *Node) Yield(ctx context.Context, why string) error {
 
 // trimLog takes a snapshot once the log has reached half of its budget. Behind the snapshot it keeps as many of
 // the newest entries as fit into a quarter of the budget, but at least minTrailing.
-func (n *Node) trimLog(w *diskWatch, d storage.Disk, now time.Time) {
+func (w *diskWatch) trimLog(d storage.Disk, now time.Time) {
+	n := w.node
 	if d.Log < d.LogBudget/2 || now.Sub(w.trimmed) < trimAgain || n.disk == nil {
 		return
 	}

@@ -103,7 +103,7 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	}
 	g.openAll()
 	for _, r := range g.replicas { // all were empty, so they begin
-		if err := deadlineDo(tb, func() bool { return !r.node.uninvited.Load() }); err != nil {
+		if err := deadlineDo(tb, func() bool { return !r.node.entrance.uninvited.Load() }); err != nil {
 			tb.Fatal(err)
 		}
 	}

@@ -90,32 +90,32 @@ func (n *Node) committed() (uint64, history) {
 }
 
 // compareHistory notes whether another replica lacks entries that this one has committed.
-func (n *Node) compareHistory(id string, theirs history) {
-	ours := n.memory.history()
+func (ty *testimony) compareHistory(id string, theirs history) {
+	ours := ty.node.memory.history()
 	if first := ours.leaves(theirs); first != 0 {
-		n.forks.Store(id, &CommittedError{First: first, Last: ours.end(), Leader: id})
-	} else if _, was := n.forks.LoadAndDelete(id); was {
-		n.kept.Store(nil)
+		ty.forks.Store(id, &CommittedError{First: first, Last: ours.end(), Leader: id})
+	} else if _, was := ty.forks.LoadAndDelete(id); was {
+		ty.kept.Store(nil)
 	}
 }
 
 // mayFollow refuses the messages of a leader with another history. Before a snapshot it asks the leader again. If the leader
 // does not answer, its last status counts.
-func (n *Node) mayFollow(leader string, snapshot bool) error {
-	if snapshot && len(n.memory.history()) > 0 {
-		n.ask(leader, proveLimit)
+func (ty *testimony) mayFollow(leader string, snapshot bool) error {
+	if snapshot && len(ty.node.memory.history()) > 0 {
+		ty.node.ask(leader, proveLimit)
 	}
-	fork, _ := n.forks.Load(leader)
+	fork, _ := ty.forks.Load(leader)
 	if lost, ok := fork.(*CommittedError); ok {
-		return n.keepEntries(lost)
+		return ty.keepEntries(lost)
 	}
 	return nil
 }
 
 // keepEntries raises the alarm about committed entries that a leader lacks, and returns it.
-func (n *Node) keepEntries(lost *CommittedError) error {
-	if said := n.kept.Swap(lost); said == nil || *said != *lost {
-		n.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
+func (ty *testimony) keepEntries(lost *CommittedError) error {
+	if said := ty.kept.Swap(lost); said == nil || *said != *lost {
+		ty.node.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
 	}
 	return lost
 }
@@ -141,7 +141,7 @@ func (l *keptLog) DeleteRange(first, last uint64) error {
 		return l.LogStore.DeleteRange(first, last)
 	}
 	leader, _ := n.Leader()
-	return n.keepEntries(&CommittedError{First: from, Last: to, Leader: leader})
+	return n.testimony.keepEntries(&CommittedError{First: from, Last: to, Leader: leader})
 }
 
 // CommittedError says that a leader wanted committed entries deleted.

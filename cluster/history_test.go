@@ -63,8 +63,8 @@ func TestCommittedEntriesStay(t *testing.T) {
 			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
 				t.Errorf("entry %d: %v", last, err)
 			}
-			if !strings.Contains(n.memoryProblem(), fmt.Sprintf("entries %d to %d", last, last)) {
-				t.Errorf("it says %q", n.memoryProblem())
+			if !strings.Contains(n.testimony.problem(), fmt.Sprintf("entries %d to %d", last, last)) {
+				t.Errorf("it says %q", n.testimony.problem())
 			}
 			if err = n.stores.Log.DeleteRange(last+1, last+5); err != nil {
 				t.Errorf("entries that were never committed: %v", err)

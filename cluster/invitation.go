@@ -8,11 +8,13 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // A replica with an empty disk may have the name of a voter, whose promises it has
@@ -31,42 +33,52 @@ const (
 	askPauseMax = 500 * time.Millisecond
 )
 
+// entrance keeps a replica that is empty, or has forgotten a promise, out of the group until it may take part.
+type entrance struct {
+	node      *Node
+	uninvited atomic.Bool   // no Raft message is taken, see awaitInvitation
+	empty     atomic.Uint64 // number of the directory while a history may begin with it, else 0
+	refill    atomic.Pointer[storage.RefillRecord]
+	greeted   chan struct{} // signalled when another replica's status has changed
+}
+
 // awaitInvitation asks the other replicas until this one may take part.
-func (n *Node) awaitInvitation() {
-	if !n.uninvited.Load() {
+func (en *entrance) awaitInvitation() {
+	n := en.node
+	if !en.uninvited.Load() {
 		return
 	}
-	g := &gathering{own: n.empty.Load(), others: n.configuredOthers(), without: n.cfg.BeginWithoutSilent}
+	g := &gathering{own: en.empty.Load(), others: en.configuredOthers(), without: n.cfg.BeginWithoutSilent}
 	said, pause := "", askPauseMin
 	for n.life.Err() == nil {
-		n.awaitAlone() // otherwise a copy would be filled in the place of its original
-		heard, invited, err := n.askOthers()
+		n.testimony.awaitAlone() // otherwise a copy would be filled in the place of its original
+		heard, invited, err := en.askOthers()
 		if err != nil {
 			n.fatal(err)
 			return
 		}
 		if invited != "" {
 			n.logger.Info("invited", slog.String("leader", invited))
-			if err := n.enter(heard[invited].GetCommitIndex()); err != nil {
+			if err := en.enter(heard[invited].GetCommitIndex()); err != nil {
 				n.fatal(err)
 			}
 			return
 		}
-		if n.empty.Load() != 0 {
+		if en.empty.Load() != 0 {
 			if with := g.add(heard, time.Now()); with != nil {
-				if err := n.beginWith(with); err != nil && !n.closing() {
+				if err := en.beginWith(with); err != nil && !n.closing() {
 					n.fatal(err)
 				}
 				return
 			}
 		}
-		if why := n.whyWaiting(g); why != said {
+		if why := en.whyWaiting(g); why != said {
 			said, pause = why, askPauseMin
 			n.logger.Info("this replica takes no part and waits", slog.String("for", why))
 		}
 		select {
 		case <-n.life.Done():
-		case <-n.greeted:
+		case <-en.greeted:
 		case <-time.After(pause):
 		}
 		pause = min(2*pause, askPauseMax)
@@ -74,9 +86,9 @@ func (n *Node) awaitInvitation() {
 }
 
 // whyWaiting says what would end the wait.
-func (n *Node) whyWaiting(g *gathering) string {
-	switch r := n.refill.Load(); {
-	case n.empty.Load() != 0:
+func (en *entrance) whyWaiting(g *gathering) string {
+	switch r := en.refill.Load(); {
+	case en.empty.Load() != 0:
 		return "the other replicas to say that they hold nothing either, or to fill it: " + g.missing()
 	case r != nil:
 		return "a leader to invite it and fill it"
@@ -87,10 +99,10 @@ func (n *Node) whyWaiting(g *gathering) string {
 
 // configuredOthers returns the ids of the replicas that would begin a history with this
 // one.
-func (n *Node) configuredOthers() []string {
+func (en *entrance) configuredOthers() []string {
 	var ids []string
-	for _, p := range n.cfg.Peers {
-		if p.ID != n.cfg.NodeID {
+	for _, p := range en.node.cfg.Peers {
+		if p.ID != en.node.cfg.NodeID {
 			ids = append(ids, p.ID)
 		}
 	}
@@ -99,7 +111,8 @@ func (n *Node) configuredOthers() []string {
 
 // askOthers asks every replica that this one knows of, once. It returns their statuses
 // by id, and the id of the leader that invites this replica, if one does.
-func (n *Node) askOthers() (heard map[string]*peerv1.NodeStatus, invited string, err error) {
+func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited string, err error) {
+	n := en.node
 	heard = map[string]*peerv1.NodeStatus{}
 	var mu sync.Mutex // guards the results
 	var asked sync.WaitGroup
@@ -120,8 +133,8 @@ func (n *Node) askOthers() (heard map[string]*peerv1.NodeStatus, invited string,
 		})
 	}
 	asked.Wait()
-	if voter && invited == "" && (!n.cfg.Join || n.refill.Load() != nil) { // with Join, the operator calls Replace
-		err = n.forgot()
+	if voter && invited == "" && (!n.cfg.Join || en.refill.Load() != nil) { // with Join, the operator calls Replace
+		err = en.forgot()
 	}
 	return heard, invited, err
 }
@@ -217,7 +230,8 @@ func (g *gathering) missing() string {
 // beginWith makes this replica a voter of a new group, in which no member is known to
 // have a history. The numbers of the directories are on the disk before the replica
 // makes its first promise.
-func (n *Node) beginWith(directories []uint64) error {
+func (en *entrance) beginWith(directories []uint64) error {
+	n := en.node
 	if err := n.dir.SetBegan(directories); err != nil {
 		return err
 	}
@@ -234,9 +248,9 @@ func (n *Node) beginWith(directories []uint64) error {
 	if err := n.dir.SetInitialized(); err != nil {
 		return err
 	}
-	n.empty.Store(0)
-	n.uninvited.Store(false)
-	n.refresh()
+	en.empty.Store(0)
+	en.uninvited.Store(false)
+	n.links.refresh()
 	n.logger.Info("every replica is empty: a history may begin", slog.Int("directories", len(directories)))
 	return nil
 }

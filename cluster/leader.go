@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -29,26 +30,36 @@ type dutySpec struct {
 	limit time.Duration
 }
 
+// leadership turns each term that this replica wins into a tenure, in which it takes writes and runs the duties.
+type leadership struct {
+	node      *Node
+	notify    chan bool
+	duties    chan dutySpec
+	hasDuties atomic.Bool
+	dutyLimit atomic.Int64
+}
+
 // RunDuties registers the leader's duties. duties runs once per leadership, after the term marker and the genesis are
 // applied. If it returns an error while leadership lasts, it is started again. Its context ends with leadership. If it has
 // not returned limit later, OnFatal is called with ErrDutyWedged. RunDuties may be called once, at any time; a second call
 // panics.
 func (n *Node) RunDuties(duties func(ctx context.Context, term uint64) error, limit time.Duration) {
-	if n.hasDuties.Swap(true) {
+	if n.leadership.hasDuties.Swap(true) {
 		panic("cluster: RunDuties called twice")
 	}
-	n.duties <- dutySpec{run: duties, limit: limit}
+	n.leadership.duties <- dutySpec{run: duties, limit: limit}
 }
 
-// watchLeadership follows Raft's state until the node closes. Notifications are
+// run follows Raft's state until the node closes. Notifications are
 // only hints: state and term are read again each time, since `true` after
 // `true` means lost and regained.
-func (n *Node) watchLeadership() {
+func (ls *leadership) run() {
+	n := ls.node
 	hint := make(chan struct{}, 1)
 	n.spawn(func() {
 		for {
 			select {
-			case <-n.notify:
+			case <-ls.notify:
 				signal(hint)
 			case <-n.done:
 				return
@@ -60,18 +71,18 @@ func (n *Node) watchLeadership() {
 		term := n.raft.CurrentTerm()
 		leads := n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
 		if t != nil && (!leads || t.term != term) {
-			n.endTenure(t)
+			ls.endTenure(t)
 			t = nil
 			continue // the state may have changed meanwhile
 		}
 		if t == nil && leads {
-			t = n.beginTenure(term)
+			t = ls.beginTenure(term)
 		}
 		select {
 		case <-hint:
 		case <-n.done:
 			if t != nil {
-				n.endTenure(t)
+				ls.endTenure(t)
 			}
 			return
 		}
@@ -84,23 +95,23 @@ type tenure struct {
 	done   chan struct{}
 }
 
-func (n *Node) beginTenure(term uint64) *tenure {
-	ctx, cancel := context.WithCancel(n.life)
+func (ls *leadership) beginTenure(term uint64) *tenure {
+	ctx, cancel := context.WithCancel(ls.node.life)
 	t := &tenure{term: term, cancel: cancel, done: make(chan struct{})}
-	n.spawn(func() {
+	ls.node.spawn(func() {
 		defer close(t.done)
-		n.lead(ctx, term)
+		ls.lead(ctx, term)
 	})
 	return t
 }
 
 // endTenure ends a tenure, and waits until nothing of it runs any more, so that duties never overlap across terms. Once the
 // duties' limit has passed it calls OnFatal, and goes on waiting.
-func (n *Node) endTenure(t *tenure) {
-	n.ready.Store(0)
+func (ls *leadership) endTenure(t *tenure) {
+	ls.node.ready.Store(0)
 	t.cancel()
 	limit := defaultDutyLimit
-	if d := n.dutyLimit.Load(); d > 0 {
+	if d := ls.dutyLimit.Load(); d > 0 {
 		limit = time.Duration(d)
 	}
 	timer := time.NewTimer(limit)
@@ -109,15 +120,16 @@ func (n *Node) endTenure(t *tenure) {
 	case <-t.done:
 		return
 	case <-timer.C:
-		n.fatal(fmt.Errorf("%w: term %d, waited %v", ErrDutyWedged, t.term, limit))
+		ls.node.fatal(fmt.Errorf("%w: term %d, waited %v", ErrDutyWedged, t.term, limit))
 	}
 	<-t.done
 }
 
 // lead runs one leadership, from the term marker to the end of its duties.
-func (n *Node) lead(ctx context.Context, term uint64) {
+func (ls *leadership) lead(ctx context.Context, term uint64) {
+	n := ls.node
 	for {
-		err := n.takeOver(ctx, term)
+		err := ls.takeOver(ctx, term)
 		if err == nil {
 			break
 		}
@@ -133,7 +145,7 @@ func (n *Node) lead(ctx context.Context, term uint64) {
 		return
 	}
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
-	n.weighAll()
+	n.roots.weighAll()
 	var beside sync.WaitGroup
 	beside.Go(func() { n.cleanUp(ctx) })
 	beside.Go(func() { n.refillOthers(ctx) })
@@ -141,12 +153,12 @@ func (n *Node) lead(ctx context.Context, term uint64) {
 	defer beside.Wait()
 	var spec dutySpec
 	select {
-	case spec = <-n.duties:
-		n.duties <- spec // the next tenure takes it from there
+	case spec = <-ls.duties:
+		ls.duties <- spec // the next tenure takes it from there
 	case <-ctx.Done():
 		return
 	}
-	n.dutyLimit.Store(int64(spec.limit))
+	ls.dutyLimit.Store(int64(spec.limit))
 	for ctx.Err() == nil {
 		err := spec.run(ctx, term)
 		if err == nil || ctx.Err() != nil {
@@ -159,15 +171,16 @@ func (n *Node) lead(ctx context.Context, term uint64) {
 }
 
 // takeOver commits the term marker, and begins a history if there is none. Then this node may take writes.
-func (n *Node) takeOver(ctx context.Context, term uint64) error {
-	if err := n.commitMarker(ctx, term); err != nil {
+func (ls *leadership) takeOver(ctx context.Context, term uint64) error {
+	if err := ls.commitMarker(ctx, term); err != nil {
 		return err
 	}
-	return n.ensureGenesis(ctx)
+	return ls.ensureGenesis(ctx)
 }
 
 // commitMarker commits a term marker in exactly this term. It tries again for as long as this node leads in the term.
-func (n *Node) commitMarker(ctx context.Context, term uint64) error {
+func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
+	n := ls.node
 	for {
 		// The log's time is known only once all its entries are applied, and this marker commits them. So the marker leaves
 		// the time as it is.
@@ -193,11 +206,12 @@ func (n *Node) commitMarker(ctx context.Context, term uint64) error {
 }
 
 // ensureGenesis starts the cluster's history if it has none.
-func (n *Node) ensureGenesis(ctx context.Context) error {
+func (ls *leadership) ensureGenesis(ctx context.Context) error {
+	n := ls.node
 	if n.machine.Position().Lineage != ([16]byte{}) {
 		return nil
 	}
-	if restored, err := n.begin(ctx); restored || err != nil {
+	if restored, err := ls.begin(ctx); restored || err != nil {
 		return err
 	}
 	g := n.cfg.Genesis

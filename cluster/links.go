@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,16 +22,28 @@ type link struct {
 	end   context.CancelFunc
 }
 
+// linkSet keeps one link for each other member, and none once this replica was removed.
+type linkSet struct {
+	node       *Node
+	left       atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
+	remembered []Peer                    // content of the MEMBERS file; used by followMembers alone
+	unnoted    bool                      // the log has said that the file cannot be written; used by followMembers alone
+	mu         sync.Mutex                // guards byID and refusals; nothing blocks under it
+	byID       map[string]*link
+	refusals   map[string]bool // members that refuse this replica because it is no member
+}
+
 // refresh ends and starts links until they match Raft's newest configuration. A removed replica has none.
-func (n *Node) refresh() {
-	n.linking.Lock()
-	defer n.linking.Unlock()
+func (ls *linkSet) refresh() {
+	n := ls.node
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
 	changed := n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	if !changed && n.links != nil || n.left.Load() != nil {
+	if !changed && ls.byID != nil || ls.left.Load() != nil {
 		return
 	}
-	if n.links == nil {
-		n.links = map[string]*link{}
+	if ls.byID == nil {
+		ls.byID = map[string]*link{}
 	}
 	now := map[string]Peer{}
 	for _, p := range n.book.members() {
@@ -37,45 +51,47 @@ func (n *Node) refresh() {
 			now[p.ID] = p
 		}
 	}
-	for id, l := range n.links {
+	for id, l := range ls.byID {
 		if now[id].Addr != l.addr {
 			l.end()
 			n.peers.forget(id)
-			delete(n.links, id)
+			delete(ls.byID, id)
 		}
 	}
 	for id, p := range now {
-		if n.links[id] == nil {
-			n.links[id] = n.connect(p)
+		if ls.byID[id] == nil {
+			ls.byID[id] = ls.connect(p)
 		}
 	}
 }
 
-func (n *Node) connect(p Peer) *link {
+func (ls *linkSet) connect(p Peer) *link {
+	n := ls.node
 	ctx, cancel := context.WithCancel(n.life)
 	l := &link{addr: p.Addr, roots: make(chan Root, pushQueue), end: cancel}
-	n.spawn(func() { n.exchange(ctx, p.ID) })
+	n.spawn(func() { ls.exchange(ctx, p.ID) })
 	if n.cfg.Seals != nil {
-		n.spawn(func() { n.pushRoots(ctx, p.ID, l.roots) })
+		n.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
 	}
 	if n.mux != nil {
-		n.spawn(func() { n.keepVigil(ctx, p) })
+		n.spawn(func() { n.leaderWatch.keepVigil(ctx, p) })
 	}
 	return l
 }
 
 // followMembers keeps the links, and the files and states that depend on the
 // membership, up to date until the node closes.
-func (n *Node) followMembers() {
+func (ls *linkSet) followMembers() {
+	n := ls.node
 	tick := time.NewTicker(linkInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			n.comeBack()
-			n.refresh()
-			n.regain()
-			n.rememberMembers()
+			ls.comeBack()
+			ls.refresh()
+			n.entrance.regain()
+			ls.rememberMembers()
 			n.forgetMoves()
 		case <-n.done:
 			return
@@ -84,10 +100,10 @@ func (n *Node) followMembers() {
 }
 
 // offerRoot queues a claim about a seal for every other member.
-func (n *Node) offerRoot(r Root) {
-	n.linking.Lock()
-	defer n.linking.Unlock()
-	for _, l := range n.links {
+func (ls *linkSet) offerRoot(r Root) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	for _, l := range ls.byID {
 		offer(l.roots, r)
 	}
 }
@@ -98,8 +114,9 @@ const greetPause = 250 * time.Millisecond
 // greetConfigured asks the configured peers for their lineage as long as no leader
 // is known. The directory may belong to another cluster, and the members that its
 // log names would then be those of that cluster.
-func (n *Node) greetConfigured() {
-	for n.life.Err() == nil && !n.uninvited.Load() {
+func (ls *linkSet) greetConfigured() {
+	n := ls.node
+	for n.life.Err() == nil && !n.entrance.uninvited.Load() {
 		for _, p := range n.cfg.Peers {
 			if member, _ := n.book.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it

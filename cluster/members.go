@@ -124,7 +124,7 @@ func (n *Node) member(s raft.Server, leader string) Member {
 // The leader goes by whether it replicates to the member, a follower by what it hears.
 func (n *Node) problem(id string) string {
 	if id == n.cfg.NodeID {
-		return cmp.Or(n.absence(id), n.memoryProblem())
+		return cmp.Or(n.absence(id), n.testimony.problem())
 	}
 	h, _ := n.peers.lastHeard(id)
 	if why := cmp.Or(n.absence(id), h.status.GetMemoryProblem()); why != "" {
@@ -419,7 +419,7 @@ func (n *Node) change(ctx context.Context, seen uint64, begin func(prev uint64) 
 	select {
 	case err := <-answered:
 		if err == nil {
-			n.refresh()
+			n.links.refresh()
 			return future.Index(), nil
 		}
 		if newest := n.stores.Config.Index(); newest != prev && n.IsLeader() {

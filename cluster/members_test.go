@@ -382,17 +382,17 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	}
 	term := l.node.Term()
 	g.open(gone)
-	if err := deadlineDo(t, func() bool { return gone.node.left.Load() != nil }); err != nil {
+	if err := deadlineDo(t, func() bool { return gone.node.links.left.Load() != nil }); err != nil {
 		t.Fatal("it was not told")
 	}
 	if _, err := gone.node.ReadBarrier(ctx); !errors.As(err, new(*NotLeaderError)) {
 		t.Errorf("a linearizable read there: %v", err)
 	}
 	gone.node.book.configure(nil) // the next look finds a change, as when the news came before the entry was looked at
-	gone.node.refresh()
-	gone.node.linking.Lock()
-	links := len(gone.node.links)
-	gone.node.linking.Unlock()
+	gone.node.links.refresh()
+	gone.node.links.mu.Lock()
+	links := len(gone.node.links.byID)
+	gone.node.links.mu.Unlock()
 	if links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedQuiet {
 		t.Errorf("it still calls %d members", links)
 	}
@@ -402,7 +402,7 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	if _, err := l.node.Promote(ctx, gone.id, 0, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := deadlineDo(t, func() bool { return gone.node.left.Load() == nil }); err != nil {
+	if err := deadlineDo(t, func() bool { return gone.node.links.left.Load() == nil }); err != nil {
 		t.Error("it does not take itself for a member again")
 	}
 	if now := l.node.Term(); now != term {

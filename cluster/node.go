@@ -49,42 +49,34 @@ type Node struct {
 	dir     *storage.Directory // nil without a data directory
 	stores  *storage.Stores
 	raft    *raft.Raft
-	book    *book
+	book    *addressBook
 	id      *identity
 	mux     *mux // nil with a transport of the caller's
 	grpc    *grpc.Server
 	network *transport
-	follow  *replication                  // network, as Raft uses it
-	held    atomic.Pointer[chan struct{}] // closed when a transfer releases the writes that it holds back
+	follow  *replication // network, as Raft uses it
 	peers   *peerSet
-	commits *committer
-	clock   *logClock
-	intake  *intake
+	memory  *memory
 	disk    *storage.DiskGuard // nil in memory
-	roots   *rootBook
-	confirm *rounds[readIndex] // rounds of this node as leader
-	remote  *rounds[readIndex] // rounds asked of the leader
 
-	notify      chan bool
-	duties      chan dutySpec
-	dutyLimit   atomic.Int64
-	hasDuties   atomic.Bool
+	// Each part has one job, and the state that it needs for it.
+	intake      *intake
+	commits     *committer
+	reads       *readBarriers
+	clock       *logClock
+	leadership  *leadership
+	handover    *handover
+	leaderWatch *leaderWatch
+	links       *linkSet
+	entrance    *entrance
+	testimony   *testimony
+	roots       *rootExchange
+	space       *diskWatch
+
 	execute     atomic.Pointer[ExecuteFunc]
 	ready       atomic.Uint64 // term in which writes are taken, 0 if none
 	quarantined atomic.Bool
-	uninvited   atomic.Bool   // no Raft message is taken, see awaitInvitation
-	empty       atomic.Uint64 // number of the directory while a history may begin with it, else 0
-	refill      atomic.Pointer[storage.RefillRecord]
-	testimony
-	greeted    chan struct{}             // signalled when another replica's status has changed
-	remembered []Peer                    // content of the MEMBERS file; used by followMembers alone
-	unnoted    bool                      // the log has said that the file cannot be written; used by followMembers alone
-	audit      atomic.Pointer[Audit]     // this replica's newest audit of the leader's record of L1
-	left       atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
-	succeeding atomic.Bool               // a succession is being looked into
-	noRoom     atomic.Pointer[DiskError] // why transitions are refused for want of room, if they are
-	slowestUs  atomic.Uint64             // of the latest writes to the log
-	stalledFor atomic.Int64              // how long this leader has committed none of the waiting entries, in nanoseconds
+	audit       atomic.Pointer[Audit] // this replica's newest audit of the leader's record of L1
 
 	damaged []string // paths of the snapshots and stores that were set aside at open
 
@@ -97,14 +89,9 @@ type Node struct {
 	closeErr  error
 	isClosing atomic.Bool
 
-	linking  sync.Mutex       // guards links and refusals; nothing blocks under it
-	links    map[string]*link // by id
-	refusals map[string]bool  // members that refuse this replica because it is no member
-
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	stopped bool       // no more goroutines are counted
 	wg      sync.WaitGroup
-	acted   map[string]bool // actions that weigh has started
 	foreign map[string]bool // peers that refused our lineage
 }
 
@@ -117,14 +104,18 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 	cfg = cfg.WithDefaults()
 	n := &Node{
 		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
-		book: newBook(cfg), roots: newRootBook(), notify: make(chan bool, notifyBuffer), greeted: make(chan struct{}, 1), duties: make(chan dutySpec, 1),
+		book: newBook(cfg), foreign: map[string]bool{},
 		leaving: make(chan struct{}), done: make(chan struct{}), abandoned: make(chan struct{}),
-		acted: map[string]bool{}, foreign: map[string]bool{},
 	}
 	n.life, n.end = context.WithCancel(context.WithoutCancel(ctx))
 	n.commits, n.intake, n.clock = newCommitter(n), newIntake(cfg), newLogClock(n)
-	n.confirm = &rounds[readIndex]{run: n.runConfirm, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
-	n.remote = &rounds[readIndex]{run: n.runRemote, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
+	n.roots = &rootExchange{node: n, claims: newRootBook(), acted: map[string]bool{}}
+	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
+	n.entrance = &entrance{node: n, greeted: make(chan struct{}, 1)}
+	n.testimony, n.links, n.leaderWatch = &testimony{node: n}, &linkSet{node: n}, &leaderWatch{node: n}
+	n.space, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
+	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
+	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
 	defer func() {
 		if err != nil {
 			n.end()
@@ -153,7 +144,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		if rerr != nil {
 			return rerr
 		}
-		n.refill.Store(r)
+		n.entrance.refill.Store(r)
 		if err = n.book.recall(n.dir); err != nil {
 			return err
 		}
@@ -166,9 +157,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 		member: func(id string) bool { _, ok := n.book.peer(id); return ok },
 		at:     n.book.idAt, tls: cfg.TLS, uninvited: n.standsAside,
 	}
-	n.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
-	n.unproven.Store(true)
-	n.process = draw()
+	n.entrance.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
+	n.testimony.unproven.Store(true)
+	n.testimony.process = draw()
 	n.peers = newPeerSet(cfg, n.book, n.id)
 	hlog := newRaftLogger(n.logger)
 	if err = n.openNetwork(ctx, hlog); err != nil {
@@ -194,7 +185,7 @@ func (n *Node) openRaft(hlog *raftLogger) (err error) {
 		return err
 	}
 	rc := cfg.raftConfig()
-	rc.Logger, rc.NotifyCh = hlog, n.notify
+	rc.Logger, rc.NotifyCh = hlog, n.leadership.notify
 	remembers, err := n.bootstrap(rc)
 	if err != nil {
 		return err
@@ -209,7 +200,7 @@ func (n *Node) openRaft(hlog *raftLogger) (err error) {
 	}
 	n.network.follow(n.raft, n.stores.Config)
 	n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	n.uninvited.Store(!remembers)
+	n.entrance.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
 	}
@@ -257,7 +248,7 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		if n.dir.Initialized() {
 			return false, fmt.Errorf("%w: %s was in use and its stores are empty", storage.ErrDamagedLog, n.dir.Path)
 		}
-		if n.cfg.Join || n.refill.Load() != nil {
+		if n.cfg.Join || n.entrance.refill.Load() != nil {
 			return false, nil
 		}
 		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
@@ -265,7 +256,7 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 			if failed != nil {
 				return false, failed
 			}
-			n.empty.Store(number)
+			n.entrance.empty.Store(number)
 			return false, nil
 		}
 		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, n.founders()); err != nil {
@@ -277,9 +268,9 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		return false, err
 	}
 	if reach == 0 { // it was invited and got no further
-		return !n.cfg.Join && n.refill.Load() == nil, nil
+		return !n.cfg.Join && n.entrance.refill.Load() == nil, nil
 	}
-	r := n.refill.Load()
+	r := n.entrance.refill.Load()
 	return r == nil || !r.Forgot || r.Since != 0, n.dir.SetInitialized()
 }
 
@@ -292,12 +283,12 @@ func (n *Node) start() {
 			}
 		})
 	}
-	n.spawn(n.watchLeadership)
+	n.spawn(n.leadership.run)
 	n.spawn(n.commits.run)
 	n.spawn(n.commits.settle)
 	n.spawn(n.learnLineage)
 	n.spawn(func() { n.stores.Writes.Run(n.life, n.cfg.DiskHangLimit, n.diskHung) })
-	n.spawn(n.watchDisk)
+	n.spawn(n.space.run)
 	n.spawn(n.watchClock)
 	n.spawn(n.compareAddresses)
 	n.spawn(func() {
@@ -306,14 +297,14 @@ func (n *Node) start() {
 		}
 	})
 	if n.cfg.Seals != nil {
-		n.spawn(n.feedRoots)
+		n.spawn(n.roots.run)
 	}
-	n.refresh()
-	n.spawn(n.followMembers)
-	if n.uninvited.Load() {
-		n.spawn(n.awaitInvitation)
+	n.links.refresh()
+	n.spawn(n.links.followMembers)
+	if n.entrance.uninvited.Load() {
+		n.spawn(n.entrance.awaitInvitation)
 	}
-	n.spawn(n.prove)
+	n.spawn(n.testimony.prove)
 	n.spawn(func() { n.dir.Watch(n.life, n.fatal) })
 	n.spawn(func() {
 		if err := n.memory.keep(n.life, n.committed); err != nil {
@@ -321,7 +312,7 @@ func (n *Node) start() {
 		}
 	})
 	if n.mux != nil {
-		n.spawn(n.greetConfigured)
+		n.spawn(n.links.greetConfigured)
 	}
 }
 
@@ -480,7 +471,7 @@ func (n *Node) stop(ctx context.Context) error {
 func (n *Node) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 	defer cancel()
-	for n.commits.flying.Load() > 0 && ctx.Err() == nil {
+	for n.commits.pending.Load() > 0 && ctx.Err() == nil {
 		sleep(ctx, time.Millisecond)
 	}
 }

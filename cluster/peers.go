@@ -66,7 +66,7 @@ type heard struct {
 	applied uint64
 }
 
-func newPeerSet(cfg Config, members *book, id *identity) *peerSet {
+func newPeerSet(cfg Config, members *addressBook, id *identity) *peerSet {
 	p := &peerSet{clients: map[string]*peerClient{}, last: map[string]heard{}}
 	p.addr = func(node string) (string, bool) {
 		peer, ok := members.peer(node)
@@ -205,7 +205,8 @@ func (p *peerSet) close() error {
 }
 
 // exchange keeps one peer's status fresh until ctx ends.
-func (n *Node) exchange(life context.Context, id string) {
+func (ls *linkSet) exchange(life context.Context, id string) {
+	n := ls.node
 	tick := time.NewTicker(n.cfg.ExchangeInterval)
 	defer tick.Stop()
 	call := func(client *peerClient) error {
@@ -217,7 +218,7 @@ func (n *Node) exchange(life context.Context, id string) {
 			n.clock.hear(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
 		}
 		if resp.GetRemoved() {
-			n.leave(id)
+			ls.leave(id)
 		}
 		return err
 	}
@@ -240,12 +241,12 @@ func (n *Node) exchange(life context.Context, id string) {
 func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
 	n, said := s.node, req.GetStatus()
 	if said.GetNode() == n.cfg.NodeID {
-		return n.meetDouble(said), nil
+		return n.testimony.meetDouble(said), nil
 	}
-	n.recall(said.GetNode(), req.GetRemembered())
+	n.testimony.recall(said.GetNode(), req.GetRemembered())
 	before, known := n.peers.lastHeard(said.GetNode())
 	if n.hear(said); !known || saysOther(before.status, said) {
-		signal(n.greeted) // only after a change: otherwise two waiting replicas would ask each other in turns without a pause
+		signal(n.entrance.greeted) // only after a change: otherwise two waiting replicas would ask each other in turns without a pause
 	}
 	resp := &peerv1.ExchangeResponse{Remembered: n.memory.promise(said.GetNode())}
 	resp.Invited, resp.Voter = n.invites(said.GetNode())
@@ -279,13 +280,13 @@ func (n *Node) nodeStatus() *peerv1.NodeStatus {
 		RpcAddress:     n.self().RPCAddr,
 		Installing:     n.stores.Config.Installing(),
 		Version:        n.version(),
-		Waiting:        n.uninvited.Load(),
-		Refill:         n.refill.Load().WantsVote(),
-		EmptyDirectory: n.empty.Load(),
+		Waiting:        n.entrance.uninvited.Load(),
+		Refill:         n.entrance.refill.Load().WantsVote(),
+		EmptyDirectory: n.entrance.empty.Load(),
 		BeganWith:      n.dir.Began(),
-		DiskRefuses:    n.disk.Refuses(), SlowestWriteUs: n.slowestUs.Load(),
+		DiskRefuses:    n.disk.Refuses(), SlowestWriteUs: n.space.slowestUs.Load(),
 		WallClockMs: n.clock.wall().UnixMilli(),
-		Process:     n.process, Unproven: n.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.memoryProblem(),
+		Process:     n.testimony.process, Unproven: n.testimony.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.testimony.problem(),
 		History: n.memory.history(),
 	}
 }

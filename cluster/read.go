@@ -28,11 +28,18 @@ const (
 	readBackoffMax = 50 * time.Millisecond
 )
 
+// readBarriers finds the index that a linearizable read waits for.
+type readBarriers struct {
+	node    *Node
+	confirm *rounds[readIndex] // rounds of this node as leader
+	remote  *rounds[readIndex] // rounds asked of the leader
+}
+
 // ConfirmLeadership returns the term in which this node was the leader after
 // the call began. By then it had applied every entry of earlier terms. It is
 // the fence before an effect outside the cluster.
 func (n *Node) ConfirmLeadership(ctx context.Context) (term uint64, err error) {
-	r, err := n.confirm.do(ctx)
+	r, err := n.reads.confirm.do(ctx)
 	return r.term, err
 }
 
@@ -43,12 +50,12 @@ func (n *Node) ConfirmLeadership(ctx context.Context) (term uint64, err error) {
 func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	backoff := readBackoffMin
 	for {
-		if n.left.Load() != nil {
+		if n.links.left.Load() != nil {
 			return 0, n.notLeader()
 		}
-		r, err := n.askIndex(ctx)
+		r, err := n.reads.askIndex(ctx)
 		if err == nil {
-			return r.index, n.waitApplied(ctx, r.index)
+			return r.index, n.reads.waitApplied(ctx, r.index)
 		}
 		if n.closing() {
 			return 0, ErrClosed
@@ -67,22 +74,23 @@ func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	}
 }
 
-func (n *Node) waitApplied(ctx context.Context, index uint64) error {
-	if err := n.machine.WaitApplied(ctx, index); err != nil {
+func (rb *readBarriers) waitApplied(ctx context.Context, index uint64) error {
+	if err := rb.node.machine.WaitApplied(ctx, index); err != nil {
 		return fmt.Errorf("cluster: wait for index %d: %w", index, err)
 	}
 	return nil
 }
 
-func (n *Node) askIndex(ctx context.Context) (readIndex, error) {
-	if n.raft.State() == raft.Leader {
-		return n.confirm.do(ctx)
+func (rb *readBarriers) askIndex(ctx context.Context) (readIndex, error) {
+	if rb.node.raft.State() == raft.Leader {
+		return rb.confirm.do(ctx)
 	}
-	return n.remote.do(ctx)
+	return rb.remote.do(ctx)
 }
 
 // runRemote asks the leader for an index, once.
-func (n *Node) runRemote(ctx context.Context) (readIndex, error) {
+func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
+	n := rb.node
 	_, id := n.raft.LeaderWithID()
 	if id == "" || string(id) == n.cfg.NodeID {
 		return readIndex{}, n.notLeader()
@@ -99,7 +107,8 @@ func (n *Node) runRemote(ctx context.Context) (readIndex, error) {
 }
 
 // runConfirm runs one round of confirmation on the leader.
-func (n *Node) runConfirm(ctx context.Context) (readIndex, error) {
+func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
+	n := rb.node
 	term := n.ready.Load()
 	if term == 0 || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
 		return readIndex{}, n.notLeader()
@@ -115,7 +124,7 @@ func (n *Node) runConfirm(ctx context.Context) (readIndex, error) {
 			need, left = need-1, left-1
 			continue
 		}
-		n.spawn(func() { answers <- n.askTerm(ctx, id, term) })
+		n.spawn(func() { answers <- rb.askTerm(ctx, id, term) })
 	}
 	var errs []error
 	for need > 0 {
@@ -141,12 +150,12 @@ func (n *Node) runConfirm(ctx context.Context) (readIndex, error) {
 }
 
 // askTerm asks a voter for its term, and returns nil if that is at most term.
-func (n *Node) askTerm(ctx context.Context, id string, term uint64) error {
-	client, err := n.peers.client(id)
+func (rb *readBarriers) askTerm(ctx context.Context, id string, term uint64) error {
+	client, err := rb.node.peers.client(id)
 	if err != nil {
 		return err
 	}
-	resp, err := client.ConfirmTerm(ctx, &peerv1.ConfirmTermRequest{Node: n.cfg.NodeID, Term: term})
+	resp, err := client.ConfirmTerm(ctx, &peerv1.ConfirmTermRequest{Node: rb.node.cfg.NodeID, Term: term})
 	if err != nil {
 		return fmt.Errorf("cluster: confirm term with %s: %w", id, err)
 	}
@@ -171,10 +180,10 @@ func (n *Node) voters() []string {
 // ConfirmTerm serves the peer service. A replica that may have forgotten a vote
 // does not answer with a term.
 func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
-	if s.node.uninvited.Load() {
+	if s.node.entrance.uninvited.Load() {
 		return nil, status.Error(codes.FailedPrecondition, errUninvited.Error())
 	}
-	if err := s.node.mayVote(); err != nil {
+	if err := s.node.entrance.mayVote(); err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	return &peerv1.ConfirmTermResponse{Term: s.node.raft.CurrentTerm()}, nil
@@ -182,7 +191,7 @@ func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*
 
 // ReadIndex serves the peer service.
 func (s *peerServer) ReadIndex(ctx context.Context, _ *peerv1.ReadIndexRequest) (*peerv1.ReadIndexResponse, error) {
-	r, err := s.node.confirm.do(ctx)
+	r, err := s.node.reads.confirm.do(ctx)
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}

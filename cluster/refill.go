@@ -29,7 +29,8 @@ const (
 )
 
 // noteRefill writes the record, or removes it if r is nil. A node without a directory keeps it in the stable store.
-func (n *Node) noteRefill(r *storage.RefillRecord) error {
+func (en *entrance) noteRefill(r *storage.RefillRecord) error {
+	n := en.node
 	switch {
 	case n.dir == nil:
 		return n.memory.noteRefill(r)
@@ -69,7 +70,7 @@ func (n *Node) startOver(hlog *raftLogger, cause error) error {
 	}
 	aside := filepath.Join(n.dir.Path, r.Aside)
 	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
-	n.refill.Store(r)
+	n.entrance.refill.Store(r)
 	if err = n.openRaft(hlog); err != nil {
 		return err
 	}
@@ -78,37 +79,37 @@ func (n *Node) startOver(hlog *raftLogger, cause error) error {
 }
 
 // forgot notes that the leader knows this replica, which holds nothing, as a voter.
-func (n *Node) forgot() error {
+func (en *entrance) forgot() error {
 	r := storage.RefillRecord{Reason: "empty, while its name has a vote", Moved: true}
-	if known := n.refill.Load(); known != nil {
+	if known := en.refill.Load(); known != nil {
 		r = *known
 	}
 	if r.Voter {
 		return nil
 	}
 	r.Voter = true
-	if err := n.noteRefill(&r); err != nil {
+	if err := en.noteRefill(&r); err != nil {
 		return err
 	}
-	n.refill.Store(&r)
-	n.empty.Store(0)
-	n.logger.Warn("this replica has a vote, but has forgotten its promises: it asks the leader to take the vote until it is filled")
+	en.refill.Store(&r)
+	en.empty.Store(0)
+	en.node.logger.Warn("this replica has a vote, but has forgotten its promises: it asks the leader to take the vote until it is filled")
 	return nil
 }
 
 // enter lets this replica take part after a leader invited it. committed is the leader's commit index at that time.
-func (n *Node) enter(committed uint64) error {
+func (en *entrance) enter(committed uint64) error {
 	r := storage.RefillRecord{Reason: "empty", Moved: true}
-	if known := n.refill.Load(); known != nil {
+	if known := en.refill.Load(); known != nil {
 		r = *known
 	}
 	r.Since = committed
-	if err := errors.Join(n.memory.invited(committed), n.noteRefill(&r)); err != nil {
+	if err := errors.Join(en.node.memory.invited(committed), en.noteRefill(&r)); err != nil {
 		return err
 	}
-	n.refill.Store(&r)
-	n.empty.Store(0) // before the first entry: from then on no replica may count this one as empty
-	n.uninvited.Store(false)
+	en.refill.Store(&r)
+	en.empty.Store(0) // before the first entry: from then on no replica may count this one as empty
+	en.uninvited.Store(false)
 	return nil
 }
 
@@ -118,17 +119,17 @@ var errNotFilled = errors.New("cluster: a replica that is not filled yet gives n
 // emptied replicas that are filled at the same time could elect one that still counts them as voters. That one may know
 // of none of the changes that took their votes, because some of the replicas that had acknowledged the first change have
 // forgotten it.
-func (n *Node) mayVote() error {
-	r := n.refill.Load()
+func (en *entrance) mayVote() error {
+	r := en.refill.Load()
 	switch {
-	case n.unproven.Load():
+	case en.node.testimony.unproven.Load():
 		return errUnproven
 	case r == nil:
 		return nil
 	case r.Forgot:
 		return errNotFilled
 	}
-	if reach, err := n.stores.Reach(); err != nil || reach < r.Since {
+	if reach, err := en.node.stores.Reach(); err != nil || reach < r.Since {
 		return errors.Join(errNotFilled, err)
 	}
 	return nil
@@ -136,26 +137,27 @@ func (n *Node) mayVote() error {
 
 // regain ends the refill once this replica has its old place again: a committed change gave its vote back, or it had no
 // vote.
-func (n *Node) regain() {
-	r := n.refill.Load()
-	if r != nil && r.Forgot && !n.uninvited.Load() && n.raft.CommitIndex() >= r.Since {
+func (en *entrance) regain() {
+	n := en.node
+	r := en.refill.Load()
+	if r != nil && r.Forgot && !en.uninvited.Load() && n.raft.CommitIndex() >= r.Since {
 		whole := *r
-		if whole.Forgot = false; n.noteRefill(&whole) == nil { // after an error, the next look tries again
-			n.refill.Store(&whole)
+		if whole.Forgot = false; en.noteRefill(&whole) == nil { // after an error, the next look tries again
+			en.refill.Store(&whole)
 		}
 		return
 	}
-	if r == nil || n.uninvited.Load() || n.machine.Position().Lineage == ([16]byte{}) || n.machine.AppliedIndex() < r.Since || n.stores.Config.Index() > n.raft.CommitIndex() {
+	if r == nil || en.uninvited.Load() || n.machine.Position().Lineage == ([16]byte{}) || n.machine.AppliedIndex() < r.Since || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
 	if s, member := n.servers()[n.cfg.NodeID]; !member || r.Voter && s.Suffrage != raft.Voter {
 		return
 	}
-	if err := n.noteRefill(nil); err != nil {
+	if err := en.noteRefill(nil); err != nil {
 		n.fatal(err)
 		return
 	}
-	n.refill.Store(nil)
+	en.refill.Store(nil)
 	n.logger.Info("filled by the other replicas", slog.Bool("voter", r.Voter))
 }
 
@@ -201,4 +203,24 @@ func (n *Node) refillMember(ctx context.Context, id string, suffrage raft.Server
 		n.logger.InfoContext(ctx, "a member was filled and has its vote back", slog.String("member", id))
 	}
 	return nil
+}
+
+// disown ends this replica's part in the group until a leader has taken its vote and filled it.
+func (en *entrance) disown(reason string) {
+	n := en.node
+	if !en.uninvited.CompareAndSwap(false, true) {
+		return
+	}
+	r := storage.RefillRecord{}
+	if known := en.refill.Load(); known != nil {
+		r = *known
+	}
+	r.Reason, r.Moved, r.Forgot, r.Since = reason, true, true, 0
+	en.refill.Store(&r)
+	n.logger.Error("this replica has forgotten something that it promised: it gives no vote and acknowledges nothing until the others have filled it; "+
+		"if no leader is elected, put back the newest copies of the data directories, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("reason", reason))
+	if err := en.noteRefill(&r); err != nil { // the next start finds the same again
+		n.logger.Warn("the reason for the refill was not noted", slog.Any("error", err))
+	}
+	n.spawn(en.awaitInvitation)
 }

@@ -82,7 +82,7 @@ func (g *group) filled(t *testing.T, victim *replica) {
 	defer func() {
 		for _, r := range g.replicas {
 			if t.Failed() && r.node != nil {
-				t.Logf("%s: refill %+v, uninvited %t, %d fatal, members %+v", r.id, r.node.refill.Load(), r.node.uninvited.Load(), len(r.fatals), r.node.Membership())
+				t.Logf("%s: refill %+v, uninvited %t, %d fatal, members %+v", r.id, r.node.entrance.refill.Load(), r.node.entrance.uninvited.Load(), len(r.fatals), r.node.Membership())
 			}
 		}
 	}()
@@ -90,7 +90,7 @@ func (g *group) filled(t *testing.T, victim *replica) {
 		_, err := os.Stat(filepath.Join(victim.cfg.DataDir, refillFile))
 		m := g.leader().node.Membership()
 		voters, healthy := m.Voters()
-		return errors.Is(err, os.ErrNotExist) && victim.node.refill.Load() == nil && voters == len(g.replicas) && healthy == voters
+		return errors.Is(err, os.ErrNotExist) && victim.node.entrance.refill.Load() == nil && voters == len(g.replicas) && healthy == voters
 	})
 }
 
@@ -194,7 +194,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	nobody := func() {
 		t.Helper()
 		for _, r := range []*replica{wiped, damaged} {
-			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.uninvited.Load() {
+			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.entrance.uninvited.Load() {
 				t.Fatalf("%s is at term %d and index %d", r.id, term, last)
 			}
 		}
@@ -290,7 +290,7 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 		})
 		return resp.Granted
 	}
-	if err := d.node.enter(1 << 40); err != nil {
+	if err := d.node.entrance.enter(1 << 40); err != nil {
 		t.Fatal(err)
 	}
 	if granted(1 << 20) {
@@ -299,7 +299,7 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 	if _, err := d.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: from.id, Term: 1 << 21}); status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("one that holds nothing confirms a term: %v", err)
 	}
-	if err := d.node.enter(0); err != nil { // as if it were filled
+	if err := d.node.entrance.enter(0); err != nil { // as if it were filled
 		t.Fatal(err)
 	}
 	if !granted(1<<20 + 1) {
@@ -313,7 +313,7 @@ func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
 	victim := g.withoutVote(t)
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
-	eventually(t, "the invitation", func() bool { return !victim.node.uninvited.Load() })
+	eventually(t, "the invitation", func() bool { return !victim.node.entrance.uninvited.Load() })
 	if s := victim.node.nodeStatus(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
 		t.Errorf("it says of itself %v", s)
 	}
@@ -383,10 +383,10 @@ func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
 		if err := n.dir.WriteRefill(&c.record); err != nil {
 			t.Fatal(err)
 		}
-		n.refill.Store(&c.record)
+		n.entrance.refill.Store(&c.record)
 		if c.ends {
-			eventually(t, "the refill to end", func() bool { return n.refill.Load() == nil })
-		} else if n.regain(); n.refill.Load() == nil {
+			eventually(t, "the refill to end", func() bool { return n.entrance.refill.Load() == nil })
+		} else if n.entrance.regain(); n.entrance.refill.Load() == nil {
 			t.Errorf("%+v has ended", c.record)
 		}
 	}
@@ -415,7 +415,7 @@ func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.open(victim)
-		if !victim.node.uninvited.Load() {
+		if !victim.node.entrance.uninvited.Load() {
 			t.Errorf("torn %t: it takes part with what is left", torn)
 		}
 		g.filled(t, victim)

@@ -22,7 +22,7 @@ const membersFile = "MEMBERS"
 
 // recall reads the members of the last run. A file that cannot be decoded counts as
 // absent: the replica then asks the peers that it was configured with.
-func (b *book) recall(d *storage.Directory) error {
+func (b *addressBook) recall(d *storage.Directory) error {
 	if d == nil {
 		return nil
 	}
@@ -39,9 +39,10 @@ func (b *book) recall(d *storage.Directory) error {
 
 // rememberMembers writes the members of Raft's newest configuration to the file
 // whenever they have changed.
-func (n *Node) rememberMembers() {
+func (ls *linkSet) rememberMembers() {
+	n := ls.node
 	members := n.book.members()
-	if n.dir == nil || len(members) == 0 || slices.Equal(members, n.remembered) {
+	if n.dir == nil || len(members) == 0 || slices.Equal(members, ls.remembered) {
 		return
 	}
 	raw, err := json.MarshalIndent(members, "", "  ")
@@ -49,9 +50,9 @@ func (n *Node) rememberMembers() {
 		err = durable.WriteFile(filepath.Join(n.dir.Path, membersFile), append(raw, '\n'), 0o600)
 	}
 	if err == nil {
-		n.remembered, n.unnoted = members, false
-	} else if !n.unnoted { // said once: each look tries again, and a disk may be full for long
-		n.unnoted = true
+		ls.remembered, ls.unnoted = members, false
+	} else if !ls.unnoted { // said once: each look tries again, and a disk may be full for long
+		ls.unnoted = true
 		n.logger.Warn("members not noted", slog.Any("error", err))
 	}
 }

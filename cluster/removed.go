@@ -32,56 +32,58 @@ func (n *Node) removed(ctx context.Context, id string) bool {
 }
 
 // leave ends this replica's links and elections after it was removed. by is the source of that news.
-func (n *Node) leave(by string) {
-	if !n.left.CompareAndSwap(nil, new(time.Now())) {
+func (ls *linkSet) leave(by string) {
+	if !ls.left.CompareAndSwap(nil, new(time.Now())) {
 		return
 	}
-	n.logger.Error("this replica was removed from the cluster and no longer calls the others: stop it, or add it again",
+	ls.node.logger.Error("this replica was removed from the cluster and no longer calls the others: stop it, or add it again",
 		slog.String("said_by", by))
-	n.setRaftTimeouts(removedQuiet, removedQuiet)
-	n.linking.Lock()
-	defer n.linking.Unlock()
-	for id, l := range n.links {
+	ls.setRaftTimeouts(removedQuiet, removedQuiet)
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	for id, l := range ls.byID {
 		l.end()
-		n.peers.forget(id)
-		delete(n.links, id)
+		ls.node.peers.forget(id)
+		delete(ls.byID, id)
 	}
 }
 
 // refusedBy notes whether a member refused this replica's newest connection because it is no member. If a majority of the
 // members refuses at the same time, this replica was removed.
-func (n *Node) refusedBy(id string, refused bool) {
-	n.linking.Lock()
+func (ls *linkSet) refusedBy(id string, refused bool) {
+	ls.mu.Lock()
 	switch {
 	case !refused:
-		delete(n.refusals, id)
-	case n.refusals == nil:
-		n.refusals = map[string]bool{id: true}
+		delete(ls.refusals, id)
+	case ls.refusals == nil:
+		ls.refusals = map[string]bool{id: true}
 	default:
-		n.refusals[id] = true
+		ls.refusals[id] = true
 	}
-	count := len(n.refusals)
-	n.linking.Unlock()
-	if refused && count >= quorum(len(n.book.peers())) {
-		n.leave("a majority of the members")
+	count := len(ls.refusals)
+	ls.mu.Unlock()
+	if refused && count >= quorum(len(ls.node.book.peers())) {
+		ls.leave("a majority of the members")
 	}
 }
 
 // comeBack makes a removed replica a member again when a leader sends it entries.
-func (n *Node) comeBack() {
-	at := n.left.Load()
+func (ls *linkSet) comeBack() {
+	n := ls.node
+	at := ls.left.Load()
 	if at == nil || !n.raft.LastContact().After(*at) {
 		return
 	}
 	n.logger.Info("this replica is a member again")
-	n.setRaftTimeouts(n.cfg.HeartbeatTimeout, n.cfg.ElectionTimeout)
-	n.linking.Lock()
-	n.links, n.refusals = nil, nil // made anew
-	n.linking.Unlock()
-	n.left.Store(nil)
+	ls.setRaftTimeouts(n.cfg.HeartbeatTimeout, n.cfg.ElectionTimeout)
+	ls.mu.Lock()
+	ls.byID, ls.refusals = nil, nil // made anew
+	ls.mu.Unlock()
+	ls.left.Store(nil)
 }
 
-func (n *Node) setRaftTimeouts(heartbeat, election time.Duration) {
+func (ls *linkSet) setRaftTimeouts(heartbeat, election time.Duration) {
+	n := ls.node
 	c := n.raft.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = heartbeat, election
 	if err := n.raft.ReloadConfig(c); err != nil {

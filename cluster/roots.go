@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -91,117 +90,23 @@ func (f *SealFeed) Add(s fsm.SealInfo) {
 	}
 }
 
-// verdict is the result of comparing the claims about one seal.
-type verdict uint8
+// rootExchange tells the other replicas the roots of this one, and acts when they differ.
+type rootExchange struct {
+	node   *Node
+	claims *rootBook
 
-const (
-	undecided  verdict = iota // a majority may still come about
-	agreed                    // a majority agrees
-	noMajority                // no majority is possible any more
-)
-
-type sealKey struct{ batch, index uint64 }
-
-// rootBook keeps the claims about the newest seals.
-type rootBook struct {
-	mu      sync.Mutex // guards all
-	seals   map[sealKey]map[string]Root
-	indices map[uint64][]uint64 // of each batch's seals, ascending: the duties ask for thousands of batches while L1 is away
-	order   []sealKey
-}
-
-func newRootBook() *rootBook {
-	return &rootBook{seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}}
-}
-
-// add records a claim. A node's newest claim about a seal counts, because a node that has replayed its log may state
-// another one.
-func (b *rootBook) add(r Root) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	k := sealKey{r.Batch, r.Index}
-	claims := b.seals[k]
-	if claims == nil {
-		claims = map[string]Root{}
-		b.seals[k] = claims
-		b.order = append(b.order, k)
-		at, _ := slices.BinarySearch(b.indices[k.batch], k.index)
-		b.indices[k.batch] = slices.Insert(b.indices[k.batch], at, k.index)
-		if len(b.order) > keptSeals {
-			b.forget(b.order[0])
-			b.order = b.order[1:]
-		}
-	}
-	claims[r.Node] = r
-}
-
-// forget removes a seal; mu is held.
-func (b *rootBook) forget(k sealKey) {
-	delete(b.seals, k)
-	left := slices.DeleteFunc(b.indices[k.batch], func(index uint64) bool { return index == k.index })
-	if b.indices[k.batch] = left; len(left) == 0 {
-		delete(b.indices, k.batch)
-	}
-}
-
-// newest returns the claims about the newest seal of a batch, by node; nil if none is kept.
-func (b *rootBook) newest(batch uint64) map[string]Root {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	indices := b.indices[batch]
-	if len(indices) == 0 {
-		return nil
-	}
-	return maps.Clone(b.seals[sealKey{batch, indices[len(indices)-1]}])
-}
-
-func (b *rootBook) get(k sealKey, node string) (Root, bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r, ok := b.seals[k][node]
-	return r, ok
-}
-
-// judge counts the voters' claims about a seal. A replica that waits to be filled knows no voters, and judges nothing.
-func (b *rootBook) judge(k sealKey, voters []string) (v verdict, majority claim, minority []Root) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	counts := map[claim]int{}
-	reported, largest := 0, 0
-	for _, id := range voters {
-		r, ok := b.seals[k][id]
-		if !ok {
-			continue
-		}
-		reported++
-		counts[r.claim()]++
-		if c := counts[r.claim()]; c > largest {
-			largest, majority = c, r.claim()
-		}
-	}
-	quorum := len(voters)/2 + 1
-	if len(voters) > 0 && largest+len(voters)-reported < quorum {
-		return noMajority, claim{}, nil
-	}
-	if largest < quorum {
-		return undecided, claim{}, nil
-	}
-	for _, id := range voters {
-		if r, ok := b.seals[k][id]; ok && r.claim() != majority {
-			minority = append(minority, r)
-		}
-	}
-	return agreed, majority, minority
+	mu    sync.Mutex      // guards acted
+	acted map[string]bool // actions that weigh has started
 }
 
 // Roots returns the claims about the newest seal of a batch, by node; nil if none is kept. The map belongs to the caller.
-func (n *Node) Roots(batch uint64) map[string]Root { return n.roots.newest(batch) }
+func (n *Node) Roots(batch uint64) map[string]Root { return n.roots.claims.newest(batch) }
 
 // MajorityRoot returns the root that a majority of the voters stated for the
 // newest seal of a batch, if there is one.
 func (n *Node) MajorityRoot(batch uint64) (Root, bool) {
 	for _, r := range n.Roots(batch) {
-		v, majority, _ := n.roots.judge(sealKey{r.Batch, r.Index}, n.voters())
+		v, majority, _ := n.roots.claims.judge(sealKey{r.Batch, r.Index}, n.voters())
 		if v == agreed && r.claim() == majority {
 			return r, true
 		}
@@ -209,17 +114,18 @@ func (n *Node) MajorityRoot(batch uint64) (Root, bool) {
 	return Root{}, false
 }
 
-// feedRoots hands this replica's seals to the book and to every peer. It begins with the seals in the state that the
+// run hands this replica's seals to the book and to every peer. It begins with the seals in the state that the
 // replica started with, because a majority that restarts together has forgotten all claims that the cursor had not
 // recorded.
-func (n *Node) feedRoots() {
+func (rx *rootExchange) run() {
+	n := rx.node
 	for _, s := range n.machine.Unfinalized() {
-		n.state(s)
+		rx.state(s)
 	}
 	for {
 		select {
 		case s := <-n.cfg.Seals.ch:
-			n.state(s)
+			rx.state(s)
 		case <-n.done:
 			return
 		}
@@ -227,7 +133,8 @@ func (n *Node) feedRoots() {
 }
 
 // state states this replica's claim about a seal.
-func (n *Node) state(s fsm.SealInfo) {
+func (rx *rootExchange) state(s fsm.SealInfo) {
+	n := rx.node
 	r := Root{
 		Node: n.cfg.NodeID, Lineage: s.Lineage, Index: s.Index, Batch: s.Batch,
 		Root: s.Root, Digest: s.Digest, HeaderHash: s.HeaderHash,
@@ -235,9 +142,9 @@ func (n *Node) state(s fsm.SealInfo) {
 	if n.cfg.Seams.MutateRoot != nil {
 		n.cfg.Seams.MutateRoot(&r)
 	}
-	n.roots.add(r)
-	n.weigh(sealKey{r.Batch, r.Index})
-	n.offerRoot(r)
+	rx.claims.add(r)
+	rx.weigh(sealKey{r.Batch, r.Index})
+	n.links.offerRoot(r)
 }
 
 // offer queues r and drops the oldest if the queue is full.
@@ -257,7 +164,7 @@ func offer(q chan Root, r Root) {
 
 // pushRoots sends claims to one peer. It repeats a claim until the peer takes it, or until the queue is full of newer
 // ones.
-func (n *Node) pushRoots(ctx context.Context, id string, q chan Root) {
+func (rx *rootExchange) pushRoots(ctx context.Context, id string, q chan Root) {
 	for {
 		var r Root
 		select {
@@ -265,14 +172,14 @@ func (n *Node) pushRoots(ctx context.Context, id string, q chan Root) {
 		case <-ctx.Done():
 			return
 		}
-		for ctx.Err() == nil && n.pushRoot(ctx, id, r) != nil && len(q) < cap(q) {
+		for ctx.Err() == nil && rx.pushRoot(ctx, id, r) != nil && len(q) < cap(q) {
 			sleep(ctx, pushBackoff)
 		}
 	}
 }
 
-func (n *Node) pushRoot(ctx context.Context, id string, r Root) error {
-	client, err := n.peers.client(id)
+func (rx *rootExchange) pushRoot(ctx context.Context, id string, r Root) error {
+	client, err := rx.node.peers.client(id)
 	if err != nil {
 		return err
 	}
@@ -283,13 +190,14 @@ func (n *Node) pushRoot(ctx context.Context, id string, r Root) error {
 		return err
 	}
 	if theirs := resp.GetRoot(); theirs != nil {
-		return n.takeRoot(theirs, id)
+		return rx.takeRoot(theirs, id)
 	}
 	return nil
 }
 
 // takeRoot records a peer's claim about a seal of our lineage.
-func (n *Node) takeRoot(p *peerv1.Root, from string) error {
+func (rx *rootExchange) takeRoot(p *peerv1.Root, from string) error {
+	n := rx.node
 	r, err := rootFromProto(p)
 	if err != nil {
 		return err
@@ -303,8 +211,8 @@ func (n *Node) takeRoot(p *peerv1.Root, from string) error {
 			Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(r.Lineage[:]),
 		}
 	}
-	n.roots.add(r)
-	n.weigh(sealKey{r.Batch, r.Index})
+	rx.claims.add(r)
+	rx.weigh(sealKey{r.Batch, r.Index})
 	return nil
 }
 
@@ -313,52 +221,54 @@ func (s *peerServer) ReportRoot(_ context.Context, req *peerv1.ReportRootRequest
 	if req.GetRoot() == nil {
 		return nil, status.Error(codes.InvalidArgument, "cluster: a report without a root")
 	}
-	if err := s.node.takeRoot(req.GetRoot(), ""); err != nil {
+	if err := s.node.roots.takeRoot(req.GetRoot(), ""); err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	resp := &peerv1.ReportRootResponse{}
 	k := sealKey{req.GetRoot().GetBatch(), req.GetRoot().GetIndex()}
-	if ours, ok := s.node.roots.get(k, s.node.cfg.NodeID); ok {
+	if ours, ok := s.node.roots.claims.get(k, s.node.cfg.NodeID); ok {
 		resp.Root = ours.proto()
 	}
 	return resp, nil
 }
 
 // weigh judges one seal and acts on it.
-func (n *Node) weigh(k sealKey) {
-	v, majority, minority := n.roots.judge(k, n.voters())
+func (rx *rootExchange) weigh(k sealKey) {
+	n := rx.node
+	v, majority, minority := rx.claims.judge(k, n.voters())
 	switch v {
 	case undecided:
 	case noMajority:
 		n.logger.Error("replicas' roots have no majority", slog.Uint64("batch", k.batch), slog.Uint64("index", k.index))
-		n.once(fmt.Sprintf("halt %d/%d", k.batch, k.index), func() { n.haltNoMajority(k) })
+		rx.once(fmt.Sprintf("halt %d/%d", k.batch, k.index), func() { rx.haltNoMajority(k) })
 	case agreed:
 		for _, r := range minority {
 			if r.Node == n.cfg.NodeID {
-				n.once("quarantine", func() { n.quarantineSelf(r, majority) })
+				rx.once("quarantine", func() { rx.quarantineSelf(r, majority) })
 			} else {
-				n.once("quarantine "+r.Node, func() { n.recordQuarantine(r, majority) })
+				rx.once("quarantine "+r.Node, func() { rx.recordQuarantine(r, majority) })
 			}
 		}
 	}
 }
 
 // weighAll judges every seal again, because a new leader must act on verdicts that it only watched before.
-func (n *Node) weighAll() {
-	n.roots.mu.Lock()
-	keys := slices.Clone(n.roots.order)
-	n.roots.mu.Unlock()
+func (rx *rootExchange) weighAll() {
+	rx.claims.mu.Lock()
+	keys := slices.Clone(rx.claims.order)
+	rx.claims.mu.Unlock()
 	for _, k := range keys {
-		n.weigh(k)
+		rx.weigh(k)
 	}
 }
 
 // once runs fn in a goroutine, unless it did so before for the same what.
-func (n *Node) once(what string, fn func()) {
-	n.mu.Lock()
-	again := n.acted[what]
-	n.acted[what] = true
-	n.mu.Unlock()
+func (rx *rootExchange) once(what string, fn func()) {
+	n := rx.node
+	rx.mu.Lock()
+	again := rx.acted[what]
+	rx.acted[what] = true
+	rx.mu.Unlock()
 	if !again {
 		n.spawn(fn)
 	}
@@ -366,7 +276,8 @@ func (n *Node) once(what string, fn func()) {
 
 // haltNoMajority halts intake and anchoring if this node leads, because no replica's root can be trusted more than
 // another's. It leaves the halt to another leader if there is one, and tries again while there is none.
-func (n *Node) haltNoMajority(k sealKey) {
+func (rx *rootExchange) haltNoMajority(k sealKey) {
+	n := rx.node
 	for n.life.Err() == nil {
 		if n.accepting() {
 			h := command.Halt{
@@ -384,7 +295,7 @@ func (n *Node) haltNoMajority(k sealKey) {
 		}
 		if n.raft.State() != raft.Leader {
 			if _, id := n.raft.LeaderWithID(); id != "" {
-				n.forget(fmt.Sprintf("halt %d/%d", k.batch, k.index))
+				rx.forget(fmt.Sprintf("halt %d/%d", k.batch, k.index))
 				return // the leader has the same claims, or will have
 			}
 		}
@@ -392,16 +303,17 @@ func (n *Node) haltNoMajority(k sealKey) {
 	}
 }
 
-func (n *Node) forget(what string) {
-	n.mu.Lock()
-	delete(n.acted, what)
-	n.mu.Unlock()
+func (rx *rootExchange) forget(what string) {
+	rx.mu.Lock()
+	delete(rx.acted, what)
+	rx.mu.Unlock()
 }
 
 // recordQuarantine records the quarantine of a replica in the minority, if this node leads.
-func (n *Node) recordQuarantine(r Root, majority claim) {
+func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
+	n := rx.node
 	if !n.accepting() {
-		n.forget("quarantine " + r.Node)
+		rx.forget("quarantine " + r.Node)
 		return
 	}
 	evidence := bytes.Join([][]byte{r.Root[:], r.Digest[:], r.HeaderHash[:], majority.root[:], majority.digest[:], majority.header[:]}, nil)
@@ -414,13 +326,14 @@ func (n *Node) recordQuarantine(r Root, majority claim) {
 	}
 	if err != nil {
 		n.logger.Error("quarantine not recorded", slog.String("replica", r.Node), slog.Any("error", err))
-		n.forget("quarantine " + r.Node)
+		rx.forget("quarantine " + r.Node)
 	}
 }
 
 // quarantineSelf takes this replica out of the group: it refuses writes, hands leadership over, marks the directory, and
 // ends the process.
-func (n *Node) quarantineSelf(r Root, majority claim) {
+func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
+	n := rx.node
 	n.quarantined.Store(true)
 	q := &storage.QuarantinedError{Batch: r.Batch, Root: hex.EncodeToString(r.Root[:]), Majority: hex.EncodeToString(majority.root[:])}
 	if n.dir != nil {
@@ -430,7 +343,7 @@ func (n *Node) quarantineSelf(r Root, majority claim) {
 		slog.String("root", q.Root), slog.String("majority", q.Majority))
 	if n.raft.State() == raft.Leader {
 		ctx, cancel := context.WithTimeout(n.life, handoverLimit)
-		if err := n.TransferLeadership(ctx, n.someoneIn(sealKey{r.Batch, r.Index}, majority)); err != nil {
+		if err := n.TransferLeadership(ctx, rx.someoneIn(sealKey{r.Batch, r.Index}, majority)); err != nil {
 			n.logger.Error("leadership not handed over", slog.Any("error", err))
 		}
 		cancel()
@@ -442,9 +355,9 @@ func (n *Node) quarantineSelf(r Root, majority claim) {
 }
 
 // someoneIn returns a voter of the majority.
-func (n *Node) someoneIn(k sealKey, majority claim) string {
-	for _, id := range n.voters() {
-		if r, ok := n.roots.get(k, id); ok && id != n.cfg.NodeID && r.claim() == majority {
+func (rx *rootExchange) someoneIn(k sealKey, majority claim) string {
+	for _, id := range rx.node.voters() {
+		if r, ok := rx.claims.get(k, id); ok && id != rx.node.cfg.NodeID && r.claim() == majority {
 			return id
 		}
 	}

@@ -281,7 +281,7 @@ func TestRootsOfOthersAreRefused(t *testing.T) {
 		if l.id == "b" {
 			good.Node = "c"
 		}
-		if err := l.node.takeRoot(good.proto(), good.Node); err != nil {
+		if err := l.node.roots.takeRoot(good.proto(), good.Node); err != nil {
 			t.Fatal(err)
 		}
 		for name, change := range map[string]func(*Root){
@@ -291,13 +291,13 @@ func TestRootsOfOthersAreRefused(t *testing.T) {
 		} {
 			r := good
 			change(&r)
-			if err := l.node.takeRoot(r.proto(), r.Node); err == nil {
+			if err := l.node.roots.takeRoot(r.proto(), r.Node); err == nil {
 				t.Errorf("%s was taken", name)
 			}
 		}
 		short := good.proto()
 		short.Root = short.Root[:31]
-		if err := l.node.takeRoot(short, good.Node); err == nil {
+		if err := l.node.roots.takeRoot(short, good.Node); err == nil {
 			t.Error("a short root was taken")
 		}
 	})

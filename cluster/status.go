@@ -60,10 +60,10 @@ func (n *Node) Status() Status {
 		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
 		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(), Position: n.machine.Position(),
 	}
-	s.Memory = n.memoryProblem()
-	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.stalledFor.Load())
-	s.Disk.SlowestWrite = time.Duration(n.slowestUs.Load()) * time.Microsecond
-	if e := n.room(); e != nil {
+	s.Memory = n.testimony.problem()
+	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.space.stalledFor.Load())
+	s.Disk.SlowestWrite = time.Duration(n.space.slowestUs.Load()) * time.Microsecond
+	if e := n.space.room(); e != nil {
 		s.NoRoom = e.Reason
 	}
 	if s.SlowedTotal = n.intake.refused.Load(); s.Accepting {

@@ -69,7 +69,7 @@ func (s *story) ask(d *datadriven.TestData) string {
 	var b strings.Builder
 	for _, r := range s.g.replicas {
 		if d.HasArg(r.id) {
-			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.memoryProblem(), "N"), r.node.mayVote() == nil)
+			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.testimony.problem(), "N"), r.node.entrance.mayVote() == nil)
 		} else if d.Cmd == "orders" && r.node != nil {
 			fmt.Fprintln(&b, r.id, slices.DeleteFunc(slices.Clone(s.orders), func(o uint64) bool { _, ok := r.ledger.has(o, 1); return !ok }))
 		}

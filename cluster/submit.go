@@ -67,7 +67,7 @@ type committer struct {
 	wake     chan struct{}
 	grown    chan struct{} // the queue has reached the usual size, or fills an entry
 	admitted atomic.Int64  // submissions without an outcome
-	flying   atomic.Int64  // entries handed to Raft without an outcome
+	pending  atomic.Int64  // entries handed to Raft without an outcome
 	latency  atomic.Int64  // smoothed nanoseconds from hand-over to outcome
 	flights  chan *flight  // handed over, in order
 
@@ -179,7 +179,7 @@ func (n *Node) admit(subs, acks int) error {
 	if !n.accepting() {
 		return n.notLeader()
 	}
-	if e := n.room(); e != nil {
+	if e := n.space.room(); e != nil {
 		return e
 	}
 	if lag := n.lag(); lag > n.cfg.MaxLag {
@@ -257,7 +257,7 @@ func (cm *committer) gather() bool {
 func (cm *committer) complete() bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	return cm.queued >= cm.node.cfg.MaxEntryCount || float64(len(cm.queue)) >= cm.usual && cm.flying.Load() == 0
+	return cm.queued >= cm.node.cfg.MaxEntryCount || float64(len(cm.queue)) >= cm.usual && cm.pending.Load() == 0
 }
 
 // take empties the queue, in groups of at most one entry's count.
@@ -315,8 +315,8 @@ func (cm *committer) dispatch(group []*call) {
 		cm.dispatch(group[len(group)/2:])
 		return
 	}
-	cm.flying.Add(1)
-	cm.node.awaitRelease(cm.node.life)
+	cm.pending.Add(1)
+	cm.node.handover.awaitRelease(cm.node.life)
 	f := &flight{group: group, start: time.Now()}
 	cm.last = f.start
 	f.future = cm.node.raft.Apply(frame, cm.node.cfg.EnqueueTimeout)
@@ -341,7 +341,7 @@ func (cm *committer) encode(group []*call) []byte {
 func (cm *committer) settle() {
 	for f := range cm.flights {
 		result, err := cm.node.await(context.Background(), f.future)
-		cm.flying.Add(-1)
+		cm.pending.Add(-1)
 		cm.observe(time.Since(f.start))
 		cm.share(f.group, result, err)
 	}
@@ -401,7 +401,7 @@ func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 	if !n.accepting() {
 		return nil, n.refusal()
 	}
-	if e := n.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
+	if e := n.space.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
 		return nil, e // the duties' small commands still have room until the floor
 	}
 	return n.propose(ctx, t, body)
@@ -412,7 +412,7 @@ func (n *Node) propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 	if len(frame) > n.cfg.MaxEntryBytes {
 		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: n.cfg.MaxEntryBytes}
 	}
-	n.awaitRelease(ctx)
+	n.handover.awaitRelease(ctx)
 	timeout := n.cfg.EnqueueTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(min(timeout, time.Until(deadline)), time.Nanosecond)

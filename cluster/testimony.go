@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
-	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // testimony says whether the other replicas can rely on this node's promises.
 type testimony struct {
-	memory   *memory
+	node *Node
+
 	process  uint64                         // random number of this process, drawn at open
 	unproven atomic.Bool                    // the others have not been asked yet
 	awaited  atomic.Pointer[string]         // the voters that this replica waits for, because it may be a copy
@@ -41,42 +41,44 @@ func (n *Node) bearWitness() (err error) {
 		return err
 	}
 	if n.dir == nil {
-		n.refill.Store(n.memory.refill())
+		n.entrance.refill.Store(n.memory.refill())
 	}
-	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.mayVote, mayFollow: n.mayFollow})
+	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.entrance.mayVote, mayFollow: n.testimony.mayFollow})
 	n.stores.Log = &keptLog{LogStore: n.stores.Log, node: n}
-	return n.stores.Gate(n.dir, n.mayVote)
+	return n.stores.Gate(n.dir, n.entrance.mayVote)
 }
 
 // standsAside reports whether this replica takes no Raft message.
-func (n *Node) standsAside() bool { return n.uninvited.Load() || n.unproven.Load() }
+func (n *Node) standsAside() bool { return n.entrance.uninvited.Load() || n.testimony.unproven.Load() }
 
 // prove asks the others what they remember of this replica. From then on the replica takes part, unless another one
 // remembers a promise that this one forgot.
-func (n *Node) prove() {
-	if !n.uninvited.Load() { // or else it has no promises to prove
-		n.awaitAlone()
-		n.askVoters()
+func (ty *testimony) prove() {
+	n := ty.node
+	if !n.entrance.uninvited.Load() { // or else it has no promises to prove
+		ty.awaitAlone()
+		ty.askVoters()
 	}
 	if n.life.Err() != nil {
 		return // a node that closes while it waits has proved nothing
 	}
-	if err := n.adoptFiles(); err != nil {
+	if err := ty.adoptFiles(); err != nil {
 		n.fatal(err)
 		return
 	}
-	n.unproven.Store(false)
+	ty.unproven.Store(false)
 }
 
 // awaitAlone waits while another process answers at this member's address under this replica's name.
-func (n *Node) awaitAlone() {
+func (ty *testimony) awaitAlone() {
+	n := ty.node
 	for n.life.Err() == nil {
-		addr := n.answersElsewhere()
+		addr := ty.answersElsewhere()
 		if addr == "" {
-			n.double.Store(nil)
+			ty.double.Store(nil)
 			return
 		}
-		if n.double.Swap(&addr) == nil {
+		if ty.double.Swap(&addr) == nil {
 			n.logger.Error("another process runs under this replica's name: this one takes no part until that one has ended; stop one of the two", slog.String("address", addr))
 		}
 		sleep(n.life, doublePause)
@@ -85,7 +87,8 @@ func (n *Node) awaitAlone() {
 
 // answersElsewhere returns this member's address if another process answers there under this replica's name. A process
 // that has answered before counts until its host refuses connections: a silent one may be busy or cut off, and still votes.
-func (n *Node) answersElsewhere() string {
+func (ty *testimony) answersElsewhere() string {
+	n := ty.node
 	ctx, cancel := context.WithTimeout(n.life, proveLimit)
 	defer cancel()
 	self, _ := n.book.peer(n.cfg.NodeID)
@@ -93,28 +96,28 @@ func (n *Node) answersElsewhere() string {
 	if err != nil {
 		return ""
 	}
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: n.process}})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: ty.process}})
 	if err != nil {
 		n.peers.forget(n.cfg.NodeID)
-		if n.double.Load() != nil && (n.mux == nil || !refused(n.life, self.Addr)) {
+		if ty.double.Load() != nil && (n.mux == nil || !refused(n.life, self.Addr)) {
 			return self.Addr
 		}
 		return ""
 	}
-	if resp.GetStatus().GetNode() != n.cfg.NodeID || resp.GetStatus().GetProcess() == n.process {
+	if resp.GetStatus().GetNode() != n.cfg.NodeID || resp.GetStatus().GetProcess() == ty.process {
 		return ""
 	}
 	return self.Addr
 }
 
 // meetDouble answers a caller that uses this replica's own name.
-func (n *Node) meetDouble(said *peerv1.NodeStatus) *peerv1.ExchangeResponse {
-	if said.GetProcess() != n.process {
-		if last := n.doubled.Swap(time.Now().UnixNano()); time.Since(time.Unix(0, last)) > doubleNoted {
-			n.logger.Error("another process runs under this replica's name, on a copy of its directory: stop it")
+func (ty *testimony) meetDouble(said *peerv1.NodeStatus) *peerv1.ExchangeResponse {
+	if said.GetProcess() != ty.process {
+		if last := ty.doubled.Swap(time.Now().UnixNano()); time.Since(time.Unix(0, last)) > doubleNoted {
+			ty.node.logger.Error("another process runs under this replica's name, on a copy of its directory: stop it")
 		}
 	}
-	return &peerv1.ExchangeResponse{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: n.process}}
+	return &peerv1.ExchangeResponse{Status: &peerv1.NodeStatus{Node: ty.node.cfg.NodeID, Process: ty.process}}
 }
 
 // doubleNoted is for how long after its last call another process counts as running.
@@ -127,23 +130,24 @@ func (n *Node) exchangeWith(ctx context.Context, id string, client peerv1.PeerSe
 		return nil, err //nolint:wrapcheck // its callers drop it or look at its code
 	}
 	n.hear(resp.GetStatus())
-	n.recall(id, resp.GetRemembered())
+	n.testimony.recall(id, resp.GetRemembered())
 	return resp, nil
 }
 
 // recall takes the promises that another replica remembers of this one. If this replica forgot one of them, it takes no
 // part any more.
-func (n *Node) recall(by string, p *peerv1.Promise) {
-	if p == nil || n.uninvited.Load() {
+func (ty *testimony) recall(by string, p *peerv1.Promise) {
+	if p == nil || ty.node.entrance.uninvited.Load() {
 		return
 	}
-	if forgotten := n.forgotten(p); forgotten != "" {
-		n.disown(by + " remembers " + forgotten)
+	if forgotten := ty.forgotten(p); forgotten != "" {
+		ty.node.entrance.disown(by + " remembers " + forgotten)
 	}
 }
 
 // forgotten names a promise in p that this replica does not know of; empty if it knows them all.
-func (n *Node) forgotten(p *peerv1.Promise) string {
+func (ty *testimony) forgotten(p *peerv1.Promise) string {
+	n := ty.node
 	own := n.memory.biography()
 	switch {
 	case p.GetInvited() < own.GetInvited():
@@ -169,28 +173,9 @@ func (n *Node) forgotten(p *peerv1.Promise) string {
 	}
 }
 
-// disown ends this replica's part in the group until a leader has taken its vote and filled it.
-func (n *Node) disown(reason string) {
-	if !n.uninvited.CompareAndSwap(false, true) {
-		return
-	}
-	r := storage.RefillRecord{}
-	if known := n.refill.Load(); known != nil {
-		r = *known
-	}
-	r.Reason, r.Moved, r.Forgot, r.Since = reason, true, true, 0
-	n.refill.Store(&r)
-	n.logger.Error("this replica has forgotten something that it promised: it gives no vote and acknowledges nothing until the others have filled it; "+
-		"if no leader is elected, put back the newest copies of the data directories, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("reason", reason))
-	if err := n.noteRefill(&r); err != nil { // the next start finds the same again
-		n.logger.Warn("the reason for the refill was not noted", slog.Any("error", err))
-	}
-	n.spawn(n.awaitInvitation)
-}
-
-// memoryProblem says what is wrong with the promises of this replica or of another; empty if nothing is.
-func (n *Node) memoryProblem() string {
-	r, kept, double, awaited := n.refill.Load(), n.kept.Load(), n.double.Load(), n.awaited.Load()
+// problem says what is wrong with the promises of this replica or of another; empty if nothing is.
+func (ty *testimony) problem() string {
+	r, kept, double, awaited := ty.node.entrance.refill.Load(), ty.kept.Load(), ty.double.Load(), ty.awaited.Load()
 	switch {
 	case r != nil && r.Forgot:
 		return "forgot what it promised: " + r.Reason
@@ -200,7 +185,7 @@ func (n *Node) memoryProblem() string {
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited
 	case kept != nil:
 		return fmt.Sprintf("keeps the committed entries %d to %d, which %s lacks", kept.First, kept.Last, kept.Leader)
-	case time.Since(time.Unix(0, n.doubled.Load())) < doubleNoted:
+	case time.Since(time.Unix(0, ty.doubled.Load())) < doubleNoted:
 		return "another process runs under its name, on a copy of its directory"
 	}
 	return ""

@@ -82,7 +82,7 @@ func (g *group) holds(t *testing.T, sessions ...uint64) {
 func forgets(t *testing.T, r *replica) {
 	t.Helper()
 	eventually(t, r.id+" to learn that it forgot something", func() bool {
-		return strings.HasPrefix(r.node.memoryProblem(), "forgot what it promised")
+		return strings.HasPrefix(r.node.testimony.problem(), "forgot what it promised")
 	})
 }
 
@@ -90,8 +90,8 @@ func forgets(t *testing.T, r *replica) {
 func (g *group) trusted(t *testing.T) {
 	t.Helper()
 	for _, r := range g.replicas {
-		if n := r.node; n != nil && (n.memoryProblem() != "" || n.memory.biography().GetInvited() != 0 || n.refill.Load() != nil) {
-			t.Errorf("%s remembers everything, and is told otherwise: %q, %+v", r.id, n.memoryProblem(), n.refill.Load())
+		if n := r.node; n != nil && (n.testimony.problem() != "" || n.memory.biography().GetInvited() != 0 || n.entrance.refill.Load() != nil) {
+			t.Errorf("%s remembers everything, and is told otherwise: %q, %+v", r.id, n.testimony.problem(), n.entrance.refill.Load())
 		}
 	}
 }
@@ -250,7 +250,7 @@ func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 				putBack(t, victim, older)
 				g.open(victim)
 				eventually(t, victim.id+" to be found out", func() bool {
-					return victim.node.refill.Load() != nil || victim.node.memory.biography().GetInvited() > 0
+					return victim.node.entrance.refill.Load() != nil || victim.node.memory.biography().GetInvited() > 0
 				})
 				g.filled(t, victim)
 			}
@@ -351,9 +351,9 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 		second.cfg.DataDir, second.cfg.Bind = copyDirectory(t, original.cfg.DataDir), "127.0.0.1:0"
 		g.open(second)
 		t.Cleanup(func() { g.crash(second) })
-		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.memoryProblem(), "another process") })
-		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.memoryProblem(), "another process") })
-		if err := second.node.mayVote(); err == nil {
+		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.testimony.problem(), "another process") })
+		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.testimony.problem(), "another process") })
+		if err := second.node.entrance.mayVote(); err == nil {
 			t.Error("it votes")
 		}
 		g.submitted(t, 2)
@@ -362,7 +362,7 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 			t.Errorf("the original is %v", s.Suffrage)
 		}
 		g.crash(second)
-		eventually(t, "the original to forget it", func() bool { return original.node.memoryProblem() == "" })
+		eventually(t, "the original to forget it", func() bool { return original.node.testimony.problem() == "" })
 	})
 }
 
@@ -375,16 +375,17 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	addr := silent.Addr().String()
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
 	n := &Node{cfg: cfg, mux: &mux{}, book: newBook(cfg), life: t.Context(), machine: newLedger()}
+	n.testimony = &testimony{node: n}
 	n.peers = newPeerSet(cfg, n.book, &identity{node: "a", lineage: n.lineage})
-	if at := n.answersElsewhere(); at != "" {
+	if at := n.testimony.answersElsewhere(); at != "" {
 		t.Errorf("a replica that cannot call its own address waits for %s", at)
 	}
-	n.double.Store(&addr)
-	if n.answersElsewhere() != addr {
+	n.testimony.double.Store(&addr)
+	if n.testimony.answersElsewhere() != addr {
 		t.Error("the copy takes part while its original is silent")
 	}
 	if err = silent.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the copy to see that the original has ended", func() bool { return n.answersElsewhere() == "" })
+	eventually(t, "the copy to see that the original has ended", func() bool { return n.testimony.answersElsewhere() == "" })
 }

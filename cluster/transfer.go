@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,6 +46,12 @@ func (e *TransferError) Error() string {
 	return fmt.Sprintf("cluster: leadership is not transferred to %s: %s; %s", cmp.Or(e.To, "another voter"), e.Why, next)
 }
 
+// handover transfers leadership, and holds writes back meanwhile.
+type handover struct {
+	node *Node
+	held atomic.Pointer[chan struct{}] // closed when a transfer releases the writes that it holds back
+}
+
 // TransferLeadership hands leadership to a voter, to the most up to date one if to is empty. It returns nil once this
 // node no longer leads, and a [TransferError] if it goes on leading.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
@@ -52,7 +59,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	if n.raft.State() != raft.Leader {
 		return n.notLeader()
 	}
-	able, unable := n.successors(ctx)
+	able, unable := n.handover.successors(ctx)
 	if to != "" {
 		if why, voter := unable[to]; why != "" || !voter {
 			return &TransferError{To: to, Why: cmp.Or(why, "no other voter has this name"), Able: able}
@@ -62,7 +69,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	}
 	var why []string
 	for i, id := range able {
-		err := n.transferTo(ctx, id, term)
+		err := n.handover.transferTo(ctx, id, term)
 		if err == nil || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
 			return nil
 		}
@@ -83,7 +90,8 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 
 // successors asks all other voters for their status. It returns those that could lead now, the longest log first. unable
 // says of each voter why it could not lead; the text is empty if it could.
-func (n *Node) successors(ctx context.Context) (able []string, unable map[string]string) {
+func (ho *handover) successors(ctx context.Context) (able []string, unable map[string]string) {
+	n := ho.node
 	unable = map[string]string{}
 	last := map[string]uint64{}
 	var mu sync.Mutex // guards both maps
@@ -93,7 +101,7 @@ func (n *Node) successors(ctx context.Context) (able []string, unable map[string
 			continue
 		}
 		asked.Go(func() {
-			s, err := n.askNow(ctx, id)
+			s, err := ho.askNow(ctx, id)
 			why := ""
 			if err != nil {
 				why = "does not answer: " + err.Error()
@@ -117,13 +125,14 @@ func (n *Node) successors(ctx context.Context) (able []string, unable map[string
 }
 
 // transferTo has one follower elected, and returns nil once this node does not lead any more.
-func (n *Node) transferTo(ctx context.Context, id string, term uint64) error {
-	release, err := n.holdWrites()
+func (ho *handover) transferTo(ctx context.Context, id string, term uint64) error {
+	n := ho.node
+	release, err := ho.holdWrites()
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := n.awaitLogEnd(ctx, id); err != nil {
+	if err := ho.awaitLogEnd(ctx, id); err != nil {
 		return err
 	}
 	self, to := n.self(), n.servers()[id]
@@ -146,7 +155,7 @@ func (n *Node) transferTo(ctx context.Context, id string, term uint64) error {
 			told = nil
 		case <-look.C:
 		case <-elected.C:
-			if s, err := n.askNow(ctx, id); err == nil && s.GetTerm() > term {
+			if s, err := ho.askNow(ctx, id); err == nil && s.GetTerm() > term {
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
 			return fmt.Errorf("%s was not elected within %v", id, limit)
@@ -159,12 +168,13 @@ func (n *Node) transferTo(ctx context.Context, id string, term uint64) error {
 
 // awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that log
 // is committed, so that no caller's outcome stays unknown.
-func (n *Node) awaitLogEnd(ctx context.Context, id string) error {
+func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
+	n := ho.node
 	limit := n.cfg.ElectionTimeout
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for began := time.Now(); ; {
-		s, err := n.askNow(ctx, id)
+		s, err := ho.askNow(ctx, id)
 		end := n.raft.LastIndex()
 		if err == nil && s.GetLastIndex() >= end && (n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil
@@ -176,33 +186,33 @@ func (n *Node) awaitLogEnd(ctx context.Context, id string) error {
 }
 
 // askNow asks a member for its status.
-func (n *Node) askNow(ctx context.Context, id string) (*peerv1.NodeStatus, error) {
-	client, err := n.peers.client(id)
+func (ho *handover) askNow(ctx context.Context, id string) (*peerv1.NodeStatus, error) {
+	client, err := ho.node.peers.client(id)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeLimit)
 	defer cancel()
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: n.nodeStatus()})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.nodeStatus()})
 	return resp.GetStatus(), err
 }
 
 // holdWrites makes all later proposals wait until the caller releases them.
-func (n *Node) holdWrites() (release func(), err error) {
+func (ho *handover) holdWrites() (release func(), err error) {
 	held := make(chan struct{})
-	if !n.held.CompareAndSwap(nil, &held) {
+	if !ho.held.CompareAndSwap(nil, &held) {
 		return nil, errors.New("another transfer is under way")
 	}
-	return func() { n.held.Store(nil); close(held) }, nil
+	return func() { ho.held.Store(nil); close(held) }, nil
 }
 
 // awaitRelease returns once no transfer holds writes back.
-func (n *Node) awaitRelease(ctx context.Context) {
-	if held := n.held.Load(); held != nil {
+func (ho *handover) awaitRelease(ctx context.Context) {
+	if held := ho.held.Load(); held != nil {
 		select {
 		case <-*held:
 		case <-ctx.Done():
-		case <-n.abandoned:
+		case <-ho.node.abandoned:
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -26,12 +27,18 @@ const (
 	consultLimit = 500 * time.Millisecond
 )
 
+// leaderWatch notices that the leader's process has died, and starts an election at once.
+type leaderWatch struct {
+	node       *Node
+	succeeding atomic.Bool // a succession is being looked into
+}
+
 // keepVigil holds an idle connection to a peer. When the connection to a leader
 // breaks, this node looks into the succession.
-func (n *Node) keepVigil(life context.Context, p Peer) {
+func (lw *leaderWatch) keepVigil(life context.Context, p Peer) {
 	for life.Err() == nil {
 		ctx, cancel := context.WithTimeout(life, vigilDial)
-		conn, err := n.id.dial(ctx, kindVigil, p.Addr)
+		conn, err := lw.node.id.dial(ctx, kindVigil, p.Addr)
 		cancel()
 		if err == nil {
 			stop := context.AfterFunc(life, func() { _ = conn.Close() })
@@ -39,9 +46,9 @@ func (n *Node) keepVigil(life context.Context, p Peer) {
 			stop()
 			_ = conn.Close()
 		}
-		n.refusedBy(p.ID, errors.Is(err, errNotMember))
-		if n.leads(p.ID) && refused(life, p.Addr) {
-			n.succeed(p) // again at each redial until there is another leader: a peer may have noticed too late
+		lw.node.links.refusedBy(p.ID, errors.Is(err, errNotMember))
+		if lw.leads(p.ID) && refused(life, p.Addr) {
+			lw.succeed(p) // again at each redial until there is another leader: a peer may have noticed too late
 		}
 		if err != nil {
 			sleep(life, vigilRedial)
@@ -50,8 +57,8 @@ func (n *Node) keepVigil(life context.Context, p Peer) {
 }
 
 // leads reports whether this node takes the peer for the leader.
-func (n *Node) leads(id string) bool {
-	_, leader := n.raft.LeaderWithID()
+func (lw *leaderWatch) leads(id string) bool {
+	_, leader := lw.node.raft.LeaderWithID()
 	return string(leader) == id
 }
 
@@ -77,11 +84,12 @@ func refused(ctx context.Context, addr string) bool {
 
 // succeed makes this node a candidate if a majority finds the leader gone and
 // no voter that answers is better placed.
-func (n *Node) succeed(gone Peer) {
-	if !n.succeeding.CompareAndSwap(false, true) {
+func (lw *leaderWatch) succeed(gone Peer) {
+	n := lw.node
+	if !lw.succeeding.CompareAndSwap(false, true) {
 		return
 	}
-	defer n.succeeding.Store(false)
+	defer lw.succeeding.Store(false)
 	ctx, cancel := context.WithTimeout(n.life, consultLimit)
 	defer cancel()
 	term, last := n.raft.CurrentTerm(), n.raft.LastIndex()
@@ -95,7 +103,7 @@ func (n *Node) succeed(gone Peer) {
 		}
 		asked++
 		n.spawn(func() {
-			resp, err := n.askGone(ctx, id, gone.ID, term)
+			resp, err := lw.askGone(ctx, id, gone.ID, term)
 			answers <- answer{
 				heard: err == nil, gone: resp.GetGone(),
 				better: better(resp.GetLastIndex(), id, last, n.cfg.NodeID),
@@ -111,7 +119,7 @@ func (n *Node) succeed(gone Peer) {
 			best = false
 		}
 	}
-	if agree < len(voters)/2+1 || !best || n.raft.CurrentTerm() != term || !n.leads(gone.ID) {
+	if agree < len(voters)/2+1 || !best || n.raft.CurrentTerm() != term || !lw.leads(gone.ID) {
 		return
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
@@ -124,12 +132,12 @@ func (n *Node) succeed(gone Peer) {
 	}
 }
 
-func (n *Node) askGone(ctx context.Context, id, leader string, term uint64) (*peerv1.LeaderGoneResponse, error) {
-	client, err := n.peers.client(id)
+func (lw *leaderWatch) askGone(ctx context.Context, id, leader string, term uint64) (*peerv1.LeaderGoneResponse, error) {
+	client, err := lw.node.peers.client(id)
 	if err != nil {
 		return nil, err
 	}
-	return client.LeaderGone(ctx, &peerv1.LeaderGoneRequest{Node: n.cfg.NodeID, Leader: leader, Term: term})
+	return client.LeaderGone(ctx, &peerv1.LeaderGoneRequest{Node: lw.node.cfg.NodeID, Leader: leader, Term: term})
 }
 
 // better orders candidates: the longer log, then the smaller id.
@@ -146,11 +154,11 @@ func (s *peerServer) LeaderGone(ctx context.Context, req *peerv1.LeaderGoneReque
 	n := s.node
 	resp := &peerv1.LeaderGoneResponse{LastIndex: n.raft.LastIndex()}
 	peer, member := n.book.peer(req.GetLeader())
-	if !member || n.mux == nil || n.raft.CurrentTerm() != req.GetTerm() || !n.leads(peer.ID) {
+	if !member || n.mux == nil || n.raft.CurrentTerm() != req.GetTerm() || !n.leaderWatch.leads(peer.ID) {
 		return resp, nil
 	}
 	if resp.Gone = refused(ctx, peer.Addr); resp.Gone {
-		n.spawn(func() { n.succeed(peer) })
+		n.spawn(func() { n.leaderWatch.succeed(peer) })
 	}
 	return resp, nil
 }

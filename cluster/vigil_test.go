@@ -32,7 +32,7 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 	t.Helper()
 	g := newTCP(t, n, func(c *Config) { c.HeartbeatTimeout = 2 * time.Minute })
 	for _, r := range g.replicas[1:] { // the first election has no timer to wait for either
-		r.node.succeeding.Store(true)
+		r.node.leaderWatch.succeeding.Store(true)
 	}
 	first := g.replicas[0]
 	self := raft.ServerAddress(first.cfg.Peers[0].Addr)
@@ -44,8 +44,8 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 		t.Fatal("another leader")
 	}
 	for _, r := range g.replicas[1:] {
-		r.node.succeeding.Store(false)
-		if err := deadlineDo(t, func() bool { return r.node.leads(first.id) }); err != nil {
+		r.node.leaderWatch.succeeding.Store(false)
+		if err := deadlineDo(t, func() bool { return r.node.leaderWatch.leads(first.id) }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -93,7 +93,7 @@ func TestVigilOfOneDeposesNobody(t *testing.T) {
 		f := g.followers(l)[0]
 		eventually(t, f.id+" to follow somebody", func() bool { _, id := f.node.raft.LeaderWithID(); return id != "" })
 		term := l.node.Term()
-		f.node.succeed(Peer{ID: l.id, Addr: addr})
+		f.node.leaderWatch.succeed(Peer{ID: l.id, Addr: addr})
 		_, _, err := l.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil)
 		if err == nil && l.node.Term() == term {
 			return

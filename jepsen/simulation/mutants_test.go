@@ -44,7 +44,7 @@ var mutants = []mutant{
 	}},
 	{"a log that cannot rotate does not end the process", "storage/failstop.go", map[string]string{
 		`"github.com/hashicorp/raft"`:                 `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
-		"noRoom(err) && l.transactional && !l.cut &&": "errors.Is(err, raftwal.ErrSealed) || noRoom(err) && l.transactional && !l.cut &&",
+		"NoRoom(err) && l.transactional && !l.cut &&": "errors.Is(err, raftwal.ErrSealed) || NoRoom(err) && l.transactional && !l.cut &&",
 	}},
 	{"the log's end is deleted without room for its replacement", "storage/disklog.go", map[string]string{
 		"err = l.guard.take(0)": "",
@@ -54,7 +54,7 @@ var mutants = []mutant{
 		"(summed bool, err error) {": "(summed bool, err error) { return true, nil",
 	}},
 	{"a write that fails after it took effect does not end the process", "storage/failstop.go", map[string]string{
-		"noRoom(err) && l.transactional && !l.cut &&": "!l.endsBefore(entries[0].Index) || noRoom(err) && l.transactional && !l.cut &&",
+		"NoRoom(err) && l.transactional && !l.cut &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut &&",
 	}},
 	{"a silent connection is not replaced", "peers.go", map[string]string{
 		"if silent {": "if silent && false {",
@@ -63,19 +63,19 @@ var mutants = []mutant{
 		"last = l.keep.before(last)": "",
 	}},
 	{"a replica ignores what the others remember of it", "testimony.go", map[string]string{
-		`n.disown(by + " remembers " + forgotten)`: "",
+		`ty.node.entrance.disown(by + " remembers " + forgotten)`: "",
 	}},
 	{"a node does not look at its directory", "storage/home.go", map[string]string{
 		"return &MovedError{Path: path}": "",
 	}},
 	{"Raft's own transfer is used", "transfer.go", map[string]string{
-		"able, unable := n.successors(ctx)": `if s, ok := n.servers()[to]; ok {
+		"able, unable := n.handover.successors(ctx)": `if s, ok := n.servers()[to]; ok {
 			if err := n.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
 				return &TransferError{To: to, Why: err.Error()}
 			}
 			return nil
 		}
-		able, unable := n.successors(ctx)`,
+		able, unable := n.handover.successors(ctx)`,
 	}},
 	{"the leader stamps its own clock", "logclock.go", map[string]string{
 		"return n.clock.stamp()": "return n.clock.wall().UnixMilli()",
@@ -91,7 +91,7 @@ var mutants = []mutant{
 		"err = json.Unmarshal(raw, &b.moved)": "_ = raw",
 	}},
 	{"a process does not look for another of its name", "testimony.go", map[string]string{
-		"addr := n.answersElsewhere()": `addr := ""`,
+		"addr := ty.answersElsewhere()": `addr := ""`,
 	}},
 }
 

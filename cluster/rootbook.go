@@ -1,0 +1,110 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"sync"
+)
+
+// verdict is the result of comparing the claims about one seal.
+type verdict uint8
+
+const (
+	undecided  verdict = iota // a majority may still come about
+	agreed                    // a majority agrees
+	noMajority                // no majority is possible any more
+)
+
+type sealKey struct{ batch, index uint64 }
+
+// rootBook keeps the claims about the newest seals.
+type rootBook struct {
+	mu      sync.Mutex // guards all
+	seals   map[sealKey]map[string]Root
+	indices map[uint64][]uint64 // of each batch's seals, ascending: the duties ask for thousands of batches while L1 is away
+	order   []sealKey
+}
+
+func newRootBook() *rootBook {
+	return &rootBook{seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}}
+}
+
+// add records a claim. A node's newest claim about a seal counts, because a node that has replayed its log may state
+// another one.
+func (b *rootBook) add(r Root) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	k := sealKey{r.Batch, r.Index}
+	claims := b.seals[k]
+	if claims == nil {
+		claims = map[string]Root{}
+		b.seals[k] = claims
+		b.order = append(b.order, k)
+		at, _ := slices.BinarySearch(b.indices[k.batch], k.index)
+		b.indices[k.batch] = slices.Insert(b.indices[k.batch], at, k.index)
+		if len(b.order) > keptSeals {
+			b.forget(b.order[0])
+			b.order = b.order[1:]
+		}
+	}
+	claims[r.Node] = r
+}
+
+// forget removes a seal; mu is held.
+func (b *rootBook) forget(k sealKey) {
+	delete(b.seals, k)
+	left := slices.DeleteFunc(b.indices[k.batch], func(index uint64) bool { return index == k.index })
+	if b.indices[k.batch] = left; len(left) == 0 {
+		delete(b.indices, k.batch)
+	}
+}
+
+// newest returns the claims about the newest seal of a batch, by node; nil if none is kept.
+func (b *rootBook) newest(batch uint64) map[string]Root {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	indices := b.indices[batch]
+	if len(indices) == 0 {
+		return nil
+	}
+	return maps.Clone(b.seals[sealKey{batch, indices[len(indices)-1]}])
+}
+
+func (b *rootBook) get(k sealKey, node string) (Root, bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	r, ok := b.seals[k][node]
+	return r, ok
+}
+
+// judge counts the voters' claims about a seal. A replica that waits to be filled knows no voters, and judges nothing.
+func (b *rootBook) judge(k sealKey, voters []string) (v verdict, majority claim, minority []Root) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	counts := map[claim]int{}
+	reported, largest := 0, 0
+	for _, id := range voters {
+		r, ok := b.seals[k][id]
+		if !ok {
+			continue
+		}
+		reported++
+		counts[r.claim()]++
+		if c := counts[r.claim()]; c > largest {
+			largest, majority = c, r.claim()
+		}
+	}
+	quorum := len(voters)/2 + 1
+	if len(voters) > 0 && largest+len(voters)-reported < quorum {
+		return noMajority, claim{}, nil
+	}
+	if largest < quorum {
+		return undecided, claim{}, nil
+	}
+	for _, id := range voters {
+		if r, ok := b.seals[k][id]; ok && r.claim() != majority {
+			minority = append(minority, r)
+		}
+	}
+	return agreed, majority, minority
+}
