@@ -239,13 +239,13 @@ type run struct {
 	prover    *worker // nil under the execution policy
 	drill     *drill  // causes the faults, and ends the flow; nil without a drill
 
-	diverged     map[divergence]bool // every divergence that a checker found during the run
-	began, ended time.Time           // of the flow
-	halfway      uint64              // executed lag at half time, in batches
+	diverged     map[divergence]string // every divergence that a checker found during the run
+	began, ended time.Time             // of the flow
+	halfway      uint64                // executed lag at half time, in batches
 	atEnd        uint64
 }
 
-func newRun(o Options) *run { return &run{o: o, log: o.Logger, diverged: map[divergence]bool{}} }
+func newRun(o Options) *run { return &run{o: o, log: o.Logger, diverged: map[divergence]string{}} }
 
 func (r *run) close() error {
 	var errs []error
@@ -479,7 +479,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 			return nil, err
 		}
 	}
-	s.Broken = broken(s, refused, status[0].GetHalts())
+	s.Broken = append(broken(s, refused, status[0].GetHalts()), slices.Sorted(maps.Values(r.diverged))...)
 	return s, nil
 }
 

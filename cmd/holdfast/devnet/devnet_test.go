@@ -303,3 +303,13 @@ func TestDivergencesOfTheWholeRunCount(t *testing.T) {
 		t.Errorf("%d divergences counted, want 1", len(r.diverged))
 	}
 }
+
+func TestAnAuditCountsWhileItDisagrees(t *testing.T) {
+	r := newRun(Options{})
+	for i, kind := range []pb.VerdictKind{pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_CONSISTENT} {
+		r.note([]*pb.Verdict{{Layers: "audit", Kind: kind}, {Layers: "local_l1", Kind: kind}})
+		if len(r.diverged) != 2-i {
+			t.Errorf("after %s: %v", kind, r.diverged)
+		}
+	}
+}

@@ -5,8 +5,10 @@ package devnet
 import (
 	"context"
 	"fmt"
+	"maps"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -134,12 +136,15 @@ func (r *run) consistency(ctx context.Context) (*pb.ConsistencyResponse, error) 
 	return resp, err
 }
 
-// note records divergences. A divergence at any time of the run counts, even if it has ended.
+// note records divergences. A divergence between layers counts even if it has ended. A disagreement of the audit counts only
+// while it lasts: a follower that sees a reorganization before a busy leader does reports one, and no state is wrong.
 func (r *run) note(verdicts []*pb.Verdict) {
 	for _, v := range verdicts {
-		switch v.GetKind() { //nolint:exhaustive // lag, silence and missing data are no divergence
-		case pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_FOREIGN, pb.VerdictKind_VERDICT_KIND_REVERTED:
-			r.diverged[divergence{v.GetLayers(), v.GetBatch()}] = true
+		switch found := (divergence{v.GetLayers(), v.GetBatch()}); {
+		case cursor.Finding(v.GetKind()).Stops():
+			r.diverged[found] = fmt.Sprintf("%s at batch %d: %s", found.layers, found.batch, v.GetDetail())
+		case found.layers == cursor.Audit.String() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT:
+			maps.DeleteFunc(r.diverged, func(d divergence, _ string) bool { return d.layers == found.layers })
 		}
 	}
 }
