@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -85,7 +86,8 @@ type endpoint struct {
 	name    string // host alone: paths and user info may be secrets
 	secrets []string
 	rpc     *rpc.Client
-	span    span // how many blocks one query of logs covers
+	span    span        // how many blocks one query of logs covers
+	doubted atomic.Bool // the client has turned away from its answers
 
 	mu    sync.Mutex // guards the fields below
 	known bool       // stated the expected chain id since its last transport failure
@@ -205,8 +207,7 @@ func (c *Client) inTurn(ctx context.Context, result any, method string, args ...
 	first := int(c.preferred.Load())
 	for i := range c.endpoints {
 		index := (first + i) % len(c.endpoints)
-		e := c.endpoints[index]
-		err := c.ask(ctx, e, result, method, args...)
+		err := c.askOrWait(ctx, c.endpoints[index], result, method, args...)
 		var answer *AnswerError
 		if err == nil || errors.As(err, &answer) && !answer.outOfOrder() {
 			if index != first {
@@ -226,6 +227,16 @@ func (c *Client) inTurn(ctx context.Context, result any, method string, args ...
 		return broken
 	}
 	return failed
+}
+
+// askOrWait asks one endpoint. If the next one in turn is doubted, it waits out a rate limit. Otherwise each refusal would bring
+// back the doubted one, and a search longer than the limit allows at once would never end.
+func (c *Client) askOrWait(ctx context.Context, e *endpoint, result any, method string, args ...any) error {
+	ask := func() error { return c.ask(ctx, e, result, method, args...) }
+	if next := c.endpoints[(slices.Index(c.endpoints, e)+1)%len(c.endpoints)]; next.doubted.Load() {
+		return c.paced(ctx, ask)
+	}
+	return ask()
 }
 
 // ask sends one request to one endpoint.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -573,6 +574,13 @@ func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
 	seen := r.inspect(1)
+	var asked atomic.Int64
+	r.proxy.With(quirk.Instead(func(quirk.Request) *quirk.Answer { // its rate limit does not bring the first endpoint back
+		if asked.Add(1)%3 == 0 {
+			return quirk.Error(429, "too many requests").With(http.StatusTooManyRequests)
+		}
+		return nil
+	}))
 	for what, answer := range map[string]*quirk.Answer{"none": quirk.Result("[]"), "refused": quirk.Error(-32000, "logs are not indexed")} {
 		for read, try := range map[string]func(c *layer1.Contract) error{
 			"commits": func(c *layer1.Contract) error { _, err := c.CommitOf(t.Context(), seen); return err },

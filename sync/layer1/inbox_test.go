@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math/big"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -101,7 +102,7 @@ func TestDepositsAreRecorded(t *testing.T) {
 	if last.Asset != 1 || last.Amount != 12 || last.Address != embedded.DevAddress(depositorKey) || last.Block.TimeMs == 0 {
 		t.Errorf("deposit %+v", last)
 	}
-	if n := r.proxy.Asked("eth_getLogs"); n > 4 {
+	if n := r.proxy.Asked("eth_getLogs"); n > 4 && os.Getenv(profileEnv) == "" { // a make may refuse some
 		t.Errorf("%d queries of logs", n)
 	}
 

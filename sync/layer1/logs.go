@@ -107,7 +107,7 @@ func (c *Client) logsOf(ctx context.Context, e *endpoint, address common.Address
 		}
 		var logs []types.Log
 		began := time.Now()
-		err := c.ask(ctx, e, &logs, "eth_getLogs", filter)
+		err := c.askOrWait(ctx, e, &logs, "eth_getLogs", filter)
 		if err == nil {
 			e.span.answered(width, time.Since(began) < c.timeout/4)
 			return slices.DeleteFunc(logs, func(l types.Log) bool { return l.Removed || l.Address != address }), width, nil

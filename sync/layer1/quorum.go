@@ -141,6 +141,7 @@ func (c *Client) noQuorum(at Tag, votes []vote) error {
 
 // prefer makes an endpoint the first one to be asked.
 func (c *Client) prefer(index int) {
+	c.endpoints[index].doubted.Store(false)
 	if int(c.preferred.Swap(int64(index))) != index {
 		c.log.Warn("L1 endpoint changed", "endpoint", c.endpoints[index].name)
 	}
@@ -149,7 +150,9 @@ func (c *Client) prefer(index int) {
 // turn prefers the next endpoint, because the present one lags, stands still, or contradicts itself.
 func (c *Client) turn() {
 	if n := len(c.endpoints); n > 1 {
-		c.prefer((int(c.preferred.Load()) + 1) % n)
+		present := int(c.preferred.Load())
+		c.endpoints[present].doubted.Store(true)
+		c.prefer((present + 1) % n)
 	}
 }
 
