@@ -16,10 +16,10 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full test-web test-ethrex release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex test-profiles release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
-	$(GO) build -trimpath -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
+	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
 
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
@@ -35,6 +35,9 @@ test-web: ## of test-full: the console in Chromium, the examples in TypeScript a
 
 test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
 	.ci/test-ethrex
+
+test-profiles: ## the suite of sync/layer1 through each make of endpoint, or through PROFILES=
+	@.ci/test-profiles $(PROFILES)
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
 	@deploy/release/build '$(VERSION)'

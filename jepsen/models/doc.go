@@ -5,6 +5,9 @@
 // account exists and can pay. A flow that is compared with it must therefore be funded so that nothing is rejected
 // for money. Fees do not move orders and are not modelled either.
 //
+// The tests of package state have another model, with money and every refusal. It sums and sorts all orders at each step, which
+// suits a few hundred transitions. This one replays whole runs, and flows use it to know which orders rest.
+//
 // Order ids are the number of the accepted transition that placed the order, counted over all kinds, so that they are
 // the cluster's ids if both see the same transitions from the first on.
 //

@@ -6,12 +6,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"sync"
 	"testing"
 	"time"
-	"unsafe"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -484,20 +482,16 @@ func (w *world) votes(x *replica) {
 	})
 }
 
-// flipBalances flips bits of every available balance that has more, in a machine's own state.
+// flipBalances flips bits of available balances that have more, in a machine's own state.
 func flipBalances(t *testing.T, m *fsm.Machine, bits uint64) {
 	t.Helper()
-	err := m.Read(func(*fsm.Reader) error { // nothing is applied meanwhile
-		chunks := private(reflect.ValueOf(m).Elem(), "r", "store", "accounts", "slab", "chunks")
-		for i := range chunks.Len() {
-			chunk := chunks.Index(i).Elem()
-			for k := range chunk.Len() {
-				balances := private(chunk.Index(k), "balances")
-				for p := range balances.Len() {
-					b := (*state.Balance)(unsafe.Pointer(balances.Index(p).UnsafeAddr()))
-					if b.Available > bits {
-						b.Available ^= bits
-					}
+	err := m.Read(func(r *fsm.Reader) error { // nothing is applied meanwhile
+		store := r.Records().(*state.Native)
+		for account := range uint64(50) {
+			for asset := range uint32(4) {
+				if b := store.Balance(account, asset); b.Available > bits {
+					b.Available ^= bits
+					store.PutBalance(account, asset, b)
 				}
 			}
 		}
@@ -506,17 +500,6 @@ func flipBalances(t *testing.T, m *fsm.Machine, bits uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// private walks to a field that is not exported.
-func private(v reflect.Value, path ...string) reflect.Value {
-	for _, name := range path {
-		if v.Kind() == reflect.Pointer {
-			v = v.Elem()
-		}
-		v = v.FieldByName(name)
-	}
-	return v
 }
 
 // corruptLog changes a letter in the Raft log of a replica that is down: it must be found before that replica's word counts.
