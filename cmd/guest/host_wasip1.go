@@ -50,7 +50,7 @@ func refuse(err error) {
 
 func pulse() { hostPulse() }
 
-// hasher passes whole levels of the tree to the host. A block takes the host 32 ns, and this program 3 µs.
+// hasher has the host hash the tree. A block would take this program 3 µs.
 func hasher() tree.Hasher {
 	return func(digests, blocks []byte) {
 		n := len(blocks) / 64

@@ -48,12 +48,22 @@ type Store interface {
 	Fail(err error)
 }
 
+// Records is the ordered map under a TreeStore: a *tree.Tree or a *tree.Partial.
+type Records interface {
+	Getter
+	Ascender
+	First(prefix []byte) (key, value []byte, ok bool, err error)
+	Next(prefix, after []byte) (key, value []byte, ok bool, err error)
+	Put(key, value []byte) error
+	Delete(key []byte) (existed bool, err error)
+}
+
 // TreeStore keeps the state in a tree's working version, and writes every change
 // at once. It is the simple store, and the reference for the other one. It works
 // on a full tree, on a fork and on a partial tree. If it needs a pruned subtree,
 // Err returns tree.ErrPruned. After a rollback of the tree, make a new TreeStore.
 type TreeStore struct {
-	tree  *tree.Tree
+	tree  Records
 	index Index
 	err   error
 	key   [tree.MaxKey]byte
@@ -65,7 +75,7 @@ var _ Store = (*TreeStore)(nil)
 
 // NewTreeStore returns a store over t's working version. The index must
 // describe the resting orders in it.
-func NewTreeStore(t *tree.Tree, index Index) *TreeStore {
+func NewTreeStore(t Records, index Index) *TreeStore {
 	return &TreeStore{tree: t, index: index}
 }
 

@@ -48,7 +48,7 @@ func prove(view *tree.View, b sealed, hints []state.Hint) (witness []byte, root 
 
 // execute is the guest: witness and hints as bytes, nothing else.
 func execute(witness, hints []byte, payload []command.Transition) (pre, post tree.Hash, err error) {
-	partial, pre, err := tree.FromWitness(witness, tree.Options{})
+	partial, pre, err := tree.FromWitness(witness, nil)
 	if err != nil {
 		return pre, post, err
 	}

@@ -11,7 +11,7 @@ import (
 
 // A handle names a node, and 0 stands for none. The top bit marks a leaf. The
 // bit below it marks a stub: a subtree of which only the commitment is known
-// (partial.go). The rest is an index, counted separately for each kind.
+// (fork.go). The rest is an index, counted separately for each kind.
 type handle uint32
 
 const (

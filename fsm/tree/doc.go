@@ -62,7 +62,7 @@
 // Only one goroutine, the writer, may call the methods of a Tree, except View. Any goroutine may
 // call View and all methods of a View at any time, and may read the results until the view's Close.
 // The package starts no goroutine: Apply, Seal, Root and Load use Options.Parallel, if it is set,
-// for work on disjoint parts. A fork, a tree from a witness, and their views belong to one
+// for work on disjoint parts. A fork, its views, and a Partial belong to one
 // goroutine.
 //
 // # Errors

@@ -72,7 +72,7 @@ func FuzzWitness(f *testing.F) {
 	}
 	f.Add([]byte{4}, []byte{})
 	f.Fuzz(func(t *testing.T, key, w []byte) {
-		x, root, err := FromWitness(w, Options{})
+		x, root, err := FromWitness(w, nil)
 		if err != nil {
 			if !errors.Is(err, ErrEncoding) {
 				t.Fatal(err)
@@ -88,8 +88,19 @@ func FuzzWitness(f *testing.F) {
 		// Of any root: nothing panics.
 		_, _, _, _ = x.Next(nil, key)
 		_ = x.Put(key, nil)
-		_, _ = x.Delete(key)
-		x.Seal()
+		for i := range key {
+			if k, _, found, _ := x.Next(nil, key[i:]); found && i%2 == 0 {
+				_, _ = x.Delete(k)
+			}
+			_ = x.Put(key[i:], key[:i])
+		}
+		x.Root()
+		changes := x.Changes()
+		for i := 1; i < len(changes); i++ {
+			if bytes.Compare(changes[i-1].Key, changes[i].Key) >= 0 {
+				t.Fatalf("changes out of order: %v", changes)
+			}
+		}
 	})
 }
 

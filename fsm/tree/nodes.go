@@ -52,37 +52,48 @@ func (d *decoder) end() error {
 
 // node reads a node below a branch with label above; -1 stands for the top.
 func (d *decoder) node(above int) (n node, err error) {
-	if len(d.b) == 0 {
-		return n, malformed("cut short")
+	if n.kind, n.label, err = d.head(above, &n.commit); n.kind == nodeLeaf {
+		_, err = d.leaf(&n.leaf)
 	}
-	switch d.b[0] {
-	case 0x00, 0xFF:
-		p, err := d.take(32)
-		if err != nil {
-			return n, err
-		}
-		n.kind, n.commit = nodePruned, Hash(p)
-		return n, checkCommitment(&n.commit, above)
-	case nodeLeaf:
-		n.kind = nodeLeaf
-		return n, d.leaf(&n.leaf)
-	case nodeBranch:
-		p, err := d.take(2)
-		if err != nil {
-			return n, err
-		}
-		n.kind, n.label = nodeBranch, p[1]
-		return n, checkLabel(p[1], above)
-	}
-	return n, malformed("unknown kind of node")
+	return n, err
 }
+
+// head reads a branch's label, or a pruned node's commitment into c. For a leaf
+// it returns the label maxBits, and the caller calls leaf next.
+func (d *decoder) head(above int, c *Hash) (kind, label uint8, err error) {
+	b := d.b
+	if len(b) < 2 {
+		return 0, 0, malformed("cut short")
+	}
+	switch b[0] {
+	case 0x00, 0xFF:
+		if len(b) < len(c) {
+			return 0, 0, malformed("cut short")
+		}
+		*c = Hash(b)
+		d.b = b[len(c):]
+		return nodePruned, 0, checkCommitment(c, above)
+	case nodeLeaf:
+		return nodeLeaf, maxBits, nil
+	case nodeBranch:
+		d.b = b[2:]
+		return nodeBranch, b[1], checkLabel(b[1], above)
+	}
+	return 0, 0, malformed("unknown kind of node")
+}
+
+// These errors are made once, so that the compiler inlines the checks of each node.
+var (
+	errLabelRange = malformed("label out of range")
+	errLabelOrder = malformed("labels do not increase")
+)
 
 func checkLabel(label uint8, above int) error {
 	if label >= maxBits {
-		return malformed("label out of range")
+		return errLabelRange
 	}
 	if int(label) <= above {
-		return malformed("labels do not increase")
+		return errLabelOrder
 	}
 	return nil
 }
@@ -91,50 +102,45 @@ func checkLabel(label uint8, above int) error {
 func checkCommitment(c *Hash, above int) error {
 	if c[0] == 0xFF {
 		if c[1] != 0xFF {
-			return malformed("label out of range")
+			return errLabelRange
 		}
 		return nil
 	}
 	return checkLabel(c[1], above)
 }
 
-func (d *decoder) leaf(l *block) error {
-	if len(d.b) < 2 {
-		return malformed("cut short")
-	}
+// leaf reads a leaf into l, which is zero. It returns the value as a part of the encoding.
+func (d *decoder) leaf(l *block) (value []byte, err error) {
 	k := int(d.b[1])
 	if k == 0 || k > MaxKey {
-		return malformed("key length out of range")
+		return nil, malformed("key length out of range")
 	}
 	p, err := d.take(3 + k)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	n := int(p[2+k])
+	n := p[2+k]
 	if n > MaxValue {
-		return malformed("value too long")
+		return nil, malformed("value too long")
 	}
-	v, err := d.take(n)
-	if err != nil {
-		return err
+	if value, err = d.take(int(n)); err != nil {
+		return nil, err
 	}
-	return l.set(p[2:2+k], v)
+	copy(l[:], p[1:2+k])
+	l[tagAt], l[sizeAt] = tagRecord, n
+	copy(l[valueAt:], value)
+	return value, nil
 }
 
 // agree checks the leaves that are revealed on the two sides of a branch. At
 // the label their bit must fit their side, before it they must agree, and
 // neither key may end there. It returns one of them, or nil if there is none.
 func agree(label uint8, left, right *block) (*block, error) {
-	for s, l := range [2]*block{left, right} {
-		if l == nil {
-			continue
-		}
-		if int(l.bit(label)) != s {
-			return nil, malformed("a key is on the wrong side of a split")
-		}
-		if int(label) >= 8*int(l[0]) {
-			return nil, malformed("a split lies beyond a key")
-		}
+	if left != nil && left.bit(label) != 0 || right != nil && right.bit(label) != 1 {
+		return nil, malformed("a key is on the wrong side of a split")
+	}
+	if left != nil && label/8 >= left[0] || right != nil && label/8 >= right[0] {
+		return nil, malformed("a split lies beyond a key")
 	}
 	switch {
 	case left == nil:

@@ -1,256 +1,213 @@
 package tree
 
-// What must always hold here: a stub has the commitment that the pre-version
-// has in its place. A resolved node is recorded before it is used, so
-// FromWitness can answer everything that the fork could.
+// What must always hold here: a Partial gives the answers of a Tree, and needs
+// no node that a fork has not read for the same call. A branch holds the
+// commitment of each unchanged child, and all nodes above a changed node are
+// changed too.
 
 import (
 	"fmt"
+	"unsafe"
 )
 
-// A partial is the additional data of a fork, or of a tree that was made from a witness.
-type partial struct {
-	view  *View // nil if made from a witness
-	stubs []stub
-	recs  []record // resolved nodes; the first is the pre-version's root
-	empty bool     // the pre-version is the empty tree
+// A Partial is the tree that a witness shows. A call that needs a subtree
+// outside the witness returns ErrPruned. A Partial belongs to one goroutine.
+//
+// The zkVM program works on it, and pays for each instruction and each word of
+// memory. So it has no versions and no tables, a node is its own hash input, and
+// a pruned subtree is only a commitment in its parent.
+type Partial struct {
+	query  words // the key or record of the current call
+	digest words // the hasher's output
+	top    twig  // the root is its first child, which is nil in the empty tree
+	pruned twig  // stands for every pruned subtree
+	recent *twig // the leaf that was found last, because a write mostly follows a read; may be nil
+	spare  []twig
+	shown  []shown // the leaves of the witness, in key order
+	hasher Hasher
 }
 
-// A stub is a subtree of the pre-version of which only the commitment is known.
-// When it is resolved, its handle stays in its place, and got names the node.
-type stub struct {
-	src    handle // in the view's tree
-	got    handle // 0 until resolved
-	parent uint32 // index into recs, for the side that it is on
-	side   uint8
-	isRoot bool
+// words is a block that is aligned, so that RISC-V copies and compares eight bytes at a time.
+type words [2][4]uint64
+
+func (w *words) block() *block { return (*block)(unsafe.Pointer(w)) }
+
+func (w *words) hash(side uint8) *Hash { return (*Hash)(unsafe.Pointer(&w[side&1])) }
+
+func (w *words) sameKey(o *words) bool {
+	return w[0][0] == o[0][0] && w[0][1] == o[0][1] && w[0][2] == o[0][2] && w[0][3] == o[0][3]
 }
 
-// A record is a resolved node, and says which of its children are resolved.
-type record struct {
-	src handle
-	kid [2]uint32 // 0 stands for none, because the root is no child
+// setPrefix sets the first half to a string of at most MaxKey bytes.
+func (w *words) setPrefix(key []byte) {
+	w[0] = [4]uint64{}
+	w.block()[0] = byte(len(key))
+	copy(w.block()[1:tagAt], key)
 }
 
-// baseVersion is the sealed pre-version of a fork or of a tree from a witness.
-const baseVersion = 1
-
-func newPartial(o Options) *Tree {
-	t := New(o)
-	t.used = true
-	t.part = &partial{}
-	return t
+// A twig is a node of a Partial.
+type twig struct {
+	words    // a leaf's record, or the commitments of a branch's children
+	kid      [2]*twig
+	up       *twig
+	side     uint8 // up.kid[side] is this node
+	label    uint8 // maxBits for a leaf and for Partial.pruned
+	at, mask uint8 // the label's byte in a block, and its bit there
+	changed  bool  // since the witness
 }
 
-// sealBase keeps the pre-version.
-func (t *Tree) sealBase(root handle, hash Hash, leaves uint64) {
-	t.root, t.leaves = root, leaves
-	t.main.start(root, -1)
-	t.kept = []*version{{num: baseVersion, root: root, hash: hash, leaves: leaves}}
-	t.cur = baseVersion + 1
-}
+func (n *twig) adopt(side uint8, kid *twig) { n.kid[side&1], kid.up, kid.side = kid, n, side }
 
-// Fork makes a scratch tree whose working version begins as the view's. It
-// reads nodes from the view when it first needs them, records them for Witness,
-// and keeps the pre-version as Version 1. The view must stay open while the
-// fork is used. The fork and its own views belong to one goroutine.
-func (v *View) Fork(o Options) *Tree {
-	t := newPartial(o)
-	t.part.view = v
-	if v.ver.root == 0 {
-		t.part.empty = true
-		t.sealBase(0, Hash{}, 0)
-		return t
+func (n *twig) touch() {
+	for ; !n.changed; n = n.up { // Partial.top is always changed
+		n.changed = true
 	}
-	root, err := t.newStub(v.ver.hash, stub{src: v.ver.root, isRoot: true})
+}
+
+// seek follows q's bits while labels are below end.
+func (n *twig) seek(q *block, end uint8) *twig {
+	for n.label < end {
+		if q[n.at&63]&n.mask == 0 {
+			n = n.kid[0]
+		} else {
+			n = n.kid[1]
+		}
+	}
+	return n
+}
+
+func (p *Partial) newTwig(label uint8) *twig {
+	if len(p.spare) == 0 {
+		p.spare = make([]twig, 85) // 8 KiB, one page of Go's heap
+	}
+	n := &p.spare[0]
+	p.spare = p.spare[1:]
+	n.label, n.at, n.mask = label, 1+label>>3, 0x80>>(label&7)
+	return n
+}
+
+// find sets the query to key, and returns the leaf that its bits lead to; nil in the empty tree.
+func (p *Partial) find(key []byte) (leaf *twig, same bool, err error) {
+	if len(key) == 0 || len(key) > MaxKey {
+		return nil, false, fmt.Errorf("%w: %d bytes", ErrKeyLength, len(key))
+	}
+	p.query.setPrefix(key)
+	if p.recent != nil && p.recent.sameKey(&p.query) {
+		return p.recent, true, nil
+	}
+	if p.top.kid[0] == nil {
+		return nil, false, nil
+	}
+	if leaf = p.top.kid[0].seek(p.query.block(), maxBits); leaf == &p.pruned {
+		return nil, false, ErrPruned
+	}
+	p.recent = leaf
+	return leaf, leaf.sameKey(&p.query), nil
+}
+
+// Get is like Tree.Get.
+func (p *Partial) Get(key []byte) (value []byte, ok bool, err error) {
+	leaf, same, err := p.find(key)
+	if !same {
+		return nil, false, err
+	}
+	return leaf.block().value(), true, nil
+}
+
+// Put is like Tree.Put.
+func (p *Partial) Put(key, value []byte) error {
+	leaf, same, err := p.find(key)
 	if err != nil {
-		panic(err) // the first stub of an arena
+		return err
 	}
-	t.sealBase(root, v.ver.hash, v.ver.leaves)
-	return t
+	if len(value) > MaxValue {
+		return fmt.Errorf("%w: %d bytes", ErrValueLength, len(value))
+	}
+	if !same {
+		if leaf, err = p.insert(leaf); err != nil {
+			return err
+		}
+	}
+	p.query[1] = [4]uint64{}
+	q := p.query.block()
+	q[tagAt], q[sizeAt] = tagRecord, byte(len(value))
+	copy(q[valueAt:], value)
+	leaf.words = p.query
+	leaf.touch()
+	return nil
 }
 
-func (t *Tree) newStub(c Hash, s stub) (handle, error) {
-	i := handle(len(t.part.stubs))
-	if i>>chunkBits >= dirLen {
-		return 0, ErrFull
+// insert adds a leaf for the query, whose bits lead to near.
+func (p *Partial) insert(near *twig) (*twig, error) {
+	leaf := p.newTwig(maxBits)
+	if near == nil {
+		p.top.adopt(0, leaf)
+		return leaf, nil
 	}
-	t.commits[stubKind].grow(i>>chunkBits, t.memory)
-	*t.commits[stubKind].at(i) = c
-	t.part.stubs = append(t.part.stubs, s)
-	return stubBit | i, nil
+	q := p.query.block()
+	d := near.block().split(q)
+	if !near.block().prefixFree(q, d) {
+		return nil, ErrPrefixKey
+	}
+	for int(near.up.label) > d { // that of Partial.top is 0
+		near = near.up
+	}
+	b, side := p.newTwig(uint8(d)), q.bit(uint8(d))
+	b.words[side^1] = near.up.words[near.side]
+	near.up.adopt(near.side, b)
+	b.adopt(side, leaf)
+	b.adopt(side^1, near)
+	return leaf, nil
 }
 
-// follow resolves h if it is a stub.
-func (t *Tree) follow(h handle) (handle, error) {
-	if h.isBranch() || h.isLeaf() {
-		return h, nil
+// Delete is like Tree.Delete.
+func (p *Partial) Delete(key []byte) (existed bool, err error) {
+	leaf, same, err := p.find(key)
+	if !same {
+		return false, err
 	}
-	return t.resolve(h)
+	leaf.touch()
+	p.recent = nil
+	b, other := leaf.up, leaf.side^1
+	if b == &p.top {
+		b.kid[0] = nil
+		return true, nil
+	}
+	b.up.words[b.side] = b.words[other]
+	b.up.adopt(b.side, b.kid[other])
+	return true, nil
 }
 
-// resolve returns the node that a stub stands for.
-func (t *Tree) resolve(h handle) (handle, error) {
-	i := h.index()
-	s := t.part.stubs[i]
-	if s.got != 0 {
-		return s.got, nil
+// Root hashes all nodes that have changed since the witness, and returns the root.
+func (p *Partial) Root() Hash {
+	root := p.top.kid[0]
+	if root == nil {
+		return Hash{}
 	}
-	if t.part.view == nil {
-		return 0, fmt.Errorf("%w: %x", ErrPruned, *t.commit(h))
+	if root.changed {
+		p.settle(root)
 	}
-	src := t.part.view.t
-	from, err := src.follow(s.src)
-	if err != nil {
-		return 0, err
-	}
-	if err = t.main.reserve(); err != nil {
-		return 0, err
-	}
-	rec := uint32(len(t.part.recs))
-	var got handle
-	if from.isLeaf() {
-		got = t.baseLeaf(src.blocks.at(from))
-	} else {
-		b := *src.nodes.at(from)
-		var kid [2]handle
-		for side, k := range b.kid {
-			kid[side], err = t.newStub(*src.commit(k), stub{src: k, parent: rec, side: uint8(side)})
-			if err != nil {
-				return 0, err
+	return *p.top.hash(0)
+}
+
+func (p *Partial) settle(n *twig) {
+	if n.label < maxBits {
+		for _, kid := range &n.kid {
+			if kid.changed {
+				p.settle(kid)
 			}
 		}
-		got = t.baseBranch(b.label, kid)
 	}
-	*t.commit(got) = *t.commit(h)
-	t.part.recs = append(t.part.recs, record{src: from})
-	if !s.isRoot {
-		t.part.recs[s.parent].kid[s.side] = rec
-	}
-	t.part.stubs[i].got = got
-	return got, nil
+	p.commit(n)
 }
 
-// baseLeaf and baseBranch make nodes of the pre-version. The caller has called reserve.
-func (t *Tree) baseLeaf(l *block) handle {
-	n := len(t.main.freeLeaf) - 1
-	h := t.main.freeLeaf[n] | leafBit
-	t.main.freeLeaf = t.main.freeLeaf[:n]
-	*t.blocks.at(h) = *l
-	*t.born.at(h) = baseVersion
-	return h
-}
-
-func (t *Tree) baseBranch(label uint8, kid [2]handle) handle {
-	n := len(t.main.freeBranch) - 1
-	h := t.main.freeBranch[n]
-	t.main.freeBranch = t.main.freeBranch[:n]
-	*t.nodes.at(h) = branch{kid: kid, birth: baseVersion, label: label}
-	return h
-}
-
-// Witness encodes the part of the pre-version that a fork has read so far, in
-// the node encoding of fsm/FORMATS.md. It is empty for the empty pre-version,
-// and nil for a tree that is not a fork.
-func (t *Tree) Witness() []byte {
-	p := t.part
-	if p == nil || p.view == nil {
-		return nil
+// commit hashes n, and writes its commitment into its parent.
+func (p *Partial) commit(n *twig) {
+	c := p.digest.block()
+	p.hasher(c[2:34], n.block()[:])
+	c[0], c[1] = 0, n.label
+	if n.label == maxBits {
+		c[0], c[1] = leafLabel>>8, leafLabel&0xFF
 	}
-	if p.empty {
-		return []byte{}
-	}
-	if len(p.recs) == 0 {
-		root := p.view.Root()
-		return root[:]
-	}
-	return p.append(nil, 0)
-}
-
-func (p *partial) append(dst []byte, i uint32) []byte {
-	src, r := p.view.t, p.recs[i]
-	if r.src.isLeaf() {
-		return appendLeaf(dst, src.blocks.at(r.src))
-	}
-	b := src.nodes.at(r.src)
-	dst = append(dst, nodeBranch, b.label)
-	for side, k := range b.kid {
-		if r.kid[side] != 0 {
-			dst = p.append(dst, r.kid[side])
-			continue
-		}
-		dst = append(dst, src.commit(k)[:]...)
-	}
-	return dst
-}
-
-// FromWitness makes the tree that a witness shows, and returns its root, which
-// the caller must compare with the one that it trusts. A read that needs a
-// subtree outside the witness returns ErrPruned. The pre-version is kept as
-// Version 1. The tree and its views belong to one goroutine.
-func FromWitness(w []byte, o Options) (*Tree, Hash, error) {
-	t := newPartial(o)
-	if len(w) == 0 {
-		t.part.empty = true
-		t.sealBase(0, Hash{}, 0)
-		return t, Hash{}, nil
-	}
-	d := decoder{b: w}
-	t.cur = baseVersion
-	p := planter{t: t, d: &d}
-	root, _, err := p.plant(-1)
-	if err == nil {
-		err = d.end()
-	}
-	if err != nil {
-		return nil, Hash{}, fmt.Errorf("tree: witness: %w", err)
-	}
-	t.main.settle()
-	hash := *t.commit(root)
-	t.sealBase(root, hash, p.leaves)
-	return t, hash, nil
-}
-
-// A planter builds a partial tree from the node encoding.
-type planter struct {
-	t      *Tree
-	d      *decoder
-	leaves uint64
-}
-
-// plant reads one node below a branch with the given label, and returns a
-// revealed leaf under it, if there is one.
-func (p *planter) plant(above int) (handle, *block, error) {
-	n, err := p.d.node(above)
-	if err != nil {
-		return 0, nil, err
-	}
-	t := p.t
-	switch n.kind {
-	case nodePruned:
-		h, failed := t.newStub(n.commit, stub{})
-		return h, nil, failed
-	case nodeLeaf:
-		if err = t.main.reserve(); err != nil {
-			return 0, nil, err
-		}
-		p.leaves++
-		h := t.main.newLeaf(&n.leaf)
-		return h, t.blocks.at(h), nil
-	}
-	var kid [2]handle
-	var some [2]*block
-	for s := range kid {
-		if kid[s], some[s], err = p.plant(int(n.label)); err != nil {
-			return 0, nil, err
-		}
-	}
-	l, err := agree(n.label, some[0], some[1])
-	if err != nil {
-		return 0, nil, err
-	}
-	if err := t.main.reserve(); err != nil {
-		return 0, nil, err
-	}
-	return t.main.newBranch(n.label, kid), l, nil
+	n.up.words[n.side&1] = p.digest[0]
 }

@@ -5,114 +5,98 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 )
 
-// script runs random reads and changes and logs every answer.
-type script []func(x *Tree) (string, error)
-
-func genScript(r *rapid.T, n int) (s script) {
-	for range rapid.IntRange(0, n).Draw(r, "steps") {
-		k, v, p := genKey(r), genValue(r), genKey(r)[:1]
-		show := func(k, v []byte, ok bool, err error) (string, error) { return fmt.Sprintf("%x %x %v", k, v, ok), err }
-		switch rapid.IntRange(0, 6).Draw(r, "op") {
-		case 0:
-			s = append(s, func(x *Tree) (string, error) { return "", x.Put(k, v) })
-		case 1:
-			s = append(s, func(x *Tree) (string, error) {
-				ok, err := x.Delete(k)
-				return fmt.Sprint(ok), err
-			})
-		case 2:
-			s = append(s, func(x *Tree) (string, error) { got, ok, err := x.Get(k); return show(nil, got, ok, err) })
-		case 3:
-			s = append(s, func(x *Tree) (string, error) { return show(x.First(p)) })
-		case 4:
-			s = append(s, func(x *Tree) (string, error) { return show(x.Next(p, k)) })
-		case 5:
-			s = append(s, func(x *Tree) (string, error) {
-				batch := []Change{{Key: k, Value: v}, {Key: p, Value: v, Delete: true}}
-				if bytes.Equal(k, p) {
-					batch = batch[:1]
-				}
-				Sort(batch)
-				return "", x.Apply(batch)
-			})
-		case 6:
-			s = append(s, func(x *Tree) (string, error) { _, root := x.Seal(); return fmt.Sprintf("%x", root), nil })
-		}
-	}
-	return s
+// records is a Tree or a Partial.
+type records interface {
+	Get(key []byte) ([]byte, bool, error)
+	First(prefix []byte) ([]byte, []byte, bool, error)
+	Next(prefix, after []byte) ([]byte, []byte, bool, error)
+	Ascend(prefix, from []byte, fn func(key, value []byte) bool) error
+	Put(key, value []byte) error
+	Delete(key []byte) (bool, error)
+	Root() Hash
 }
 
-// A guest with the recorded witness gets every answer
-// and every root that the fork got, and beyond the witness ErrPruned or the
-// right answer, never a wrong one.
+// genCall draws a read or a change, which returns its answer as text. Often it is about a record of m, which it may restore.
+func genCall(r *rapid.T, m twin) func(x records) (string, error) {
+	k, v, p := genKey(r), genValue(r), genKey(r)
+	p = p[:rapid.IntRange(0, len(p)).Draw(r, "prefix")]
+	if known := rapid.IntRange(0, 2).Draw(r, "known"); known > 0 && len(m) > 0 {
+		if k = []byte(rapid.SampledFrom(m.keys()).Draw(r, "record")); known == 2 {
+			v = []byte(m[string(k)])
+		}
+	}
+	show := func(k, v []byte, ok bool, err error) (string, error) { return fmt.Sprintf("%x %x %v", k, v, ok), err }
+	return rapid.SampledFrom([]func(x records) (string, error){
+		func(x records) (string, error) { return "", x.Put(k, v) },
+		func(x records) (string, error) { ok, err := x.Delete(k); return show(nil, nil, ok, err) },
+		func(x records) (string, error) { got, ok, err := x.Get(k); return show(nil, got, ok, err) },
+		func(x records) (string, error) { return show(x.First(p)) },
+		func(x records) (string, error) { return show(x.Next(p, k)) },
+		func(x records) (out string, err error) {
+			err = x.Ascend(p, k, func(k, v []byte) bool { out += fmt.Sprintf("%x=%x ", k, v); return len(out) < 100 })
+			return out, err
+		},
+		func(x records) (string, error) { return fmt.Sprintf("%x", x.Root()), nil },
+	}).Draw(r, "call")
+}
+
+// A guest with the recorded witness gets every answer, the root and the diff that the fork got.
+// Beyond the witness it gets ErrPruned or the right answer, never a wrong one.
 func TestForkAndWitness(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		x, m := randomTree(r)
 		view := sealed(r, x)
-		// The writer goes on: the fork must not see it.
-		if err := x.Put([]byte{1}, []byte("later")); err != nil {
-			r.Fatal(err)
-		}
+		defer view.Close()
 		fork := view.Fork(Options{})
-		s := genScript(r, 12)
-		var want []string
-		for _, step := range s {
-			out, err := step(fork)
-			if err != nil {
-				r.Fatal(err)
+		calls := make([]func(records) (string, error), rapid.IntRange(0, 30).Draw(r, "calls"))
+		want := make([]string, len(calls))
+		for i := range calls {
+			calls[i] = genCall(r, m)
+			want[i], _ = calls[i](x) // the writer goes on, which the fork must not see
+			if got, err := calls[i](fork); err != nil || got != want[i] {
+				r.Fatalf("fork, call %d: %q %v, want %q", i, got, err, want[i])
 			}
-			want = append(want, out)
 		}
 		witness := fork.Witness()
-		guest, root, err := FromWitness(witness, Options{})
+		if fork.Root() != x.Root() || !bytes.Equal(fork.Witness(), witness) {
+			r.Fatal("the fork has another root, or hashing resolved something")
+		}
+		checkSlots(r, fork)
+		guest, root, err := FromWitness(witness, nil)
 		if err != nil || root != view.Root() {
 			r.Fatalf("witness: %v", err)
 		}
-		for i, step := range s {
-			if out, err := step(guest); err != nil || out != want[i] {
-				r.Fatalf("step %d: %q %v, want %q", i, out, err, want[i])
+		for i, call := range calls {
+			if got, err := call(guest); err != nil || got != want[i] {
+				r.Fatalf("guest, call %d: %q %v, want %q", i, got, err, want[i])
 			}
 		}
-		if guest.Root() != fork.Root() {
-			r.Fatal("roots differ")
-		}
-		if !bytes.Equal(fork.Witness(), witness) {
-			r.Fatal("hashing resolved something")
-		}
-		checkSlots(r, guest)
-		checkSlots(r, fork)
-		// Beyond the witness, against a full tree that did the same.
-		full := New(Options{})
-		for _, k := range m.keys() {
-			if err := full.Put([]byte(k), []byte(m[k])); err != nil {
-				r.Fatal(err)
-			}
-		}
-		full.Seal()
-		for _, step := range append(slices.Clone(s), genScript(r, 5)...) {
-			if len(s) > 0 {
-				s = s[1:]
-				if _, err := step(full); err != nil {
-					r.Fatal(err)
+		for range 10 {
+			call := genCall(r, m)
+			if got, err := call(guest); !errors.Is(err, ErrPruned) {
+				if want, _ := call(x); err != nil || got != want {
+					r.Fatalf("beyond the witness: %q %v, want %q", got, err, want)
 				}
-				continue
-			}
-			got, err := step(guest)
-			if errors.Is(err, ErrPruned) {
-				break // the guest stops here
-			}
-			if want, e := step(full); e != nil || err != nil || got != want {
-				r.Fatalf("%q %v, want %q %v", got, err, want, e)
 			}
 		}
-		view.Close()
+		checkChanges(r, guest, view, sealed(r, x))
 	})
+}
+
+func checkChanges(r *rapid.T, p *Partial, from, to *View) {
+	var want []Change
+	err := Diff(from, to, func(key, _, after []byte) error {
+		want = append(want, Change{Key: key, Value: after, Delete: after == nil})
+		return nil
+	})
+	if got := p.Changes(); err != nil || fmt.Sprint(got) != fmt.Sprint(want) || p.Root() != to.Root() {
+		r.Fatalf("changes %v to root %x, want %v to %x (%v)", got, p.Root(), want, to.Root(), err)
+	}
 }
 
 // A fork can roll back to its pre-version, and the diff it made is the diff.
@@ -152,7 +136,7 @@ func TestWitnessOfNothing(t *testing.T) {
 	if w := empty.Fork(Options{}).Witness(); w == nil || len(w) != 0 {
 		t.Fatalf("witness of the empty tree: %x", w)
 	}
-	guest, root, err := FromWitness(nil, Options{})
+	guest, root, err := FromWitness(nil, nil)
 	if err != nil || root != (Hash{}) {
 		t.Fatal(root, err)
 	}
@@ -167,7 +151,7 @@ func TestWitnessOfNothing(t *testing.T) {
 	if want := full.Root(); !bytes.Equal(w, want[:]) {
 		t.Fatalf("untouched fork: %x", w)
 	}
-	guest, root, err = FromWitness(w, Options{})
+	guest, root, err = FromWitness(w, nil)
 	if err != nil || root != full.Root() {
 		t.Fatal(root, err)
 	}
@@ -178,17 +162,12 @@ func TestWitnessOfNothing(t *testing.T) {
 		"First":  func() error { _, _, _, err := guest.First(nil); return err },
 		"Next":   func() error { _, _, _, err := guest.Next(nil, []byte("a")); return err },
 		"Ascend": func() error { return guest.Ascend(nil, nil, func(_, _ []byte) bool { return true }) },
-		"View":   func() error { v, _ := guest.View(baseVersion); _, err := v.Prove([]byte("k")); return err },
-		"Apply":  func() error { return guest.Apply([]Change{{Key: []byte("k")}}) },
 	} {
 		if err := f(); !errors.Is(err, ErrPruned) {
 			t.Errorf("%s of an unknown subtree: %v", name, err)
 		}
 	}
-	if _, _, err := guest.Get([]byte("k")); !errors.Is(err, ErrBroken) || !errors.Is(err, ErrPruned) {
-		t.Errorf("after a half applied batch: %v", err)
-	}
-	if err := guest.Rollback(baseVersion); err != nil || guest.Root() != full.Root() {
-		t.Error(err)
+	if guest.Root() != full.Root() {
+		t.Error("a refused change has changed the root")
 	}
 }

@@ -131,7 +131,7 @@ func TestLabelsFrom248Up(t *testing.T) {
 		if (err == nil) != (label == 0xFFFF) {
 			t.Fatalf("pruned node of label %d: %v", label, err)
 		}
-		if _, _, err := FromWitness(f.encode(), Options{}); (err == nil) != (label == 0xFFFF) {
+		if _, _, err := FromWitness(f.encode(), nil); (err == nil) != (label == 0xFFFF) {
 			t.Fatalf("witness with label %d: %v", label, err)
 		}
 		if label < 256 {

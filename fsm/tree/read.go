@@ -1,7 +1,7 @@
 package tree
 
 // What must always hold here: reading allocates nothing, except the nodes that
-// it resolves. A read of an unknown subtree returns ErrPruned, never an answer.
+// it resolves.
 
 // descend follows q's bits from h, which is not 0, to a leaf.
 func (t *Tree) descend(h handle, q *block) (handle, error) {

@@ -71,7 +71,6 @@ type Change struct {
 type KV struct{ Key, Value []byte }
 
 // VersionInfo describes a kept version. Leaves is the number of its records.
-// For a tree from FromWitness it counts only the known ones.
 type VersionInfo struct {
 	Version Version
 	Root    Hash
@@ -98,7 +97,7 @@ type Tree struct {
 	broken error  // the error after which the working version can only be rolled back
 	used   bool   // the tree has been changed or sealed, so Load refuses it
 	main   *worker
-	part   *partial // nil unless the tree is a fork or was made from a witness
+	part   *forked // nil unless the tree is a fork
 
 	spareMu sync.Mutex // guards spare; nothing is called while it is held
 	spare   []*worker
@@ -181,7 +180,7 @@ func (t *Tree) single(c *block) (existed bool, err error) {
 	return existed, err
 }
 
-// Len returns the number of records in the working version, counted as in VersionInfo.
+// Len returns the number of records in the working version.
 func (t *Tree) Len() uint64 { return t.leaves }
 
 // Get returns key's value in the working version. The value is valid until the

@@ -16,7 +16,7 @@ var ErrProgramNotReady = errors.New("manager: the program version cannot come in
 // MayActivate returns nil if batches of a program version could reach finality now: this replica can execute them,
 // and the contract verifies them as configured.
 func (m *Manager) MayActivate(ctx context.Context, version uint32) error {
-	if _, err := zkvm.ReadManifest(version); err != nil {
+	if _, err := zkvm.Wasm.ReadManifest(version); err != nil {
 		return fmt.Errorf("%w: %w", ErrProgramNotReady, err)
 	}
 	if m.l1 == nil {

@@ -10,16 +10,16 @@
 // # Guest and artifact
 //
 // The program is cmd/guest around sync/zkvm/guest. Two forms of it are committed in program/VERSION/, each packed with zstd
-// beside a manifest with its SHA-256 and the Go version that built it: the wasm module that the executor runs, whose SHA-256 is
-// the program id, and the RISC-V executable that the SP1 zkVM can prove. `go generate ./sync/zkvm` rebuilds those of the newest
-// version; a test compares them with the source. Any change to the packages that the guest is made of changes the id, and one
+// beside a manifest with its SHA-256 and the Go version that built it: the wasm module that the executor runs, and the RISC-V
+// executable that the SP1 zkVM proves, with its key. `go generate ./sync/zkvm` rebuilds those of the newest
+// version; a test compares them with the source. Any change to the packages that the guest is made of changes the key, and one
 // that changes results needs a new program version and an activation: the next number in sync/zkvm/guest/version.go and, so
 // that older builds stop, in fsm/version.go. The guests of versions that were in use stay committed, and every batch is
 // executed in the one that its header names.
 //
 // Stock Go builds both. build/overlay.go and build/translate.go say how it comes to write a program for SP1, and
 // build/SOUNDNESS.md why SP1's prover cannot choose a result. Package rv64im runs that program without SP1; a test compares its
-// output with the executor's. This repository has no SP1 prover: cmd/holdfast/prover runs an external one.
+// output with the executor's. cmd/prover-sp1 runs and proves it in SP1 itself.
 //
 // # Executor
 //
@@ -38,9 +38,7 @@
 // because that makes it several times slower. The guest calls pulse every few hundred transitions, and its input is
 // bounded, so that is soon. Nothing that an execution gives depends on time, on other executions or on the machine.
 //
-// A core executes and compares 70,000 transitions of the default generated flow per second in batches of 17,000, in 20 MiB, and
-// makes 190,000 a second into tasks, inputs of 67 bytes each (go test ./sync/zkvm -run '^$' -bench Executor -cpu 1 on two cores
-// of an AMD EPYC with SHA-NI; natively the guest executes 290,000).
+// jepsen/FIGURES.md has its speed.
 //
 // # Processes
 //

@@ -223,7 +223,7 @@ func readClaim(input []byte) (claim, error) {
 	if err != nil {
 		return claim{}, &RefusalError{Code: guest.CodeInput, Message: err.Error()}
 	}
-	if _, err := ReadManifest(header.ProgramVersion); err != nil {
+	if _, err := Wasm.ReadManifest(header.ProgramVersion); err != nil {
 		return claim{}, fmt.Errorf("batch %d: %w", header.Number, err)
 	}
 	return claim{header: header, deployment: in.Deployment}, nil

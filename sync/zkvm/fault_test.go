@@ -189,7 +189,7 @@ func TestIncompleteWitnessIsRefused(t *testing.T) {
 	pre := must(l.View(n - 1))
 	defer pre.Close()
 	fork := pre.Fork(tree.Options{})
-	if _, err := guest.Execute(fork, state.NewHintIndex(hints), transitions[:len(transitions)/2], nil); err != nil {
+	if err := guest.Record(fork, state.NewHintIndex(hints), transitions[:len(transitions)/2]); err != nil {
 		t.Fatal(err)
 	}
 	in.Witness = fork.Witness()

@@ -1,10 +1,11 @@
 package zkvm
 
-// Invariant of this file: a guest's id is the hash of the bytes that run. A guest never changes once a cluster has executed
-// its version; the source builds only the newest one.
+// Invariant of this file: the results of a program version never change, and neither does its id. The source builds only the
+// newest version.
 //
 // The bytes depend on more than the guest's behaviour. In a package that the guest links, a new file, a moved line of a linked
-// function, or a new method of a linked type gives another id. Code that the guest does not need belongs into a package above.
+// function, or a new method of a linked type gives other bytes, and so another key for SP1. A contract holds one key for each
+// version. So after a release, other bytes need a new version. Code that the guest does not need belongs into a package above.
 
 import (
 	"crypto/sha256"
@@ -51,10 +52,13 @@ func (a Artifact) Manifest() string {
 
 // Manifest describes a committed guest.
 type Manifest struct {
-	SHA256    string `json:"sha256"`     // of the program; that of the wasm module is the program id, in hexadecimal
+	SHA256    string `json:"sha256"`     // of the program, in hexadecimal
 	Bytes     int    `json:"bytes"`      // of the program
 	GoVersion string `json:"go_version"` // that built it; another one builds other bytes
 	Version   uint32 `json:"version"`    // ProgramVersion of the source it was built from
+
+	ID  string `json:"id,omitempty"`  // of the wasm module: see ID
+	Key string `json:"key,omitempty"` // of the executable for SP1: see SP1Key
 }
 
 // Versions are the program versions that this build has a guest of, ascending.
@@ -82,11 +86,9 @@ func embedded(version uint32, file string) ([]byte, error) {
 }
 
 // ReadManifest gives the manifest of an embedded guest; ErrProgramVersion if there is none of the version.
-func ReadManifest(version uint32) (Manifest, error) { return readManifest(version, Wasm) }
-
-func readManifest(version uint32, artifact Artifact) (Manifest, error) {
+func (a Artifact) ReadManifest(version uint32) (Manifest, error) {
 	var m Manifest
-	b, err := embedded(version, artifact.Manifest())
+	b, err := embedded(version, a.Manifest())
 	if err != nil {
 		return m, err
 	}
@@ -99,16 +101,24 @@ func readManifest(version uint32, artifact Artifact) (Manifest, error) {
 	return m, nil
 }
 
-// ID is the id of an embedded guest, as its manifest states it; Program compares it with the module.
+// ID is the id of a program version: the SHA-256 of its first wasm module. Evidence files and contracts for development
+// proofs hold it.
 func ID(version uint32) (id [32]byte, err error) {
-	m, err := ReadManifest(version)
+	m, err := Wasm.ReadManifest(version)
 	if err != nil {
 		return id, err
 	}
-	if n, err := hex.Decode(id[:], []byte(m.SHA256)); err != nil || n != len(id) {
-		return id, fmt.Errorf("zkvm: manifest of guest %d: %q is no SHA-256", version, m.SHA256)
+	if n, err := hex.Decode(id[:], []byte(m.ID)); err != nil || n != len(id) {
+		return id, fmt.Errorf("zkvm: manifest of guest %d: %q is no SHA-256", version, m.ID)
 	}
 	return id, nil
+}
+
+// SP1Key is the hash of the verifying key that SP1 derives from a version's executable, as 0x and 64 digits. It is the value
+// for zkvm.program and for the contract's adapter.
+func SP1Key(version uint32) (string, error) {
+	m, err := SP1.ReadManifest(version)
+	return m.Key, err
 }
 
 // ids returns a hash of the ids of all embedded guests, in the order of their versions. Two programs with the same hash
@@ -125,35 +135,35 @@ func ids() (all [32]byte, err error) {
 	return [32]byte(h.Sum(nil)), nil
 }
 
-// Program unpacks an embedded guest and checks it against its manifest. The id is the module's SHA-256.
+// Program unpacks an embedded guest and checks it against its manifest. sum is the module's SHA-256.
 // ErrProgramVersion if there is none of the version.
-func Program(version uint32) (module []byte, id [32]byte, err error) { return unpack(version, Wasm) }
+func Program(version uint32) (module []byte, sum [32]byte, err error) { return unpack(version, Wasm) }
 
-// SP1Program does the same with the executable that SP1 proves. The id is its SHA-256, not the key that SP1 derives from it.
-func SP1Program(version uint32) (executable []byte, id [32]byte, err error) {
+// SP1Program does the same with the executable that SP1 proves.
+func SP1Program(version uint32) (executable []byte, sum [32]byte, err error) {
 	return unpack(version, SP1)
 }
 
-func unpack(version uint32, artifact Artifact) (program []byte, id [32]byte, err error) {
-	m, err := readManifest(version, artifact)
+func unpack(version uint32, artifact Artifact) (program []byte, sum [32]byte, err error) {
+	m, err := artifact.ReadManifest(version)
 	if err != nil {
-		return nil, id, err
+		return nil, sum, err
 	}
 	packed, err := embedded(version, artifact.Packed())
 	if err != nil {
-		return nil, id, err
+		return nil, sum, err
 	}
 	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true))
 	if err != nil {
-		return nil, id, fmt.Errorf("zkvm: zstd decoder: %w", err)
+		return nil, sum, fmt.Errorf("zkvm: zstd decoder: %w", err)
 	}
 	defer decoder.Close()
 	if program, err = decoder.DecodeAll(packed, make([]byte, 0, max(m.Bytes, 0))); err != nil {
-		return nil, id, fmt.Errorf("zkvm: unpack %s of version %d: %w", artifact, version, err)
+		return nil, sum, fmt.Errorf("zkvm: unpack %s of version %d: %w", artifact, version, err)
 	}
-	id = sha256.Sum256(program)
-	if got := hex.EncodeToString(id[:]); got != m.SHA256 {
-		return nil, id, fmt.Errorf("zkvm: %s of version %d hashes to %s, its manifest says %s", artifact, version, got, m.SHA256)
+	sum = sha256.Sum256(program)
+	if got := hex.EncodeToString(sum[:]); got != m.SHA256 {
+		return nil, sum, fmt.Errorf("zkvm: %s of version %d hashes to %s, its manifest says %s", artifact, version, got, m.SHA256)
 	}
-	return program, id, nil
+	return program, sum, nil
 }

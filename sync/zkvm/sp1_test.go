@@ -35,8 +35,13 @@ func agree(t *testing.T, e *zkvm.Executor, l *ledger, n uint64) {
 	if err != nil {
 		t.Fatalf("batch %d: %v", n, err)
 	}
-	if want := append(result.Journal.Append(nil), result.Diff...); run.Status != 0 || !bytes.Equal(run.Output, want) {
-		t.Fatalf("batch %d: status %d, output %x, the executor's is %x; messages: %s", n, run.Status, run.Output, want, run.Messages)
+	// The public values are exactly those that replicas and contract rebuild from the header.
+	expected := zkvm.Expected(l.batches[n].Header, deployment)
+	if want := expected.Append(nil); run.Status != 0 || !bytes.Equal(run.Output, want) || result.Journal != expected {
+		t.Fatalf("batch %d: status %d, public values %x, want %x; messages: %s", n, run.Status, run.Output, want, run.Messages)
+	}
+	if !bytes.Equal(run.Hints, result.Diff) {
+		t.Fatalf("batch %d: diff %x, the executor's is %x", n, run.Hints, result.Diff)
 	}
 	// The precompiles hash what the host hashes for the wasm guest: an extension and two compressions a block.
 	if blocks := result.Stats.HashedBlocks; run.Extends != blocks+1 || run.Compresses != 2*blocks {
@@ -112,7 +117,13 @@ func TestSP1ProgramRefusesWhatTheGuestRefuses(t *testing.T) {
 	input := must(zkvm.InputOf(l, 1, deployment))
 	forged := bytes.Clone(input)
 	forged[len(forged)-1] ^= 1
-	for name, bad := range map[string][]byte{"empty": nil, "cut short": input[:len(input)-5], "forged witness": forged} {
+	deep := must(guest.DecodeInput(input)) // as deep as a tree can be, so that the program's stack has to grow
+	deep.Witness = nil
+	for label := range byte(248) {
+		deep.Witness = append(deep.Witness, 2, label)
+	}
+	deep.Witness = append(deep.Witness, bytes.Repeat([]byte{0xff}, 249*32)...)
+	for name, bad := range map[string][]byte{"empty": nil, "cut short": input[:len(input)-5], "forged witness": forged, "deep": deep.Append(nil)} {
 		_, refusal := guest.Run(bad, guest.Host{})
 		run, err := must(sp1Program()).Run(t.Context(), bad)
 		if refusal == nil || err != nil {

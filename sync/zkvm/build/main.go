@@ -62,6 +62,9 @@ func generate(ctx context.Context, dir string, stdout io.Writer) error {
 		if err != nil {
 			return err
 		}
+		if err = identify(ctx, a.artifact, program, &manifest, stdout); err != nil {
+			return err
+		}
 		encoded, err := json.MarshalIndent(manifest, "", "  ")
 		if err != nil {
 			return fmt.Errorf("encode the manifest: %w", err)

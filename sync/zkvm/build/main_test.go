@@ -34,7 +34,7 @@ func TestCommittedGuestIsWhatTheSourceGives(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if built != committed {
+			if built.ID, built.Key = committed.ID, committed.Key; built != committed {
 				t.Fatalf("the source gives %+v, committed is %+v: run `go generate ./sync/zkvm`", built, committed)
 			}
 		})
@@ -73,6 +73,9 @@ func TestGenerateWritesTheArtifacts(t *testing.T) {
 		packed, err := os.ReadFile(filepath.Join(dir, a.artifact.Packed()))
 		if err != nil || len(packed) == 0 || manifest.Bytes <= len(packed) {
 			t.Fatalf("%s: %d bytes packed, manifest %+v, %v", a.artifact, len(packed), manifest, err)
+		}
+		if c, _ := a.artifact.ReadManifest(zkvm.ProgramVersion); manifest.ID != c.ID || manifest.SHA256 == c.SHA256 && manifest.Key != c.Key {
+			t.Fatalf("%s: %+v has lost the id or the key of %+v", a.artifact, manifest, c)
 		}
 		if !strings.Contains(out.String(), manifest.SHA256) {
 			t.Fatalf("%s: printed %q", a.artifact, out.String())

@@ -25,6 +25,23 @@ var sp1Edits = []edit{
 	{"runtime/proc.go", `GOARCH != "wasm"`, `GOARCH != "riscv64"`},
 	// SP1's executor has addresses of 40 bits. The runtime's index of its heap shrinks with them, by 32 MiB.
 	{"runtime/malloc.go", `(1-goos.IsIos*goarch.IsArm64))*48 +`, `(1-goos.IsIos*goarch.IsArm64))*40 +`},
+	// The heap grows by 4 MiB at a time. It is cleared span by span instead, as it comes into use (mmap in sp1/runtime.s).
+	{"runtime/mheap.go", `needZero := h.allocNeedsZero(base, npages)`, `needZero := false; memclrNoHeapPointers(unsafe.Pointer(base), npages*pageSize)`},
+	// The runtime takes memory for its own records in smaller pieces, which mmap has to clear.
+	{"runtime/malloc.go", `persistentChunkSize = 256 << 10`, `persistentChunkSize = 80 << 10`},
+	{"runtime/mheap.go", `n := 64 * 1024 / goarch.PtrSize`, `n := 4096 / goarch.PtrSize`},
+	{"runtime/mheap.go", `gcBitsChunkBytes = uintptr(64 << 10)`, `gcBitsChunkBytes = uintptr(4096)`},
+	// Nobody reads a profile of allocations, but its table would be 1.4 MiB to clear.
+	{"runtime/mprof.go", `var MemProfileRate int = 512 * 1024`, `var MemProfileRate int`},
+	// Each run would check the linker's table of functions, and clear 8 KiB to count one processor.
+	{"runtime/proc.go", `moduledataverify()`, ``},
+	{"runtime/os_linux.go", `numCPUStartup = getCPUCount()`, `numCPUStartup = 1`},
+	// The collector never runs. It needs neither its goroutines nor its maps of the pointers in variables.
+	{"runtime/proc.go", "\tgcenable()\n", "\n"},
+	{"runtime/proc.go", `go forcegchelper()`, ``},
+	{"runtime/symtab.go", `if md.gcdatamask == (bitvector{}) {`, `if false {`},
+	// A stack that grows is copied, so the program begins with one that is large enough for most runs.
+	{"runtime/proc.go", `newg = malg(stackMin)`, `newg = malg(16 << 10)`},
 	// The compiler's soft float fails on max.
 	{"runtime/cgroup_linux.go", `limit = max(limit, 2)`, `if limit < 2 { limit = 2 }`},
 	// Nobody collects entropy, but its buffer would be 32 MiB of the program.

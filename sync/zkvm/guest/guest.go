@@ -1,10 +1,9 @@
 package guest
 
 // Invariants of this file: a journal copies no value from the header that the guest can compute. The recording of a
-// witness runs the same Execute as the guest, so the witness holds every node that the guest will need.
+// witness runs the same execute as the guest, so the witness holds every node that the guest will need.
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -24,8 +23,8 @@ type Host struct {
 	Pulse  func()      // called regularly, so that the host can stop the guest; may be nil
 }
 
-// Outcome has every value that the execution of a batch's transitions determines.
-type Outcome struct {
+// result has every value that the execution of a batch's transitions determines.
+type result struct {
 	PostRoot        tree.Hash
 	FirstSequence   uint64
 	LastSequence    uint64
@@ -56,24 +55,25 @@ func Run(input []byte, host Host) ([]byte, error) {
 	if err != nil {
 		return nil, refuse(CodeInput, err)
 	}
-	t, root, err := tree.FromWitness(in.Witness, tree.Options{Hasher: host.Hasher})
+	t, root, err := tree.FromWitness(in.Witness, host.Hasher)
 	if err != nil {
 		return nil, refuse(CodeWitness, err)
 	}
 	if root != header.PreRoot {
 		return nil, refuse(CodePreRoot, fmt.Errorf("witness has root %x, the header's pre-root is %x", root, header.PreRoot))
 	}
-	outcome, err := Execute(t, state.NewHintIndex(hints), transitions, host.Pulse)
+	outcome, err := execute(t, state.NewHintIndex(hints), transitions, host.Pulse)
 	if err != nil {
 		return nil, err
 	}
+	outcome.PostRoot, outcome.Diff = t.Root(), batch.EncodeDiff(nil, t.Changes())
 	journal := outcome.journal(header, in, root, len(transitions))
 	return append(journal.Append(make([]byte, 0, JournalSize+len(outcome.Diff))), outcome.Diff...), nil
 }
 
 // journal composes the header that follows from the outcome, and states its hash. It takes from the sealed header
 // only the values that no execution determines: lineage, number, parent, times and payload kind.
-func (o *Outcome) journal(sealed batch.Header, in Input, preRoot tree.Hash, transitions int) Journal {
+func (o *result) journal(sealed batch.Header, in Input, preRoot tree.Hash, transitions int) Journal {
 	payload := in.Transitions
 	if sealed.PayloadKind == batch.PayloadDiff {
 		payload = o.Diff
@@ -104,14 +104,32 @@ func (o *Outcome) journal(sealed batch.Header, in Input, preRoot tree.Hash, tran
 	}
 }
 
-// Execute runs the transitions on t's working version, which must be new: a partial tree in the guest, or a fork of
-// the pre-version where the witness is recorded. It reads the same nodes in both.
-func Execute(t *tree.Tree, index state.Index, transitions []command.Transition, pulse func()) (*Outcome, error) {
+// Record runs the transitions on a new fork of the pre-version, whose witness then has every node that Run needs.
+func Record(fork *tree.Tree, index state.Index, transitions []command.Transition) error {
+	pre, err := fork.View(fork.Versions()[0].Version)
+	if err != nil {
+		return err
+	}
+	defer pre.Close()
+	if _, err = execute(fork, index, transitions, nil); err != nil {
+		return err
+	}
+	// Provers of an older release find the diff with tree.Diff, which reads more nodes than Run does.
+	version, _ := fork.Seal()
+	post, err := fork.View(version)
+	if err != nil {
+		return err
+	}
+	defer post.Close()
+	return tree.Diff(pre, post, func(_, _, _ []byte) error { return nil })
+}
+
+// execute runs the transitions on t. The result lacks PostRoot and Diff.
+func execute(t state.Records, index state.Index, transitions []command.Transition, pulse func()) (*result, error) {
 	before, inbox, err := readPosition(t)
 	if err != nil {
 		return nil, refuse(CodeState, err)
 	}
-	pre := t.Versions()[0].Version // the version that the witness or the fork was made of
 	store := state.NewTreeStore(t, index)
 	for rest := transitions; len(rest) > 0; {
 		n := min(len(rest), pulseEvery)
@@ -127,7 +145,7 @@ func Execute(t *tree.Tree, index state.Index, transitions []command.Transition, 
 	if err != nil {
 		return nil, refuse(CodeState, err)
 	}
-	outcome := &Outcome{
+	outcome := &result{
 		FirstSequence: before.Sequence + 1,
 		LastSequence:  after.Sequence,
 		InboxFrom:     inbox.Next,
@@ -137,15 +155,10 @@ func Execute(t *tree.Tree, index state.Index, transitions []command.Transition, 
 	if outcome.WithdrawalsRoot, err = withdrawalsRoot(t, before, after); err != nil {
 		return nil, refuse(CodeState, err)
 	}
-	post, root := t.Seal()
-	outcome.PostRoot = root
-	if outcome.Diff, err = encodeDiff(t, pre, post); err != nil {
-		return nil, refuse(CodeState, err)
-	}
 	return outcome, nil
 }
 
-func readPosition(t *tree.Tree) (state.Counters, state.Inbox, error) {
+func readPosition(t state.Records) (state.Counters, state.Inbox, error) {
 	counters, err := state.ReadCounters(t)
 	if err != nil {
 		return state.Counters{}, state.Inbox{}, err
@@ -155,7 +168,7 @@ func readPosition(t *tree.Tree) (state.Counters, state.Inbox, error) {
 }
 
 // withdrawalsRoot commits to the withdrawals between the two counters.
-func withdrawalsRoot(t *tree.Tree, before, after state.Counters) (tree.Hash, error) {
+func withdrawalsRoot(t state.Records, before, after state.Counters) (tree.Hash, error) {
 	withdrawals := make([]batch.Withdrawal, 0, after.Withdrawals-before.Withdrawals)
 	if len(withdrawals) < cap(withdrawals) {
 		err := state.AscendWithdrawals(t, before.Withdrawals, func(w state.Withdrawal) bool {
@@ -170,29 +183,4 @@ func withdrawalsRoot(t *tree.Tree, before, after state.Counters) (tree.Hash, err
 		return tree.Hash{}, fmt.Errorf("%d withdrawals between counters %d and %d", len(withdrawals), before.Withdrawals, after.Withdrawals)
 	}
 	return batch.WithdrawalsRoot(withdrawals), nil
-}
-
-func encodeDiff(t *tree.Tree, pre, post tree.Version) ([]byte, error) {
-	from, err := t.View(pre)
-	if err != nil {
-		return nil, err
-	}
-	defer from.Close()
-	to, err := t.View(post)
-	if err != nil {
-		return nil, err
-	}
-	defer to.Close()
-	var changes []tree.Change
-	err = tree.Diff(from, to, func(key, _, after []byte) error {
-		if n := len(changes); n > 0 && bytes.Compare(changes[n-1].Key, key) >= 0 {
-			return fmt.Errorf("key %x after %x: the witness is of no tree", key, changes[n-1].Key)
-		}
-		changes = append(changes, tree.Change{Key: bytes.Clone(key), Value: bytes.Clone(after), Delete: after == nil})
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	return batch.EncodeDiff(nil, changes), nil
 }

@@ -98,7 +98,7 @@ func seedInput(tb testing.TB) []byte {
 		tb.Fatal(err)
 	}
 	fork := view.Fork(tree.Options{})
-	if _, err := guest.Execute(fork, state.NewHintIndex(hints), payload, nil); err != nil {
+	if err := guest.Record(fork, state.NewHintIndex(hints), payload); err != nil {
 		tb.Fatal(err)
 	}
 	header := batch.Header{
@@ -159,7 +159,7 @@ func FuzzRunWitness(f *testing.F) {
 	}
 	f.Add(in.Transitions, in.Hints, in.Witness)
 	f.Fuzz(func(t *testing.T, transitions, hints, witness []byte) {
-		_, root, err := tree.FromWitness(witness, tree.Options{})
+		_, root, err := tree.FromWitness(witness, nil)
 		if err != nil {
 			return
 		}

@@ -3,7 +3,7 @@
 //
 //	program, err := rv64im.Load(elf)
 //	run, err := program.Run(ctx, input)
-//	// run.Output is journal and diff, run.Cycles what the prover has to prove
+//	// run.Output is the journal, run.Hints the diff, run.Cycles what the prover has to prove
 //
 // The interpreter makes no proof and needs no Rust. It is how tests hold the zkVM's program against the wasm guest, and how
 // `holdfast bench prove` counts cycles.

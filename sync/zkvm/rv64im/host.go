@@ -22,6 +22,7 @@ const (
 
 	fdStderr       = 2
 	fdPublicValues = 13
+	fdHint         = 14
 
 	digestWords = 8
 )
@@ -78,6 +79,8 @@ func (m *machine) write(arguments [3]uint64) error {
 		return fmt.Errorf("WRITE: %w", err)
 	case arguments[0] == fdPublicValues:
 		m.host.run.Output = append(m.host.run.Output, data...)
+	case arguments[0] == fdHint:
+		m.host.run.Hints = append(m.host.run.Hints, data...)
 	case arguments[0] == fdStderr:
 		m.host.run.Messages = append(m.host.run.Messages, data...)
 	default:

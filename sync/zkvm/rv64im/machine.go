@@ -11,6 +11,7 @@ import (
 type Run struct {
 	Status   uint32 // 0: it has an output, to whose hash it committed
 	Output   []byte // SP1's public values
+	Hints    []byte // what it wrote to the queue of hints, which no proof covers
 	Messages []byte // what it wrote to standard error
 
 	Cycles      uint64 // instructions, each call among them

@@ -12,6 +12,7 @@
 
 #define STACK_TOP 0x78000000	// the stack lies below, the program above
 #define MMAP_BASE 0x100000000	// where mmap begins to give memory; the input lies below (cmd/guest/host_sp1.go)
+#define HEAP_BASE 0xc000000000	// where the runtime asks for its heap, which it clears itself (overlay.go)
 
 // argv and environment of the program, and its auxiliary vector: AT_PAGESZ.
 DATA name<>+0(SB)/8, $"guest\x00\x00\x00"
@@ -19,15 +20,18 @@ GLOBL name<>(SB), NOPTR|RODATA, $8
 DATA gogc<>+0(SB)/8, $"GOGC=off"
 DATA gogc<>+8(SB)/8, $0
 GLOBL gogc<>(SB), NOPTR|RODATA, $16
+DATA godebug<>+0(SB)/16, $"GODEBUG=sbrk=1"	// objects lie one after the other, without size classes
+GLOBL godebug<>(SB), NOPTR|RODATA, $16
 DATA args<>+0(SB)/8, $name<>(SB)
 DATA args<>+8(SB)/8, $0
 DATA args<>+16(SB)/8, $gogc<>(SB)
-DATA args<>+24(SB)/8, $0
-DATA args<>+32(SB)/8, $6
-DATA args<>+40(SB)/8, $4096
-DATA args<>+48(SB)/8, $0
+DATA args<>+24(SB)/8, $godebug<>(SB)
+DATA args<>+32(SB)/8, $0
+DATA args<>+40(SB)/8, $6
+DATA args<>+48(SB)/8, $4096
 DATA args<>+56(SB)/8, $0
-GLOBL args<>(SB), NOPTR, $64
+DATA args<>+64(SB)/8, $0
+GLOBL args<>(SB), NOPTR, $72
 
 // next is where mmap gives memory next.
 DATA next<>+0(SB)/8, $MMAP_BASE
@@ -81,8 +85,6 @@ TEXT runtime·kernel(SB), NOSPLIT|NOFRAME, $0
 	BEQ	A7, T0, write
 	MOV	$94, T0
 	BEQ	A7, T0, exit
-	MOV	$123, T0
-	BEQ	A7, T0, affinity
 	MOV	$56, T0
 	BEQ	A7, T0, open
 	MOV	$258, T0
@@ -106,9 +108,13 @@ fresh:
 	AND	T0, T1
 	ADD	A0, T1
 	MOV	T1, next<>(SB)
+	MOV	$HEAP_BASE, T0
+	BGEU	T1, T0, full
 clear:	// Go takes new memory for zero; on SP1 the prover chooses what is in it
 	AND	$2, A2, T0	// PROT_WRITE
 	BEQZ	T0, done
+	MOV	$HEAP_BASE, T0
+	BGEU	A0, T0, done
 	MOV	A0, T0
 	ADD	A0, A1, T1
 zero:
@@ -141,12 +147,6 @@ write:	// whatever the file: what the runtime says when it gives up
 	MOV	T1, A0
 	JMP	(T4)
 
-affinity:	// one processor
-	MOV	$1, T0
-	MOV	T0, (A2)
-	MOV	$8, A0
-	JMP	(T4)
-
 open:	// there is no file
 	MOV	$-2, A0
 	JMP	(T4)
@@ -162,6 +162,9 @@ futex:	// to wake others is nothing to do; to wait, with one thread, is a deadlo
 	JMP	(T4)
 deadlock:
 	MOV	$101, A0
+	JMP	exit
+full:	// the memory below the heap is used up
+	MOV	$103, A0
 	JMP	exit
 clone:	// there is no second thread
 	MOV	$102, A0
