@@ -39,7 +39,7 @@ func (m *Manager) MayActivate(ctx context.Context, version uint32) error {
 	case m.prover == nil:
 		return nil
 	}
-	if err := CheckProgram(scheduled, m.prover.config.System, m.prover.config.Programs[version]); err != nil {
+	if err := m.prover.config.Check(scheduled); err != nil {
 		return fmt.Errorf("%w: %w", ErrProgramNotReady, err)
 	}
 	return nil

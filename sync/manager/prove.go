@@ -36,6 +36,8 @@ type ProofsConfig struct {
 	// Programs are the keys of the program versions: verifying keys' hashes or image ids.
 	Programs map[uint32][32]byte
 	Verifier Verifier
+	// Rehearsal keeps the proofs from L1, whose contract takes batches without them. Batches still wait for their proofs.
+	Rehearsal bool
 	// Inputs keeps the inputs of batches that wait for provers.
 	Inputs *inputs.Store
 	// Lease is how long a prover keeps a job without extending its lease; 0 for a minute.
@@ -299,6 +301,9 @@ func (m *Manager) provedRow(ctx context.Context, cur *cursor.Cursor, first, last
 			if !ok || p == nil {
 				break
 			}
+			if m.prover.config.Rehearsal {
+				p = nil
+			}
 		}
 		headers, proofs = append(headers, sealed.Header), append(proofs, p)
 	}
@@ -390,8 +395,8 @@ func (m *Manager) checkProgram(ctx context.Context, version uint32) error {
 	if err != nil {
 		return err
 	}
-	if err := CheckProgram(scheduled, m.prover.config.System, m.prover.config.Programs[version]); err != nil {
-		return err
+	if err := m.prover.config.Check(scheduled); err != nil || m.prover.config.Rehearsal {
+		return err // the adapter of a rehearsal has no selector
 	}
 	m.prover.mu.Lock()
 	defer m.prover.mu.Unlock()

@@ -351,6 +351,9 @@ type ZKVM struct {
 	// Program is the guest program that proofs are about, for each program version. The contract's schedule must name the
 	// same programs.
 	Program []Program `yaml:"program"`
+	// Rehearsal makes batches wait for proofs although the contract takes them without. The leader verifies each proof, and L1
+	// gets none. It is for trying provers on a development chain whose cluster began with "execution".
+	Rehearsal bool `yaml:"rehearsal"`
 	// Lease is how long a prover keeps a job without reporting.
 	Lease time.Duration `yaml:"lease"`
 	// MaxInputsBytes bounds the inputs that this replica keeps on its disk for batches that wait for a prover. At this limit

@@ -22,6 +22,9 @@ func (c *Config) validateZKVM(v *validator) {
 	if c.Anchoring() && !development && (z.Proofs == ProofsExecution || z.Proofs == ProofsDevelopment) {
 		v.fault("zkvm.proofs", z.Proofs+" is for the development chains 1337 and 31337 only")
 	}
+	if z.Rehearsal && (z.Proofs == ProofsExecution || !development) {
+		v.fault("zkvm.rehearsal", "needs a proof system in zkvm.proofs, and one of the development chains 1337 and 31337")
+	}
 	v.positive("zkvm.lease", z.Lease)
 	seen := map[uint32]bool{}
 	for i, p := range z.Program {

@@ -156,7 +156,7 @@ func (x *examination) program(ctx context.Context) Finding {
 		}
 	}
 	scheduled := 0
-	for version, want := range keys {
+	for version := range keys {
 		p, err := c.Program(ctx, version)
 		switch {
 		case err != nil:
@@ -164,7 +164,7 @@ func (x *examination) program(ctx context.Context) Finding {
 		case p.Kind == layer1.AdapterNone: // it may be scheduled later
 			continue
 		case x.cfg.ZKVM.System() != 0:
-			err = manager.CheckProgram(p, x.cfg.ZKVM.System(), want)
+			err = (&manager.ProofsConfig{System: x.cfg.ZKVM.System(), Programs: keys, Rehearsal: x.cfg.ZKVM.Rehearsal}).Check(p)
 		case p.Kind != layer1.AdapterExecution:
 			err = fmt.Errorf("the contract needs proofs by %[2]s for program version %[1]d, but zkvm.proofs is %[3]s", version, p.Kind, x.cfg.ZKVM.Proofs)
 		}
@@ -175,6 +175,9 @@ func (x *examination) program(ctx context.Context) Finding {
 	}
 	if scheduled == 0 {
 		return fault(errors.New("the contract verifies no program version that this program runs"))
+	}
+	if x.cfg.ZKVM.Rehearsal {
+		return good(key, "the replicas verify by %s, and the contract verifies nothing (zkvm.rehearsal)", x.cfg.ZKVM.Proofs)
 	}
 	return good(key, "the contract verifies by %s, as configured", x.cfg.ZKVM.Proofs)
 }

@@ -36,6 +36,7 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	}
 	p := &manager.ProofsConfig{
 		System: cfg.ZKVM.System(), Programs: programs, Verifier: registry, Inputs: store, Lease: cfg.ZKVM.Lease,
+		Rehearsal: cfg.ZKVM.Rehearsal,
 	}
 	if cfg.ZKVM.Proofs == config.ProofsDevelopment {
 		log.Warn("finality rests on development proofs, which prove nothing", "key", "zkvm.proofs")
@@ -86,10 +87,10 @@ func OpenRegistry(cfg *config.Config) (*proof.Registry, map[uint32][32]byte, err
 func checkPrograms(ctx context.Context, p *manager.ProofsConfig, contract *layer1.Contract, log *slog.Logger) error {
 	ctx, cancel := context.WithTimeout(ctx, checkLimit)
 	defer cancel()
-	for version, key := range p.Programs {
+	for version := range p.Programs {
 		scheduled, err := contract.Program(ctx, version)
 		if err == nil {
-			err = manager.CheckProgram(scheduled, p.System, key)
+			err = p.Check(scheduled)
 		}
 		if wrong, ok := errors.AsType[*manager.ProgramMismatchError](err); ok && wrong.Scheduled.Kind != layer1.AdapterNone {
 			return fmt.Errorf("zkvm.program: %w", err)
