@@ -240,8 +240,8 @@ func TestStartEndsWithTheContext(t *testing.T) {
 
 // A batch whose guest needs more memory than others have is executed all the same, by itself.
 func TestLargeBatchIsExecutedByItself(t *testing.T) {
-	x := newExchange(t, 10_000, fsm.Version)
-	x.submit(stampedes()["cancel"](x, 5000))
+	x := newExchange(t, 20_000, fsm.Version)
+	x.submit(stampedes()["cancel"](x, 10_000))
 	task, err := zkvm.Prepare(x.m, x.seal(), deployment)
 	check(err)
 	t.Setenv(notesEnv, filepath.Join(t.TempDir(), "alone"))
