@@ -46,7 +46,8 @@
 // (serve.go has the protocol). The Go scheduler does not preempt compiled guest code. Inside a replica it would hold up the
 // garbage collector, and every goroutine that waits for the same processor. On Linux a process runs with the policy for idle
 // work and in a session of its own, and the kernel kills it first when memory is short. An execution that gets too little
-// processor time is begun again in a process of normal priority. The replica makes the tasks itself, from the versions that it
+// processor time is begun again in a process of normal priority, and those of the next minute begin there.
+// The replica makes the tasks itself, from the versions that it
 // keeps, in a thread that yields to its other threads (sync/aside). It takes only the output from a process, and judges that
 // itself. A process ends with its standard input, and so with its parent.
 //

@@ -34,6 +34,10 @@ const (
 	patiencePerByte       = 3 * time.Microsecond
 )
 
+// busySpell is how long executions keep normal priority after one ran out of patience. Otherwise each batch on a busy machine
+// would wait in vain and start two processes, and the executed head would fall behind without end.
+const busySpell = time.Minute
+
 // Memory of an executor's process. Besides the guest's memory it holds the input, the output and the compiled guest.
 const (
 	// DefaultProcessMemoryBytes is a guest's memory in a process: several times as much as a batch needs that the state
@@ -64,15 +68,17 @@ type Processes struct {
 	slots   chan struct{}
 	alone   chan struct{} // held by the execution that takes all slots
 
-	mu   sync.Mutex // guards idle; nothing blocks under it
-	idle []*process
+	mu      sync.Mutex // guards the fields below; nothing blocks under it
+	idle    []*process
+	starved time.Time // when an execution last ran out of patience
 }
 
 // process is one child.
 type process struct {
-	cmd *exec.Cmd
-	in  io.WriteCloser
-	out io.ReadCloser
+	cmd  *exec.Cmd
+	in   io.WriteCloser
+	out  io.ReadCloser
+	back bool // whether it has idle priority
 }
 
 // OpenProcesses starts the first process, so that a wrong command fails here. command is the program with its first
@@ -133,9 +139,17 @@ func (p *Processes) beside(ctx context.Context, input []byte, patience time.Dura
 	case <-ctx.Done():
 		return nil, nil, ctx.Err()
 	}
-	x, outcome, err := p.one(ctx, input, p.config.MemoryBytes, patience)
-	if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
-		return x, outcome, err
+	p.mu.Lock()
+	busy := time.Since(p.starved) < busySpell
+	p.mu.Unlock()
+	if !busy {
+		x, outcome, err := p.one(ctx, input, p.config.MemoryBytes, patience)
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+			return x, outcome, err
+		}
+		p.mu.Lock()
+		p.starved = time.Now()
+		p.mu.Unlock()
 	}
 	return p.one(ctx, input, p.config.MemoryBytes, 0)
 }
@@ -174,7 +188,7 @@ func (p *Processes) one(ctx context.Context, input []byte, memoryBytes int, pati
 		defer cancel()
 	}
 	x, outcome, err := c.ask(asked, input)
-	if err == nil && back {
+	if err == nil && memoryBytes == p.config.MemoryBytes {
 		p.giveBack(c)
 		return x, outcome, nil
 	}
@@ -199,13 +213,17 @@ func (p *Processes) Close(context.Context) error {
 	return errors.Join(errs...)
 }
 
+// take returns a kept process or a new one. It ends the kept ones with the other priority that it meets.
 func (p *Processes) take(ctx context.Context, memoryBytes int, back bool) (*process, error) {
 	p.mu.Lock()
-	if n := len(p.idle); n > 0 && back {
+	for n := len(p.idle); n > 0 && memoryBytes == p.config.MemoryBytes; n-- {
 		c := p.idle[n-1]
 		p.idle = p.idle[:n-1]
-		p.mu.Unlock()
-		return c, nil
+		if c.back == back {
+			p.mu.Unlock()
+			return c, nil
+		}
+		c.bury()
 	}
 	p.mu.Unlock()
 	return p.start(ctx, memoryBytes, back)
@@ -225,7 +243,7 @@ func (p *Processes) start(ctx context.Context, memoryBytes int, back bool) (_ *p
 	if back {
 		args = append(args, backFlag)
 	}
-	c := &process{cmd: exec.Command(p.command[0], args...)} //nolint:noctx // it outlives the call that started it
+	c := &process{cmd: exec.Command(p.command[0], args...), back: back} //nolint:noctx // it outlives the call that started it
 	apart(c.cmd)
 	c.cmd.Stderr = &lines{log: p.log}
 	if c.in, err = c.cmd.StdinPipe(); err == nil {

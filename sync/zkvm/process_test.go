@@ -222,6 +222,11 @@ func TestStarvedExecutionIsBegunAgain(t *testing.T) {
 	if err != nil || result.Journal.HeaderHash != l.batches[n].Hash {
 		t.Fatalf("%v %+v", err, result)
 	}
+	p.RenewBusySpell() // however long that took
+	t.Setenv(childEnv, "ends at once")
+	if _, err = p.Execute(t.Context(), in.Append(nil)); err != nil {
+		t.Errorf("the next batch did not go to the same process: %v", err)
+	}
 }
 
 // An execution ends with its context, also while its process is still starting.
