@@ -6,6 +6,7 @@ package da
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -86,6 +87,13 @@ func (t *Tally) Note(number uint64, c Census) {
 			t.lowest++
 		}
 	}
+}
+
+// Keep forgets the batches outside first to last, for which no census will be taken again.
+func (t *Tally) Keep(first, last uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.alone, func(n uint64, _ struct{}) bool { return n < first || n > last })
 }
 
 // Alone returns how many batches only one provider had at their last census.

@@ -32,6 +32,15 @@ func TestTallyCountsBatchesFoundInOnePlace(t *testing.T) {
 	step("expired", da.ErrAbsent, []string{"archive"}, true, 1)
 	step("unreachable again: what was known stays", errors.New("unreachable"), []string{"archive"}, false, 1)
 	step("wrong bytes are absent bytes", &da.WrongBytesError{}, []string{"archive"}, true, 1)
+	for _, window := range [][2]uint64{{header.Number + 1, header.Number + 9}, {0, header.Number - 1}} {
+		if tally.Keep(header.Number, header.Number); tally.Alone() != 1 {
+			t.Fatal("a batch within the window is forgotten")
+		}
+		if tally.Keep(window[0], window[1]); tally.Alone() != 0 {
+			t.Fatalf("a batch outside %v still counts", window)
+		}
+		step("counted again", da.ErrAbsent, []string{"archive"}, true, 1)
+	}
 	step("back", nil, []string{"archive", "blob"}, false, 0)
 	archive.err = da.ErrAbsent
 	step("nobody: lost, not alone", da.ErrAbsent, nil, false, 0)

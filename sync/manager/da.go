@@ -247,9 +247,10 @@ func (m *Manager) censusStep(ctx context.Context) (bool, error) {
 		n = lowest
 	}
 	m.sampled = n
-	sealed, err := m.parts.Machine.SealedHeader(n)
-	if errors.Is(err, fsm.ErrVersionReleased) || errors.Is(err, fsm.ErrUnknownBatch) {
-		return false, nil // this replica does not keep it any more
+	m.tally.Keep(lowest, committed)
+	sealed, err := m.committedHeader(ctx, n)
+	if errors.Is(err, fsm.ErrVersionReleased) || errors.Is(err, fsm.ErrUnknownBatch) || errors.Is(err, da.ErrAbsent) {
+		return false, nil // there is no header to ask by; the checker reports an old batch that the archive lacks
 	}
 	if err != nil {
 		return false, fmt.Errorf("census of batch %d: %w", n, err)
@@ -274,6 +275,23 @@ func (m *Manager) censusStep(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
+// committedHeader returns a committed batch, perhaps without its payload. A replica keeps only the newest finalized
+// batches. If there is another provider to ask, the header of an older one comes from the archive, by the hash that L1 holds.
+func (m *Manager) committedHeader(ctx context.Context, n uint64) (*fsm.SealedBatch, error) {
+	sealed, err := m.parts.Machine.SealedHeader(n)
+	if !errors.Is(err, fsm.ErrVersionReleased) || m.parts.DA.PrimaryID() == da.ProviderArchive {
+		return sealed, err
+	}
+	commit, err := m.l1.Commit(ctx, n)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+	defer cancel()
+	header, _, err := m.archivedHeader(ctx, commit.HeaderHash)
+	return &fsm.SealedBatch{Header: header, Hash: commit.HeaderHash}, err
+}
+
 // places returns the references of a committed batch: the archive's, which follows from the header, and L1's.
 func (m *Manager) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
 	refs := []cursor.Ref{da.ArchiveRef(header)}
@@ -287,5 +305,11 @@ func (m *Manager) places(ctx context.Context, header batch.Header) ([]cursor.Ref
 	return refs, nil
 }
 
-// Alone returns how many of the batches that this replica sampled as leader are with only one DA provider.
-func (m *Manager) Alone() int { return m.tally.Alone() }
+// Alone returns how many of the newest committed batches are with only one DA provider. Only the leader takes the census;
+// it is 0 on the other replicas.
+func (m *Manager) Alone() int {
+	if m.leading.Load() == nil {
+		return 0
+	}
+	return m.tally.Alone()
+}
