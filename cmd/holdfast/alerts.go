@@ -1,13 +1,16 @@
 package main
 
 // Each alert has the name, the meaning and the runbook of its Prometheus rule, as far as one look at the replicas can
-// tell. Rules that need the past (a head that does not move, a rate) are left to Prometheus.
+// tell. Rules that need the past (a head that does not move, a rate) are left to Prometheus. The console has the same
+// alerts, in rpc/console/src/alerts.ts.
 
 import (
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -17,12 +20,13 @@ type alert struct {
 	Text string `json:"text"`
 }
 
-// Limits of the rules for heads that lag.
+// Limits of the rules.
 const (
 	layerLag  = 30 * time.Second // executed, published
 	anchorLag = 3 * time.Minute  // committed, proven
 	finalLag  = time.Hour
 	behind    = 5000 // Raft entries
+	failing   = 5    // failures of a duty in a row
 )
 
 // alerts returns the alerts that hold in this sample.
@@ -43,6 +47,11 @@ func (s *topSample) alerts() (out []alert) {
 		if why := r.reply.GetDisk().GetRefuses(); why != "" {
 			add("HoldfastDiskFull", "%s: %s", r.reply.GetId(), why)
 		}
+		for _, d := range r.reply.GetFailing() {
+			if d.GetFailures() >= failing {
+				add("HoldfastDutyFailing", "duty %s failed %d times in a row: %s", d.GetName(), d.GetFailures(), d.GetError())
+			}
+		}
 		for _, h := range r.reply.GetHalts() {
 			name := "HoldfastAnchoringHalted"
 			if haltsIntake(h) {
@@ -53,7 +62,7 @@ func (s *topSample) alerts() (out []alert) {
 	}
 	s.memberAlerts(add)
 	for _, v := range s.verdicts.GetVerdicts() {
-		if name := verdictAlert(v.GetKind()); name != "" {
+		if name := verdictAlert(v); name != "" {
 			add(name, "%s %s at batch %d: %s", v.GetLayers(), enumName(v.GetKind().Descriptor(), v.GetKind().Number()), v.GetBatch(), v.GetDetail())
 		}
 	}
@@ -62,7 +71,7 @@ func (s *topSample) alerts() (out []alert) {
 }
 
 func (s *topSample) memberAlerts(add func(name, format string, args ...any)) {
-	if m := s.members; m.GetVoters() > 1 && m.GetHealthyVoters() == m.GetVoters()/2+1 {
+	if m := s.members; m.GetLeader() != "" && m.GetVoters() > 1 && m.GetHealthyVoters() == m.GetVoters()/2+1 {
 		add("HoldfastQuorumAtRisk", "%d of %d voters are healthy: the next loss stops writes", m.GetHealthyVoters(), m.GetVoters())
 	}
 	for _, m := range s.members.GetMembers() {
@@ -72,8 +81,11 @@ func (s *topSample) memberAlerts(add func(name, format string, args ...any)) {
 	}
 }
 
-func verdictAlert(k pb.VerdictKind) string {
-	switch k { //nolint:exhaustive // the other kinds are good, or pass by themselves
+func verdictAlert(v *pb.Verdict) string {
+	if v.GetLayers() == cursor.Audit.String() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_DIVERGENT {
+		return "HoldfastAuditDisagreement"
+	}
+	switch v.GetKind() { //nolint:exhaustive // the other kinds are good, or pass by themselves
 	case pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_FOREIGN, pb.VerdictKind_VERDICT_KIND_REVERTED:
 		return "HoldfastDivergence"
 	case pb.VerdictKind_VERDICT_KIND_MISSING:
@@ -86,6 +98,9 @@ func verdictAlert(k pb.VerdictKind) string {
 
 func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 	for _, lag := range s.layers.GetLags() {
+		if lag.GetHead() == pb.Head_HEAD_PROVEN && s.layers.GetProofPolicy() != config.ProofsExecution {
+			continue // a proof may take an hour: HoldfastProofsWaiting
+		}
 		limit := layerLag
 		switch lag.GetHead() { //nolint:exhaustive // the other heads need no L1
 		case pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN:

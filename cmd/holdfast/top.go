@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -100,7 +101,7 @@ func (a *app) sample(ctx context.Context, c *client.Client, last *topSample) *to
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	s := &topSample{statusReport: a.collectStatus(ctx, c), TimeMs: time.Now().UnixMilli()}
-	for _, r := range s.Replicas { // the first replica that answers all questions
+	for _, r := range s.leaderFirst() { // the first replica that answers all questions
 		if r.Error != "" {
 			continue
 		}
@@ -126,6 +127,15 @@ func (a *app) sample(ctx context.Context, c *client.Client, last *topSample) *to
 		s.Alerts = []alert{}
 	}
 	return s
+}
+
+// leaderFirst returns the replicas, the leader first: the rules too go by its view of the members.
+func (s *topSample) leaderFirst() []*replicaStatus {
+	all := slices.Clone(s.Replicas)
+	if i := slices.IndexFunc(all, func(r *replicaStatus) bool { return r.reply.GetState() == "leader" }); i > 0 {
+		all[0], all[i] = all[i], all[0]
+	}
+	return all
 }
 
 // since returns the seconds since the look before, or 0 if one of the two has no heads.

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"errors"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +17,7 @@ import (
 func lookAt() *topSample {
 	s := &topSample{
 		statusReport: &statusReport{layers: &pb.LayersResponse{
-			Heads: &pb.Heads{Applied: 100, Sealed: 9, Executed: 8}, L1Latest: &pb.BlockRef{Number: 7},
+			Heads: &pb.Heads{Applied: 100, Sealed: 9, Executed: 8}, L1Latest: &pb.BlockRef{Number: 7}, ProofPolicy: "execution",
 			Lags: []*pb.Lag{{Head: pb.Head_HEAD_EXECUTED, Batches: 1, AgeMs: 500}, {Head: pb.Head_HEAD_FINALIZED, Batches: 9, AgeMs: 600_000}},
 		}},
 		members:  &pb.ListMembersResponse{Leader: "node1", Voters: 3, HealthyVoters: 3, FailureTolerance: 1},
@@ -59,6 +61,12 @@ func TestTopAlerts(t *testing.T) {
 		{"HoldfastDiskFull", func(s *topSample) { s.Replicas[1].reply.Disk = &pb.Disk{Refuses: "1 GB is left"} }},
 		{"HoldfastQuorumAtRisk", func(s *topSample) { s.members.HealthyVoters = 2 }},
 		{"", func(s *topSample) { s.members.HealthyVoters, s.members.Voters = 1, 1 }},
+		{"", func(s *topSample) { s.members.HealthyVoters, s.members.Leader = 2, "" }},
+		{"HoldfastDutyFailing", func(s *topSample) { s.Replicas[0].reply.Failing = []*pb.FailingDuty{{Name: "publish", Failures: 5}} }},
+		{"", func(s *topSample) { s.Replicas[0].reply.Failing = []*pb.FailingDuty{{Name: "publish", Failures: 4}} }},
+		{"HoldfastAuditDisagreement", func(s *topSample) {
+			s.verdicts.Verdicts[0] = &pb.Verdict{Layers: "audit", Kind: pb.VerdictKind_VERDICT_KIND_DIVERGENT}
+		}},
 		{"HoldfastReplicaBehind", func(s *topSample) { s.members.Members[1].Lag = 5001 }},
 		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_DIVERGENT)},
 		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_FOREIGN)},
@@ -70,6 +78,11 @@ func TestTopAlerts(t *testing.T) {
 		{"HoldfastHeadLagging", lag(pb.Head_HEAD_COMMITTED, 181*time.Second)},
 		{"HoldfastHeadLagging", lag(pb.Head_HEAD_FINALIZED, 3601*time.Second)},
 		{"", lag(pb.Head_HEAD_PROVEN, 179*time.Second)},
+		{"HoldfastHeadLagging", lag(pb.Head_HEAD_PROVEN, 181*time.Second)},
+		{"", func(s *topSample) { // provers are at work
+			s.layers.ProofPolicy = "sp1"
+			lag(pb.Head_HEAD_PROVEN, time.Hour)(s)
+		}},
 		{"", func(s *topSample) { // nothing is anchored
 			s.layers.L1Latest = nil
 			lag(pb.Head_HEAD_COMMITTED, time.Hour)(s)
@@ -86,6 +99,31 @@ func TestTopAlerts(t *testing.T) {
 		if c.want != "" && !slices.ContainsFunc(rules, func(r alertRule) bool { return r.Alert == c.want }) {
 			t.Errorf("no rule is called %s", c.want)
 		}
+	}
+}
+
+// The console and top know the same alerts.
+func TestConsoleHasTheAlertsOfTop(t *testing.T) {
+	names := func(path string) []string {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := regexp.MustCompile(`["']Holdfast\w+`).FindAllString(strings.ReplaceAll(string(text), `'`, `"`), -1)
+		slices.Sort(found)
+		return slices.Compact(found)
+	}
+	if top, console := names("alerts.go"), names(root+"/rpc/console/src/alerts.ts"); len(top) == 0 || !slices.Equal(top, console) {
+		t.Errorf("top has %v, the console %v", top, console)
+	}
+}
+
+// A follower that is cut off does not speak for the cluster.
+func TestTopAsksTheLeaderFirst(t *testing.T) {
+	s := lookAt()
+	s.Replicas[2].reply.State = "leader"
+	if all := s.leaderFirst(); len(all) != 3 || all[0] != s.Replicas[2] {
+		t.Errorf("%s is first of %d", all[0].Endpoint, len(all))
 	}
 }
 

@@ -16,6 +16,7 @@ const limits: Record<string, number> = { // ms that the oldest batch may be behi
   HEAD_EXECUTED: minute / 2, HEAD_PUBLISHED: minute / 2, HEAD_COMMITTED: 3 * minute, HEAD_PROVEN: 3 * minute, HEAD_FINALIZED: 60 * minute,
 }
 const behind = 5000 // entries
+const failing = 5 // failures of a duty in a row
 const heard = 2000 // ms since a replica was last heard of
 
 const findings: Record<string, string> = {
@@ -36,7 +37,7 @@ function statusAlerts(status?: Status): Alert[] {
   if (!status) return []
   const out: Alert[] = status.halts.map(text => ({ name: text.startsWith('intake') ? 'HoldfastIntakeHalted' : 'HoldfastAnchoringHalted', text }))
   if (status.disk.refuses) out.push({ name: 'HoldfastDiskFull', text: `${status.id}: ${status.disk.refuses}` })
-  for (const duty of status.failing) {
+  for (const duty of status.failing.filter(d => Number(d.failures) >= failing)) {
     out.push({ name: 'HoldfastDutyFailing', text: `The leader's duty ${duty.name} failed ${duty.failures} times in a row: ${duty.error}` })
   }
   return out
@@ -46,7 +47,7 @@ function memberAlerts(members?: Members): Alert[] {
   if (!members) return []
   const out: Alert[] = []
   if (!members.leader) out.push({ name: 'HoldfastNoLeader', text: 'No replica leads: nothing is accepted until a majority agrees on a leader.' })
-  if (members.voters > 1 && members.healthyVoters === Math.floor(members.voters / 2) + 1) {
+  if (members.leader && members.voters > 1 && members.healthyVoters === Math.floor(members.voters / 2) + 1) {
     out.push({ name: 'HoldfastQuorumAtRisk', text: `${members.healthyVoters} of ${members.voters} voters are healthy: the next loss stops writes.` })
   }
   for (const m of members.members) {
@@ -56,8 +57,6 @@ function memberAlerts(members?: Members): Alert[] {
         name: 'HoldfastReplicaDown', text: `${m.id} ${m.problem || 'is silent'}. If its disk is lost, start it with an empty one and run:`,
         command: `holdfast members replace ${m.id}`,
       })
-    } else if (!m.healthy) {
-      out.push({ name: 'HoldfastReplicaBehind', text: `${m.id} ${m.problem}.` })
     } else if (Number(m.lag) > behind) {
       out.push({ name: 'HoldfastReplicaBehind', text: `${m.id} has yet to apply ${m.lag} entries.` })
     }
@@ -67,7 +66,7 @@ function memberAlerts(members?: Members): Alert[] {
 
 function verdictAlerts(consistency?: Consistency): Alert[] {
   return (consistency?.verdicts ?? []).flatMap(v => {
-    const name = findings[v.kind]
+    const name = v.layers === 'audit' && v.kind === 'VERDICT_KIND_DIVERGENT' ? 'HoldfastAuditDisagreement' : findings[v.kind]
     if (!name) return []
     const text = `${v.layers}: ${word(v.kind, 'VERDICT_KIND_')} at batch ${v.batch}. ${v.detail}`
     return [name === 'HoldfastDivergence' ? { name, text, command: 'holdfast reconcile --dry-run' } : { name, text }]
@@ -78,6 +77,7 @@ function lagAlerts(layers?: Layers): Alert[] {
   if (!layers) return []
   const anchored = Number(layers.l1Latest.number) > 0
   return layers.lags.flatMap(lag => {
+    if (lag.head === 'HEAD_PROVEN' && layers.proofPolicy !== 'execution') return [] // a proof may take an hour: HoldfastProofsWaiting
     const local = lag.head === 'HEAD_EXECUTED' || lag.head === 'HEAD_PUBLISHED'
     const age = Number(lag.ageMs)
     if (!(local || anchored) || age <= (limits[lag.head] ?? Infinity)) return []
