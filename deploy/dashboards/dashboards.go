@@ -57,8 +57,12 @@ func safety() dashboard {
 					queries: []query{{`max(holdfast_deposits_seen{job="$job"}) - max(holdfast_deposits_credited{job="$job"})`, "deposits"}},
 				},
 				{
-					title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions.",
-					queries: []query{{`holdfast_disk_free_bytes{job="$job"}`, "{{instance}}"}, {`holdfast_disk_reserve_bytes{job="$job"}`, "reserve of {{instance}}"}},
+					title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",
+					queries: []query{
+						{`holdfast_disk_free_bytes{job="$job"}`, "{{instance}}"},
+						{`holdfast_disk_reserve_bytes{job="$job"}`, "reserve of {{instance}}"},
+						{`min(holdfast_archive_free_bytes{job="$job"})`, "archive"},
+					},
 				},
 				{
 					title: "Comparisons of the layers", kind: graph, unit: "s", about: "Time that a comparison takes. Without comparisons no divergence is found.",

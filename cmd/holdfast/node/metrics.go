@@ -62,6 +62,7 @@ type source struct {
 	policy    string // zkvm.proofs: the proofs that finality needs
 	// credentials are nil without TLS.
 	credentials *mtls.Store
+	archive     *archiveRoom
 }
 
 // latencyBuckets span 100 us to 10 s.
@@ -150,6 +151,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.layers(s.machine.Cursor(), s.machine.Status().Heads, time.Now())
 	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, time.Now())
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
+	w.archive(s.archive)
 	w.duties(s.manager)
 	w.proofs(s.manager, s.policy, time.Now())
 	if s.credentials != nil {
@@ -405,7 +407,7 @@ func (w writer) duties(m *manager.Manager) {
 			w.counter("l1_transactions_total", "Transactions of the accounts on L1 that this replica sent or observed, by outcome.", x.count, "outcome", x.outcome)
 		}
 	}
-	w.gauge("da_single_copy_batches", "Sampled batches that one DA provider alone still has, as this replica last saw as leader.", float64(m.Alone()))
+	w.gauge("da_single_copy_batches", "Sampled batches that one DA provider alone still has, as the leader last saw; 0 on the other replicas.", float64(m.Alone()))
 	for _, c := range m.Costs() {
 		kind := c.Kind.String()
 		w.counter("l1_receipts_total", "Receipts of anchors that were compared with their estimates.", c.Receipts, "kind", kind)

@@ -1,6 +1,11 @@
 package node
 
-import "github.com/holdfast-rollup/holdfast/cluster"
+import (
+	"sync/atomic"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
 
 // disk reports the free space and the size of the store, and whether the replica refuses transitions for lack of room.
 func (w writer) disk(s *cluster.Status) {
@@ -14,4 +19,39 @@ func (w writer) disk(s *cluster.Status) {
 	w.gauge("raft_log_write_slowest_seconds", "Slowest of the latest synced writes to the log.", d.SlowestWrite.Seconds())
 	w.gauge("raft_commit_stalled_seconds", "How long this leader has committed none of the waiting entries; 0 when none waits.", s.Stalled.Seconds())
 	w.flag("disk_refusing", "Whether this replica refuses transitions because its disk, or on a leader the disks of too many voters, lack room.", s.NoRoom != "")
+}
+
+// archiveRoom knows the free space of the archive's file system. That is often a network's, which may not answer for hours,
+// and a scrape must not wait for it. So a scrape gets the last answer, and starts the next question.
+type archiveRoom struct {
+	dir    string // empty for a bucket, whose room is unknown
+	ask    func(dir string) (storage.FileSystem, error)
+	asking atomic.Bool
+	last   atomic.Pointer[storage.FileSystem] // nil before the first answer
+}
+
+func newArchiveRoom(dir string, ask func(dir string) (storage.FileSystem, error)) *archiveRoom {
+	a := &archiveRoom{dir: dir, ask: ask}
+	a.look()
+	return a
+}
+
+// look returns the last answer. At most one question is under way. Nobody waits for its goroutine, because nothing can
+// interrupt it.
+func (a *archiveRoom) look() *storage.FileSystem {
+	if a.dir != "" && a.asking.CompareAndSwap(false, true) {
+		go func() {
+			defer a.asking.Store(false)
+			if on, err := a.ask(a.dir); err == nil { // the duty publish reports an archive that fails
+				a.last.Store(&on)
+			}
+		}()
+	}
+	return a.last.Load()
+}
+
+func (w writer) archive(a *archiveRoom) {
+	if on := a.look(); on != nil {
+		w.gauge("archive_free_bytes", "Free space of the archive's file system at the scrape before; absent for a bucket.", float64(on.Free))
+	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
@@ -120,6 +121,7 @@ func run(ctx context.Context, o Options) (err error) {
 	}
 	metrics.observe(source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
+		archive: newArchiveRoom(cfg.ArchiveDirectory(), storage.FileSystemOf),
 	})
 
 	p := &parts{

@@ -183,9 +183,10 @@ groups:
             up. `holdfast status` shows which head lags.
           runbook_url: deploy/runbooks/HoldfastIntakeSlowed.md
       - alert: HoldfastSealStalled
-        # The window is longer than batches.max_age, which is seconds.
+        # The window is longer than batches.max_age, which is seconds. Prometheus must have watched for the whole of it.
         expr: >-
           max by (job) (changes(holdfast_head_batch{head="sealed"}[10m])) == 0
+          and max by (job) (holdfast_head_batch{head="sealed"}) == max by (job) (holdfast_head_batch{head="sealed"} offset 10m)
           and min by (job) (min_over_time(holdfast_open_batch_transitions[10m])) > 0
           and max by (job) (holdfast_raft_accepting) == 1
         for: 1m
@@ -373,6 +374,26 @@ groups:
             Soon it takes no transitions any more. Make room or enlarge the file system before that: `holdfast status`
             shows what the Raft store takes, the rest is the archive's or others'.
           runbook_url: deploy/runbooks/HoldfastDiskFilling.md
+      - alert: HoldfastArchiveFilling
+        # As HoldfastDiskFilling, for an archive in a directory. A bucket does not tell its room.
+        expr: >-
+          min by (job) (
+            holdfast_archive_free_bytes < 2 * holdfast_disk_reserve_bytes
+            or
+            (
+              holdfast_archive_free_bytes
+              and predict_linear(holdfast_archive_free_bytes[6h], 24 * 3600) < 0
+              and count_over_time(holdfast_archive_free_bytes[15m] offset 2h) > 0
+            )
+          )
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "the archive of {{ $labels.job }} is full, or will be soon: {{ $value | humanize1024 }}B are left"
+          description: >-
+            The cluster anchors no batch that it cannot archive, and writes no checkpoint. Enlarge the file system of
+            da.archive, or make room on it. Do not remove batches: a recovery needs them.
+          runbook_url: deploy/runbooks/HoldfastArchiveFilling.md
       - alert: HoldfastDiskSlow
         expr: holdfast_raft_log_write_slowest_seconds > 0.5 or holdfast_raft_commit_stalled_seconds > 5
         for: 1m
@@ -450,14 +471,21 @@ groups:
             program uses the key, or it was stolen. Find out which, and replace the key.
           runbook_url: deploy/runbooks/HoldfastL1KeyUsedElsewhere.md
       - alert: HoldfastL1FundsLow
-        expr: min by (job, kind) (holdfast_l1_funds_seconds) / 86400 < 7
+        # An empty account spends nothing, so it has no pace. It counts as empty below 200,000 gas at the fee cap.
+        expr: >-
+          min by (job, kind) (holdfast_l1_funds_seconds) / 86400 < 7
+          or
+          (
+            max by (job, kind) (holdfast_l1_spent_ether) == 0
+            and min by (job, kind) (holdfast_l1_balance_ether) < on (job) group_left max by (job) (holdfast_l1_max_fee_gwei) * 200000 / 1e9
+          )
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.kind }} account of {{ $labels.job }} has ether for {{ $value | printf \"%.1f\" }} days"
           description: >-
-            At the pace of the last day the account on L1 that sends these anchors runs out of ether then, and anchoring
-            stops. Send it some.
+            The account on L1 that sends these anchors is empty, or will be then at the pace of the last day. Without ether
+            anchoring stops. Send it some.
           runbook_url: deploy/runbooks/HoldfastL1FundsLow.md
       - alert: HoldfastL1BudgetLow
         expr: max by (job) (sum by (job, instance) (holdfast_l1_spent_ether) / on (job, instance) (holdfast_l1_budget_ether > 0)) > 0.8

@@ -609,3 +609,49 @@ tests:
       - {series: 'holdfast_raft_accepting{job="lost",instance="n1"}', values: '1x90'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname=~"HoldfastDiskFilling|HoldfastQuorumAtRisk"}', eval_time: 80m, exp_samples: []}
+
+  - name: an archive that is full or fills; not one that has room, nor one that was watched for minutes
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_archive_free_bytes{job="full",instance="n1"}', values: '0x200'}
+      - {series: 'holdfast_disk_reserve_bytes{job="full",instance="n1"}', values: '256x200'}
+      - {series: 'holdfast_archive_free_bytes{job="fills",instance="n1"}', values: '10000-10x200'}
+      - {series: 'holdfast_disk_reserve_bytes{job="fills",instance="n1"}', values: '256x200'}
+      - {series: 'holdfast_archive_free_bytes{job="roomy",instance="n1"}', values: '10000-1x200'}
+      - {series: 'holdfast_disk_reserve_bytes{job="roomy",instance="n1"}', values: '256x200'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="full",severity="warning"}', value: 1}
+      - expr: ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing"}
+        eval_time: 3h
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="full",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="fills",severity="warning"}', value: 1}
+
+  - name: an account that is empty and so spends nothing; not a small one whose pace is known, nor an idle one with funds
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_l1_max_fee_gwei{job="empty",instance="n1"}', values: '200x20'}
+      - {series: 'holdfast_l1_balance_ether{job="empty",instance="n1",kind="commit"}', values: '0.0001x20'}
+      - {series: 'holdfast_l1_spent_ether{job="empty",instance="n1",kind="commit"}', values: '0x20'}
+      - {series: 'holdfast_l1_balance_ether{job="empty",instance="n1",kind="verify"}', values: '1x20'}
+      - {series: 'holdfast_l1_spent_ether{job="empty",instance="n1",kind="verify"}', values: '0x20'}
+      - {series: 'holdfast_l1_max_fee_gwei{job="small",instance="n1"}', values: '200x20'}
+      - {series: 'holdfast_l1_balance_ether{job="small",instance="n1",kind="commit"}', values: '0.03x20'}
+      - {series: 'holdfast_l1_spent_ether{job="small",instance="n1",kind="commit"}', values: '0.001x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HoldfastL1FundsLow",alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastL1FundsLow",alertstate="firing",job="empty",kind="commit",severity="warning"}', value: 1}
+
+  - name: a Prometheus that has just started says nothing about a seal of every five minutes
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_head_batch{job="holdfast",instance="n1",head="sealed"}', values: '7x4 8x4'}
+      - {series: 'holdfast_open_batch_transitions{job="holdfast",instance="n1"}', values: '5x9'}
+      - {series: 'holdfast_raft_accepting{job="holdfast",instance="n1"}', values: '1x9'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HoldfastSealStalled"}', eval_time: 4m, exp_samples: []}
