@@ -29,6 +29,9 @@ const (
 	failing   = 5    // failures of a duty in a row
 )
 
+// silence is the time without an answer after which a member's own figures are out of date.
+const silence = 2 * time.Second
+
 // alerts returns the alerts that hold in this sample.
 func (s *topSample) alerts() (out []alert) {
 	add := func(name, format string, args ...any) {
@@ -74,9 +77,17 @@ func (s *topSample) memberAlerts(add func(name, format string, args ...any)) {
 	if m := s.members; m.GetLeader() != "" && m.GetVoters() > 1 && m.GetHealthyVoters() == m.GetVoters()/2+1 {
 		add("HoldfastQuorumAtRisk", "%d of %d voters are healthy: the next loss stops writes", m.GetHealthyVoters(), m.GetVoters())
 	}
+	var newest uint64
 	for _, m := range s.members.GetMembers() {
-		if m.GetLag() > behind {
-			add("HoldfastReplicaBehind", "%s has yet to apply %d entries", m.GetId(), m.GetLag())
+		newest = max(newest, m.GetAppliedIndex())
+	}
+	for _, m := range s.members.GetMembers() {
+		lag := m.GetLag() // when it was last heard of
+		if m.GetLastContactMs() > silence.Milliseconds() {
+			lag = newest - m.GetAppliedIndex()
+		}
+		if lag > behind {
+			add("HoldfastReplicaBehind", "%s has yet to apply %d entries", m.GetId(), lag)
 		}
 	}
 }

@@ -68,6 +68,8 @@ func TestTopAlerts(t *testing.T) {
 			s.verdicts.Verdicts[0] = &pb.Verdict{Layers: "audit", Kind: pb.VerdictKind_VERDICT_KIND_DIVERGENT}
 		}},
 		{"HoldfastReplicaBehind", func(s *topSample) { s.members.Members[1].Lag = 5001 }},
+		{"HoldfastReplicaBehind", func(s *topSample) { s.members.Members[0].AppliedIndex, s.members.Members[1].LastContactMs = 5001, 3000 }},
+		{"", func(s *topSample) { s.members.Members[0].AppliedIndex, s.members.Members[1].LastContactMs = 5001, 200 }},
 		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_DIVERGENT)},
 		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_FOREIGN)},
 		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_REVERTED)},

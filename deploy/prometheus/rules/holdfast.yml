@@ -330,8 +330,8 @@ groups:
         annotations:
           summary: "replica {{ $labels.peer }} is {{ $value }} entries behind the leader"
           description: >-
-            It applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds) and
-            processor. It does not count towards a safe restart of another replica until it has caught up.
+            It is down, or applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds)
+            and processor. It does not count towards a safe restart of another replica until it has caught up.
           runbook_url: deploy/runbooks/HoldfastReplicaBehind.md
       - alert: HoldfastClockSkewed
         expr: >-

@@ -50,6 +50,7 @@ function memberAlerts(members?: Members): Alert[] {
   if (members.leader && members.voters > 1 && members.healthyVoters === Math.floor(members.voters / 2) + 1) {
     out.push({ name: 'HoldfastQuorumAtRisk', text: `${members.healthyVoters} of ${members.voters} voters are healthy: the next loss stops writes.` })
   }
+  const newest = Math.max(...members.members.map(m => Number(m.appliedIndex)))
   for (const m of members.members) {
     const silent = Number(m.lastContactMs)
     if (silent < 0 || silent > heard) {
@@ -57,9 +58,9 @@ function memberAlerts(members?: Members): Alert[] {
         name: 'HoldfastReplicaDown', text: `${m.id} ${m.problem || 'is silent'}. If its disk is lost, start it with an empty one and run:`,
         command: `holdfast members replace ${m.id}`,
       })
-    } else if (Number(m.lag) > behind) {
-      out.push({ name: 'HoldfastReplicaBehind', text: `${m.id} has yet to apply ${m.lag} entries.` })
     }
+    const lag = silent > heard ? newest - Number(m.appliedIndex) : Number(m.lag) // m.lag is of when it was last heard of
+    if (lag > behind) out.push({ name: 'HoldfastReplicaBehind', text: `${m.id} has yet to apply ${lag} entries.` })
   }
   return out
 }

@@ -24,7 +24,7 @@ export interface Status {
 
 export interface Member {
   id: string, voter: boolean, leader: boolean, healthy: boolean, problem: string
-  lastContactMs: Uint64, lag: Uint64, installing: boolean
+  lastContactMs: Uint64, appliedIndex: Uint64, lag: Uint64, installing: boolean
 }
 
 export interface Members {
