@@ -16,7 +16,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full test-web test-ethrex test-profiles release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex test-profiles release image test-deploy test-alerts soak-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -47,6 +47,14 @@ image: ## the container image holdfast:VERSION, with podman or docker
 
 test-deploy: ## release, package under systemd, compose and chart, tried for real; needs root and installs what it needs
 	.ci/test-deploy
+
+test-alerts: ## of test-deploy: a fault for each alert rule, or those of INCIDENT=; needs root, Prometheus, Alertmanager and strace
+	unshare --mount $(GO) test -count 1 -v -timeout 1h -run '^TestAlerts$$/$(INCIDENT)' ./jepsen/process -alerts
+
+soak-deploy: build ## two hours of a steady load under Prometheus, recorded in bin/soak, judged and drawn; needs root, and jq too
+	rm -rf bin/soak
+	.ci/deploy/soak bin/holdfast bin/soak 7260
+	.ci/deploy/soak-report bin/soak
 
 runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; two builds in a rolling upgrade
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \

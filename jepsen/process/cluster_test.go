@@ -191,6 +191,8 @@ type options struct {
 	shipped bool
 	// env is added to every replica's environment.
 	env []string
+	// init are further arguments of `holdfast init`.
+	init []string
 }
 
 // The L1 of these tests is quick, so that a run drains to finalized soon.
@@ -237,7 +239,7 @@ func initCluster(t *testing.T, o options) *cluster {
 		o.chain = startL1(t)
 	}
 	c := &cluster{t: t, dir: workDir(t), l1: o.chain}
-	var more []string
+	more := slices.Clone(o.init)
 	if o.tls {
 		more = append(more, "--tls")
 	}

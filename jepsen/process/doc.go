@@ -26,6 +26,11 @@
 // L1 or another contract; and two builds whose versions differ by one take turns until the newer one's version comes
 // into use.
 //
+// # The alerts
+//
+// With -alerts (`make test-alerts`) Prometheus and Alertmanager watch a cluster of its own through each incident of
+// incidents_test.go. These faults need root. TestEveryAlertHasAnIncident runs always.
+//
 // # The checks
 //
 // Once all faults have ended and every batch is finalized, the tests decode the data on L1 and in the archive. They

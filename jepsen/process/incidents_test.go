@@ -1,0 +1,337 @@
+//go:build linux
+
+package process_test
+
+// Each fault is done from outside to processes of the program as it is shipped.
+
+import (
+	"context"
+	"fmt"
+	"math/big"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+)
+
+// incident is a fault with its alerts.
+type incident struct {
+	name string
+	// fires are alerts that must fire, each with any labels. Others may fire too, because the shortened limits are tight
+	// for a busy machine. spares are names of alerts that must not.
+	fires, spares []string
+	options       options
+	prepare       func(w *watched) // before the replicas start; may be nil
+	// cause does the fault. heal is nil if the fault is an event, whose alerts end by themselves.
+	cause func(w *watched) (heal func())
+}
+
+// withoutIncident says for each rule without an incident why it has none.
+func withoutIncident() map[string]string {
+	return map[string]string{
+		"HoldfastClockSkewed": "all processes of a machine read one wall clock, and no namespace parts it; " +
+			"`make jepsen FAULTS=clock` rewrites a replica's code for the clock instead, and checks its log",
+	}
+}
+
+func incidents() []incident {
+	return slices.Concat(proofIncidents(), replicaIncidents(), diskIncidents(), layerIncidents(), chainIncidents(), moneyIncidents(), operatorIncidents())
+}
+
+func replicaIncidents() []incident {
+	return []incident{{
+		name: "follower dies", fires: []string{"HoldfastReplicaDown instance=node3", "HoldfastQuorumAtRisk"},
+		cause: func(w *watched) func() {
+			w.kill(w.node3)
+			return func() { w.start(w.node3) }
+		},
+	}, {
+		name: "majority dies", fires: []string{"HoldfastNoLeader"}, spares: []string{"HoldfastQuorumAtRisk"},
+		cause: func(w *watched) func() {
+			w.kill(w.node2)
+			w.kill(w.node3)
+			return func() { w.start(w.node2); w.start(w.node3) }
+		},
+	}, {
+		name: "follower is suspended", fires: []string{"HoldfastReplicaBehind peer=node3"},
+		cause: func(w *watched) func() {
+			w.node3.process.signal(w.t, syscall.SIGSTOP)
+			w.submit("burst", slices.Repeat([]command.Transition{smallOrder(probeAccount)}, 5001)...)
+			return func() { w.node3.process.signal(w.t, syscall.SIGCONT) }
+		},
+	}, {
+		name: "bit flips in memory", fires: []string{"HoldfastReplicaQuarantined"},
+		cause: func(w *watched) func() {
+			w.flipMarkedBalance(w.node3)
+			w.submit("marked", smallOrder(markedAccount))
+			return func() { w.lose(w.node3); w.start(w.node3) }
+		},
+	}, {
+		name: "directory comes back from a backup", fires: []string{"HoldfastReplicaForgot instance=node3"},
+		cause: func(w *watched) func() {
+			w.kill(w.node3)
+			w.follow([]string{"cp -a cluster/node3/data backup"})
+			w.start(w.node3)
+			w.awaitTogether()
+			w.kill(w.node2) // otherwise the others fill node3 at once
+			w.submit("after the backup", smallOrder(probeAccount))
+			w.lose(w.node3)
+			w.follow([]string{"mv backup cluster/node3/data"})
+			w.start(w.node3)
+			return func() { w.start(w.node2) }
+		},
+	}}
+}
+
+func diskIncidents() []incident {
+	return []incident{{
+		name: "disk fills", fires: []string{"HoldfastDiskFull instance=node3", "HoldfastDiskFilling instance=node3"},
+		options: options{env: []string{"HOLDFAST_DISK_RESERVE_BYTES=128MiB"}},
+		prepare: func(w *watched) { w.mountSmall(filepath.Join(w.node3.dir, "data"), "400m") },
+		cause:   func(w *watched) func() { return w.fill(filepath.Join(w.node3.dir, "data"), 110<<20) },
+	}, {
+		name: "disk is slow", fires: []string{"HoldfastDiskSlow instance=node3"},
+		cause: func(w *watched) func() {
+			return w.beside("strace", "--follow-forks", "--attach", strconv.Itoa(w.node3.process.cmd.Process.Pid), "--output", os.DevNull,
+				"--trace", "fsync,fdatasync", "--inject", "fsync,fdatasync:delay_enter=700ms")
+		},
+	}, {
+		name: "archive fills", fires: []string{"HoldfastArchiveFilling", "HoldfastDutyFailing duty=publish", "HoldfastHeadStalled head=published"},
+		options: options{env: []string{"HOLDFAST_DISK_RESERVE_BYTES=8MiB"}},
+		prepare: func(w *watched) { w.mountSmall(filepath.Join(w.home, "archive"), "32m") },
+		cause:   func(w *watched) func() { return w.fill(filepath.Join(w.home, "archive"), 0) },
+	}}
+}
+
+func layerIncidents() []incident {
+	return []incident{{
+		name: "executors cannot start", fires: []string{"HoldfastExecutionFailing", "HoldfastIntakeSlowed", "HoldfastHeadStalled head=executed"},
+		options: options{env: []string{"HOLDFAST_INTAKE_MAX_UNEXECUTED=30"}},
+		prepare: func(w *watched) {
+			must(w.t, os.Link(binary, filepath.Join(w.dir, "holdfast")))
+			for _, r := range w.replicas {
+				r.program = filepath.Join(w.dir, "holdfast")
+			}
+		},
+		cause: func(w *watched) func() {
+			must(w.t, os.Remove(w.node1.program))
+			for _, r := range w.replicas { // and the executors that run end
+				_ = exec.CommandContext(w.t.Context(), "pkill", "-KILL", "--parent", strconv.Itoa(r.process.cmd.Process.Pid)).Run() // it may have none
+			}
+			return func() { must(w.t, os.Link(binary, w.node1.program)) }
+		},
+	}, {
+		name: "archive loses batches", fires: []string{"HoldfastDataMissing"},
+		options: options{env: []string{"HOLDFAST_DA_CENSUS_INTERVAL=0s"}}, // the census would archive the few batches again
+		cause: func(w *watched) func() {
+			w.awaitHeads("a finalized batch", func(h *pb.Heads) bool { return h.GetFinalized() > 0 })
+			lost, err := filepath.Glob(filepath.Join(w.home, "archive", "*.batch"))
+			must(w.t, err)
+			rename := func(from, to string) {
+				for _, name := range lost {
+					must(w.t, os.Rename(name+from, name+to))
+				}
+			}
+			rename("", ".lost")
+			return func() { rename(".lost", "") }
+		},
+	}, {
+		name: "alt-DA server loses batches", fires: []string{"HoldfastSingleCopy"},
+		options: options{env: []string{"HOLDFAST_DA_PRIMARY=altda", "HOLDFAST_DA_CENSUS_INTERVAL=300ms"}},
+		prepare: func(w *watched) {
+			w.altDA = newFront(w.t, altserver.New(altserver.Options{MaxInputs: 1 << 10, MaxBytes: 1 << 20}))
+			for _, r := range w.replicas {
+				r.env = append(r.env, "HOLDFAST_DA_ALTDA="+w.altDA.url)
+			}
+		},
+		cause: func(w *watched) func() {
+			heal := spoil([]*front{w.altDA}, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(out, r) })
+			return func() { // by now the replicas have released the first batches, and another one leads
+				w.awaitHeads("ten more batches", func(h *pb.Heads) bool { return h.GetSealed() > h.GetCommitted()+10 })
+				w.do("leader transfer --to node2")
+				w.awaitValue(w.node2, "holdfast_da_single_copy_batches", 1)
+				heal()
+			}
+		},
+	}}
+}
+
+// awaitValue waits until a metric of a replica is at least so high.
+func (w *watched) awaitValue(r *replica, name string, least float64) {
+	w.t.Helper()
+	await(w.t, name+" of "+r.id, func(ctx context.Context) error {
+		sleep(w.t, 250*time.Millisecond)
+		v, err := r.metric(ctx, name)
+		if err == nil && v < least {
+			err = fmt.Errorf("it is %v", v)
+		}
+		return err
+	})
+}
+
+func proofIncidents() []incident {
+	proofs := options{init: []string{"--proofs", "development"}} // without a prover no batch is verified, so the guardian can revert each
+	prover := func(w *watched, how ...string) (stop func()) {
+		return w.beside(binary, append([]string{"prove-worker", "--endpoints", w.node1.rpc, "--parallel", "4"}, how...)...)
+	}
+	revert := func(w *watched) {
+		w.awaitHeads("three committed batches", func(h *pb.Heads) bool { return h.GetCommitted() >= 3 })
+		w.do("contract revert --from 3 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+	}
+	return []incident{{
+		name: "no prover runs", fires: []string{"HoldfastProofsWaiting"}, spares: []string{"HoldfastProofsRefused"}, options: proofs,
+		cause: func(w *watched) func() { return func() { prover(w, "--prover", "development") } },
+	}, {
+		name: "prover is broken", fires: []string{"HoldfastProofsRefused"}, options: proofs,
+		cause: func(w *watched) func() {
+			w.awaitValue(w.node1, "holdfast_proof_queue_batches", 4)
+			defer prover(w, "--exec", "echo nonsense")()
+			w.awaitValue(w.node1, `holdfast_proof_leases_total{outcome="malformed"}`, 4)
+			return nil
+		},
+	}, {
+		name: "guardian takes batches back", fires: []string{"HoldfastDivergence finding=reverted", "HoldfastAnchoringHalted"}, options: proofs,
+		cause: func(w *watched) func() {
+			revert(w)
+			return func() { w.do("reconcile --re-anchor --reason test") }
+		},
+	}, {
+		name: "operator rolls back", fires: []string{"HoldfastRollback"}, options: proofs,
+		cause: func(w *watched) func() {
+			revert(w)
+			w.do("reconcile --to 2 --reason test")
+			return nil
+		},
+	}}
+}
+
+func chainIncidents() []incident {
+	faulty := func(f embedded.Fault) func(w *watched) func() {
+		return func(w *watched) func() {
+			w.l1.SetFault(f)
+			return func() { w.l1.SetFault(embedded.FaultNone) }
+		}
+	}
+	return []incident{{
+		name: "L1 is down", cause: faulty(embedded.FaultUnavailable),
+		fires: []string{
+			"HoldfastL1Stalled", "HoldfastLayerUnreadable", "HoldfastDutyFailing duty=follow",
+			"HoldfastHeadStalled head=committed", "HoldfastHeadLagging head=committed",
+		},
+	}, {
+		name: "L1 hangs without a timeout", fires: []string{"HoldfastChecksStopped", "HoldfastDutyHangs duty=follow"},
+		options: options{env: []string{"HOLDFAST_L1_REQUEST_TIMEOUT=1h"}}, cause: faulty(embedded.FaultHang),
+	}, {
+		name: "L1 is slow", fires: []string{"HoldfastVerificationSlow"},
+		cause: func(w *watched) func() {
+			return spoil(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
+				time.Sleep(1200 * time.Millisecond)
+				usual.ServeHTTP(out, r)
+			})
+		},
+	}, {
+		name: "L1 builds no blocks", fires: []string{"HoldfastL1Stalled", "HoldfastAnchorPending kind=commit"},
+		cause: func(w *watched) func() {
+			w.l1.Stall(true)
+			return func() { w.l1.Stall(false) }
+		},
+	}, {
+		name: "L1 finalizes nothing", fires: []string{"HoldfastDepositsWaiting", "HoldfastHeadStalled head=finalized"},
+		cause: func(w *watched) func() {
+			w.do("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+			heal := w.stopFinality()
+			w.key("trader", strangerKey)
+			w.do("deposit 1000 --asset 1 --key-file keys/trader --config cluster/node1/holdfast.yaml")
+			return heal
+		},
+	}, {
+		name: "L1 is reset", fires: []string{"HoldfastL1AnotherChain", "HoldfastAnchoringHalted"},
+		cause: func(w *watched) func() { return w.anotherChain(w.endpoints...) },
+	}, {
+		name: "follower has another L1", fires: []string{"HoldfastAuditDisagreement"}, spares: []string{"HoldfastDivergence"},
+		cause: func(w *watched) func() { return w.anotherChain(w.endpoints[2]) },
+	}}
+}
+
+func moneyIncidents() []incident {
+	return []incident{{
+		name: "L1 is congested", fires: []string{"HoldfastL1FeeCapReached"},
+		options: options{env: []string{"HOLDFAST_L1_MAX_FEE_GWEI=1", "HOLDFAST_L1_MAX_TIP_GWEI=1"}},
+		cause: func(w *watched) func() {
+			for range 600 { // an invalid instruction uses up all gas: three of these fill a block, and the base fee rises
+				w.send(strangerKey, types.LegacyTx{Data: []byte{0xfe}, Gas: 16_000_000, GasPrice: gwei(4)})
+			}
+			return w.l1.DropPending
+		},
+	}, {
+		name: "key is used elsewhere", fires: []string{"HoldfastL1KeyUsedElsewhere"},
+		cause: func(w *watched) func() {
+			w.transfer(submitterKey, strangerKey, gwei(1))
+			return nil
+		},
+	}, {
+		name: "account is empty at the start", fires: []string{"HoldfastL1FundsLow kind=verify"},
+		cause: func(w *watched) func() {
+			for _, r := range w.replicas {
+				w.kill(r)
+			}
+			w.transfer(proverKey, strangerKey, new(big.Int).Sub(w.settledBalance(proverKey), gwei(transferGas*transferPrice)))
+			if left := w.settledBalance(proverKey); left.Sign() != 0 {
+				w.t.Fatalf("%v wei are left", left)
+			}
+			w.restart()
+			return func() { w.transfer(strangerKey, proverKey, gwei(1e9)) }
+		},
+	}, {
+		name: "budget is too small", fires: []string{"HoldfastL1BudgetLow"},
+		cause: func(w *watched) func() { return w.restart("HOLDFAST_L1_DAILY_BUDGET_GWEI=100") },
+	}}
+}
+
+func operatorIncidents() []incident {
+	return []incident{{
+		name: "operator halts", fires: []string{"HoldfastIntakeHalted", "HoldfastAnchoringHalted"}, spares: []string{"HoldfastDivergence"},
+		cause: func(w *watched) func() {
+			w.do("halt --drain none --reason test")
+			return func() { w.do("resume --scope all --reason test") }
+		},
+	}, {
+		name: "batches may grow too old", fires: []string{"HoldfastSealStalled"},
+		cause: func(w *watched) func() { return w.restart("HOLDFAST_BATCHES_MAX_AGE=1h") },
+	}, {
+		name: "client leaks sessions", fires: []string{"HoldfastSessionsFull"},
+		options: options{env: []string{"HOLDFAST_SESSIONS_MAX_SESSIONS=64"}},
+		cause: func(w *watched) func() {
+			for range 58 {
+				w.submit("leaks")
+			}
+			return func() { w.do("sessions end --owner leaks") }
+		},
+	}, {
+		name: "certificates are neglected", options: options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}},
+		fires: []string{"HoldfastCertificateExpiring instance=node2", "HoldfastCertificateReloadFailing instance=node3"},
+		cause: func(w *watched) func() {
+			w.do("tls rotate cluster/node2/tls --authority cluster/ca --days 1")
+			path := filepath.Join(w.node3.dir, "tls", mtls.CertificateFile)
+			whole, err := os.ReadFile(path)
+			must(w.t, err)
+			must(w.t, os.WriteFile(path, whole[:len(whole)/4], 0o600))
+			return func() {
+				w.do("tls rotate cluster/node2/tls --authority cluster/ca")
+				must(w.t, os.WriteFile(path, whole, 0o600))
+			}
+		},
+	}}
+}
