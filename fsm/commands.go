@@ -277,6 +277,12 @@ func (m *Machine) applyGenesis(c command.Genesis, result *Result) error {
 func (m *Machine) applyCursor(ev cursor.Event, result *Result) error {
 	r := m.r
 	m.stats.CursorEvents.Add(1)
+	switch ev.(type) {
+	case cursor.Configured, cursor.Concluded:
+		if result.Err = r.reached(Settings); result.Err != nil {
+			return nil //nolint:nilerr // the refusal stands in the result
+		}
+	}
 	before, halts := r.cursor.Heads(), len(r.cursor.Halts())
 	result.Err = r.cursor.Apply(ev, r.at())
 	if result.Err != nil {
@@ -295,6 +301,9 @@ func (m *Machine) applyCursor(ev cursor.Event, result *Result) error {
 		return m.giveBackOrphans(ev)
 	case cursor.RevertedAcked:
 		r.releaseReverted()
+	case cursor.Configured:
+		r.sessions.Sweep(r.clockMs) // a longer expiry must not bring an expired session back
+		r.sessions.SetLimits(r.sessionLimits())
 	}
 	return nil
 }

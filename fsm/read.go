@@ -19,6 +19,7 @@ import (
 type Status struct {
 	Position
 	Genesis        command.Genesis // zero before genesis
+	Limits         command.Limits  // in force: those of the genesis, with the values that operators gave
 	Heads          cursor.Heads
 	Open           OpenBatch
 	Cut            CutBatch
@@ -65,6 +66,7 @@ func (r *replica) status() Status {
 		Cut:      cut,
 		Position: Position{Lineage: r.genesis.Lineage, Index: r.index, Batch: r.newest.batch, Root: r.newest.root},
 		Genesis:  r.genesis,
+		Limits:   r.limits(),
 		Heads:    r.cursor.Heads(),
 		Open: OpenBatch{
 			Number: r.openNumber(), Transitions: len(r.open.transitions), FirstTimeMs: r.open.firstTimeMs,

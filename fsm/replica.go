@@ -144,8 +144,18 @@ func (r *replica) spread(n int, fn func(i int)) {
 	}
 }
 
-func (r *replica) sessionLimits() session.Limits {
+// limits returns the limits of the genesis, with the values that operators gave.
+func (r *replica) limits() command.Limits {
 	l := r.genesis.Limits
+	inFlight, _ := r.cursor.Setting(cursor.SettingSessionInFlight, uint64(l.SessionInFlight))
+	sessions, _ := r.cursor.Setting(cursor.SettingSessions, uint64(l.Sessions))
+	expiryMs, _ := r.cursor.Setting(cursor.SettingSessionExpiry, uint64(l.SessionExpiryMs))
+	l.SessionInFlight, l.Sessions, l.SessionExpiryMs = uint32(inFlight), uint32(sessions), int64(expiryMs)
+	return l
+}
+
+func (r *replica) sessionLimits() session.Limits {
+	l := r.limits()
 	limits := session.Limits{MaxInFlight: int(l.SessionInFlight), MaxSessions: int(l.Sessions), ExpiryMs: l.SessionExpiryMs}
 	if r.minVersion >= SessionOwners {
 		limits.Owners, limits.MaxHeld = true, MaxReceipts

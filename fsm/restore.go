@@ -318,6 +318,7 @@ func (l *loader) cursor() error {
 		return fmt.Errorf("heads %+v: %w", h, errInconsist)
 	}
 	l.r.cursor = c
+	l.r.sessions.SetLimits(l.r.sessionLimits()) // the cursor has the operators' values
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,8 +12,15 @@ import (
 
 // A command that opens or resumes a session may end with one more field than package command knows: how long the session
 // has used client ids refused, i64, in milliseconds. Replicas accept the field from the minimum version SessionOwners on.
+// From the minimum version Settings on, a command that opens a session may have the byte spareMark after all that.
 
-const refusalBytes = 8
+const (
+	refusalBytes = 8
+	spareMark    = 1
+)
+
+// Spare marks the whole body of a command.SessionOpen, so that the session is opened even in a full table.
+func Spare(body []byte) []byte { return append(body, spareMark) }
 
 // RefuseUsed adds the field to the body of a command.SessionOpen or command.SessionResume, unless refuseMs is 0.
 func RefuseUsed(body []byte, refuseMs int64) []byte {
@@ -41,6 +49,10 @@ func decodeRefusing[T any](body []byte, decode func([]byte) (T, error)) (c T, re
 
 func (m *Machine) applySessionOpen(body []byte, result *Result) error {
 	c, refuseMs, err := decodeRefusing(body, command.DecodeSessionOpen)
+	unmarked, spare := bytes.CutSuffix(body, []byte{spareMark})
+	if spare = spare && err != nil; spare {
+		c, refuseMs, err = decodeRefusing(unmarked, command.DecodeSessionOpen)
+	}
 	if err != nil {
 		return err
 	}
@@ -49,11 +61,15 @@ func (m *Machine) applySessionOpen(body []byte, result *Result) error {
 		result.Err = ErrNoLineage
 		return nil
 	}
-	if result.Err = r.sessionOption(refuseMs > 0); result.Err != nil {
+	open := r.sessions.Open
+	if result.Err = r.sessionOption(refuseMs > 0); spare && result.Err == nil {
+		open, result.Err = r.sessions.OpenSpare, r.reached(Settings)
+	}
+	if result.Err != nil {
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	r.clamp(c.TimeMs)
-	result.Session, result.Err = r.sessions.Open(c.Nonce, c.Owner, r.clockMs)
+	result.Session, result.Err = open(c.Nonce, c.Owner, r.clockMs)
 	r.refuseUsed(result, refuseMs)
 	return nil
 }
@@ -77,6 +93,14 @@ func (m *Machine) applySessionResume(body []byte, result *Result) error {
 func (r *replica) sessionOption(wanted bool) error {
 	if wanted && r.minVersion < SessionOwners {
 		return fmt.Errorf("minimum version %d, sessions have owners and refuse client ids from %d on: %w", r.minVersion, SessionOwners, ErrActivation)
+	}
+	return nil
+}
+
+// reached refuses a command below the minimum version that it needs.
+func (r *replica) reached(version uint32) error {
+	if r.minVersion < version {
+		return fmt.Errorf("minimum version %d, the command needs %d: %w", r.minVersion, version, ErrActivation)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
@@ -70,5 +71,48 @@ func TestRefusalNeedsItsVersion(t *testing.T) {
 	resume := command.SessionResume{Session: id, TimeMs: h.now()}.Append(nil)
 	if r := h.must(command.TypeSessionResume, fsm.RefuseUsed(resume, 1000)); r.Session == opened {
 		t.Errorf("resumed as %d again", r.Session)
+	}
+}
+
+// An operator's limit holds from its minimum version on, in a restored replica too. A spare session ignores it.
+func TestSessionLimitIsChanged(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = 1
+	h.begin(batch.PayloadTransitions) // opens one session
+	body := func(nonce byte) []byte {
+		return command.SessionOpen{Nonce: [16]byte{9, nonce}, Owner: "sequencer", TimeMs: h.now()}.Append(nil)
+	}
+	one := cursor.Configured{Setting: cursor.SettingSessions, Value: 1}
+	for _, r := range []*fsm.Result{
+		h.apply(command.TypeCursor, cursor.Append(nil, one)), h.apply(command.TypeSessionOpen, fsm.Spare(body(1))),
+		h.apply(command.TypeCursor, cursor.Append(nil, cursor.Concluded{Index: 1, Outcome: "done"})),
+	} {
+		if !errors.Is(r.Err, fsm.ErrActivation) {
+			t.Errorf("below the version: %+v", r)
+		}
+	}
+	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Settings, ProgramVersion: 1, AtBatch: 2, TimeMs: h.now()}.Append(nil))
+	h.must(command.TypeCursor, cursor.Append(nil, one))
+	for name, x := range map[string]*harness{"running": h, "restored": h.restart(testConfig())} {
+		if r := x.apply(command.TypeSessionOpen, body(2)); !errors.Is(r.Err, session.ErrTooManySessions) {
+			t.Errorf("%s: beyond the limit: %+v", name, r)
+		}
+		x.must(command.TypeSessionOpen, fsm.Spare(body(3)))
+		x.must(command.TypeSessionOpen, fsm.Spare(fsm.RefuseUsed(body(4), 1)))
+		x.must(command.TypeCursor, cursor.Append(nil, cursor.Configured{Setting: cursor.SettingSessions, Unset: true}))
+		x.must(command.TypeSessionOpen, body(5))
+	}
+}
+
+// A session that has expired stays so when an operator makes the expiry longer.
+func TestLongerExpiryRevivesNoSession(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Settings
+	f := h.begin(batch.PayloadTransitions)
+	expiry := testLimits().SessionExpiryMs
+	h.must(command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{TimeMs: h.now() + expiry + 1}))
+	h.must(command.TypeCursor, cursor.Append(nil, cursor.Configured{Setting: cursor.SettingSessionExpiry, Value: uint64(10 * expiry)}))
+	if r := h.submit(f.submission(command.Transition{Kind: command.CancelAll, Account: 1})).Receipts[0]; r.Status != session.Expired {
+		t.Errorf("got %+v", r)
 	}
 }

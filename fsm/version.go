@@ -14,6 +14,10 @@ const SessionOwners uint32 = 2
 // before.
 const BoundedBatches uint32 = 2
 
+// Settings is the minimum version from which operators change settings, a
+// session can be opened in a full table, and the audit trail has outcomes.
+const Settings uint32 = 2
+
 // MaxReceipts is how many unacknowledged receipts, and fills in them, all sessions keep together. It holds from
 // SessionOwners on.
 const MaxReceipts = 1 << 20

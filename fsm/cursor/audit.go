@@ -34,6 +34,7 @@ const (
 	AuditAdoption // a batch that another history sealed became part of the state
 	AuditReconciliation
 	AuditTakenBack // L1 no longer has batches that it had
+	AuditOutcome   // how the call of an AuditOperator entry ended
 )
 
 // AuditEntry is one line of the audit trail.

@@ -64,6 +64,7 @@ type Cursor struct {
 	revertedAck    uint64 // the sequencer has acknowledged the rollbacks up to this one
 	illegal        uint64
 	reconciliation *Reconciliation // the newest one; replaced, never written
+	settings       []Configured    // sorted by setting; replaced, never written
 
 	shared bool // a clone shares the slices above: copy them before a write
 }

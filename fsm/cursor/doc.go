@@ -50,7 +50,8 @@
 //     batch has consumed, at most [MaxInbox];
 //   - the anchor [Epoch], the last [Verdict] for each pair of layers, halts, quarantines, and a bounded audit trail whose digest
 //     covers all entries ever made;
-//   - the newest [Reconciliation]: its plan and its last step.
+//   - the newest [Reconciliation]: its plan and its last step;
+//   - the values that operators gave to a [Setting].
 //
 // # Why not ask the layers
 //

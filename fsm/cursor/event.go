@@ -40,6 +40,8 @@ var eventTypes = []eventType{
 	row(68, "taken_back", func(e TakenBack) (batch, nonce uint64) { return e.To, 0 }),
 	row(69, "planned", func(e Planned) (batch, nonce uint64) { return e.Plan.To, 0 }),
 	row[Stepped](70, "stepped", nil),
+	row[Configured](71, "configured", nil),
+	row[Concluded](72, "concluded", nil),
 }
 
 type eventType struct {

@@ -129,7 +129,7 @@ func (c *codec) auditEntry(e *AuditEntry) {
 	c.uint(&e.Number)
 	c.uint(&e.Index)
 	c.ms(&e.TimeMs)
-	enum(c, &e.Kind, AuditTakenBack)
+	enum(c, &e.Kind, AuditOutcome)
 	c.uint(&e.Batch)
 	c.text(&e.Subject)
 	c.text(&e.Detail)
@@ -164,6 +164,7 @@ func (c *codec) cursor(x *Cursor) {
 	c.inboxRecord(x)
 	optional(c, &x.reconciliation, (*codec).reconciliationRecord)
 	c.uint(&x.illegal)
+	c.settings(&x.settings)
 }
 
 // wellFormed checks the order of records and the invariants, which the decoder's walk over the fields does not.

@@ -58,15 +58,16 @@ type Standing struct {
 	Detail                       string // a description for the audit trail
 }
 
-// Renew moves the cursor to a new lineage. The audit trail, halts, quarantines
-// and rollbacks stay. Anchors, verdicts and the follow point are removed.
+// Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
+// rollbacks and settings stay. Anchors, verdicts and the follow point are removed.
 func (c *Cursor) Renew(s Standing, at Context) error {
 	if s.Lineage == ([16]byte{}) || s.Lineage == c.epoch.Lineage {
 		return fmt.Errorf("renew as %x: %w", s.Lineage, ErrLineage)
 	}
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
-		trail: c.trail, illegal: c.illegal, revertedAck: c.revertedAck, queue: queue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
+		trail: c.trail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings,
+		queue: queue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized,

@@ -18,6 +18,6 @@ func (k Kind) String() string { return nameFrom([]string{"", "commit", "verify"}
 func (k AuditKind) String() string {
 	return nameFrom([]string{
 		"", "genesis", "epoch", "rollback", "reorg", "halt", "resume", "quarantine", "verdict", "activation", "anchor_failed", "order",
-		"operator", "adoption", "reconciliation", "taken_back",
+		"operator", "adoption", "reconciliation", "taken_back", "outcome",
 	}, uint8(k))
 }

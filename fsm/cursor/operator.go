@@ -1,8 +1,12 @@
 package cursor
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
-// An operator's call is in the audit trail before it is carried out.
+// An operator's call is in the audit trail before it is carried out. Its outcome follows as an entry of its own.
 
 // Bounds of an OperatorAction's fields, in bytes.
 const (
@@ -34,6 +38,36 @@ func (e OperatorAction) apply(c *Cursor, at Context) error {
 		detail += " " + Clip(e.Subject, MaxSubject)
 	}
 	c.note(at, AuditOperator, 0, Clip(e.Who, MaxWho), detail)
+	return nil
+}
+
+// Concluded states how the call of an OperatorAction ended. A call has one outcome. It has none if its own entry is no longer
+// kept.
+type Concluded struct {
+	Index   uint64 // of the OperatorAction in the log
+	Outcome string // cut to MaxSubject
+}
+
+func (e *Concluded) fields(c *codec) {
+	c.uint(&e.Index)
+	c.text(&e.Outcome)
+}
+
+func (e Concluded) apply(c *Cursor, at Context) error {
+	if e.Outcome == "" {
+		return ErrMalformed
+	}
+	i := slices.IndexFunc(c.audit, func(a AuditEntry) bool { return a.Kind == AuditOperator && a.Index == e.Index })
+	if i < 0 {
+		return errRepeat
+	}
+	call := c.audit[i]
+	method, _, _ := strings.Cut(call.Detail, " ")
+	of := fmt.Sprintf("entry %d, %s: ", call.Number, method)
+	if slices.ContainsFunc(c.audit[i:], func(a AuditEntry) bool { return a.Kind == AuditOutcome && strings.HasPrefix(a.Detail, of) }) {
+		return errRepeat
+	}
+	c.note(at, AuditOutcome, 0, call.Subject, of+Clip(e.Outcome, MaxSubject))
 	return nil
 }
 

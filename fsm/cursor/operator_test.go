@@ -91,3 +91,67 @@ func TestAHaltKeepsItsCause(t *testing.T) {
 		}
 	}
 }
+
+// A call has one outcome, however often a replica sends it.
+func TestOutcomeFollowsItsCall(t *testing.T) {
+	c := cursor.New()
+	for i, ev := range []cursor.Event{
+		cursor.OperatorAction{Who: "client/alice", Method: "AdminService/Halt", Subject: "scope=INTAKE"},
+		cursor.OperatorAction{Who: "client/bob", Method: "AdminService/Resume"},
+		cursor.Concluded{Index: 11, Outcome: "done"},
+		cursor.Concluded{Index: 10, Outcome: "failed: no"},
+		cursor.Concluded{Index: 10, Outcome: "done"},
+		cursor.Concluded{Index: 12, Outcome: "done"}, // not a call
+	} {
+		if err := c.Apply(ev, cursor.Context{Index: uint64(10 + i)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	entries, _, _ := c.Audit()
+	var got []string
+	for _, e := range entries[2:] {
+		got = append(got, e.Kind.String()+" "+e.Subject+" "+e.Detail)
+	}
+	if want := "outcome client/bob entry 2, AdminService/Resume: done|outcome client/alice entry 1, AdminService/Halt: failed: no"; strings.Join(got, "|") != want {
+		t.Errorf("got %q", got)
+	}
+	if decoded, err := cursor.Decode(c.Append(nil)); err != nil || decoded.Digest() != c.Digest() {
+		t.Errorf("a snapshot with outcomes does not come back the same: %v", err)
+	}
+}
+
+// Settings are in the digest and in snapshots, and leave no trace once they are taken back.
+func TestSettingsAreReplicated(t *testing.T) {
+	c := cursor.New()
+	bare := c.Clone()
+	for _, e := range []cursor.Configured{{Setting: cursor.SettingLogLevel}, {Setting: cursor.SettingMaxFee, Value: 7}, {Setting: cursor.SettingMaxFee, Value: 9}} {
+		if err := c.Apply(e, cursor.Context{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	decoded, err := cursor.Decode(c.Append(nil))
+	if err != nil || decoded.Digest() != c.Digest() || c.Digest() == bare.Digest() {
+		t.Fatalf("a snapshot with settings: %v", err)
+	}
+	if v, given := decoded.Setting(cursor.SettingMaxFee, 200); v != 9 || !given {
+		t.Errorf("the cap is %d, given: %v", v, given)
+	}
+	for _, s := range cursor.Settings() {
+		if err = c.Apply(cursor.Configured{Setting: s, Unset: true}, cursor.Context{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if c.Digest() != bare.Digest() {
+		t.Error("settings that were taken back change the digest")
+	}
+	for _, e := range []cursor.Configured{{}, {Setting: cursor.SettingSessions}, {Setting: cursor.SettingLogLevel, Value: 4}, {Setting: cursor.SettingMaxFee, Value: 1, Unset: true}} {
+		if err = c.Apply(e, cursor.Context{}); !errors.Is(err, cursor.ErrMalformed) {
+			t.Errorf("%+v: got %v, want ErrMalformed", e, err)
+		}
+	}
+	for _, tail := range [][]byte{{0}, {1, 2, 0, 0}, {1, 2, 0, 1}, {2, 2, 1, 0, 2, 1, 0}} { // none, out of bounds, unset, twice
+		if _, err = cursor.Decode(append(bare.Append(nil), tail...)); err == nil {
+			t.Errorf("settings %x are decoded", tail)
+		}
+	}
+}

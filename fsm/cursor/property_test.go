@@ -366,6 +366,8 @@ func events() []cursor.Event {
 		cursor.TakenBack{To: 3, Block: block(9, 0)},
 		cursor.Planned{Plan: adoption(3)},
 		cursor.Stepped{Digest: adoption(3).Digest(), Step: "rolled_back", Outcome: cursor.UnderWay, Detail: "x"},
+		cursor.Configured{Setting: cursor.SettingMaxFee, Value: 300},
+		cursor.Concluded{Index: 9, Outcome: "done"},
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -173,6 +174,18 @@ func (t *Table) Each(from uint64, fn func(Info) bool) {
 // Open opens a session, or finds the one that was opened with the same nonce and owner. It returns the session's
 // reference.
 func (t *Table) Open(nonce [16]byte, owner string, nowMs int64) (uint64, error) {
+	return t.open(nonce, owner, nowMs, t.limits.MaxSessions)
+}
+
+// OpenSpare is Open without the limit on the number of sessions. The caller bounds how often it is used.
+func (t *Table) OpenSpare(nonce [16]byte, owner string, nowMs int64) (uint64, error) {
+	return t.open(nonce, owner, nowMs, math.MaxInt)
+}
+
+// SetLimits changes the limits. Sessions and receipts beyond a lower limit stay.
+func (t *Table) SetLimits(limits Limits) { t.limits = limits }
+
+func (t *Table) open(nonce [16]byte, owner string, nowMs int64, most int) (uint64, error) {
 	if id, ok := t.byNonce[nonce]; ok {
 		if i, alive := t.live(id, nowMs); alive {
 			if t.sessions[i].owner != owner {
@@ -183,10 +196,10 @@ func (t *Table) Open(nonce [16]byte, owner string, nowMs int64) (uint64, error) 
 			return t.reference(r), nil
 		}
 	}
-	if len(t.sessions) >= t.limits.MaxSessions {
+	if len(t.sessions) >= most {
 		t.Sweep(nowMs)
 	}
-	if len(t.sessions) >= t.limits.MaxSessions {
+	if len(t.sessions) >= most {
 		return 0, fmt.Errorf("%d sessions: %w", len(t.sessions), ErrTooManySessions)
 	}
 	id := t.next

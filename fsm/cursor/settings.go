@@ -1,0 +1,132 @@
+package cursor
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+)
+
+// An operator's value of a setting goes over the genesis and over every replica's configuration. A cursor without such values
+// has the encoding and the digest that minimum version 1 knows.
+
+// Setting is a key of the configuration that an operator may change while the cluster runs. Its values never change their
+// meaning.
+type Setting uint8
+
+// The settings.
+const (
+	SettingSessionInFlight Setting = 1 + iota
+	SettingSessions
+	SettingSessionExpiry // milliseconds
+	SettingMaxFee        // gwei, like the three after it
+	SettingMaxTip
+	SettingMaxBlobFee
+	SettingDailyBudget
+	SettingLogLevel // an index of LogLevels
+)
+
+var settingRules = [...]struct {
+	key         string
+	least, most uint64
+}{
+	SettingSessionInFlight: {"sessions.max_in_flight", 1, 1 << 20},
+	SettingSessions:        {"sessions.max_sessions", 1, 1 << 24},
+	SettingSessionExpiry:   {"sessions.expiry", 1, math.MaxInt64 / 1_000_000},
+	SettingMaxFee:          {"l1.max_fee_gwei", 1, math.MaxUint64},
+	SettingMaxTip:          {"l1.max_tip_gwei", 1, math.MaxUint64},
+	SettingMaxBlobFee:      {"l1.max_blob_fee_gwei", 1, math.MaxUint64},
+	SettingDailyBudget:     {"l1.daily_budget_gwei", 0, math.MaxUint64},
+	SettingLogLevel:        {"log.level", 0, 3},
+}
+
+// Settings returns all settings.
+func Settings() (all []Setting) {
+	for s := SettingSessionInFlight; s <= SettingLogLevel; s++ {
+		all = append(all, s)
+	}
+	return all
+}
+
+// SettingKeys returns the keys of all settings, in the order of Settings.
+func SettingKeys() (keys []string) {
+	for _, s := range Settings() {
+		keys = append(keys, s.Key())
+	}
+	return keys
+}
+
+// LogLevels returns the names of the values of SettingLogLevel.
+func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }
+
+// Key returns the setting's key in a configuration.
+func (s Setting) Key() string { return settingRules[s].key }
+
+// Bounds returns the setting's smallest and largest value.
+func (s Setting) Bounds() (least, most uint64) { return settingRules[s].least, settingRules[s].most }
+
+// Configured states that an operator gave a setting a value, or with Unset took the value back.
+type Configured struct {
+	Setting Setting
+	Value   uint64 // 0 with Unset
+	Unset   bool
+}
+
+func (e *Configured) fields(c *codec) {
+	enum(c, &e.Setting, SettingLogLevel)
+	c.uint(&e.Value)
+	c.flag(&e.Unset)
+}
+
+func (e Configured) valid() bool {
+	if e.Setting == 0 || e.Setting > SettingLogLevel {
+		return false
+	}
+	if e.Unset {
+		return e.Value == 0
+	}
+	least, most := e.Setting.Bounds()
+	return least <= e.Value && e.Value <= most
+}
+
+func (e Configured) apply(c *Cursor, _ Context) error {
+	if !e.valid() {
+		return ErrMalformed
+	}
+	next := slices.DeleteFunc(slices.Clone(c.settings), func(old Configured) bool { return old.Setting == e.Setting })
+	if !e.Unset {
+		next = append(next, e)
+		slices.SortFunc(next, func(a, b Configured) int { return cmp.Compare(a.Setting, b.Setting) })
+	}
+	c.settings = next
+	return nil
+}
+
+// Setting returns the value that an operator gave a setting. If there is none, it returns otherwise and false.
+func (c *Cursor) Setting(s Setting, otherwise uint64) (value uint64, given bool) {
+	for _, e := range c.settings {
+		if e.Setting == s {
+			return e.Value, true
+		}
+	}
+	return otherwise, false
+}
+
+// settings walks the last field of a cursor, which is absent if the list is empty.
+func (c *codec) settings(p *[]Configured) {
+	if c.w != nil && len(*p) == 0 || c.r != nil && (c.r.Err() != nil || c.r.Remaining() == 0) {
+		return
+	}
+	list(c, p, int(SettingLogLevel), 3, func(c *codec, e *Configured) { e.fields(c) })
+	if c.r == nil {
+		return
+	}
+	canonical := len(*p) > 0
+	for i, e := range *p {
+		canonical = canonical && e.valid() && !e.Unset && (i == 0 || (*p)[i-1].Setting < e.Setting)
+	}
+	if !canonical && c.r.Err() == nil {
+		c.r.Fail(command.ErrValue)
+	}
+}
