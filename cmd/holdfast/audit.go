@@ -22,7 +22,8 @@ func newAudit(a *app) *cobra.Command {
 	var follow bool
 	c := &cobra.Command{
 		Use: "audit", Short: "Show the replicated audit trail: administrative calls and events of the layers", Args: noArgs,
-		Long: "Audit shows each call of an administrative method with its caller (kind operator), and each halt, rollback,\n" +
+		Long: "Audit shows each call of an administrative method with its caller (kind operator), and then how it ended (kind\n" +
+			"outcome: done, failed or unknown). A call has no outcome if its replica died or found no leader. Audit also shows each halt, rollback,\n" +
 			"reorganization, verdict and other event that the cluster recorded. The cluster keeps the newest entries. The digest\n" +
 			"covers all entries ever made, and is the same on every replica. With --follow the command prints new entries until it\n" +
 			"is interrupted. As JSON these are one entry a line.",

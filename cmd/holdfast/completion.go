@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -63,6 +64,7 @@ func completions(a *app) map[string]cobra.CompletionFunc {
 		out[command] = a.completeCheckpoints
 	}
 	records := cobra.FixedCompletions([]string{"asset/", "market/", "account/", "balance/", "order/", "raw/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
+	out["config set"], out["config unset"] = words(cursor.SettingKeys()...), words(cursor.SettingKeys()...)
 	out["prove"], out["verify record"] = records, records
 	out["finality"] = cobra.FixedCompletions([]string{"submission/", "transition/", "batch/"}, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveNoSpace)
 	return out

@@ -9,7 +9,8 @@ import (
 )
 
 func newConfig(a *app) *cobra.Command {
-	return group("config", "Check or print a replica's configuration, or change its log level", newConfigCheck(a), newConfigPrint(a), newConfigLogLevel(a))
+	return group("config", "Check, print and compare configurations, and change limits while the cluster runs",
+		newConfigCheck(a), newConfigPrint(a), newConfigDiff(a), newConfigList(a), newConfigSet(a), newConfigUnset(a), newConfigLogLevel(a))
 }
 
 // configFlags name the sources of a configuration.

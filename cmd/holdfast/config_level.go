@@ -15,9 +15,9 @@ import (
 
 func newConfigLogLevel(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "log-level LEVEL", Short: "Change how much running replicas log", Args: exactArgs("LEVEL"),
+		Use: "log-level LEVEL", Short: "Change how much single replicas log, also without a leader", Args: exactArgs("LEVEL"),
 		Long: "Log-level gives every replica of --endpoints another log level: debug, info, warn or error. The change ends when the replica\n" +
-			"restarts; log.level in its configuration lasts.",
+			"restarts. `config set log.level` changes the level of the whole cluster, and lasts.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			before := map[string]string{}
 			err := a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) (err error) {

@@ -132,7 +132,7 @@ func (a *app) hint(err error, code int) string {
 	case wire.ReasonDiskFull:
 		return "make room, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
 	case wire.ReasonSessionLimit:
-		return "`holdfast sessions list` shows their owners, and `holdfast sessions end --idle 1h` ends unused ones"
+		return "`holdfast sessions list` shows their owners, and `holdfast sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` makes room"
 	case wire.ReasonBroken:
 		return "the replica's log says why; restart it, and see `holdfast status` of the others"
 	case wire.ReasonUnavailableL1:
@@ -170,7 +170,7 @@ func (a *app) unreachable() string {
 	}
 	causes := a.diagnose(a.endpoints)
 	if len(causes) == 0 {
-		causes = []string{"the replica accepts connections: see its log"}
+		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
 		if a.credentials != "" {
 			causes = []string{"the replica accepts connections: `holdfast tls inspect` shows your certificate, and the replica's log says what it refused"}
 		}

@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A full session table keeps no operator out: sessions are listed and ended without one, and then there is room again.
+// A full session table keeps no operator out: the command line has spare sessions, and needs none to list and end sessions
+// or to raise their limit.
 func TestFullSessionTableIsCleared(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -28,10 +31,30 @@ func TestFullSessionTableIsCleared(t *testing.T) {
 	}
 	openSession(t, endpoint)
 	openSession(t, endpoint)
+	c, err := client.New(client.Config{Endpoints: []string{endpoint}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err = c.OpenSession(t.Context(), "late"); wire.ErrorDetails(err).Reason != wire.ReasonSessionLimit {
+		t.Errorf("a client's session while the table is full: %v", err)
+	}
+	do("asset register --asset 100 --token eth --decimals 9")
+	for range 16 { // the command line's spare sessions have an end too
+		if _, err = c.OpenSession(t.Context(), wire.CommandLine); err != nil {
+			t.Fatal(err)
+		}
+	}
 	_, code, said := runJSON(t, "market", "create", "7", "--base", "1", "--quote", "2", "--endpoints", endpoint)
 	if code != exitFailed || !strings.Contains(said, "holdfast sessions end --idle") {
-		t.Errorf("a transition while the table is full: status %d: %s", code, said)
+		t.Errorf("a transition without a spare session: status %d: %s", code, said)
 	}
+	do("config set sessions.max_sessions 100")
+	if _, err = c.OpenSession(t.Context(), wire.CommandLine); err != nil {
+		t.Errorf("under a higher limit: %v", err)
+	}
+	mustRun(t, "sessions", "end", "--owner", wire.CommandLine, "--endpoints", endpoint)
+	do("config unset sessions.max_sessions")
 	list := do("sessions list --owner test")
 	all := list["sessions"].([]any)
 	if first := all[0].(map[string]any); len(all) != 3 || list["open"] != 3.0 || list["most"] != 3.0 || first["next"] != 2.0 || first["receipts"] != 1.0 {
@@ -57,7 +80,7 @@ func TestFullSessionTableIsCleared(t *testing.T) {
 	if list = do("sessions list"); list["open"] != 0.0 {
 		t.Errorf("%v", list)
 	}
-	if _, err := s.Submit(t.Context(), command.Transition{Kind: command.CancelAll, Account: 1}); err == nil {
+	if _, err = s.Submit(t.Context(), command.Transition{Kind: command.CancelAll, Account: 1}); err == nil {
 		t.Error("a session that has ended takes a transition")
 	}
 }

@@ -43,7 +43,7 @@ func newStatus(a *app) *cobra.Command {
 				if err := a.print(r, func(w io.Writer) { statusTable(w, r) }); err != nil {
 					return err
 				}
-				return r.judge()
+				return a.explain(r)
 			})
 		},
 	}
@@ -97,6 +97,23 @@ func askStatus(ctx context.Context, c *client.Client, rs *replicaStatus) {
 	rs.Status = document(rs.reply)
 }
 
+// explain returns the report's error, and says why single replicas do not answer. If none answers, the error's hint says it.
+func (a *app) explain(r *statusReport) error {
+	var silent []string
+	for _, rs := range r.Replicas {
+		if rs.Error != "" {
+			silent = append(silent, rs.Endpoint)
+		}
+	}
+	if len(silent) < len(r.Replicas) {
+		*a.asked = false // the hint is about endpoints that cannot be reached
+		for _, cause := range a.diagnose(silent) {
+			a.progress("%s", cause)
+		}
+	}
+	return r.judge()
+}
+
 // judge returns an error, with its exit status, if no replica answers or none knows a leader. Without a leader a
 // cluster takes no writes.
 func (r *statusReport) judge() error {
@@ -112,7 +129,7 @@ func (r *statusReport) judge() error {
 	if !answered {
 		return &exitError{exitUnreachable, errors.New("no replica answered when it was asked for its status")}
 	}
-	return &exitError{exitUnreachable, errors.New("no replica knows a leader: fewer than a majority are up, or an election is running")}
+	return &exitError{exitUnreachable, errors.New("no replica knows a leader: fewer than a majority are up, or an election is running; a new cluster waits for all its replicas")}
 }
 
 func statusTable(w io.Writer, r *statusReport) {
@@ -136,6 +153,10 @@ func statusTable(w io.Writer, r *statusReport) {
 			row(w, fmt.Sprintf("%s: duty %s fails, %d times in a row: %s", rs.reply.GetId(), d.GetName(), d.GetFailures(),
 				strings.ReplaceAll(d.GetError(), "\n", "; ")))
 		}
+	}
+	if one, other, ok := r.drifted(); ok {
+		row(w)
+		row(w, fmt.Sprintf("%s and %s are configured differently: `holdfast config diff` shows the keys", one, other))
 	}
 	disksTable(w, r)
 	if r.layers != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // Each command here submits one transition in a session of its own. If the cluster rejects it, the command ends with
@@ -60,7 +61,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	if len(halts) > 0 {
 		return nil, &haltedError{halts}
 	}
-	session, err := c.OpenSession(ctx, "holdfast command line")
+	session, err := c.OpenSession(ctx, wire.CommandLine)
 	if err != nil {
 		return nil, err
 	}

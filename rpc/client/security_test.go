@@ -21,6 +21,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -364,6 +365,54 @@ func TestPlaintextCallsAreRecorded(t *testing.T) {
 	if last.GetSubject() != "plaintext 127.0.0.1" || !strings.HasPrefix(last.GetDetail(), "AdminService/Resume") {
 		t.Errorf("the newest entry is %v", last)
 	}
+}
+
+// Below its minimum version a cluster refuses a setting, and records no outcome: an older replica would stop at either. From
+// then on a follower passes a change on, and has its outcome recorded.
+func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
+	g := startGroup(t, options{replicas: 3, minVersion: 1})
+	c := g.client(nil)
+	change := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
+		return pb.NewAdminServiceClient(conn).ChangeSetting(ctx, &pb.ChangeSettingRequest{Key: "sessions.max_sessions", Value: "77"})
+	}
+	if _, err := once(t, c, g.follower().rpc, change); wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "upgrade activate") {
+		t.Fatalf("below the version: %v", err)
+	}
+	if strings.Contains(trail(g.leader()), "entry ") {
+		t.Errorf("below the version the trail is:\n%s", trail(g.leader()))
+	}
+	activate := command.Activate{MinVersion: fsm.Settings, ProgramVersion: 1, AtBatch: 2}.Append(nil)
+	if err := led(func() error {
+		_, err := g.leader().node.Propose(t.Context(), command.TypeActivate, activate)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	at := g.follower()
+	if err := at.machine.WaitApplied(t.Context(), g.leader().machine.AppliedIndex()); err != nil {
+		t.Fatal(err)
+	}
+	if resp, err := once(t, c, at.rpc, change); err != nil || resp.GetAfter().GetSource() != "operator" {
+		t.Fatalf("%v, %v", resp, err)
+	}
+	for _, r := range g.replicas {
+		if err := r.machine.WaitApplied(t.Context(), g.leader().machine.AppliedIndex()); err != nil {
+			t.Fatal(err)
+		}
+		if most := r.machine.Status().Limits.Sessions; most != 77 || !strings.Contains(trail(r), "AdminService/ChangeSetting: done") {
+			t.Errorf("%s allows %d sessions, and its trail is:\n%s", r.id, most, trail(r))
+		}
+	}
+}
+
+// trail returns the details of a replica's audit entries, one a line.
+func trail(r *replica) string {
+	entries, _, _ := r.machine.Cursor().Audit()
+	var lines []string
+	for _, e := range entries {
+		lines = append(lines, e.Detail)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // A sequence that was used gets its first receipt, from its own identity; from

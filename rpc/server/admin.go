@@ -38,7 +38,7 @@ func (a *admin) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResp
 			resp.Peers = append(resp.Peers, peerProto(&c.Peers[i]))
 		}
 	}
-	resp.Halts = a.halts()
+	resp.Halts, resp.ConfigDigest = a.halts(), a.cfg.ConfigDigest
 	resp.Disk = diskProto(&c)
 	if a.cfg.Operations != nil && a.cfg.Cluster.IsLeader() {
 		resp.Failing = failingProto(a.cfg.Operations.Status())

@@ -5,11 +5,15 @@ import (
 	"encoding/hex"
 	"fmt"
 	"strings"
+	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -18,7 +22,8 @@ import (
 )
 
 // An administrative call runs only after it is in the replicated audit trail. The replica that the caller is connected
-// to has the leader record it. A call that another replica passed on is already recorded.
+// to has the leader record it. A call that another replica passed on is already recorded. The same replica has the outcome
+// recorded before it answers. If that fails, the answer stays the same, and the trail has no outcome.
 
 // audit serves the audit trail.
 type audit struct {
@@ -26,33 +31,87 @@ type audit struct {
 	*Server
 }
 
-// record puts a call into the audit trail.
-func (s *Server) record(ctx context.Context, c caller, method string, req any) error {
+// record puts a call into the audit trail, and returns the index of its entry. The index is 0 for a call that another replica
+// has recorded and passed on.
+func (s *Server) record(ctx context.Context, c caller, method string, req any) (index uint64, err error) {
 	if c.via != "" {
-		return nil // recorded by the replica that passed it on
+		return 0, nil
 	}
 	action := cursor.OperatorAction{Who: c.who, Method: strings.TrimPrefix(method, "/holdfast.v1."), Subject: subjectOf(req)}
 	if s.cfg.Cluster.IsLeader() {
-		_, err := s.recordHere(ctx, action)
-		return err
+		return s.recordHere(ctx, action)
 	}
 	conn, err := s.leaderConn("")
 	if err != nil {
-		return err
+		return 0, err
 	}
 	// This replica calls in its own name, without the headers of a call that is passed on.
-	_, err = pb.NewAuditServiceClient(conn).RecordAction(ctx, &pb.RecordActionRequest{Who: action.Who, Method: action.Method, Subject: action.Subject})
-	return forwardError(err)
+	resp, err := pb.NewAuditServiceClient(conn).RecordAction(ctx, &pb.RecordActionRequest{Who: action.Who, Method: action.Method, Subject: action.Subject})
+	return resp.GetIndex(), forwardError(err)
 }
 
-// recordHere records an action at the present time. An event carries no time of its own: it gets the time of the log. So
+// The call may have ended the leader's term, so conclude tries again for as long as an election takes.
+const (
+	concludeLimit = 2 * time.Second
+	concludeAgain = 50 * time.Millisecond
+)
+
+// conclude puts the outcome of a recorded call into the audit trail. ended is the status that the caller gets.
+func (s *Server) conclude(ctx context.Context, index uint64, ended error) {
+	if index == 0 || s.cfg.Machine.Status().MinVersion < fsm.Settings {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), concludeLimit)
+	defer cancel()
+	tick := time.NewTicker(concludeAgain)
+	defer tick.Stop()
+	req := &pb.RecordOutcomeRequest{Index: index, Outcome: outcomeOf(ended)}
+	for {
+		err := s.recordOutcome(ctx, req)
+		if err == nil {
+			return
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			s.log.InfoContext(ctx, "the outcome of a call is not in the audit trail", "index", index, "outcome", req.GetOutcome(), "error", err)
+			return
+		}
+	}
+}
+
+func (s *Server) recordOutcome(ctx context.Context, req *pb.RecordOutcomeRequest) error {
+	if s.cfg.Cluster.IsLeader() {
+		_, err := (&audit{Server: s}).RecordOutcome(ctx, req)
+		return err
+	}
+	conn, err := s.leaderConn("")
+	if err == nil {
+		_, err = pb.NewAuditServiceClient(conn).RecordOutcome(ctx, req)
+	}
+	return err
+}
+
+// outcomeOf describes the end of a call. A call that was cut off may still take effect.
+func outcomeOf(ended error) string {
+	if ended == nil {
+		return "done"
+	}
+	st, word := status.Convert(ended), "failed: "
+	if st.Code() == codes.Canceled || st.Code() == codes.DeadlineExceeded || wire.ErrorDetails(ended).Reason == wire.ReasonUnknownOutcome {
+		word = "unknown: "
+	}
+	return cursor.Clip(word+strings.ToValidUTF8(st.Message(), "?"), cursor.MaxSubject)
+}
+
+// recordHere records a call or its outcome at the present time. An event carries no time of its own: it gets the time of the log. So
 // an entry without submissions first brings the log's time up to date.
-func (s *Server) recordHere(ctx context.Context, action cursor.OperatorAction) (uint64, error) {
+func (s *Server) recordHere(ctx context.Context, ev cursor.Event) (uint64, error) {
 	now := batch.EncodeEntry(nil, &command.Entry{TimeMs: s.cfg.Cluster.TimeMs()})
 	if _, err := s.propose(ctx, command.TypeEntry, now); err != nil {
 		return 0, fmt.Errorf("record the call's time in the audit trail: %w", err)
 	}
-	r, err := s.propose(ctx, command.TypeCursor, cursor.Append(nil, action))
+	r, err := s.propose(ctx, command.TypeCursor, cursor.Append(nil, ev))
 	if err != nil {
 		return 0, fmt.Errorf("record the call in the audit trail: %w", err)
 	}
@@ -74,6 +133,20 @@ func (a *audit) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (
 		return nil, err
 	}
 	return &pb.RecordActionResponse{Index: index}, nil
+}
+
+// RecordOutcome records how a call ended.
+func (a *audit) RecordOutcome(ctx context.Context, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
+	if n := len(req.GetOutcome()); n == 0 || n > cursor.MaxSubject {
+		return nil, &wire.FieldError{Field: "outcome", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d", n, cursor.MaxSubject)}
+	}
+	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
+		return nil, fail(wire.ReasonRefused, "outcomes are recorded from the minimum version %d on, and the cluster's is %d", fsm.Settings, v)
+	}
+	if _, err := a.recordHere(ctx, cursor.Concluded{Index: req.GetIndex(), Outcome: req.GetOutcome()}); err != nil {
+		return nil, err
+	}
+	return &pb.RecordOutcomeResponse{}, nil
 }
 
 func (a *audit) Audit(_ context.Context, req *pb.AuditRequest) (*pb.AuditResponse, error) {

@@ -50,21 +50,21 @@ func (e entry) context(ctx context.Context) context.Context {
 // free reports whether a stream's messages need no check.
 func (e entry) free() bool { return e.rule.large && !e.rule.audited && !e.caller.proven }
 
-// message admits one message of a call, and records a call that changes the cluster.
-func (e entry) message(ctx context.Context, req any, take func(b *share, ctx context.Context, who string, bytes int) error) error {
+// message admits one message of a call. It records a call that changes the cluster, and returns the index of its entry.
+func (e entry) message(ctx context.Context, req any, take func(b *share, ctx context.Context, who string, bytes int) error) (recorded uint64, err error) {
 	if e.free() {
-		return nil
+		return 0, nil
 	}
 	size := sizeOf(req)
 	if e.share != nil {
-		if err := take(e.share, ctx, e.caller.who, size); err != nil {
-			return err
+		if err = take(e.share, ctx, e.caller.who, size); err != nil {
+			return 0, err
 		}
 	}
 	if e.rule.audited {
 		return e.server.record(ctx, e.caller, e.method, req)
 	}
-	return nil
+	return 0, nil
 }
 
 // run runs the call's handler. A method that reads L1 or the archive waits for one of its places first.
@@ -83,6 +83,8 @@ type guardedStream struct {
 	call    *call
 	watcher *watcher
 	mayIdle bool // the caller may send any number of requests, or none
+
+	recorded uint64 // index of the call's entry in the audit trail; an audited call has one request
 }
 
 func (e entry) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *guardedStream {
@@ -102,7 +104,11 @@ func (g *guardedStream) RecvMsg(req any) error {
 	if err := g.entry.server.decode(g.ctx, g.entry.method, req, g.receive); err != nil {
 		return err
 	}
-	return g.entry.message(g.ctx, req, (*share).wait)
+	index, err := g.entry.message(g.ctx, req, (*share).wait)
+	if index != 0 {
+		g.recorded = index
+	}
+	return err
 }
 
 // receive receives a request in its encoded form.

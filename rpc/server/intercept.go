@@ -17,7 +17,11 @@ import (
 
 func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 	start := time.Now()
-	defer func() { err = s.leave(ctx, info.FullMethod, start, err, recover()) }()
+	var recorded uint64
+	defer func() {
+		err = s.leave(ctx, info.FullMethod, start, err, recover())
+		s.conclude(ctx, recorded, err)
+	}()
 	call := callOf(ctx)
 	call.got(0) // the request stays in memory until the call ends
 	if _, ok := ctx.Deadline(); !ok {
@@ -29,7 +33,7 @@ func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo,
 	if err != nil {
 		return nil, err
 	}
-	if err = e.message(ctx, req, (*share).take); err != nil {
+	if recorded, err = e.message(ctx, req, (*share).take); err != nil {
 		return nil, err
 	}
 	ctx = e.context(ctx)
@@ -45,12 +49,18 @@ func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo,
 
 func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
 	start := time.Now()
-	defer func() { err = s.leave(ss.Context(), info.FullMethod, start, err, recover()) }()
+	var guarded *guardedStream
+	defer func() {
+		err = s.leave(ss.Context(), info.FullMethod, start, err, recover())
+		if guarded != nil && guarded.entry.rule.audited {
+			s.conclude(ss.Context(), guarded.recorded, err)
+		}
+	}()
 	e, err := s.enter(ss.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}
-	guarded := e.guard(ss, info)
+	guarded = e.guard(ss, info)
 	return e.run(guarded.ctx, func() error { return handler(srv, guarded) })
 }
 

@@ -517,7 +517,7 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 		if row.replicated {
 			where = "replicated"
 			if row.setting != "" {
-				where += ", from the genesis"
+				where += ", from the genesis or `holdfast config set`"
 			}
 		}
 		answer := row.answer

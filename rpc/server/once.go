@@ -104,7 +104,7 @@ const expiredLook = 1000 // milliseconds
 // the next seal, and a seal needs a transition. So one call a second may pass if any session has expired.
 func (q *sequencer) roomForOne(open *command.SessionOpen) error {
 	st := q.cfg.Machine.Status()
-	most := int(st.Genesis.Limits.Sessions) / 2
+	most := int(st.Limits.Sessions) / 2
 	if st.Sessions < most {
 		return nil
 	}

@@ -68,7 +68,7 @@ func (r Role) covers(want Role) bool {
 // rule is the row of one method.
 type rule struct {
 	role Role
-	// audited methods change the cluster. The call is recorded before it runs.
+	// audited methods change the cluster. The call is recorded before it runs, and its outcome afterwards.
 	audited bool
 	// large methods take messages up to the server's limit, all others up to SmallRequest.
 	large bool
@@ -96,6 +96,8 @@ func rules() map[string]rule {
 		pb.AdminService_Resume_FullMethodName:             {role: RoleGuardian, audited: true},
 		pb.AdminService_RetryAnchor_FullMethodName:        {role: RoleOperator, audited: true},
 		pb.AdminService_CancelAnchor_FullMethodName:       {role: RoleOperator, audited: true},
+		pb.AdminService_ChangeSetting_FullMethodName:      {role: RoleOperator, audited: true},
+		pb.AdminService_ListSettings_FullMethodName:       {role: RoleGuardian},
 		pb.AdminService_EndSessions_FullMethodName:        {role: RoleOperator, audited: true},
 		pb.AdminService_ListSessions_FullMethodName:       {role: RoleGuardian},                // not every reader may see the names of traders
 		pb.AdminService_SetLogLevel_FullMethodName:        {role: RoleOperator},                // not audited: it must work without a leader
@@ -115,8 +117,9 @@ func rules() map[string]rule {
 
 		pb.RecoveryService_CreateCheckpoint_FullMethodName: {role: RoleOperator, audited: true},
 
-		pb.AuditService_Audit_FullMethodName:        {role: RoleGuardian},
-		pb.AuditService_RecordAction_FullMethodName: {role: roleNode},
+		pb.AuditService_Audit_FullMethodName:         {role: RoleGuardian},
+		pb.AuditService_RecordAction_FullMethodName:  {role: roleNode},
+		pb.AuditService_RecordOutcome_FullMethodName: {role: roleNode},
 
 		pb.OperationsService_Synchronize_FullMethodName: {role: RoleOperator, audited: true},
 		pb.OperationsService_Reconcile_FullMethodName:   {role: RoleOperator, audited: true},

@@ -63,17 +63,20 @@ func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest)
 	if err := q.knowsRefusal(req.GetRefuseUsedIdsMs()); err != nil {
 		return nil, err
 	}
-	if err := q.roomForSession(ctx, &open); err != nil {
+	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
+	if req.GetOwner() == wire.CommandLine && q.mayHaveSpare(ctx, &open) {
+		body = fsm.Spare(body)
+	} else if err := q.roomForSession(ctx, &open); err != nil {
 		return nil, err
 	}
-	r, err := q.propose(ctx, command.TypeSessionOpen, fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs()))
+	r, err := q.propose(ctx, command.TypeSessionOpen, body)
 	if err != nil {
 		return nil, err
 	}
 	id, _ := session.Split(r.Session)
 	return &pb.OpenSessionResponse{
 		Session: id, Reference: r.Session, Position: positionProto(r.Position),
-		MaxInFlight: q.cfg.Machine.Status().Genesis.Limits.SessionInFlight, Leader: q.cfg.NodeID,
+		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
 		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(),
 	}, nil
 }

@@ -110,6 +110,10 @@ type Config struct {
 	Withdrawals string
 	// ConfigYAML is the configuration in force, with its secrets masked.
 	ConfigYAML string
+	// ConfigDigest is the hash of the configured values that should be the same on all replicas.
+	ConfigDigest []byte
+	// Settings are the values that this replica's configuration has for the settings.
+	Settings map[cursor.Setting]uint64
 	// Credentials are this replica's; nil for plaintext, where every caller has every role.
 	Credentials *mtls.Store
 	// Roles gives identities such as "client/alice" their roles, in place of those that their certificates name.

@@ -15,7 +15,7 @@ import (
 // roomForSession returns an error if the owner may not have another session now.
 func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpen) error {
 	st := q.cfg.Machine.Status()
-	most := int(st.Genesis.Limits.Sessions)
+	most := int(st.Limits.Sessions)
 	fewSessions := st.Sessions >= most-most/16 && st.Sessions < most
 	fewReceipts := st.Receipts >= fsm.MaxReceipts
 	if !fewSessions && !fewReceipts {
@@ -28,7 +28,7 @@ func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpe
 		sessions, receipts := 0, 0
 		r.Sessions(0, func(s session.Info) bool {
 			idleMs := open.TimeMs - s.LastActiveMs
-			if s.Owner == open.Owner && idleMs <= st.Genesis.Limits.SessionExpiryMs {
+			if s.Owner == open.Owner && idleMs <= st.Limits.SessionExpiryMs {
 				sessions++
 				if idleMs <= session.RestMs { // the next seal may remove older receipts, and it needs a transition
 					receipts += s.Held
@@ -47,3 +47,25 @@ func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpe
 
 // leakedSessions is the least number of sessions for which an owner is refused because of their receipts.
 const leakedSessions = 16
+
+// spareSessions is how many sessions the command line of one identity may have, however full the table is.
+const spareSessions = 16
+
+// mayHaveSpare reports whether the table is nearly full, and the owner may open a session beyond its limit.
+func (q *sequencer) mayHaveSpare(ctx context.Context, open *command.SessionOpen) bool {
+	st := q.cfg.Machine.Status()
+	if most := int(st.Limits.Sessions); st.MinVersion < fsm.Settings || st.Sessions < most-most/16 {
+		return false
+	}
+	has := 0
+	err := q.readLocked(ctx, func(r *fsm.Reader) error {
+		r.Sessions(0, func(s session.Info) bool {
+			if s.Owner == open.Owner {
+				has++
+			}
+			return has < spareSessions
+		})
+		return nil
+	})
+	return err == nil && has < spareSessions
+}

@@ -62,7 +62,7 @@ func (a *admin) ListSessions(_ context.Context, req *pb.ListSessionsRequest) (*p
 	}
 	limit := int(orDefault(req.GetLimit(), defaultSessions))
 	st := a.cfg.Machine.Status()
-	resp := &pb.ListSessionsResponse{Open: uint64(max(st.Sessions, 0)), Most: uint64(st.Genesis.Limits.Sessions)}
+	resp := &pb.ListSessionsResponse{Open: uint64(max(st.Sessions, 0)), Most: uint64(st.Limits.Sessions)}
 	err := a.eachSession(req.GetFilter(), req.GetFirst(), func(s *pb.OpenSession) bool {
 		resp.Sessions = append(resp.Sessions, s)
 		return len(resp.GetSessions()) < limit

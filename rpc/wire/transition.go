@@ -16,6 +16,10 @@ const MaxDecimals = 18
 // MaxGroup is the most submissions of one request.
 const MaxGroup = 2048
 
+// CommandLine is the owner that the command line asks for when it opens a session. A few such sessions are opened even in a
+// full session table.
+const CommandLine = "holdfast command line"
+
 // MaxFee is the highest fee that fits its field, in hundredths of a basis point.
 const MaxFee = 1<<16 - 1
 

@@ -126,17 +126,27 @@ func (m *TxManager) fees(ctx context.Context, outbid []cursor.Attempt, c content
 		}
 		blobs = new(big.Int).Mul(out.blob, big.NewInt(int64(len(c.hashes))*params.BlobTxBlobGasPerBlob))
 	}
-	limit := minBig(m.cfg.MaxFeePerGas, mostFee(c.gas, blobs))
+	limit := minBig(m.MaxFeePerGas(), mostFee(c.gas, blobs))
 	if baseFee.Cmp(limit) >= 0 || least.fee.Cmp(limit) > 0 {
 		return fees{}, fmt.Errorf("base fee %s, smallest replacement %s, cap %s wei for each of %d gas: %w", baseFee, least.fee, limit, c.gas, ErrFeeCap)
 	}
-	if tips := minBig(limit, m.cfg.MaxTipPerGas); least.tip.Cmp(tips) > 0 {
+	mostTip := Cap(m.cursors(), cursor.SettingMaxTip, m.cfg.MaxTipPerGas)
+	if tips := minBig(limit, mostTip); least.tip.Cmp(tips) > 0 {
 		return fees{}, fmt.Errorf("smallest replacement has a tip of %s, cap %s wei per gas: %w", least.tip, tips, ErrFeeCap)
 	}
-	tip = maxBig(minBig(tip, m.cfg.MaxTipPerGas), least.tip)
+	tip = maxBig(minBig(tip, mostTip), least.tip)
 	out.fee = minBig(limit, maxBig(feeCap(baseFee, tip), least.fee))
 	out.tip = minBig(tip, out.fee)
 	return out, nil
+}
+
+// Cap returns, in wei, the value that an operator gave a setting in gwei, or else the configured one.
+func Cap(c *cursor.Cursor, s cursor.Setting, configured *big.Int) *big.Int {
+	gwei, given := c.Setting(s, 0)
+	if !given {
+		return configured
+	}
+	return new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(params.GWei))
 }
 
 // leastFees returns the smallest fees with which pools let content replace earlier attempts.
@@ -165,7 +175,7 @@ func (m *TxManager) blobFee(ctx context.Context, least *big.Int) (*big.Int, erro
 	if err != nil {
 		return nil, err
 	}
-	limit := m.cfg.MaxBlobFeePerGas
+	limit := Cap(m.cursors(), cursor.SettingMaxBlobFee, m.cfg.MaxBlobFeePerGas)
 	if market.Cmp(limit) >= 0 || least.Cmp(limit) > 0 {
 		return nil, fmt.Errorf("blob base fee %s, smallest replacement %s, cap %s wei per blob gas: %w", market, least, limit, ErrFeeCap)
 	}

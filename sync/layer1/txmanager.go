@@ -182,8 +182,10 @@ func NewTxManager(cfg TxConfig, client *Client, signer Signer, cursors Cursors, 
 	return m, nil
 }
 
-// MaxFeePerGas is the hard cap of fees in wei per gas.
-func (m *TxManager) MaxFeePerGas() *big.Int { return m.cfg.MaxFeePerGas }
+// MaxFeePerGas is the hard cap of fees in wei per gas. Any goroutine may call it.
+func (m *TxManager) MaxFeePerGas() *big.Int {
+	return Cap(m.cursors(), cursor.SettingMaxFee, m.cfg.MaxFeePerGas)
+}
 
 // RoleError is a signer whose account does not have the role on the contract.
 type RoleError struct {

@@ -236,6 +236,10 @@ func TestFeeCap(t *testing.T) {
 	if r.rep.intents != 1 {
 		t.Error("an intent was recorded for what cannot be sent")
 	}
+	if err := r.rep.record(t.Context(), cursor.Configured{Setting: cursor.SettingMaxFee, Value: 200}); err != nil {
+		t.Fatal(err)
+	}
+	r.mustCommit(2, 2) // an operator's cap goes over the configured one
 }
 
 // A receipt without status 1 is not success. The nonce is consumed, the

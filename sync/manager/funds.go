@@ -4,6 +4,7 @@ package manager
 // before. The leader still looks after the anchors in flight: one that never lands costs nothing.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,10 +116,10 @@ func (m *Manager) Funds() []Funds {
 
 // Budget returns the sum that the accounts may spend in a day, in wei; 0 for any sum.
 func (m *Manager) Budget() *big.Int {
-	if m.l1 == nil || m.l1.config.DailyBudget == nil {
+	if m.l1 == nil {
 		return new(big.Int)
 	}
-	return m.l1.config.DailyBudget
+	return layer1.Cap(m.parts.Machine.Cursor(), cursor.SettingDailyBudget, cmp.Or(m.l1.config.DailyBudget, new(big.Int)))
 }
 
 // affordable refuses new anchors beyond the day's budget, and raises an alarm before it is spent.
@@ -150,5 +151,5 @@ func (m *Manager) affordable(ctx context.Context) error {
 	if spent.Cmp(budget) < 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s of %s wei; anchoring goes on as the day goes by, or raise l1.daily_budget_gwei", ErrBudget, spent, budget)
+	return fmt.Errorf("%w: %s of %s wei; anchoring goes on as the day goes by, or after `holdfast config set l1.daily_budget_gwei GWEI`", ErrBudget, spent, budget)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // purseHolder is an account that nobody signs with.
@@ -21,7 +23,8 @@ func (a purseHolder) Sign(context.Context, *types.Transaction, uint64) (*types.T
 
 // Both accounts spend from one budget: its alarm comes before it is spent, and new anchors end with it.
 func TestBudget(t *testing.T) {
-	m := &Manager{log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
+	cur := cursor.New()
+	m := &Manager{parts: Parts{Machine: cursorOnly{cur: cur}}, log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
 		Submitter: purseHolder{1}, Prover: purseHolder{2}, DailyBudget: big.NewInt(1000),
 	}}}
 	balances := [2]int64{5000, 5000}
@@ -46,8 +49,24 @@ func TestBudget(t *testing.T) {
 	if err := spend(0, 60); !errors.Is(err, ErrBudget) {
 		t.Errorf("all spent: %v", err)
 	}
+	if err := cur.Apply(cursor.Configured{Setting: cursor.SettingDailyBudget, Value: 1}, cursor.Context{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.affordable(t.Context()); err != nil || m.Budget().Int64() != 1e9 {
+		t.Errorf("under an operator's budget of %s: %v", m.Budget(), err)
+	}
+	*cur = *cursor.New()
 	m.l1.config.DailyBudget = nil
 	if err := m.affordable(t.Context()); err != nil {
 		t.Errorf("without a budget: %v", err)
 	}
 }
+
+// cursorOnly is a machine that has nothing but a cursor.
+type cursorOnly struct {
+	Machine
+
+	cur *cursor.Cursor
+}
+
+func (m cursorOnly) Cursor() *cursor.Cursor { return m.cur }

@@ -82,7 +82,7 @@ func (m *Manager) carryOut(ctx context.Context, o order) error {
 	err = act(ctx, o.nonce)
 	switch {
 	case errors.Is(err, layer1.ErrFeeCap):
-		return &OrderRefusedError{Reason: err.Error(), Exit: "raise l1.max_fee_gwei and l1.max_blob_fee_gwei, or wait for the market"}
+		return &OrderRefusedError{Reason: err.Error(), Exit: "raise l1.max_fee_gwei and l1.max_blob_fee_gwei with `holdfast config set`, or wait for the market"}
 	case errors.Is(err, layer1.ErrNoFunds):
 		return &OrderRefusedError{Reason: err.Error(), Exit: "send it some"}
 	}

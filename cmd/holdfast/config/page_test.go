@@ -11,11 +11,13 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 var update = flag.Bool("update", false, "write deploy/configuration.md")
@@ -31,6 +33,8 @@ Every key of a replica's configuration. ` + "`go generate ./cmd/holdfast/config`
 - Relative paths begin at the file's directory.
 - Whose is **cluster**: the value is replicated. The first leader's becomes the cluster's. A replica that is configured
   otherwise follows it with a warning; with another chain or contract it does not start. All other values are the replica's own.
+- A key that is **live** can be changed while the cluster runs: ` + "`holdfast config set KEY VALUE`" + `. That value is replicated, and goes
+  over every replica's file and the first leader's value until ` + "`holdfast config unset KEY`" + `.
 `
 
 // deploy/configuration.md is what the code says: every key, its unit, the default in force, and its meaning.
@@ -111,6 +115,9 @@ func describe(page *bytes.Buffer, docs map[string]string, v reflect.Value, path 
 		whose := "replica"
 		if f.Tag.Get("replicated") != "" {
 			whose = "**cluster**"
+		}
+		if slices.Contains(cursor.SettingKeys(), key) {
+			whose += ", **live**"
 		}
 		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", key, unit(key, f.Type), standard(key, value), whose, about(docs[v.Type().Name()+"."+f.Name], f.Name, v.Type(), path))
 	}

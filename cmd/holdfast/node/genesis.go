@@ -5,8 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"log/slog"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -15,9 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// The first leader's configuration becomes the genesis, and the genesis stays in force. A replica with other limits
-// in its configuration follows the genesis and logs a warning. A replica whose configuration names another L1
-// contract stops.
+// The first leader's configuration becomes the genesis. A replica whose configuration names another L1 contract
+// stops.
 
 // ErrOtherAnchor says that the cluster anchors on another contract than the configuration names.
 var ErrOtherAnchor = errors.New("the cluster anchors on another contract than this configuration names")
@@ -36,47 +33,17 @@ func Genesis(cfg *config.Config) command.Genesis {
 	}
 }
 
-// compareGenesis waits for the cluster's genesis and compares the configuration with it.
-func compareGenesis(ctx context.Context, m *fsm.Machine, cfg *config.Config, log *slog.Logger) error {
+// compareGenesis waits for the cluster's genesis and compares the configuration's contract with it.
+func compareGenesis(ctx context.Context, m *fsm.Machine, cfg *config.Config) error {
 	for m.Status().Genesis.Lineage == ([16]byte{}) {
 		if err := m.WaitApplied(ctx, m.AppliedIndex()+1); err != nil {
 			return nil //nolint:nilerr // the replica stops, and another part reports why
 		}
 	}
 	ruling, configured := m.Status().Genesis, Genesis(cfg)
-	for _, d := range otherLimits(ruling, configured) {
-		log.Warn("configured limit is not in force: the cluster's rules since its genesis",
-			"setting", d.setting, "configured", d.configured, "in_force", d.inForce)
-	}
 	if cfg.Anchoring() && (ruling.ChainID != configured.ChainID || ruling.Contract != configured.Contract) {
 		return fmt.Errorf("%w: since its genesis it anchors on chain %d, contract 0x%s, but l1.chain_id and l1.contract name chain %d, contract 0x%s; correct the configuration, or begin a new cluster",
 			ErrOtherAnchor, ruling.ChainID, hex.EncodeToString(ruling.Contract[:]), configured.ChainID, hex.EncodeToString(configured.Contract[:]))
 	}
 	return nil
 }
-
-// difference is one setting whose configured value the genesis overrides.
-type difference struct {
-	setting             string
-	configured, inForce any
-}
-
-func otherLimits(rulingGenesis, configuredGenesis command.Genesis) []difference {
-	var out []difference
-	ruling, configured := rulingGenesis.Limits, configuredGenesis.Limits
-	for _, d := range []difference{
-		{"sessions.max_in_flight", configured.SessionInFlight, ruling.SessionInFlight},
-		{"sessions.max_sessions", configured.Sessions, ruling.Sessions},
-		{"sessions.expiry", milliseconds(configured.SessionExpiryMs), milliseconds(ruling.SessionExpiryMs)},
-		{"versions.recent", configured.RecentVersions, ruling.RecentVersions},
-		{"versions.max_bytes", configured.RetainedBytes, ruling.RetainedBytes},
-		{"risk.deposit_depth", configuredGenesis.DepositDepth, rulingGenesis.DepositDepth},
-	} {
-		if d.configured != d.inForce {
-			out = append(out, d)
-		}
-	}
-	return out
-}
-
-func milliseconds(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }

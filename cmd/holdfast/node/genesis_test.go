@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // begun is a machine whose cluster was begun with cfg.
@@ -36,18 +37,20 @@ func TestOtherLimitsAreNamed(t *testing.T) {
 	m := begun(t, &cfg)
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	if err := compareGenesis(t.Context(), m, &cfg, log); err != nil || out.Len() > 0 {
-		t.Errorf("the same configuration: %v, %s", err, &out)
+	for i, e := range []cursor.Configured{{Setting: cursor.SettingSessions, Value: 7}, {Setting: cursor.SettingMaxFee, Value: 7}} {
+		m.Apply(&raft.Log{Index: uint64(2 + i), Type: raft.LogCommand, Data: command.EncodeFrame(nil, command.TypeCursor, cursor.Append(nil, e))})
 	}
+	if compareLimits(m, &cfg, log); out.Len() > 0 {
+		t.Errorf("the same configuration: %s", &out)
+	}
+	cfg.L1.MaxFeeGwei++
 	cfg.Sessions.MaxInFlight++
 	cfg.Sessions.MaxSessions++
 	cfg.Sessions.Expiry *= 2
 	cfg.Versions.Recent++
 	cfg.Versions.MaxBytes++
-	if err := compareGenesis(t.Context(), m, &cfg, log); err != nil {
-		t.Errorf("other limits: %v", err)
-	}
-	for _, setting := range []string{"sessions.max_in_flight", "sessions.max_sessions", "sessions.expiry", "versions.recent", "versions.max_bytes"} {
+	compareLimits(m, &cfg, log)
+	for _, setting := range []string{"l1.max_fee_gwei", "sessions.max_in_flight", "sessions.max_sessions", "sessions.expiry", "versions.recent", "versions.max_bytes"} {
 		if !strings.Contains(out.String(), "setting="+setting+" ") {
 			t.Errorf("no warning about %s in:\n%s", setting, &out)
 		}
@@ -60,22 +63,21 @@ func TestOtherContractIsRefused(t *testing.T) {
 	cfg.L1.Endpoints = []config.Endpoint{"http://127.0.0.1:8545"}
 	cfg.L1.Contract = "0x" + strings.Repeat("11", 20)
 	m := begun(t, &cfg)
-	log := slog.New(slog.DiscardHandler)
-	if err := compareGenesis(t.Context(), m, &cfg, log); err != nil {
+	if err := compareGenesis(t.Context(), m, &cfg); err != nil {
 		t.Errorf("the same contract: %v", err)
 	}
 	other := cfg
 	other.L1.Contract = "0x" + strings.Repeat("22", 20)
-	if err := compareGenesis(t.Context(), m, &other, log); !errors.Is(err, ErrOtherAnchor) {
+	if err := compareGenesis(t.Context(), m, &other); !errors.Is(err, ErrOtherAnchor) {
 		t.Errorf("another contract: %v", err)
 	}
 	other = cfg
 	other.L1.ChainID = 31337
-	if err := compareGenesis(t.Context(), m, &other, log); !errors.Is(err, ErrOtherAnchor) {
+	if err := compareGenesis(t.Context(), m, &other); !errors.Is(err, ErrOtherAnchor) {
 		t.Errorf("another chain: %v", err)
 	}
 	other.L1.Endpoints = nil // anchors nothing, so does no harm
-	if err := compareGenesis(t.Context(), m, &other, log); err != nil {
+	if err := compareGenesis(t.Context(), m, &other); err != nil {
 		t.Errorf("without L1: %v", err)
 	}
 }
@@ -85,7 +87,7 @@ func TestNoGenesisYet(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	cfg := config.Default()
-	if err := compareGenesis(ctx, fsm.New(fsm.Config{}), &cfg, slog.New(slog.DiscardHandler)); err != nil {
+	if err := compareGenesis(ctx, fsm.New(fsm.Config{}), &cfg); err != nil {
 		t.Error(err)
 	}
 }

@@ -231,7 +231,7 @@ func (w writer) raft(s cluster.Status) {
 
 func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("sessions", "Open sessions.", float64(s.Sessions))
-	w.gauge("sessions_limit", "Sessions that may be open at a time.", float64(s.Genesis.Limits.Sessions))
+	w.gauge("sessions_limit", "Sessions that may be open at a time.", float64(s.Limits.Sessions))
 	w.gauge("versions_kept", "Batches whose state is kept.", float64(len(s.Versions)))
 	w.gauge("retained_bytes", "Bytes of retained payloads.", float64(s.RetainedBytes))
 	w.gauge("open_batch_transitions", "Transitions in the open batch.", float64(s.Open.Transitions))

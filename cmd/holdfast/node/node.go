@@ -164,7 +164,8 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	defer stopWork()
 	g.Go(func() error { return api.Run(work) })
 	g.Go(func() error { return watch(work, p.manager, p.layers, log) })
-	g.Go(func() error { return compareGenesis(work, machine, cfg, log) })
+	g.Go(func() error { return compareGenesis(work, machine, cfg) })
+	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })
 	g.Go(func() error {
 		if err := grpcServer.Serve(sockets.rpc); !errors.Is(err, grpc.ErrServerStopped) { // the error of a server that was stopped before it began to serve
 			return err
@@ -332,9 +333,14 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	values, err := config.ReadValues(yaml)
+	if err != nil {
+		return nil, err
+	}
 	sc := server.Config{
 		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, SubmitLatency: p.metrics.submitLatency, Logger: p.log,
-		ConfigYAML: yaml, Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
+		ConfigYAML: yaml, ConfigDigest: values.Digest(), Settings: cfg.Settings(),
+		Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
 		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
 		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,

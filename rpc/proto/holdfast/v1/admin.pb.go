@@ -360,7 +360,9 @@ type StatusResponse struct {
 	// The leader's duties whose last step failed. They are tried again for ever.
 	Failing []*FailingDuty `protobuf:"bytes,20,rep,name=failing,proto3" json:"failing,omitempty"`
 	// What this replica's wall clock showed when it answered, in Unix milliseconds.
-	ClockMs       int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
+	ClockMs int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
+	// Hash of the configured values that should be the same on all replicas. Only those of one version of the program compare.
+	ConfigDigest  []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -540,6 +542,13 @@ func (x *StatusResponse) GetClockMs() int64 {
 		return x.ClockMs
 	}
 	return 0
+}
+
+func (x *StatusResponse) GetConfigDigest() []byte {
+	if x != nil {
+		return x.ConfigDigest
+	}
+	return nil
 }
 
 // FailingDuty is one loop of the leader that makes no progress.
@@ -2099,6 +2108,263 @@ func (x *SetLogLevelResponse) GetBefore() string {
 	return ""
 }
 
+// Setting is a key of the configuration that can be changed while the cluster runs.
+type Setting struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "sessions.max_sessions".
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// The value in force.
+	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// Where the value is from: "operator" (ChangeSetting), "genesis", or "file" for each replica's own configuration.
+	Source        string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Setting) Reset() {
+	*x = Setting{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Setting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Setting) ProtoMessage() {}
+
+func (x *Setting) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Setting.ProtoReflect.Descriptor instead.
+func (*Setting) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Setting) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Setting) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Setting) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+// ListSettingsRequest has no options.
+type ListSettingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSettingsRequest) Reset() {
+	*x = ListSettingsRequest{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSettingsRequest) ProtoMessage() {}
+
+func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSettingsRequest.ProtoReflect.Descriptor instead.
+func (*ListSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+}
+
+// ListSettingsResponse has every setting.
+type ListSettingsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In a fixed order.
+	Settings      []*Setting `protobuf:"bytes,1,rep,name=settings,proto3" json:"settings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSettingsResponse) Reset() {
+	*x = ListSettingsResponse{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSettingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSettingsResponse) ProtoMessage() {}
+
+func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSettingsResponse.ProtoReflect.Descriptor instead.
+func (*ListSettingsResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ListSettingsResponse) GetSettings() []*Setting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+// ChangeSettingRequest names a setting and its value.
+type ChangeSettingRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A key of ListSettings.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// A decimal number, a duration such as "1h30m", or a log level. Empty to take the operator's value back.
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingRequest) Reset() {
+	*x = ChangeSettingRequest{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingRequest) ProtoMessage() {}
+
+func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingRequest.ProtoReflect.Descriptor instead.
+func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ChangeSettingRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ChangeSettingRequest) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// ChangeSettingResponse is the setting before and after the change.
+type ChangeSettingResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Before the call.
+	Before *Setting `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"`
+	// After it.
+	After         *Setting `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingResponse) Reset() {
+	*x = ChangeSettingResponse{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingResponse) ProtoMessage() {}
+
+func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingResponse.ProtoReflect.Descriptor instead.
+func (*ChangeSettingResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ChangeSettingResponse) GetBefore() *Setting {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *ChangeSettingResponse) GetAfter() *Setting {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 // SubmitLatencyRequest has no options.
 type SubmitLatencyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2108,7 +2374,7 @@ type SubmitLatencyRequest struct {
 
 func (x *SubmitLatencyRequest) Reset() {
 	*x = SubmitLatencyRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2386,7 @@ func (x *SubmitLatencyRequest) String() string {
 func (*SubmitLatencyRequest) ProtoMessage() {}
 
 func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2399,7 @@ func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 // SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
@@ -2152,7 +2418,7 @@ type SubmitLatencyResponse struct {
 
 func (x *SubmitLatencyResponse) Reset() {
 	*x = SubmitLatencyResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2430,7 @@ func (x *SubmitLatencyResponse) String() string {
 func (*SubmitLatencyResponse) ProtoMessage() {}
 
 func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2443,7 @@ func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SubmitLatencyResponse) GetLeader() string {
@@ -2214,7 +2480,7 @@ type LatencyBucket struct {
 
 func (x *LatencyBucket) Reset() {
 	*x = LatencyBucket{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2492,7 @@ func (x *LatencyBucket) String() string {
 func (*LatencyBucket) ProtoMessage() {}
 
 func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2505,7 @@ func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
 func (*LatencyBucket) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LatencyBucket) GetWithinUs() uint32 {
@@ -2270,7 +2536,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xc4\x05\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe9\x05\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2295,7 +2561,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\bversions\x18\x12 \x03(\x04R\bversions\x12%\n" +
 	"\x04disk\x18\x13 \x01(\v2\x11.holdfast.v1.DiskR\x04disk\x122\n" +
 	"\afailing\x18\x14 \x03(\v2\x18.holdfast.v1.FailingDutyR\afailing\x12\x19\n" +
-	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\"S\n" +
+	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\x12#\n" +
+	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\"S\n" +
 	"\vFailingDuty\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\x04R\bfailures\x12\x14\n" +
@@ -2391,7 +2658,20 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x12SetLogLevelRequest\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\"-\n" +
 	"\x13SetLogLevelResponse\x12\x16\n" +
-	"\x06before\x18\x01 \x01(\tR\x06before\"\x16\n" +
+	"\x06before\x18\x01 \x01(\tR\x06before\"I\n" +
+	"\aSetting\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\"\x15\n" +
+	"\x13ListSettingsRequest\"H\n" +
+	"\x14ListSettingsResponse\x120\n" +
+	"\bsettings\x18\x01 \x03(\v2\x14.holdfast.v1.SettingR\bsettings\">\n" +
+	"\x14ChangeSettingRequest\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"q\n" +
+	"\x15ChangeSettingResponse\x12,\n" +
+	"\x06before\x18\x01 \x01(\v2\x14.holdfast.v1.SettingR\x06before\x12*\n" +
+	"\x05after\x18\x02 \x01(\v2\x14.holdfast.v1.SettingR\x05after\"\x16\n" +
 	"\x14SubmitLatencyRequest\"{\n" +
 	"\x15SubmitLatencyResponse\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12\x14\n" +
@@ -2414,7 +2694,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x15ANCHOR_STATUS_PENDING\x10\x01\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_INCLUDED\x10\x02\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_AT_DEPTH\x10\x03\x12\x18\n" +
-	"\x14ANCHOR_STATUS_FAILED\x10\x042\xc5\a\n" +
+	"\x14ANCHOR_STATUS_FAILED\x10\x042\xf2\b\n" +
 	"\fAdminService\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12e\n" +
 	"\x12TransferLeadership\x12&.holdfast.v1.TransferLeadershipRequest\x1a'.holdfast.v1.TransferLeadershipResponse\x12;\n" +
@@ -2426,7 +2706,9 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x06Config\x12\x1a.holdfast.v1.ConfigRequest\x1a\x1b.holdfast.v1.ConfigResponse\x12S\n" +
 	"\fListSessions\x12 .holdfast.v1.ListSessionsRequest\x1a!.holdfast.v1.ListSessionsResponse\x12P\n" +
 	"\vEndSessions\x12\x1f.holdfast.v1.EndSessionsRequest\x1a .holdfast.v1.EndSessionsResponse\x12P\n" +
-	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponse\x12V\n" +
+	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponse\x12S\n" +
+	"\fListSettings\x12 .holdfast.v1.ListSettingsRequest\x1a!.holdfast.v1.ListSettingsResponse\x12V\n" +
+	"\rChangeSetting\x12!.holdfast.v1.ChangeSettingRequest\x1a\".holdfast.v1.ChangeSettingResponse\x12V\n" +
 	"\rSubmitLatency\x12!.holdfast.v1.SubmitLatencyRequest\x1a\".holdfast.v1.SubmitLatencyResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
@@ -2442,7 +2724,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -2476,29 +2758,34 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*EndSessionsResponse)(nil),        // 29: holdfast.v1.EndSessionsResponse
 	(*SetLogLevelRequest)(nil),         // 30: holdfast.v1.SetLogLevelRequest
 	(*SetLogLevelResponse)(nil),        // 31: holdfast.v1.SetLogLevelResponse
-	(*SubmitLatencyRequest)(nil),       // 32: holdfast.v1.SubmitLatencyRequest
-	(*SubmitLatencyResponse)(nil),      // 33: holdfast.v1.SubmitLatencyResponse
-	(*LatencyBucket)(nil),              // 34: holdfast.v1.LatencyBucket
-	(*Heads)(nil),                      // 35: holdfast.v1.Heads
-	(*Position)(nil),                   // 36: holdfast.v1.Position
-	(*Disk)(nil),                       // 37: holdfast.v1.Disk
+	(*Setting)(nil),                    // 32: holdfast.v1.Setting
+	(*ListSettingsRequest)(nil),        // 33: holdfast.v1.ListSettingsRequest
+	(*ListSettingsResponse)(nil),       // 34: holdfast.v1.ListSettingsResponse
+	(*ChangeSettingRequest)(nil),       // 35: holdfast.v1.ChangeSettingRequest
+	(*ChangeSettingResponse)(nil),      // 36: holdfast.v1.ChangeSettingResponse
+	(*SubmitLatencyRequest)(nil),       // 37: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 38: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 39: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 40: holdfast.v1.Heads
+	(*Position)(nil),                   // 41: holdfast.v1.Position
+	(*Disk)(nil),                       // 42: holdfast.v1.Disk
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	35, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	36, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	40, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	41, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
 	7,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	37, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	42, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	6,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
 	0,  // 6: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	36, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	41, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
 	0,  // 8: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	36, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	41, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
 	1,  // 10: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
 	2,  // 11: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
 	14, // 12: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
 	15, // 13: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	36, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	41, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
 	1,  // 15: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
 	15, // 16: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
 	1,  // 17: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
@@ -2506,37 +2793,44 @@ var file_holdfast_v1_admin_proto_depIdxs = []int32{
 	24, // 19: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
 	25, // 20: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
 	24, // 21: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	36, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	34, // 23: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 24: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	8,  // 25: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	10, // 26: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	12, // 27: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	16, // 28: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	18, // 29: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	20, // 30: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	22, // 31: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	26, // 32: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	28, // 33: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	30, // 34: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	32, // 35: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 36: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	9,  // 37: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	11, // 38: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	13, // 39: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	17, // 40: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	19, // 41: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	21, // 42: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	23, // 43: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	27, // 44: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	29, // 45: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	31, // 46: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	33, // 47: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	36, // [36:48] is the sub-list for method output_type
-	24, // [24:36] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	41, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	32, // 23: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	32, // 24: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	32, // 25: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	39, // 26: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 27: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	8,  // 28: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	10, // 29: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	12, // 30: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	16, // 31: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	18, // 32: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	20, // 33: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	22, // 34: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	26, // 35: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	28, // 36: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	30, // 37: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	33, // 38: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	35, // 39: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	37, // 40: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 41: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	9,  // 42: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	11, // 43: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	13, // 44: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	17, // 45: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	19, // 46: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	21, // 47: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	23, // 48: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	27, // 49: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	29, // 50: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	31, // 51: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	34, // 52: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	36, // 53: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	38, // 54: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	41, // [41:55] is the sub-list for method output_type
+	27, // [27:41] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -2552,7 +2846,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   32,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,6 +30,8 @@ const (
 	AdminService_ListSessions_FullMethodName       = "/holdfast.v1.AdminService/ListSessions"
 	AdminService_EndSessions_FullMethodName        = "/holdfast.v1.AdminService/EndSessions"
 	AdminService_SetLogLevel_FullMethodName        = "/holdfast.v1.AdminService/SetLogLevel"
+	AdminService_ListSettings_FullMethodName       = "/holdfast.v1.AdminService/ListSettings"
+	AdminService_ChangeSetting_FullMethodName      = "/holdfast.v1.AdminService/ChangeSetting"
 	AdminService_SubmitLatency_FullMethodName      = "/holdfast.v1.AdminService/SubmitLatency"
 )
 
@@ -64,6 +66,12 @@ type AdminServiceClient interface {
 	EndSessions(ctx context.Context, in *EndSessionsRequest, opts ...grpc.CallOption) (*EndSessionsResponse, error)
 	// SetLogLevel changes how much this replica logs, until it is started again.
 	SetLogLevel(ctx context.Context, in *SetLogLevelRequest, opts ...grpc.CallOption) (*SetLogLevelResponse, error)
+	// ListSettings reports the keys of the configuration that can be changed while the cluster runs, with their values at the
+	// leader. A follower forwards it.
+	ListSettings(ctx context.Context, in *ListSettingsRequest, opts ...grpc.CallOption) (*ListSettingsResponse, error)
+	// ChangeSetting gives one of these keys a replicated value, or takes that back. It needs minimum version 2. A follower forwards
+	// it. Repeating it is harmless.
+	ChangeSetting(ctx context.Context, in *ChangeSettingRequest, opts ...grpc.CallOption) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
 	SubmitLatency(ctx context.Context, in *SubmitLatencyRequest, opts ...grpc.CallOption) (*SubmitLatencyResponse, error)
 }
@@ -186,6 +194,26 @@ func (c *adminServiceClient) SetLogLevel(ctx context.Context, in *SetLogLevelReq
 	return out, nil
 }
 
+func (c *adminServiceClient) ListSettings(ctx context.Context, in *ListSettingsRequest, opts ...grpc.CallOption) (*ListSettingsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListSettingsResponse)
+	err := c.cc.Invoke(ctx, AdminService_ListSettings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ChangeSetting(ctx context.Context, in *ChangeSettingRequest, opts ...grpc.CallOption) (*ChangeSettingResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChangeSettingResponse)
+	err := c.cc.Invoke(ctx, AdminService_ChangeSetting_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminServiceClient) SubmitLatency(ctx context.Context, in *SubmitLatencyRequest, opts ...grpc.CallOption) (*SubmitLatencyResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SubmitLatencyResponse)
@@ -227,6 +255,12 @@ type AdminServiceServer interface {
 	EndSessions(context.Context, *EndSessionsRequest) (*EndSessionsResponse, error)
 	// SetLogLevel changes how much this replica logs, until it is started again.
 	SetLogLevel(context.Context, *SetLogLevelRequest) (*SetLogLevelResponse, error)
+	// ListSettings reports the keys of the configuration that can be changed while the cluster runs, with their values at the
+	// leader. A follower forwards it.
+	ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsResponse, error)
+	// ChangeSetting gives one of these keys a replicated value, or takes that back. It needs minimum version 2. A follower forwards
+	// it. Repeating it is harmless.
+	ChangeSetting(context.Context, *ChangeSettingRequest) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
 	SubmitLatency(context.Context, *SubmitLatencyRequest) (*SubmitLatencyResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
@@ -271,6 +305,12 @@ func (UnimplementedAdminServiceServer) EndSessions(context.Context, *EndSessions
 }
 func (UnimplementedAdminServiceServer) SetLogLevel(context.Context, *SetLogLevelRequest) (*SetLogLevelResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetLogLevel not implemented")
+}
+func (UnimplementedAdminServiceServer) ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListSettings not implemented")
+}
+func (UnimplementedAdminServiceServer) ChangeSetting(context.Context, *ChangeSettingRequest) (*ChangeSettingResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ChangeSetting not implemented")
 }
 func (UnimplementedAdminServiceServer) SubmitLatency(context.Context, *SubmitLatencyRequest) (*SubmitLatencyResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SubmitLatency not implemented")
@@ -494,6 +534,42 @@ func _AdminService_SetLogLevel_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_ListSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListSettingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListSettings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ListSettings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListSettings(ctx, req.(*ListSettingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ChangeSetting_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangeSettingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ChangeSetting(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ChangeSetting_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ChangeSetting(ctx, req.(*ChangeSettingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AdminService_SubmitLatency_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SubmitLatencyRequest)
 	if err := dec(in); err != nil {
@@ -562,6 +638,14 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetLogLevel",
 			Handler:    _AdminService_SetLogLevel_Handler,
+		},
+		{
+			MethodName: "ListSettings",
+			Handler:    _AdminService_ListSettings_Handler,
+		},
+		{
+			MethodName: "ChangeSetting",
+			Handler:    _AdminService_ChangeSetting_Handler,
 		},
 		{
 			MethodName: "SubmitLatency",

@@ -85,13 +85,14 @@ type AuditEntry struct {
 	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	// Time of the log, milliseconds since the Unix epoch.
 	TimeMs int64 `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// What it records: "operator" for an administrative call, others for what happened to the layers.
+	// What it records: "operator" for an administrative call, "outcome" for its end, others for what happened to the layers.
 	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Batch it concerns; 0 if none.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Who or what it is about: of "operator", the identity of the caller.
 	Subject string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
-	// What happened: of "operator", the method and what it was asked to act on.
+	// What happened: of "operator", the method and what it was asked to act on. Of "outcome", the number of the call's entry,
+	// and "done", or "failed" or "unknown" with the error.
 	Detail        string `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -359,6 +360,98 @@ func (x *RecordActionResponse) GetIndex() uint64 {
 	return 0
 }
 
+// RecordOutcomeRequest says how a recorded call ended.
+type RecordOutcomeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Raft index of the call's entry.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// How it ended. 1 to 512 bytes.
+	Outcome       string `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordOutcomeRequest) Reset() {
+	*x = RecordOutcomeRequest{}
+	mi := &file_holdfast_v1_audit_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordOutcomeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordOutcomeRequest) ProtoMessage() {}
+
+func (x *RecordOutcomeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_audit_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordOutcomeRequest.ProtoReflect.Descriptor instead.
+func (*RecordOutcomeRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_audit_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecordOutcomeRequest) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *RecordOutcomeRequest) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+// RecordOutcomeResponse is empty.
+type RecordOutcomeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordOutcomeResponse) Reset() {
+	*x = RecordOutcomeResponse{}
+	mi := &file_holdfast_v1_audit_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordOutcomeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordOutcomeResponse) ProtoMessage() {}
+
+func (x *RecordOutcomeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_audit_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordOutcomeResponse.ProtoReflect.Descriptor instead.
+func (*RecordOutcomeResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_audit_proto_rawDescGZIP(), []int{6}
+}
+
 var File_holdfast_v1_audit_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_audit_proto_rawDesc = "" +
@@ -386,10 +479,15 @@ const file_holdfast_v1_audit_proto_rawDesc = "" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\",\n" +
 	"\x14RecordActionResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index2\xa3\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"F\n" +
+	"\x14RecordOutcomeRequest\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
+	"\aoutcome\x18\x02 \x01(\tR\aoutcome\"\x17\n" +
+	"\x15RecordOutcomeResponse2\xfb\x01\n" +
 	"\fAuditService\x12>\n" +
 	"\x05Audit\x12\x19.holdfast.v1.AuditRequest\x1a\x1a.holdfast.v1.AuditResponse\x12S\n" +
-	"\fRecordAction\x12 .holdfast.v1.RecordActionRequest\x1a!.holdfast.v1.RecordActionResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"\fRecordAction\x12 .holdfast.v1.RecordActionRequest\x1a!.holdfast.v1.RecordActionResponse\x12V\n" +
+	"\rRecordOutcome\x12!.holdfast.v1.RecordOutcomeRequest\x1a\".holdfast.v1.RecordOutcomeResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_audit_proto_rawDescOnce sync.Once
@@ -403,22 +501,26 @@ func file_holdfast_v1_audit_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_audit_proto_rawDescData
 }
 
-var file_holdfast_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_holdfast_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_holdfast_v1_audit_proto_goTypes = []any{
-	(*AuditRequest)(nil),         // 0: holdfast.v1.AuditRequest
-	(*AuditEntry)(nil),           // 1: holdfast.v1.AuditEntry
-	(*AuditResponse)(nil),        // 2: holdfast.v1.AuditResponse
-	(*RecordActionRequest)(nil),  // 3: holdfast.v1.RecordActionRequest
-	(*RecordActionResponse)(nil), // 4: holdfast.v1.RecordActionResponse
+	(*AuditRequest)(nil),          // 0: holdfast.v1.AuditRequest
+	(*AuditEntry)(nil),            // 1: holdfast.v1.AuditEntry
+	(*AuditResponse)(nil),         // 2: holdfast.v1.AuditResponse
+	(*RecordActionRequest)(nil),   // 3: holdfast.v1.RecordActionRequest
+	(*RecordActionResponse)(nil),  // 4: holdfast.v1.RecordActionResponse
+	(*RecordOutcomeRequest)(nil),  // 5: holdfast.v1.RecordOutcomeRequest
+	(*RecordOutcomeResponse)(nil), // 6: holdfast.v1.RecordOutcomeResponse
 }
 var file_holdfast_v1_audit_proto_depIdxs = []int32{
 	1, // 0: holdfast.v1.AuditResponse.entries:type_name -> holdfast.v1.AuditEntry
 	0, // 1: holdfast.v1.AuditService.Audit:input_type -> holdfast.v1.AuditRequest
 	3, // 2: holdfast.v1.AuditService.RecordAction:input_type -> holdfast.v1.RecordActionRequest
-	2, // 3: holdfast.v1.AuditService.Audit:output_type -> holdfast.v1.AuditResponse
-	4, // 4: holdfast.v1.AuditService.RecordAction:output_type -> holdfast.v1.RecordActionResponse
-	3, // [3:5] is the sub-list for method output_type
-	1, // [1:3] is the sub-list for method input_type
+	5, // 3: holdfast.v1.AuditService.RecordOutcome:input_type -> holdfast.v1.RecordOutcomeRequest
+	2, // 4: holdfast.v1.AuditService.Audit:output_type -> holdfast.v1.AuditResponse
+	4, // 5: holdfast.v1.AuditService.RecordAction:output_type -> holdfast.v1.RecordActionResponse
+	6, // 6: holdfast.v1.AuditService.RecordOutcome:output_type -> holdfast.v1.RecordOutcomeResponse
+	4, // [4:7] is the sub-list for method output_type
+	1, // [1:4] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
 	1, // [1:1] is the sub-list for extension extendee
 	0, // [0:1] is the sub-list for field type_name
@@ -435,7 +537,7 @@ func file_holdfast_v1_audit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_audit_proto_rawDesc), len(file_holdfast_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

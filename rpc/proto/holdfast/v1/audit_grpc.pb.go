@@ -19,8 +19,9 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	AuditService_Audit_FullMethodName        = "/holdfast.v1.AuditService/Audit"
-	AuditService_RecordAction_FullMethodName = "/holdfast.v1.AuditService/RecordAction"
+	AuditService_Audit_FullMethodName         = "/holdfast.v1.AuditService/Audit"
+	AuditService_RecordAction_FullMethodName  = "/holdfast.v1.AuditService/RecordAction"
+	AuditService_RecordOutcome_FullMethodName = "/holdfast.v1.AuditService/RecordOutcome"
 )
 
 // AuditServiceClient is the client API for AuditService service.
@@ -33,6 +34,8 @@ type AuditServiceClient interface {
 	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (*AuditResponse, error)
 	// RecordAction adds what somebody asked another replica for. For replicas only; the leader takes it.
 	RecordAction(ctx context.Context, in *RecordActionRequest, opts ...grpc.CallOption) (*RecordActionResponse, error)
+	// RecordOutcome adds how such a call ended. For replicas only; the leader takes it, from minimum version 2 on.
+	RecordOutcome(ctx context.Context, in *RecordOutcomeRequest, opts ...grpc.CallOption) (*RecordOutcomeResponse, error)
 }
 
 type auditServiceClient struct {
@@ -63,6 +66,16 @@ func (c *auditServiceClient) RecordAction(ctx context.Context, in *RecordActionR
 	return out, nil
 }
 
+func (c *auditServiceClient) RecordOutcome(ctx context.Context, in *RecordOutcomeRequest, opts ...grpc.CallOption) (*RecordOutcomeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RecordOutcomeResponse)
+	err := c.cc.Invoke(ctx, AuditService_RecordOutcome_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AuditServiceServer is the server API for AuditService service.
 // All implementations must embed UnimplementedAuditServiceServer
 // for forward compatibility.
@@ -73,6 +86,8 @@ type AuditServiceServer interface {
 	Audit(context.Context, *AuditRequest) (*AuditResponse, error)
 	// RecordAction adds what somebody asked another replica for. For replicas only; the leader takes it.
 	RecordAction(context.Context, *RecordActionRequest) (*RecordActionResponse, error)
+	// RecordOutcome adds how such a call ended. For replicas only; the leader takes it, from minimum version 2 on.
+	RecordOutcome(context.Context, *RecordOutcomeRequest) (*RecordOutcomeResponse, error)
 	mustEmbedUnimplementedAuditServiceServer()
 }
 
@@ -88,6 +103,9 @@ func (UnimplementedAuditServiceServer) Audit(context.Context, *AuditRequest) (*A
 }
 func (UnimplementedAuditServiceServer) RecordAction(context.Context, *RecordActionRequest) (*RecordActionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RecordAction not implemented")
+}
+func (UnimplementedAuditServiceServer) RecordOutcome(context.Context, *RecordOutcomeRequest) (*RecordOutcomeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RecordOutcome not implemented")
 }
 func (UnimplementedAuditServiceServer) mustEmbedUnimplementedAuditServiceServer() {}
 func (UnimplementedAuditServiceServer) testEmbeddedByValue()                      {}
@@ -146,6 +164,24 @@ func _AuditService_RecordAction_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AuditService_RecordOutcome_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RecordOutcomeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AuditServiceServer).RecordOutcome(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AuditService_RecordOutcome_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AuditServiceServer).RecordOutcome(ctx, req.(*RecordOutcomeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AuditService_ServiceDesc is the grpc.ServiceDesc for AuditService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -160,6 +196,10 @@ var AuditService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RecordAction",
 			Handler:    _AuditService_RecordAction_Handler,
+		},
+		{
+			MethodName: "RecordOutcome",
+			Handler:    _AuditService_RecordOutcome_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -1,0 +1,45 @@
+package main
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// Status and diff show a key that should be the same on all replicas, and no key of a host or of a newer release.
+func TestDriftIsShown(t *testing.T) {
+	t.Parallel()
+	of, report := map[string]config.Values{}, &statusReport{}
+	add := func(id, version string, change func(*config.Config)) string {
+		cfg := config.Default()
+		cfg.Node.ID = id
+		change(&cfg)
+		text, err := cfg.YAML()
+		if err == nil {
+			of[id], err = config.ReadValues(text)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if version == "old" {
+			delete(of[id], "l1.max_tip_gwei")
+		}
+		report.Replicas = append(report.Replicas, &replicaStatus{reply: &pb.StatusResponse{Id: id, Version: version, ConfigDigest: of[id].Digest()}})
+		var out strings.Builder
+		statusTable(&out, report)
+		return out.String()
+	}
+	add("a", "new", func(*config.Config) {})
+	add("b", "old", func(*config.Config) {})
+	if said := add("c", "new", func(c *config.Config) { c.RPC.Bind = "127.0.0.1:1" }); strings.Contains(said, "config diff") || len(driftOf(of)) > 0 {
+		t.Errorf("without drift: %v\n%s", driftOf(of), said)
+	}
+	said := add("d", "new", func(c *config.Config) { c.L1.MaxTipGwei = 7 })
+	want := map[string]map[string]string{"l1.max_tip_gwei": {"a": "50", "c": "50", "d": "7"}}
+	if !strings.Contains(said, "a and d are configured differently") || !reflect.DeepEqual(driftOf(of), want) {
+		t.Errorf("with drift: %v\n%s", driftOf(of), said)
+	}
+}

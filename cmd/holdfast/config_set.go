@@ -1,0 +1,86 @@
+package main
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func newConfigList(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "Show the keys that can be changed while the cluster runs, and their values", Args: noArgs,
+		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis, or\n" +
+			"the replica's own file.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
+			if err != nil {
+				return err
+			}
+			return a.print(document(resp), func(w io.Writer) {
+				row(w, "KEY", "VALUE", "SOURCE")
+				for _, s := range resp.GetSettings() {
+					row(w, s.GetKey(), s.GetValue(), s.GetSource())
+				}
+			})
+		},
+	}
+}
+
+func newConfigSet(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "set KEY VALUE", Short: "Change a limit or the log level of the whole cluster, while it runs", Args: exactArgs("KEY", "VALUE"),
+		Long: "Set gives a key of `config list` a replicated value. It holds at once on every replica, goes over their files, and\n" +
+			"outlasts restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := liveKey(args[0]); err != nil {
+				return err
+			}
+			value, err := config.PlainValue(args[0], args[1])
+			if err != nil {
+				return usage("%v", err)
+			}
+			if value == "" {
+				return usage("the value is empty; `holdfast config unset %s` takes a value back", args[0])
+			}
+			return a.changeSetting(cmd.Context(), args[0], value)
+		},
+	}
+}
+
+func newConfigUnset(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use: "unset KEY", Short: "Take back a value that config set gave", Args: exactArgs("KEY"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := liveKey(args[0]); err != nil {
+				return err
+			}
+			return a.changeSetting(cmd.Context(), args[0], "")
+		},
+	}
+}
+
+// liveKey refuses a key that cannot be changed while the cluster runs.
+func liveKey(key string) error {
+	if slices.Contains(cursor.SettingKeys(), key) {
+		return nil
+	}
+	return usage("%q is not a key that can be changed while the cluster runs; those are %s", key, strings.Join(cursor.SettingKeys(), ", "))
+}
+
+func (a *app) changeSetting(ctx context.Context, key, value string) error {
+	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Key: key, Value: value})
+	if err != nil {
+		return err
+	}
+	return a.print(document(resp), func(w io.Writer) {
+		row(w, "KEY", "VALUE", "SOURCE", "BEFORE")
+		row(w, key, resp.GetAfter().GetValue(), resp.GetAfter().GetSource(), resp.GetBefore().GetValue())
+	})
+}

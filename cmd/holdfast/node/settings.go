@@ -1,0 +1,65 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
+)
+
+// The genesis and the operators' settings go over a replica's configuration. A replica with other limits in its
+// configuration follows the cluster and logs a warning.
+
+// settingsInterval is the time between two looks at the settings.
+const settingsInterval = 250 * time.Millisecond
+
+// followSettings keeps the log at the cluster's level until ctx ends. It compares the limits once, when the replica has caught
+// up: before that it may lack a change.
+func followSettings(ctx context.Context, o Options, m *fsm.Machine, ready func(context.Context) bool, log *slog.Logger) {
+	tick := time.NewTicker(settingsInterval)
+	defer tick.Stop()
+	own := o.Config.Settings()[cursor.SettingLogLevel]
+	level, compared := own, false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if now, _ := m.Cursor().Setting(cursor.SettingLogLevel, own); now != level && o.LogLevel != nil {
+			level = now
+			name := cursor.LogLevels()[level]
+			log.InfoContext(ctx, "log level changed", "to", name)
+			_ = o.LogLevel.UnmarshalText([]byte(name)) // slog knows all these names
+		}
+		if !compared && m.Status().Genesis.Lineage != ([16]byte{}) && ready(ctx) {
+			compared = true
+			compareLimits(m, o.Config, log)
+		}
+	}
+}
+
+// compareLimits warns of each configured limit that is not in force. A default that an operator has overridden is no news.
+func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
+	differs := func(key string, configured, inForce any) {
+		if configured != inForce {
+			log.Warn("configured limit is not in force: the cluster's value goes over it", "setting", key, "configured", configured, "in_force", inForce)
+		}
+	}
+	ruling, standard := m.Status().Genesis, config.Default()
+	differs("versions.recent", uint32(cfg.Versions.Recent), ruling.Limits.RecentVersions)
+	differs("versions.max_bytes", cfg.Versions.MaxBytes, ruling.Limits.RetainedBytes)
+	differs("risk.deposit_depth", cfg.Risk.DepositDepth, ruling.DepositDepth)
+	configured, defaults := cfg.Settings(), standard.Settings()
+	for _, s := range cursor.Settings() {
+		begun, ofGenesis := server.GenesisSetting(ruling.Limits, s)
+		inForce, given := m.Cursor().Setting(s, begun)
+		if given && configured[s] != defaults[s] || !given && ofGenesis {
+			differs(s.Key(), server.SettingText(s, configured[s]), server.SettingText(s, inForce))
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// A replica of an older version stops at a change of a setting. So the leader proposes none below the minimum version
+// fsm.Settings.
+
+// ListSettings implements pb.AdminServiceServer.
+func (a *admin) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
+	if !a.cfg.Cluster.IsLeader() {
+		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ListSettingsResponse, error) {
+			return pb.NewAdminServiceClient(c).ListSettings(ctx, req)
+		})
+	}
+	if _, err := a.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		return nil, err
+	}
+	resp := &pb.ListSettingsResponse{}
+	for _, s := range cursor.Settings() {
+		resp.Settings = append(resp.Settings, a.setting(s))
+	}
+	return resp, nil
+}
+
+// ChangeSetting implements pb.AdminServiceServer.
+func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest) (*pb.ChangeSettingResponse, error) {
+	change, err := changeIn(req)
+	if err != nil {
+		return nil, err
+	}
+	if !a.cfg.Cluster.IsLeader() {
+		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
+			return pb.NewAdminServiceClient(c).ChangeSetting(ctx, req)
+		})
+	}
+	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
+		return nil, fail(wire.ReasonRefused, "settings can be changed from the minimum version %d on, and the cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`", fsm.Settings, v)
+	}
+	before := a.setting(change.Setting)
+	if _, err = a.propose(ctx, command.TypeCursor, cursor.Append(nil, change)); err != nil {
+		return nil, err
+	}
+	return &pb.ChangeSettingResponse{Before: before, After: a.setting(change.Setting)}, nil
+}
+
+// setting returns the value in force at this replica, and its source.
+func (a *admin) setting(s cursor.Setting) *pb.Setting {
+	source := "genesis"
+	value, ofGenesis := GenesisSetting(a.cfg.Machine.Status().Genesis.Limits, s)
+	if !ofGenesis {
+		value, source = a.cfg.Settings[s], "file"
+	}
+	value, given := a.cfg.Machine.Cursor().Setting(s, value)
+	if given {
+		source = "operator"
+	}
+	return &pb.Setting{Key: s.Key(), Value: SettingText(s, value), Source: source}
+}
+
+// GenesisSetting returns the value that the limits of a genesis have for a setting; ok is false if a genesis has none.
+func GenesisSetting(l command.Limits, s cursor.Setting) (value uint64, ok bool) {
+	value, ok = map[cursor.Setting]uint64{
+		cursor.SettingSessionInFlight: uint64(l.SessionInFlight), cursor.SettingSessions: uint64(l.Sessions),
+		cursor.SettingSessionExpiry: uint64(l.SessionExpiryMs),
+	}[s]
+	return value, ok
+}
+
+// SettingText returns a setting's value as the API writes it.
+func SettingText(s cursor.Setting, value uint64) string {
+	switch s { //nolint:exhaustive // the others are plain numbers
+	case cursor.SettingSessionExpiry:
+		return (time.Duration(value) * time.Millisecond).String()
+	case cursor.SettingLogLevel:
+		return cursor.LogLevels()[value]
+	}
+	return strconv.FormatUint(value, 10)
+}
+
+// settingValue is the inverse of SettingText. It does not check the setting's bounds.
+func settingValue(s cursor.Setting, text string) (value uint64, ok bool) {
+	switch s { //nolint:exhaustive // the others are plain numbers
+	case cursor.SettingSessionExpiry:
+		d, err := time.ParseDuration(text)
+		return uint64(d.Milliseconds()), err == nil && d >= 0
+	case cursor.SettingLogLevel:
+		i := slices.Index(cursor.LogLevels(), text)
+		return uint64(i), i >= 0
+	}
+	value, err := strconv.ParseUint(text, 10, 64)
+	return value, err == nil
+}
+
+// changeIn checks a ChangeSetting call.
+func changeIn(req *pb.ChangeSettingRequest) (cursor.Configured, error) {
+	i := slices.Index(cursor.SettingKeys(), req.GetKey())
+	if i < 0 {
+		return cursor.Configured{}, &wire.FieldError{
+			Field: "key", Problem: fmt.Sprintf("is %q; must be one of %s", req.GetKey(), strings.Join(cursor.SettingKeys(), ", ")),
+		}
+	}
+	s := cursor.Settings()[i]
+	if req.GetValue() == "" {
+		return cursor.Configured{Setting: s, Unset: true}, nil
+	}
+	value, ok := settingValue(s, req.GetValue())
+	if least, most := s.Bounds(); !ok || value < least || value > most {
+		want := SettingText(s, least) + " to " + SettingText(s, most)
+		if s == cursor.SettingLogLevel {
+			want = "one of " + strings.Join(cursor.LogLevels(), ", ")
+		}
+		return cursor.Configured{}, &wire.FieldError{Field: "value", Problem: fmt.Sprintf("is %q; %s must be %s", req.GetValue(), s.Key(), want)}
+	}
+	return cursor.Configured{Setting: s, Value: value}, nil
+}
