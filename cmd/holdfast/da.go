@@ -29,7 +29,7 @@ import (
 )
 
 func newDA(a *app) *cobra.Command {
-	return group("da", "Check payloads at their DA providers, or fetch one", newDACheck(a), newDAFetch(a))
+	return group("da", "Check payloads at their DA providers, fetch one, and keep the archive small", newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
 }
 
 // holdings are L1 and the DA providers of a configuration.
@@ -81,7 +81,7 @@ func archiveIsThere(cfg *config.Config) error {
 		return nil
 	}
 	if _, err := os.Stat(dir); err != nil {
-		return &exitError{exitNotFound, fmt.Errorf("da.archive: %w", err)}
+		return &exitError{exitNotFound, fmt.Errorf("da.archive: %w; mount it, or if it is lost, make an empty directory: payloads then come from the providers that L1 names", err)}
 	}
 	return nil
 }

@@ -28,9 +28,11 @@ import (
 // overwrites existing files.
 
 const recoverHelp = `First look at the plan: --dry-run prints the sources of the state, how much has to be
-read, how long that takes, and which data cannot be recovered. If a recovery is
-interrupted, run it again: it goes on where it stopped. It makes one new data
-directory. Give each voter a copy of it, and start them all.`
+read, how long that takes, and which data cannot be recovered. It reads every payload
+that the recovery needs. If one is missing, it names the ways back that remain, and
+ends with status 1. If a recovery is interrupted, run it again: it goes on where it
+stopped. It makes one new data directory. Give each voter a copy of it, and start
+them all.`
 
 func newRecover(a *app) *cobra.Command {
 	c := group("recover", "Recover a lost cluster, or read a period of time from L1 and DA",
@@ -195,12 +197,16 @@ func (f *recoverFlags) refusing(a *app, r *recovery.Report) error {
 
 // runPlan prints a plan or carries it out.
 func (f *recoverFlags) runPlan(ctx context.Context, a *app, plan *recovery.Plan) error {
-	dry := plan.DryRun()
-	if f.dry {
-		return a.printReport(dry, dry.Text)
-	}
-	if err := f.refusing(a, dry); err != nil {
-		return err
+	if f.dry || !f.accept {
+		failed := plan.Check(ctx)
+		dry := plan.DryRun()
+		switch {
+		case failed != nil && len(dry.Missing) == 0:
+			return recoveryError(failed)
+		case f.dry || failed != nil:
+			return errors.Join(a.printReport(dry, dry.Text), failed)
+		}
+		return f.refusing(a, dry)
 	}
 	r, err := plan.Run(ctx)
 	if err != nil {
@@ -432,11 +438,17 @@ func (f *recoverFlags) span(ctx context.Context, a *app, fromMs, toMs int64, out
 	if err != nil {
 		return recoveryError(err)
 	}
-	r := plan.DryRun()
-	if !f.dry {
-		if r, err = plan.Run(ctx); err != nil {
-			return recoveryError(err)
+	if f.dry {
+		failed := plan.Check(ctx)
+		dry := plan.DryRun()
+		if failed != nil && len(dry.Missing) == 0 {
+			return recoveryError(failed)
 		}
+		return errors.Join(a.printReport(dry, dry.Text), failed)
+	}
+	r, err := plan.Run(ctx)
+	if err != nil {
+		return recoveryError(err)
 	}
 	return a.printReport(r, r.Text)
 }

@@ -1,6 +1,6 @@
 package da
 
-// Invariants of this file: a batch's object is never overwritten, moved or removed, not even a damaged one. A reference is
+// Invariants of this file: no function here overwrites, moves or removes a batch's object, not even a damaged one. A reference is
 // returned only after the object was read back and checked. On a file system the object is synced before that.
 
 import (

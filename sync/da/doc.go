@@ -35,7 +35,7 @@
 // Every batch is written to the archive before it is committed on L1. The archive uses gocloud.dev/blob: a directory by
 // default, or an object store through its driver. Each batch is one self-describing object (Object has the layout), named by
 // its header hash in hexadecimal with the suffix ".batch". An object is created only if its name is free, so a paused old
-// leader cannot replace the objects of its successor. Batches are never overwritten, moved or removed. If an object is
+// leader cannot replace the objects of its successor. A replica never overwrites, moves or removes a batch. If an object is
 // damaged, the batch is written again under its next name ("<hash>.1.batch", ...), and readers take the first intact copy. So
 // the archive needs no right to delete, and an intact object is available at all times. An operator may remove damaged objects
 // at any time.

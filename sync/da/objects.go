@@ -1,6 +1,6 @@
 package da
 
-// Invariants of this file: no function here writes, moves or removes a batch. Get returns a whole object or an error.
+// Invariants of this file: no function here writes or moves a batch, and only RemoveBatches removes one. Get returns a whole object or an error.
 
 import (
 	"context"
@@ -25,6 +25,9 @@ const batchSuffix = ".batch"
 
 // ErrBatchName says that only batches may have this name.
 var ErrBatchName = errors.New("da: the name is a batch's")
+
+// IsBatch reports whether an object's name is a batch's.
+func IsBatch(name string) bool { return strings.HasSuffix(name, batchSuffix) }
 
 // Entry is an object of the archive's bucket.
 type Entry struct {
@@ -132,7 +135,7 @@ func (a *Archive) SealTime(ctx context.Context, number uint64, headerHash [32]by
 // Put writes content under a name, in place of an existing object. On a file system it syncs the file first. For the name of a
 // batch the error is ErrBatchName: use Publish.
 func (a *Archive) Put(ctx context.Context, name string, content []byte) error {
-	if strings.HasSuffix(name, batchSuffix) {
+	if IsBatch(name) {
 		return fmt.Errorf("%w: %s", ErrBatchName, name)
 	}
 	if _, err := a.write(ctx, name, content, false); err != nil {
@@ -144,6 +147,14 @@ func (a *Archive) Put(ctx context.Context, name string, content []byte) error {
 // Remove removes objects that are no batches, in the given order. A missing object is no error. On a file system it syncs the
 // directories, so that a crash does not bring the objects back.
 func (a *Archive) Remove(ctx context.Context, names ...string) error {
+	if i := slices.IndexFunc(names, IsBatch); i >= 0 {
+		return fmt.Errorf("%w: %s", ErrBatchName, names[i])
+	}
+	return a.RemoveBatches(ctx, names...)
+}
+
+// RemoveBatches is Remove, and takes batches too. The caller must know that no recovery and no claim needs them.
+func (a *Archive) RemoveBatches(ctx context.Context, names ...string) error {
 	var dirs []string
 	for _, name := range names {
 		if err := a.remove(ctx, name); err != nil {
@@ -162,9 +173,6 @@ func (a *Archive) Remove(ctx context.Context, names ...string) error {
 }
 
 func (a *Archive) remove(ctx context.Context, name string) error {
-	if strings.HasSuffix(name, batchSuffix) {
-		return fmt.Errorf("%w: %s", ErrBatchName, name)
-	}
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	if err := a.bucket.Delete(ctx, name); err != nil && !missing(err) {

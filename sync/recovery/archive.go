@@ -40,7 +40,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 	var tip batch.Header
 	var failed error
 	for _, tip = range tips {
-		if p.wanted, p.genesis, err = walk(ctx, c.Set.Archive(), all, tip); err == nil {
+		if err = p.follow(ctx, all, tip, from); err == nil {
 			break
 		}
 		if ctx.Err() != nil {
@@ -49,19 +49,35 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 		r.refuse(fmt.Sprintf("batch %d, header %x", tip.Number, tip.Hash()), err)
 		failed = errors.Join(failed, err)
 	}
-	if p.wanted == nil {
+	if err != nil {
 		return nil, failed
 	}
 	hash := tip.Hash()
 	p.keep, p.lineage = tip.Number, tip.Lineage
 	r.Batch, r.HeaderHash, r.Root, r.OldLineage = tip.Number, hexOf(hash[:]), hexOf(tip.PostRoot[:]), hexOf(tip.Lineage[:])
-	if err := p.chooseStarts(ctx, from); err != nil {
-		return nil, err
-	}
 	p.describe(ctx)
 	reason, exit := unconfirmed(c)
 	r.Next = append(r.Next, "the cluster begins read-only: "+reason+"; "+exit)
 	return p, nil
+}
+
+// follow plans the replay of the history that ends at tip. If the archive lacks a batch of it, the replay needs a checkpoint of
+// that batch or a later one.
+func (p *Plan) follow(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header, from string) error {
+	var broken error
+	p.wanted, p.genesis, broken = walk(ctx, p.config.Set.Archive(), all, tip)
+	if broken != nil && !errors.Is(broken, da.ErrAbsent) {
+		return broken
+	}
+	p.unknown, p.starts = p.wanted[0].Number-1, nil
+	err := p.chooseStarts(ctx, from)
+	if broken == nil {
+		return err
+	}
+	if p.starts = slices.DeleteFunc(p.starts, func(s start) bool { return s.batch == 0 }); len(p.starts) == 0 {
+		return fmt.Errorf("%w; no checkpoint comes after it: put it back from a copy of the archive, or run `holdfast recover l1`, which asks the other providers", broken)
+	}
+	return nil
 }
 
 // sideBySide is how many headers are read concurrently, because an object store needs a round trip for each.
@@ -75,7 +91,7 @@ func headers(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Heade
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(sideBySide)
 	err := archive.Entries(ctx, "", func(e da.Entry) error {
-		if !strings.HasSuffix(e.Name, ".batch") {
+		if !da.IsBatch(e.Name) {
 			return nil
 		}
 		reads.Go(func() error {
@@ -102,7 +118,7 @@ func headers(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Heade
 	return all, err
 }
 
-// endingAt returns the batches that end at a root, the newest first. The caller takes the first whose history is complete.
+// endingAt returns the batches that end at a root, the newest first. The caller takes the first whose history can be replayed.
 func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Header) {
 	for _, h := range all {
 		if h.PostRoot == root && h.Number != 0 {
@@ -114,7 +130,7 @@ func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Heade
 }
 
 // walk follows the parents of a header down to the first batch. Its memory grows with the headers that exist, not with the number
-// that the header states. genesis is the root that the first batch follows.
+// that the header states. genesis is the root that the first batch follows. If a parent cannot be read, wanted begins with it.
 func walk(ctx context.Context, archive *da.Archive, all map[[32]byte]batch.Header, tip batch.Header) (wanted []Wanted, genesis [32]byte, err error) {
 	for h := tip; ; {
 		wanted = append(wanted, Wanted{Number: h.Number, HeaderHash: h.Hash()})
@@ -127,7 +143,9 @@ func walk(ctx context.Context, archive *da.Archive, all map[[32]byte]batch.Heade
 			parent, err = headerAt(ctx, archive, h.ParentHash)
 		}
 		if err != nil {
-			return nil, genesis, fmt.Errorf("batch %d, which batch %d names: %w", h.Number-1, h.Number, err)
+			wanted = append(wanted, Wanted{Number: h.Number - 1, HeaderHash: h.ParentHash})
+			slices.Reverse(wanted)
+			return wanted, genesis, fmt.Errorf("batch %d, which batch %d names: %w", h.Number-1, h.Number, err)
 		}
 		if parent.Number != h.Number-1 {
 			return nil, genesis, fmt.Errorf("%w: batch %d names batch %d as its parent", ErrDamaged, h.Number, parent.Number)

@@ -32,6 +32,7 @@ const (
 	manifestFormat   = 1
 	checkpointPrefix = "checkpoints/"
 	chunkPrefix      = "chunks/"
+	pinPrefix        = "pins/"
 	manifestSuffix   = ".json"
 	maxManifest      = 64 << 20
 	maxChunks        = 1 << 20
@@ -497,7 +498,8 @@ type Pruned struct {
 }
 
 // Prune removes the checkpoints beyond the retention, and the chunks that no remaining checkpoint names. The order book that a
-// history began with always stays. If a manifest cannot be read, it stays, and so do all chunks, because it may name any of them.
+// history began with always stays, and so does a pinned checkpoint.
+// If a manifest cannot be read, it stays, and so do all chunks, because it may name any of them.
 // While any process makes or reads a checkpoint, Prune removes nothing and returns da.ErrInUse. A dry run removes nothing.
 func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dryRun bool) (p Pruned, err error) {
 	if !dryRun {
@@ -511,6 +513,10 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 	if err != nil {
 		return p, err
 	}
+	pinned, err := c.pinned(ctx)
+	if err != nil {
+		return p, err
+	}
 	p.Checkpoints = []string{}
 	kept, named, stays, unreadable := map[string]int{}, map[string]bool{}, map[string]bool{}, false
 	var manifests, chunks []string
@@ -519,12 +525,10 @@ func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dry
 			unreadable = true
 			continue
 		}
-		beyond := false
 		if !l.Manifest.book() { // a book always stays: no payload holds it
 			kept[l.Manifest.Lineage]++
-			beyond = kept[l.Manifest.Lineage] > max(r.Keep, 1)
 		}
-		if beyond {
+		if !l.Manifest.book() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {
 			p.Checkpoints = append(p.Checkpoints, l.Name)
 			manifests = append(manifests, manifestName(l.Name))
 			continue

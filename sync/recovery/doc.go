@@ -28,6 +28,9 @@
 // says so, and the next older one is tried. Only a checkpoint's newest sealed version is
 // used, because L1 anchors its root. Nothing proves the open batch and the sessions.
 //
+// [Plan.Check] reads all of this without executing it, for a dry run. If a payload is missing, the check and the run name the
+// ways back that remain.
+//
 // The state at batch 0 is the empty one, or a book that the contract was created with: its root is the contract's, and
 // its content a checkpoint of batch 0 in the archive, which retention never takes away.
 //
@@ -51,6 +54,7 @@
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
 //	chunks/<first byte>/<SHA-256>
 //	marks/<lineage>/<term, 16 hex digits>
+//	pins/<name of a checkpoint>
 //
 // So an interrupted transfer goes on where it was, and a checkpoint writes only the chunks
 // that the archive lacks. It reads those that are there, and writes damaged ones again.
@@ -62,6 +66,11 @@
 // next checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing.
 // Clusters may share a bucket, because names are unique there. Pruning keeps the same number of
 // checkpoints for each lineage.
+//
+// # Retention of payloads
+//
+// Only [PrunePayloads] removes payloads: those of final batches before two intact checkpoints. It pins these checkpoints, so that
+// [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1.
 //
 // # Concurrency
 //

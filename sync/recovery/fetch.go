@@ -5,6 +5,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -84,8 +85,21 @@ func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
 // ahead is how many batches are fetched before they are needed: enough to keep a slow store busy, and few enough for the memory.
 const ahead = 8
 
-// each fetches the wanted batches and calls fn in their order.
+// errUnfetched marks the error of a batch that no source gave.
+var errUnfetched = errors.New("a payload cannot be read")
+
+// each fetches the wanted batches and calls fn in their order. It ends at the first batch that it cannot fetch.
 func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) error) error {
+	return f.try(ctx, wanted, func(got Fetched) error {
+		if got.err != nil {
+			return fmt.Errorf("%w: %w", errUnfetched, got.err)
+		}
+		return fn(got)
+	})
+}
+
+// try is each, but calls fn for a batch that it cannot fetch too.
+func (f *fetcher) try(ctx context.Context, wanted []Wanted, fn func(Fetched) error) error {
 	outer := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -112,10 +126,7 @@ func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) er
 		if failed != nil {
 			continue
 		}
-		if failed = got.err; failed == nil {
-			failed = fn(got)
-		}
-		if failed != nil {
+		if failed = fn(got); failed != nil {
 			cancel()
 		}
 	}

@@ -1,12 +1,15 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -17,6 +20,7 @@ import (
 )
 
 // Planning reads L1's events, manifests and headers. It reads no payload and no state, except the evidence that the caller names.
+// Plan.Check reads those.
 
 // Errors of recoveries.
 var (
@@ -89,12 +93,23 @@ type Plan struct {
 
 	config  Config
 	history layer1.History // zero without an L1
-	wanted  []Wanted       // batches 1 to the target's
+	wanted  []Wanted       // batches unknown+1 to the target's
+	unknown uint64         // batches whose headers are lost; only without an L1
 	starts  []start        // to be tried in order
 	genesis [32]byte       // root that batch 1 follows: zero, or a book's
 	keep    uint64         // from this batch on, the state keeps every batch's version
 	lineage [16]byte       // lineage that wrote the newest batch
+	warned  sync.Once
 }
+
+// last returns the number of the target's batch.
+func (p *Plan) last() uint64 { return p.unknown + uint64(len(p.wanted)) }
+
+// after returns the wanted batches above batch n, which is not below p.unknown.
+func (p *Plan) after(n uint64) []Wanted { return p.wanted[n-p.unknown:] }
+
+// hashOf returns the header hash of a wanted batch.
+func (p *Plan) hashOf(n uint64) [32]byte { return p.after(n - 1)[0].HeaderHash }
 
 // start is where a replay can begin.
 type start struct {
@@ -173,6 +188,7 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 	if !named && !book {
 		p.starts = append(p.starts, start{name: "genesis"})
 	}
+	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
 	switch {
 	case len(p.starts) > 0:
 		return nil
@@ -195,21 +211,32 @@ func (p *Plan) fitting(l Listed) error {
 		return fmt.Errorf("%w: it holds the book of root %x, the history began with %x", ErrUnanchored, m.Root, p.genesis)
 	case m.Batch == 0:
 		return nil
-	case m.Batch > uint64(len(p.wanted)):
+	case m.Batch > p.last():
 		return fmt.Errorf("its batch %d is above the target", m.Batch)
-	case p.wanted[m.Batch-1].HeaderHash != m.HeaderHash:
-		return fmt.Errorf("%w: batch %d has header %x, L1 holds %x", ErrUnanchored, m.Batch, m.HeaderHash, p.wanted[m.Batch-1].HeaderHash)
+	case m.Batch <= p.unknown:
+		return fmt.Errorf("the archive lacks batch %d, which comes after its batch %d", p.unknown+1, m.Batch)
+	case p.hashOf(m.Batch) != m.HeaderHash:
+		return fmt.Errorf("%w: batch %d has header %x, L1 holds %x", ErrUnanchored, m.Batch, m.HeaderHash, p.hashOf(m.Batch))
 	}
 	return nil
 }
 
 // describe puts into the report what the recovery will read from the first start on, the loss, and the next steps.
 func (p *Plan) describe(ctx context.Context) {
-	r, s := &p.Report, p.starts[0]
+	p.measure(p.starts[0])
+	p.loss(ctx)
+	if r := &p.Report; p.config.Contract != nil && r.Batch < r.L1Last {
+		r.Next = append(r.Next, p.belowL1(r.Batch))
+	}
+}
+
+// measure puts into the report what the recovery reads from a start on.
+func (p *Plan) measure(s start) {
+	r := &p.Report
 	r.From, r.FromBatch = s.name, s.batch
-	r.Batches = uint64(len(p.wanted)) - s.batch
-	r.Bytes = 0
-	for _, w := range p.wanted[s.batch:] {
+	r.Batches = p.last() - s.batch
+	r.Bytes, r.Sources = 0, nil
+	for _, w := range p.after(s.batch) {
 		r.Bytes += int64(w.Ref.Bytes)
 	}
 	r.Expected = expected(r.Bytes).String()
@@ -218,20 +245,16 @@ func (p *Plan) describe(ctx context.Context) {
 		r.Sources = append(r.Sources, "checkpoint of "+strconv.FormatInt(s.manifest.Bytes, 10)+" bytes in the archive")
 	}
 	r.Sources = append(r.Sources, "payloads from the archive, else from where L1 names them")
-	p.loss(ctx)
-	if p.config.Contract != nil && r.Batch < r.L1Last {
-		r.Next = append(r.Next, p.belowL1())
-	}
 }
 
-// belowL1 tells an operator what to do when the recovered batch is below L1's last one.
-func (p *Plan) belowL1() string {
+// belowL1 tells an operator what to do when the recovered batch n is below L1's last one.
+func (p *Plan) belowL1(n uint64) string {
 	r := p.Report
-	if r.Batch < r.Verified {
+	if n < r.Verified {
 		return fmt.Sprintf("L1 has verified batch %d, so no cluster can go on from batch %d: recover to batch %d or later, or use the recovered state only for reading",
-			r.Verified, r.Batch, r.Verified)
+			r.Verified, n, r.Verified)
 	}
-	return fmt.Sprintf("have the guardian take back L1's batches from %d on: `holdfast contract revert --from %d`", r.Batch+1, r.Batch+1)
+	return fmt.Sprintf("have the guardian take back L1's batches from %d on: `holdfast contract revert --from %d`", n+1, n+1)
 }
 
 // loss states what the old cluster had accepted beyond the target: by evidence or by a mark, whichever is further ahead.

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -28,7 +27,7 @@ const (
 	lineageFile = "lineage"
 )
 
-// DryRun returns the plan's report.
+// DryRun returns the plan's report. Only after Check does it promise that the recovery can be done.
 func (p *Plan) DryRun() *Report {
 	r := p.Report
 	r.DryRun = true
@@ -109,25 +108,33 @@ func (p *Plan) openWork() error {
 	return nil
 }
 
-// rebuild tries the starts in order, and replays from the first that is intact.
+// rebuild replays from the first start that is intact.
 func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
+	s, state, err := p.firstIntact(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.last()-s.batch
+	return state, p.replay(ctx, state, s.batch)
+}
+
+// firstIntact tries the starts in order, and returns the first whose state it can load.
+func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
 	var failed error
 	for _, s := range p.starts {
 		state, err := p.begin(ctx, s)
 		if err != nil {
 			if ctx.Err() != nil {
-				return nil, err
+				return s, nil, err
 			}
 			p.Report.refuse(s.name, err)
 			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried", "start", s.name, "error", err)
 			failed = err
 			continue
 		}
-		p.Report.From, p.Report.FromBatch = s.name, s.batch
-		p.Report.Batches = uint64(len(p.wanted)) - s.batch
-		return state, p.replay(ctx, state, s.batch)
+		return s, state, nil
 	}
-	return nil, failed
+	return start{}, nil, failed
 }
 
 // begin loads the state at which a replay begins, and compares it with L1.
@@ -159,7 +166,7 @@ func (p *Plan) begin(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if want := p.wanted[s.batch-1].HeaderHash; b.Hash != want {
+	if want := p.hashOf(s.batch); b.Hash != want {
 		return nil, fmt.Errorf("%w: batch %d has header %x, want %x", ErrUnanchored, s.batch, b.Hash, want)
 	}
 	if first := min(p.keep, s.batch); first > 0 {
@@ -191,7 +198,7 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: p.refusedPayload}
 	sources := map[string]bool{}
 	saved := p.config.Now()
-	err := f.each(ctx, p.wanted[after:], func(got Fetched) error {
+	err := f.each(ctx, p.after(after), func(got Fetched) error {
 		if _, err := state.Add(got.Header, got.Content); err != nil {
 			return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, got.Header.Number, err)
 		}
@@ -201,7 +208,7 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 		}
 		p.Report.Transitions += uint64(got.Header.Transitions)
 		p.config.Progress(Progress{
-			Stage: StageReplay, Done: got.Header.Number - after, Total: uint64(len(p.wanted)) - after,
+			Stage: StageReplay, Done: got.Header.Number - after, Total: p.last() - after,
 			Bytes: f.reads.Load(), Transitions: p.Report.Transitions,
 		})
 		if now := p.config.Now(); now.Sub(saved) >= p.config.SaveEvery {
@@ -215,17 +222,18 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 		return nil
 	}
 	number, _ := state.Newest()
-	if errors.Is(err, da.ErrAbsent) && p.config.Contract != nil {
-		err = fmt.Errorf("%w: put its payload back into the archive and run this again, or recover to the batch before it (`--to \"batch %d\"`)", err, number)
-	}
+	err = p.withWaysBack(ctx, err, number)
 	if number > after { // the next run goes on here
 		err = errors.Join(err, p.save(state))
 	}
 	return fmt.Errorf("recovery: replay: %w", err)
 }
 
+// refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.
 func (p *Plan) refusedPayload(what string, err error) {
-	p.config.Logger.Warn("a payload is not used, the next source is tried", "what", what, "error", err)
+	p.warned.Do(func() {
+		p.config.Logger.Warn("a payload is not used, the next source is tried", "what", what, "error", err)
+	})
 }
 
 // proved compares the rebuilt state with L1 once more, as a whole.
@@ -357,7 +365,7 @@ func (p *Plan) lastOnL1(ctx context.Context, lineage [16]byte, n uint64) (layer1
 	planned, last := p.history.State, now.State.LastCommitted
 	switch {
 	case last > n && planned.LastCommitted > n:
-		return now, fmt.Errorf("%w: L1 is at batch %d, recovered is %d: %s", ErrBelowL1, last, n, p.belowL1())
+		return now, fmt.Errorf("%w: L1 is at batch %d, recovered is %d: %s", ErrBelowL1, last, n, p.belowL1(p.Report.Batch))
 	case last > n:
 		return now, fmt.Errorf("%w: an anchor of the lost cluster has landed and brought batch %d: recover again, which goes on from here", ErrMoved, last)
 	case last < n:
@@ -482,7 +490,7 @@ func (r *reporting) Write(b []byte) (int, error) {
 func (p *Plan) save(state *fsm.Replayer) error {
 	number, _ := state.Newest()
 	path := filepath.Join(p.config.Work, stateFile)
-	raw, err := json.Marshal(savedState{Batch: number, HeaderHash: p.wanted[number-1].HeaderHash})
+	raw, err := json.Marshal(savedState{Batch: number, HeaderHash: p.hashOf(number)})
 	if err == nil {
 		err = durable.Write(path+".new", 0o600, state.Save)
 	}
@@ -511,7 +519,7 @@ func (p *Plan) saved() (start, bool) {
 		return start{}, false
 	}
 	var s savedState
-	if json.Unmarshal(raw, &s) != nil || s.Batch == 0 || s.Batch > uint64(len(p.wanted)) || p.wanted[s.Batch-1].HeaderHash != s.HeaderHash {
+	if json.Unmarshal(raw, &s) != nil || s.Batch <= p.unknown || s.Batch > p.last() || p.hashOf(s.Batch) != s.HeaderHash {
 		return start{}, false
 	}
 	return start{name: fmt.Sprintf("state %d", s.Batch), batch: s.Batch, path: path}, true

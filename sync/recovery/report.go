@@ -21,6 +21,7 @@ type Stage string
 const (
 	StageAnchors    Stage = "anchors"    // reading L1's events
 	StageCheckpoint Stage = "checkpoint" // loading the state that the replay begins at
+	StagePayloads   Stage = "payloads"   // a check reads them, in place of the stages after it
 	StageReplay     Stage = "replay"
 	StageTakeOver   Stage = "take_over" // and its finality
 	StageWrite      Stage = "write"     // the new data directory
@@ -57,6 +58,25 @@ type Refusal struct {
 	Why  string `json:"why"`
 }
 
+// Gap is a run of batches whose payloads no source gives.
+type Gap struct {
+	First uint64 `json:"first_batch"`
+	Last  uint64 `json:"last_batch"`
+	Why   string `json:"why"` // of the first one
+
+	err error
+}
+
+func (g Gap) String() string {
+	if g.First == g.Last {
+		return fmt.Sprintf("batch %d", g.First)
+	}
+	return fmt.Sprintf("batches %d to %d", g.First, g.Last)
+}
+
+// shownGaps is how many gaps a text names.
+const shownGaps = 10
+
 // Report of a plan or of a recovery.
 type Report struct {
 	Way       string `json:"way"` // "l1", "da", "checkpoint", "quorum" or "range"
@@ -87,7 +107,8 @@ type Report struct {
 	TakeOver   string    `json:"take_over,omitempty"` // transaction hash
 	Lost       Loss      `json:"lost"`
 	Refused    []Refusal `json:"refused"`
-	Next       []string  `json:"next"` // what the operator does next
+	Missing    []Gap     `json:"missing,omitempty"` // found by a check; then the recovery cannot be done
+	Next       []string  `json:"next"`              // what the operator does next
 }
 
 func (r *Report) refuse(what string, err error) {
@@ -100,6 +121,9 @@ func (r *Report) Text(w io.Writer) error {
 	verb := "recovered"
 	if r.DryRun {
 		verb = "would recover"
+	}
+	if len(r.Missing) > 0 {
+		verb = "cannot recover"
 	}
 	p.line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
 	p.line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
@@ -124,6 +148,12 @@ func (r *Report) Text(w io.Writer) error {
 	p.line("  lost          %s", r.Lost.Text)
 	for _, x := range r.Refused {
 		p.line("  not used      %s: %s", x.What, x.Why)
+	}
+	for _, g := range r.Missing[:min(len(r.Missing), shownGaps)] {
+		p.line("  missing       %s: %s", g, g.Why)
+	}
+	if more := len(r.Missing) - shownGaps; more > 0 {
+		p.line("  missing       %d more runs of batches, which -o json lists", more)
 	}
 	for _, n := range r.Next {
 		p.line("  next          %s", n)

@@ -110,17 +110,16 @@ func (s *SpanPlan) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	from := p.starts[0]
-	p.Report.From, p.Report.FromBatch, p.Report.Batches = from.name, from.batch, uint64(len(whole))-from.batch
-	for _, w := range whole[from.batch:] {
-		p.Report.Bytes += int64(w.Ref.Bytes)
-	}
-	p.Report.Expected = expected(p.Report.Bytes).String()
-	if from.manifest != nil {
-		p.Report.Bytes += from.manifest.Bytes
-	}
+	p.measure(p.starts[0])
 	s.Report.Report = p.Report
 	return nil
+}
+
+// Check is [Plan.Check] for a span.
+func (s *SpanPlan) Check(ctx context.Context) error {
+	err := s.plan.Check(ctx)
+	s.Report.Report = s.plan.Report
+	return err
 }
 
 // DryRun returns the plan's report.
@@ -235,7 +234,8 @@ func (s *SpanPlan) write(ctx context.Context, replay *fsm.Replayer) (err error) 
 	})
 	p.Report.Bytes = f.reads.Load()
 	if err != nil {
-		return fmt.Errorf("recovery: read the span: %w", err)
+		number, _ := replay.Newest()
+		return fmt.Errorf("recovery: read the span: %w", p.withWaysBack(ctx, err, number))
 	}
 	return s.state(replay)
 }

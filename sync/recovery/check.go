@@ -1,0 +1,128 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+// A dry run promises only what a run can do. So a check reads the same sources as a run, and compares them with the same hashes.
+
+// Check loads the state that the replay would begin at, and fetches every payload after it. It executes no batch and writes
+// nothing. If payloads are missing, it returns an error, and the report names them and the ways back that remain.
+func (p *Plan) Check(ctx context.Context) error {
+	s, _, err := p.firstIntact(ctx)
+	if err != nil {
+		return err
+	}
+	p.measure(s)
+	gaps, err := p.gaps(ctx, s.batch)
+	if err != nil || len(gaps) == 0 {
+		return err
+	}
+	p.Report.Missing, p.Report.Next = gaps, p.waysBack(ctx, gaps)
+	return fmt.Errorf("recovery: %s: %w", lacking(gaps), gaps[0].err)
+}
+
+// withWaysBack adds the ways back to the error of a replay that could not fetch the batch after the given one.
+func (p *Plan) withWaysBack(ctx context.Context, failed error, after uint64) error {
+	if !errors.Is(failed, errUnfetched) {
+		return failed
+	}
+	gaps, err := p.gaps(ctx, after)
+	if err != nil || len(gaps) == 0 {
+		return failed
+	}
+	return fmt.Errorf("%w\n  %s; do one of these:\n  - %s", failed, lacking(gaps), strings.Join(p.waysBack(ctx, gaps), "\n  - "))
+}
+
+func lacking(gaps []Gap) string {
+	count := uint64(0)
+	for _, g := range gaps {
+		count += g.Last - g.First + 1
+	}
+	if count == 1 {
+		return fmt.Sprintf("the payload of %s is missing", gaps[0])
+	}
+	return fmt.Sprintf("%d payloads of %s are missing", count, Gap{First: gaps[0].First, Last: gaps[len(gaps)-1].Last})
+}
+
+// unanswered reports whether a source failed without saying that it lacks the payload.
+func unanswered(err error) bool {
+	return !errors.Is(err, da.ErrAbsent) && !errors.Is(err, da.ErrNoProvider)
+}
+
+// gaps fetches the payloads after a batch, and returns those that no source gives. It ends at a source that does not answer,
+// because each further request may take a whole timeout.
+func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
+	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: func(string, error) {}}
+	n := after
+	err = f.try(ctx, p.after(after), func(got Fetched) error {
+		n++
+		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.last() - after, Bytes: f.reads.Load()})
+		switch k := len(gaps) - 1; {
+		case got.err == nil:
+		case unanswered(got.err):
+			gaps = append(gaps, Gap{First: n, Last: n, Why: got.err.Error(), err: got.err})
+			return errUnfetched
+		case k >= 0 && gaps[k].Last == n-1:
+			gaps[k].Last = n
+		default:
+			gaps = append(gaps, Gap{First: n, Last: n, Why: got.err.Error(), err: got.err})
+		}
+		return nil
+	})
+	if errors.Is(err, errUnfetched) {
+		err = context.Cause(ctx)
+	}
+	return gaps, err
+}
+
+// waysBack returns what an operator can do about the gaps, those that lose nothing first.
+func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
+	first, last := gaps[0], gaps[len(gaps)-1]
+	if unanswered(last.err) {
+		return []string{fmt.Sprintf("a source of batch %d does not answer and may still have it: bring it back, and run this again; later batches were not examined", last.First)}
+	}
+	span := p.Report.Way == "range"
+	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !span {
+		ways = append(ways, fmt.Sprintf("begin after the missing batches: `holdfast recover checkpoint %s`", name))
+	}
+	wanted := p.after(first.First - 1)[0]
+	switch da.ProviderID(wanted.Ref.Provider) { //nolint:exhaustive // L1 names no other place for the rest
+	case da.ProviderBlob:
+		ways = append(ways, fmt.Sprintf("batch %d was published in blobs: add to da.beacon a consensus client or a blob archive that still has them", first.First))
+	case da.ProviderAltDA:
+		ways = append(ways, fmt.Sprintf("batch %d was published to an alt-DA server: set da.altda to a server that still has it", first.First))
+	case da.ProviderCalldata:
+		ways = append(ways, fmt.Sprintf("batch %d is in the call data of transaction %x: add to l1.endpoints a node that still has it", first.First, wanted.TxHash))
+	}
+	ways = append(ways, fmt.Sprintf("put the payloads back from a copy of the archive, and run this again; batch %d is the object %s", first.First, da.ObjectName(wanted.HeaderHash)))
+	if span {
+		return append(ways, "read a period that begins after a later checkpoint: `holdfast checkpoint list` shows them")
+	}
+	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover quorum --survivor DIR`")
+	if n := first.First - 1; n > 0 && p.config.Contract != nil {
+		ways = append(ways, fmt.Sprintf("give up the batches from %d on (`--to \"batch %d\"`); %s", first.First, n, p.belowL1(n)))
+	}
+	return ways
+}
+
+// checkpointAfter finds the newest checkpoint that L1 anchors at batch n or later, and that the plan has not found damaged.
+func (p *Plan) checkpointAfter(ctx context.Context, n uint64) (name string, ok bool) {
+	list, _ := NewCheckpoints(p.config.Set.Archive()).List(ctx) // an error leaves fewer to offer
+	for _, l := range list {
+		m := l.Manifest
+		if m == nil || m.Batch < n || m.Batch > uint64(len(p.history.Commits)) || p.history.Commits[m.Batch-1].HeaderHash != m.HeaderHash {
+			continue
+		}
+		if !slices.ContainsFunc(p.starts, func(s start) bool { return s.name == "checkpoint "+l.Name }) { // those were tried
+			return l.Name, true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,172 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+// A payload leaves the archive only if no recovery of the newest state and no claim needs it. Its batch is final, holds no
+// withdrawal, and lies before two checkpoints that L1 anchors, that were loaded just now, and that are pinned.
+
+// ErrFewCheckpoints says that too few checkpoints can stand in for old payloads.
+var ErrFewCheckpoints = errors.New("recovery: the archive needs two intact checkpoints of finalized batches")
+
+// standIns is how many checkpoints stand in for the payloads before them. One may be damaged later.
+const standIns = 2
+
+// PrunedPayloads states what PrunePayloads removed.
+type PrunedPayloads struct {
+	Batches     int      `json:"batches"`
+	Bytes       int64    `json:"bytes"`
+	Last        uint64   `json:"last_batch"`            // the newest that was removed, 0 for none
+	Withdrawing int      `json:"kept_with_withdrawals"` // old enough, but claims need them
+	Checkpoints []string `json:"pinned_checkpoints"`
+}
+
+// PrunePayloads removes from the archive the payloads of batches that were sealed before a time, as far as checkpoints stand in
+// for them. It leaves objects of other histories alone. A dry run changes nothing. c needs Contract, Set and Machine.
+func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool) (out PrunedPayloads, err error) {
+	archive := c.Set.Archive()
+	release, err := archive.Hold(ctx) // no checkpoint is pruned before it is pinned
+	if err != nil {
+		return out, err
+	}
+	defer func() { err = errors.Join(err, release()) }()
+	p, err := PlanL1(ctx, c, Target{Kind: ToLatest}, "")
+	if err != nil {
+		return out, err
+	}
+	bases, err := p.bases(ctx)
+	if err != nil {
+		return out, err
+	}
+	for _, s := range bases {
+		out.Checkpoints = append(out.Checkpoints, s.manifest.Name())
+	}
+	oldest := bases[standIns-1].batch
+	names, err := p.oldPayloads(ctx, oldest, before, &out)
+	if err != nil || dryRun || len(names) == 0 {
+		return out, err
+	}
+	for _, name := range out.Checkpoints {
+		if err = archive.Put(ctx, pinPrefix+name, []byte("earlier payloads are pruned\n")); err == nil {
+			_, err = NewCheckpoints(archive).Load(ctx, name) // an object store has no hold
+		}
+		if err != nil {
+			return out, fmt.Errorf("recovery: pin checkpoint %s: %w", name, err)
+		}
+	}
+	if err = archive.RemoveBatches(ctx, names...); err != nil {
+		return out, err
+	}
+	var unpinned []string
+	for _, s := range p.starts {
+		if s.manifest != nil && s.batch < oldest {
+			unpinned = append(unpinned, pinPrefix+s.manifest.Name())
+		}
+	}
+	return out, archive.Remove(ctx, unpinned...)
+}
+
+// bases returns the newest checkpoints of finalized batches whose states can be loaded, the newest first.
+func (p *Plan) bases(ctx context.Context) (found []start, err error) {
+	for _, s := range p.starts {
+		if s.manifest == nil || s.batch == 0 || s.batch > p.Report.Finalized {
+			continue
+		}
+		if _, err = p.begin(ctx, s); err != nil {
+			continue
+		}
+		if found = append(found, s); len(found) == standIns {
+			return found, nil
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	return nil, fmt.Errorf("%w, and has %d: make one with `holdfast checkpoint create`, and wait until its batch is finalized", ErrFewCheckpoints, len(found))
+}
+
+// oldPayloads returns the names of the objects to remove, of batches below a given one, and counts them in out.
+func (p *Plan) oldPayloads(ctx context.Context, below uint64, before time.Time, out *PrunedPayloads) (names []string, err error) {
+	archive := p.config.Set.Archive()
+	all, err := headers(ctx, archive)
+	if err != nil {
+		return nil, err
+	}
+	old, none := map[string]bool{}, batch.WithdrawalsRoot(nil)
+	for _, w := range p.wanted[:below-1] {
+		switch h, there := all[w.HeaderHash]; {
+		case !there || h.SealTimeMs >= before.UnixMilli():
+		case h.WithdrawalsRoot != none:
+			out.Withdrawing++
+		default:
+			old[hexOf(w.HeaderHash[:])] = true
+			out.Batches, out.Last = out.Batches+1, w.Number
+		}
+	}
+	err = archive.Entries(ctx, "", func(e da.Entry) error {
+		if hash, _, _ := strings.Cut(e.Name, "."); old[hash] && da.IsBatch(e.Name) {
+			names, out.Bytes = append(names, e.Name), out.Bytes+e.Bytes
+		}
+		return nil
+	})
+	return names, err
+}
+
+// pinned returns the names of the checkpoints that stand in for payloads.
+func (c *Checkpoints) pinned(ctx context.Context) (map[string]bool, error) {
+	names := map[string]bool{}
+	err := c.archive.Entries(ctx, pinPrefix, func(e da.Entry) error {
+		names[strings.TrimPrefix(e.Name, pinPrefix)] = true
+		return nil
+	})
+	return names, err
+}
+
+// Usage is a number of objects and their size.
+type Usage struct {
+	Objects int   `json:"objects"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// Space says what an archive holds.
+type Space struct {
+	Payloads    Usage `json:"payloads"`
+	Checkpoints Usage `json:"checkpoints"`
+	Other       Usage `json:"other"`
+	// LastDay are the payloads that were written in the last 24 hours. Checkpoints replace each other, so only payloads add up.
+	LastDay Usage `json:"last_day"`
+	// WholeDay says whether the archive has older payloads, so that LastDay is a rate.
+	WholeDay bool `json:"whole_day"`
+}
+
+// MeasureSpace lists an archive. Each object counts as a whole number of blocks of so many bytes.
+func MeasureSpace(ctx context.Context, archive *da.Archive, blockBytes int64, now time.Time) (s Space, err error) {
+	err = archive.Entries(ctx, "", func(e da.Entry) error {
+		add := func(u *Usage) {
+			u.Objects++
+			u.Bytes += (e.Bytes + blockBytes - 1) / blockBytes * blockBytes
+		}
+		switch {
+		case strings.HasPrefix(e.Name, checkpointPrefix), strings.HasPrefix(e.Name, chunkPrefix):
+			add(&s.Checkpoints)
+		case !da.IsBatch(e.Name):
+			add(&s.Other)
+		case now.Sub(e.Modified) > 24*time.Hour:
+			add(&s.Payloads)
+			s.WholeDay = true
+		default:
+			add(&s.Payloads)
+			add(&s.LastDay)
+		}
+		return nil
+	})
+	return s, err
+}
