@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,13 +50,31 @@ func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse
 	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
 }
 
-// look returns the configuration index that a change names.
+// look returns the configuration index that a change names. It waits for a leader for --timeout only: the longer --wait is for a
+// replica that catches up.
 func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint64, error) {
-	if f.index != 0 {
-		return f.index, nil
+	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+	defer cancel()
+	tick := time.NewTicker(healthPoll)
+	defer tick.Stop()
+	for answered := false; ; answered = true {
+		resp, err := listMembers(ctx, c)
+		switch {
+		case err == nil && resp.GetLeader() != "":
+			return cmp.Or(f.index, resp.GetConfigurationIndex()), nil
+		case err != nil && (!answered || ctx.Err() == nil):
+			return 0, err
+		case errors.Is(ctx.Err(), context.Canceled):
+			return 0, ctx.Err()
+		case ctx.Err() != nil:
+			*a.asked = false // the endpoints have answered
+			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", a.timeout)}
+		}
+		select {
+		case <-ctx.Done():
+		case <-tick.C:
+		}
 	}
-	resp, err := listMembers(ctx, c)
-	return resp.GetConfigurationIndex(), err
 }
 
 // changed prints the result of a change.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 
 	"github.com/hashicorp/raft"
@@ -75,7 +76,7 @@ func (f *snapshotFlags) each(look func(io.Reader) (fsm.SnapshotSummary, error)) 
 		add(f.file, 0, in, nil)
 		return docs, damaged, nil
 	}
-	o, err := storage.OpenOffline(f.dir)
+	o, err := openOffline(f.dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -187,7 +188,7 @@ func recordKind(l *raft.Log) (string, error) {
 
 // readLog reads every record from one index to another. With entries it also lists them.
 func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error) {
-	o, err := storage.OpenOffline(dir)
+	o, err := openOffline(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -310,4 +311,13 @@ configuration names raft.log_store, change it there as well.`,
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a stopped replica")
 	c.Flags().StringVar(&to, "to", storage.StoreWAL, "wal or boltdb")
 	return c
+}
+
+// openOffline opens the data directory of a stopped replica.
+func openOffline(dir string) (*storage.Offline, error) {
+	o, err := storage.OpenOffline(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%s is not a replica's data directory (node.data_dir): %w", dir, err)
+	}
+	return o, err
 }

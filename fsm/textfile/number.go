@@ -45,6 +45,9 @@ func scaled(text string, decimals int) (string, error) {
 		return "", errors.New("is negative: no number in a book is")
 	}
 	parts := numeral.FindStringSubmatch(marks.Replace(text))
+	if parts == nil && decimals > 0 {
+		return "", errors.New("is not a number: write digits and a decimal point alone, such as 1234.5")
+	}
 	if parts == nil {
 		return "", errors.New("is not a whole number: write digits alone, such as 1234")
 	}

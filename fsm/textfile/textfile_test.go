@@ -118,3 +118,12 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// An error asks for a whole number only where no fraction is allowed.
+func TestErrorNamesTheFormOfANumber(t *testing.T) {
+	for decimals, want := range map[int]string{0: "not a whole number", 2: "decimal point"} {
+		if _, err := textfile.Number("n/a", decimals, 64); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%d decimals: %v", decimals, err)
+		}
+	}
+}

@@ -4,6 +4,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/goccy/go-yaml"
@@ -68,6 +71,9 @@ func (k *Key) Validate() error {
 	if (k.Keystore != "") != (k.Passphrase != "") {
 		errs = append(errs, errors.New("keystore and passphrase need each other: name both files"))
 	}
+	if slices.ContainsFunc([]string{k.File, k.Env, k.Keystore, k.Passphrase}, isKey) {
+		errs = append(errs, errors.New("must name a file or a variable, but its value looks like a key; use a new key, and put it into a file"))
+	}
 	external := k.Web3Signer != "" || k.Clef != ""
 	if external != (k.Account != "") {
 		errs = append(errs, errors.New("account and an external signer (web3signer or clef) need each other"))
@@ -82,6 +88,16 @@ func (k *Key) Validate() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// isKey reports whether the name of a file or a variable is a key itself. An error about a missing file would print it.
+func isKey(name string) bool {
+	raw, err := hex.DecodeString(strings.TrimPrefix(filepath.Base(name), "0x"))
+	if err != nil || len(raw) != 32 {
+		return false
+	}
+	_, err = os.Stat(name)
+	return err != nil
 }
 
 // masked returns a copy without access keys.
