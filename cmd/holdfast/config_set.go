@@ -26,7 +26,7 @@ func newConfigList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "KEY", "VALUE", "SOURCE")
 				for _, s := range resp.GetSettings() {
-					row(w, s.GetKey(), s.GetValue(), s.GetSource())
+					row(w, s.GetName(), s.GetValue(), s.GetSource())
 				}
 			})
 		},
@@ -75,7 +75,7 @@ func liveKey(key string) error {
 }
 
 func (a *app) changeSetting(ctx context.Context, key, value string) error {
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Key: key, Value: value})
+	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Name: key, Value: value})
 	if err != nil {
 		return err
 	}

@@ -373,7 +373,7 @@ func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
 	g := startGroup(t, options{replicas: 3, minVersion: 1})
 	c := g.client(nil)
 	change := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
-		return pb.NewAdminServiceClient(conn).ChangeSetting(ctx, &pb.ChangeSettingRequest{Key: "sessions.max_sessions", Value: "77"})
+		return pb.NewAdminServiceClient(conn).ChangeSetting(ctx, &pb.ChangeSettingRequest{Name: "sessions.max_sessions", Value: "77"})
 	}
 	if _, err := once(t, c, g.follower().rpc, change); wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "upgrade activate") {
 		t.Fatalf("below the version: %v", err)

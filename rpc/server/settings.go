@@ -69,7 +69,7 @@ func (a *admin) setting(s cursor.Setting) *pb.Setting {
 	if given {
 		source = "operator"
 	}
-	return &pb.Setting{Key: s.Key(), Value: SettingText(s, value), Source: source}
+	return &pb.Setting{Name: s.Key(), Value: SettingText(s, value), Source: source}
 }
 
 // GenesisSetting returns the value that the limits of a genesis have for a setting; ok is false if a genesis has none.
@@ -108,10 +108,10 @@ func settingValue(s cursor.Setting, text string) (value uint64, ok bool) {
 
 // changeIn checks a ChangeSetting call.
 func changeIn(req *pb.ChangeSettingRequest) (cursor.Configured, error) {
-	i := slices.Index(cursor.SettingKeys(), req.GetKey())
+	i := slices.Index(cursor.SettingKeys(), req.GetName())
 	if i < 0 {
 		return cursor.Configured{}, &wire.FieldError{
-			Field: "key", Problem: fmt.Sprintf("is %q; must be one of %s", req.GetKey(), strings.Join(cursor.SettingKeys(), ", ")),
+			Field: "name", Problem: fmt.Sprintf("is %q; must be one of %s", req.GetName(), strings.Join(cursor.SettingKeys(), ", ")),
 		}
 	}
 	s := cursor.Settings()[i]

@@ -2112,7 +2112,7 @@ func (x *SetLogLevelResponse) GetBefore() string {
 type Setting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "sessions.max_sessions".
-	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The value in force.
 	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	// Where the value is from: "operator" (ChangeSetting), "genesis", or "file" for each replica's own configuration.
@@ -2151,9 +2151,9 @@ func (*Setting) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *Setting) GetKey() string {
+func (x *Setting) GetName() string {
 	if x != nil {
-		return x.Key
+		return x.Name
 	}
 	return ""
 }
@@ -2258,8 +2258,8 @@ func (x *ListSettingsResponse) GetSettings() []*Setting {
 // ChangeSettingRequest names a setting and its value.
 type ChangeSettingRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A key of ListSettings.
-	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// One of ListSettings.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// A decimal number, a duration such as "1h30m", or a log level. Empty to take the operator's value back.
 	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2296,9 +2296,9 @@ func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
 }
 
-func (x *ChangeSettingRequest) GetKey() string {
+func (x *ChangeSettingRequest) GetName() string {
 	if x != nil {
-		return x.Key
+		return x.Name
 	}
 	return ""
 }
@@ -2658,16 +2658,16 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x12SetLogLevelRequest\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\"-\n" +
 	"\x13SetLogLevelResponse\x12\x16\n" +
-	"\x06before\x18\x01 \x01(\tR\x06before\"I\n" +
-	"\aSetting\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x06before\x18\x01 \x01(\tR\x06before\"K\n" +
+	"\aSetting\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\"\x15\n" +
 	"\x13ListSettingsRequest\"H\n" +
 	"\x14ListSettingsResponse\x120\n" +
-	"\bsettings\x18\x01 \x03(\v2\x14.holdfast.v1.SettingR\bsettings\">\n" +
-	"\x14ChangeSettingRequest\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\bsettings\x18\x01 \x03(\v2\x14.holdfast.v1.SettingR\bsettings\"@\n" +
+	"\x14ChangeSettingRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"q\n" +
 	"\x15ChangeSettingResponse\x12,\n" +
 	"\x06before\x18\x01 \x01(\v2\x14.holdfast.v1.SettingR\x06before\x12*\n" +
