@@ -50,7 +50,8 @@ func (s *Server) record(ctx context.Context, c caller, method string, req any) (
 	return resp.GetIndex(), forwardError(err)
 }
 
-// The call may have ended the leader's term, so conclude tries again for as long as an election takes.
+// The call may have ended the leader's term, so conclude tries again for as long as an election takes. A slow commit may take
+// longer, if the caller waits that long.
 const (
 	concludeLimit = 2 * time.Second
 	concludeAgain = 50 * time.Millisecond
@@ -61,19 +62,18 @@ func (s *Server) conclude(ctx context.Context, index uint64, ended error) {
 	if index == 0 || s.cfg.Machine.Status().MinVersion < fsm.Settings {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), concludeLimit)
+	began, limit := time.Now(), max(concludeLimit, homeward(ctx, s.cfg.CallTimeout))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
 	tick := time.NewTicker(concludeAgain)
 	defer tick.Stop()
 	req := &pb.RecordOutcomeRequest{Index: index, Outcome: outcomeOf(ended)}
-	for {
+	for ; ; <-tick.C {
 		err := s.recordOutcome(ctx, req)
 		if err == nil {
 			return
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if time.Since(began) >= concludeLimit {
 			s.log.InfoContext(ctx, "the outcome of a call is not in the audit trail", "index", index, "outcome", req.GetOutcome(), "error", err)
 			return
 		}
