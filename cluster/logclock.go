@@ -120,10 +120,11 @@ func (c *logClock) stamp() int64 {
 // look brings the log's time up to now and returns it. Every replica looks all the time, so that a new leader knows how
 // much time has passed since the newest entry. mu is held.
 func (c *logClock) look(now time.Time) int64 {
+	provisional := c.log.unixNs == 0 // without the log's time, the agreed time may be that of one clock
 	if applied := c.applied() * int64(time.Millisecond); applied > c.log.unixNs {
 		c.log = reading{unixNs: applied, at: now}
 	}
-	if c.agreed.unixNs == 0 || now.Sub(c.agreed.at) >= clockInterval {
+	if provisional || now.Sub(c.agreed.at) >= clockInterval {
 		c.compare(now)
 	}
 	if c.log.unixNs == 0 { // a log that begins, or one of which nothing is applied yet
@@ -146,7 +147,7 @@ func lean(last, elapsed, goal int64) int64 {
 
 // compare sets the agreed time to the median of the voters' clocks, unless L1's clock contradicts it. If the number of
 // clocks is even, the log's time is one more, and decides between the two halves. While less than a majority of the clocks
-// is known, as after a start, they do not count: the log's time counts on. mu is held.
+// is known, as after a start, or the voters are unknown, the clocks do not count: the log's time counts on. mu is held.
 func (c *logClock) compare(now time.Time) {
 	own, voters := c.wall().UnixNano(), c.voters()
 	clocks := []int64{own}
@@ -155,7 +156,7 @@ func (c *logClock) compare(now time.Time) {
 			clocks = append(clocks, r.on(now))
 		}
 	}
-	minority := len(clocks) <= len(voters)/2
+	minority := len(voters) == 0 || len(clocks) <= len(voters)/2
 	switch begun := c.log.unixNs != 0; {
 	case begun && minority:
 		clocks = []int64{c.log.on(now)}

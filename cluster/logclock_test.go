@@ -92,6 +92,28 @@ func TestAMinorityOfClocksMovesNoLog(t *testing.T) {
 	}
 }
 
+// A replica looks at its clock before it has applied anything, and before it knows the voters. That clock must not steer the
+// log's time afterwards.
+func TestAStartingReplicasClockMovesNoLog(t *testing.T) {
+	for _, voters := range [][]string{ids(3), nil} {
+		synctest.Test(t, func(t *testing.T) {
+			wrong, applied := &offClock{}, int64(0)
+			wrong.set(25 * time.Hour)
+			c := &logClock{
+				self: "a", wall: wrong.now, heard: map[string]reading{}, voters: func() []string { return voters }, applied: func() int64 { return applied },
+			}
+			c.status()
+			applied = time.Now().UnixMilli()
+			for range 10 {
+				if ahead := time.Until(time.UnixMilli(c.stamp())); ahead.Abs() > time.Millisecond {
+					t.Fatalf("voters %v: the log's time is ahead by %v", voters, ahead)
+				}
+				time.Sleep(clockInterval / 4)
+			}
+		})
+	}
+}
+
 // A history does not begin with the time of one clock.
 func TestAHistoryBeginsAtTheMajoritysTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
