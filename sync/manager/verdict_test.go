@@ -103,23 +103,29 @@ func TestVerdictsAreRecordedWhenTheyChange(t *testing.T) {
 	say(cursor.Verdict{Pair: cursor.LocalL1, Batch: 3, Finding: cursor.Consistent, Cause: cursor.CauseNone}, 1)
 }
 
-// A head that is behind for hours moves with each batch: the log says it once, and the record follows at each interval.
-func TestLagIsLoggedOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, m := newAlone(t)
-		var out bytes.Buffer
-		m.log, m.config.Interval = slog.New(slog.NewTextHandler(&out, nil)), time.Minute
-		for n := range uint64(600) {
-			m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: n, Finding: cursor.Lagging, Cause: cursor.CauseLag}}})
-			if _, err := m.verdictStep(t.Context()); err != nil {
-				t.Fatal(err)
+// A finding that lasts is logged once, and recorded at each interval. Lag is recorded and never logged.
+func TestALastingFindingIsLoggedOnce(t *testing.T) {
+	for _, c := range []struct {
+		finding cursor.Finding
+		cause   cursor.Cause
+		lines   int
+	}{{cursor.Unknown, cursor.CauseUnreachable, 1}, {cursor.Lagging, cursor.CauseLag, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			a, m := newAlone(t)
+			var out bytes.Buffer
+			m.log, m.config.Interval = slog.New(slog.NewTextHandler(&out, nil)), time.Minute
+			for n := range uint64(600) {
+				m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: n, Finding: c.finding, Cause: c.cause}}})
+				if _, err := m.verdictStep(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
 			}
-			time.Sleep(time.Second)
-		}
-		if lines := strings.Count(out.String(), "\n"); lines != 1 || a.events < 8 || a.events > 10 {
-			t.Errorf("ten minutes of lag are %d lines and %d records:\n%s", lines, a.events, &out)
-		}
-	})
+			if lines := strings.Count(out.String(), "\n"); lines != c.lines || a.events < 8 || a.events > 10 {
+				t.Errorf("ten minutes of %v are %d lines and %d records:\n%s", c.finding, lines, a.events, &out)
+			}
+		})
+	}
 }
 
 // Invariant 1: among replicas the majority is right. A minority's root is a verdict and does not stop anchoring:
