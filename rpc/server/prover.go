@@ -19,7 +19,7 @@ import (
 // The leader keeps the queue. Every replica keeps the same inputs. They are too large to pass on, so each replica
 // serves its own.
 
-// Prover hands out batches to be proved and takes proofs; *manager.Manager implements it. On a replica that does
+// Prover hands out batches to be proved and takes proofs; *manager.Prover implements it. On a replica that does
 // not lead, every method but ProofInput returns a *cluster.NotLeaderError.
 type Prover interface {
 	LeaseProof(prover string, worker queue.Worker, resume uint64) (queue.Assignment, error)

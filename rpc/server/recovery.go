@@ -16,7 +16,7 @@ import (
 // Every replica holds the whole state, so each answers for itself, and no call here is
 // forwarded.
 
-// Recovery makes and lists checkpoints; *manager.Manager implements it.
+// Recovery makes and lists checkpoints; *manager.Keeper implements it.
 type Recovery interface {
 	CreateCheckpoint(ctx context.Context, progress func(done int64)) (*recovery.Manifest, recovery.Transfer, error)
 	Checkpoints(ctx context.Context) ([]recovery.Listed, error)

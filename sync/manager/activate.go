@@ -36,10 +36,10 @@ func (m *Manager) MayActivate(ctx context.Context, version uint32) error {
 		return fmt.Errorf("%w: the contract has no verifier of version %d: schedule it first (`holdfast contract program schedule`)", ErrProgramNotReady, version)
 	case from.UnixMilli() > now.Block.TimeMs:
 		return fmt.Errorf("%w: the contract verifies version %d from %s on", ErrProgramNotReady, version, from.Format(time.RFC3339))
-	case m.prover == nil:
+	case m.Prover == nil:
 		return nil
 	}
-	if err := m.prover.config.Check(scheduled); err != nil {
+	if err := m.Prover.proofs.Check(scheduled); err != nil {
 		return fmt.Errorf("%w: %w", ErrProgramNotReady, err)
 	}
 	return nil

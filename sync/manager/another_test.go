@@ -39,7 +39,7 @@ func TestAnotherChainHaltsUntilItIsBack(t *testing.T) {
 			t.Errorf("%+v", h)
 		}
 	}
-	r.eventually("the leader's own word", func() bool { return r.leader().manager.AnotherChain() })
+	r.eventually("the leader's own word", func() bool { return r.leader().manager.Anchorer.AnotherChain() })
 	mend()
 	r.eventually("anchoring goes on", func() bool { return !r.leader().machine.Cursor().Halted(command.ScopeAnchoring) })
 	r.committed(100)

@@ -36,12 +36,12 @@ var errUnwanted = errors.New("manager: the batch needs no execution any more")
 
 // askExecution asks one replica after the other and returns the first statement. slow is how often in a row none of them
 // was fast enough.
-func (m *Manager) askExecution(ctx context.Context, n uint64, sealed [32]byte, slow int) (cluster.Execution, error) {
-	limit := min(maxExecution, patiences*m.patience()<<min(slow, 16))
+func (x *dispatcher) askExecution(ctx context.Context, n uint64, sealed [32]byte, slow int) (cluster.Execution, error) {
+	limit := min(maxExecution, patiences*x.patience()<<min(slow, 16))
 	var asked []string
 	var errs []error
 	for {
-		nodes, err := m.executorsOf(n, sealed)
+		nodes, err := x.executorsOf(n, sealed)
 		if err != nil {
 			return cluster.Execution{}, err
 		}
@@ -51,56 +51,56 @@ func (m *Manager) askExecution(ctx context.Context, n uint64, sealed [32]byte, s
 		}
 		node := nodes[next]
 		asked = append(asked, node)
-		execution, err := m.executeOn(ctx, node, n, sealed, limit)
+		execution, err := x.executeOn(ctx, node, n, sealed, limit)
 		if err == nil {
-			m.late.Delete(node)
+			x.late.Delete(node)
 			return execution, nil
 		}
 		if ctx.Err() != nil {
 			return cluster.Execution{}, context.Cause(ctx)
 		}
 		if errors.Is(err, errEnded) {
-			m.late.Store(node, time.Now())
+			x.late.Store(node, time.Now())
 		}
-		m.log.InfoContext(ctx, "replica did not execute", slog.Uint64("batch", n), slog.String("replica", node), slog.Any("error", err))
+		x.log.InfoContext(ctx, "replica did not execute", slog.Uint64("batch", n), slog.String("replica", node), slog.Any("error", err))
 		errs = append(errs, fmt.Errorf("%s: %w", node, err))
 	}
 }
 
 // executorsOf returns the replicas that may execute a batch now, in the order in which they are asked.
-func (m *Manager) executorsOf(n uint64, sealed [32]byte) ([]string, error) {
-	cur := m.parts.Machine.Cursor()
+func (x *dispatcher) executorsOf(n uint64, sealed [32]byte) ([]string, error) {
+	cur := x.parts.Machine.Cursor()
 	if record, ok := cur.Batch(n); !ok || record.HeaderHash != sealed || record.Execution != nil {
 		return nil, errUnwanted
 	}
-	return executors(m.config.NodeID, m.parts.Cluster.Reachable(), cur, n, func(id string) bool {
-		since, ok := m.late.Load(id)
+	return executors(x.config.NodeID, x.parts.Cluster.Reachable(), cur, n, func(id string) bool {
+		since, ok := x.late.Load(id)
 		return ok && time.Since(since.(time.Time)) < avoidance
 	}), nil
 }
 
-func (m *Manager) patience() time.Duration {
-	return cmp.Or(m.config.ExecutionPatience, executionPatience)
+func (x *dispatcher) patience() time.Duration {
+	return cmp.Or(x.config.ExecutionPatience, executionPatience)
 }
 
 // executeOn has one replica execute a batch. The execution ends at the limit, or when it has become pointless.
-func (m *Manager) executeOn(ctx context.Context, node string, n uint64, sealed [32]byte, limit time.Duration) (cluster.Execution, error) {
+func (x *dispatcher) executeOn(ctx context.Context, node string, n uint64, sealed [32]byte, limit time.Duration) (cluster.Execution, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer cancel()
 	watch.Go(func() {
 		for ctx.Err() == nil {
-			pause(ctx, m.patience(), nil)
-			if nodes, err := m.executorsOf(n, sealed); err != nil || !slices.Contains(nodes, node) {
+			pause(ctx, x.patience(), nil)
+			if nodes, err := x.executorsOf(n, sealed); err != nil || !slices.Contains(nodes, node) {
 				cancel() // the batch needs no execution any more, or the replica is gone
 			}
 		}
 	})
-	execute := m.Execute
-	if node != m.config.NodeID {
+	execute := x.own.Execute
+	if node != x.config.NodeID {
 		execute = func(ctx context.Context, n uint64, sealed [32]byte) (cluster.Execution, error) {
-			return m.parts.Cluster.Execute(ctx, node, n, sealed)
+			return x.parts.Cluster.Execute(ctx, node, n, sealed)
 		}
 	}
 	execution, err := execute(ctx, n, sealed)

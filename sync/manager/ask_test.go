@@ -32,14 +32,14 @@ func (o *others) Execute(ctx context.Context, node string, n uint64, sealed [32]
 	return cluster.Execution{Node: node, Batch: n, Sealed: sealed}, o.answers[node](ctx)
 }
 
-func newOthers(t *testing.T, answers map[string]func(ctx context.Context) error) (*others, *Manager) {
+func newOthers(t *testing.T, answers map[string]func(ctx context.Context) error) (*others, *dispatcher) {
 	t.Helper()
 	a, m := newAlone(t)
 	a.sealedTo(1)
 	o := &others{alone: a, began: time.Now(), answers: answers}
 	m.parts.Cluster, m.parts.Machine = o, o
 	m.config.NodeID, m.config.ExecutorPaused = "self", true
-	return o, m
+	return o, newDispatcher(m.Executions, &m.late)
 }
 
 func silence(ctx context.Context) error {

@@ -162,7 +162,7 @@ func (a *attempts) failing(cur *cursor.Cursor) (worst attempt) {
 
 // Failing returns the batch whose execution has failed on this replica most often in a row, and how often; zero if
 // none of the waiting batches has failed here.
-func (m *Manager) Failing() (batch uint64, failures int) {
-	worst := m.attempts.failing(m.parts.Machine.Cursor())
+func (e *Executions) Failing() (batch uint64, failures int) {
+	worst := e.attempts.failing(e.parts.Machine.Cursor())
 	return worst.Batch, worst.Failures
 }

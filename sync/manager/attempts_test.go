@@ -83,14 +83,14 @@ func TestAReplicaRemembersTheExecutionThatEndedIt(t *testing.T) {
 	}
 	o, m := newAlone(t)
 	o.sealedTo(1)
-	m.attempts = openAttempts(path, log)
-	if n, failures := m.Failing(); n != 1 || failures != 3 {
+	m.Executions.attempts = openAttempts(path, log)
+	if n, failures := m.Executions.Failing(); n != 1 || failures != 3 {
 		t.Errorf("batch %d failed %d times", n, failures)
 	}
 	if err := o.cursor.Apply(cursor.Executed{Batch: 1, Sealed: [32]byte{1}, Root: [32]byte{1}, HeaderHash: [32]byte{1}, Node: "b"}, cursor.Context{}); err != nil {
 		t.Fatal(err)
 	}
-	if n, failures := m.Failing(); n != 0 || failures != 0 {
+	if n, failures := m.Executions.Failing(); n != 0 || failures != 0 {
 		t.Errorf("batch %d, which is executed, failed %d times", n, failures)
 	}
 }

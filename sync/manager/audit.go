@@ -28,18 +28,18 @@ type Audits struct {
 }
 
 // Audits returns the results of this replica's audits since it started.
-func (m *Manager) Audits() Audits {
+func (c *Checker) Audits() Audits {
 	return Audits{
-		Agreed: m.audits.agreed.Load(), Disagreed: m.audits.disagreed.Load(), Unread: m.audits.unread.Load(),
-		Standing: m.audits.standing.Load(),
+		Agreed: c.audits.agreed.Load(), Disagreed: c.audits.disagreed.Load(), Unread: c.audits.unread.Load(),
+		Standing: c.audits.standing.Load(),
 	}
 }
 
 // audit compares the leader's record of L1 with this replica's endpoints and tells the others.
-func (m *Manager) audit(ctx context.Context, auditor *consistency.Auditor, report consistency.Report) {
-	if m.parts.Cluster.IsLeader() {
-		m.audits.standing.Store(nil)
-		m.parts.Cluster.SetAudit(nil)
+func (c *Checker) audit(ctx context.Context, auditor *consistency.Auditor, report consistency.Report) {
+	if c.parts.Cluster.IsLeader() {
+		c.audits.standing.Store(nil)
+		c.parts.Cluster.SetAudit(nil)
 		return
 	}
 	found, err := auditor.Audit(ctx, report)
@@ -47,22 +47,22 @@ func (m *Manager) audit(ctx context.Context, auditor *consistency.Auditor, repor
 	case ctx.Err() != nil:
 		return
 	case err != nil: // a replica that cannot read L1 makes no statement
-		m.audits.unread.Add(1)
-		m.audits.standing.Store(nil)
-		m.parts.Cluster.SetAudit(nil)
+		c.audits.unread.Add(1)
+		c.audits.standing.Store(nil)
+		c.parts.Cluster.SetAudit(nil)
 		return
 	case found == nil:
-		m.audits.agreed.Add(1)
-		m.audits.standing.Store(nil)
-		m.parts.Cluster.SetAudit(&cluster.Audit{Agrees: true})
+		c.audits.agreed.Add(1)
+		c.audits.standing.Store(nil)
+		c.parts.Cluster.SetAudit(&cluster.Audit{Agrees: true})
 		return
 	}
-	m.audits.disagreed.Add(1)
-	if before := m.audits.standing.Swap(found); before == nil || before.What != found.What {
-		m.log.ErrorContext(ctx, "this replica's L1 contradicts what the leader recorded", slog.String("record", string(found.What)),
+	c.audits.disagreed.Add(1)
+	if before := c.audits.standing.Swap(found); before == nil || before.What != found.What {
+		c.log.ErrorContext(ctx, "this replica's L1 contradicts what the leader recorded", slog.String("record", string(found.What)),
 			slog.Uint64("batch", found.Batch), slog.Uint64("block", found.Block), slog.String("detail", found.Detail))
 	}
-	m.parts.Cluster.SetAudit(&cluster.Audit{What: string(found.What), Batch: found.Batch, Block: found.Block, Detail: found.Detail})
+	c.parts.Cluster.SetAudit(&cluster.Audit{What: string(found.What), Batch: found.Batch, Block: found.Block, Detail: found.Detail})
 }
 
 // auditVerdict sums up the other replicas' audits of this leader's record; false if there are none.

@@ -93,7 +93,7 @@ func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 		// A block comes when all have audited the one before, so that nothing of the lie becomes final before it is found.
 		least := uint64(math.MaxUint64)
 		for _, x := range r.replicas {
-			if a := x.manager.Audits(); x != l {
+			if a := x.manager.Checker.Audits(); x != l {
 				least = min(least, a.Agreed+a.Disagreed+a.Unread)
 			}
 		}
@@ -106,7 +106,7 @@ func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 	})
 	disagree := 0
 	for _, x := range r.replicas {
-		if a := x.manager.Audits(); a.Standing != nil && a.Disagreed > 0 {
+		if a := x.manager.Checker.Audits(); a.Standing != nil && a.Disagreed > 0 {
 			disagree++
 		}
 	}

@@ -190,16 +190,16 @@ func (p *people) prove(x *replica) {
 	if !p.c.proofs {
 		return
 	}
-	a, err := x.manager.LeaseProof("honest", queue.Worker{1}, 0)
+	a, err := x.manager.Prover.LeaseProof("honest", queue.Worker{1}, 0)
 	if err != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(p.c.t.Context(), 20*poll)
 	defer cancel()
 	if input, ok := p.c.input(a); ok {
-		_, _, _ = x.manager.SubmitProof(ctx, a.ID, p.c.provesBy(a, input)) // it may end with the lease
+		_, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, p.c.provesBy(a, input)) // it may end with the lease
 	} else {
-		_ = x.manager.ReleaseProofLease(a.ID)
+		_ = x.manager.Prover.ReleaseProofLease(a.ID)
 	}
 }
 

@@ -22,33 +22,33 @@ import (
 const feeHistory = 150
 
 // worthIt says whether a commit goes out at the prices of the next block.
-func (m *Manager) worthIt(ctx context.Context, cur *cursor.Cursor, headers []batch.Header, cargo da.Cargo) (bool, error) {
-	estimate, err := m.l1.commits.EstimateCommit(cur.Epoch().Counter, headers, cargo)
+func (a *Anchorer) worthIt(ctx context.Context, cur *cursor.Cursor, headers []batch.Header, cargo da.Cargo) (bool, error) {
+	estimate, err := a.commits.EstimateCommit(cur.Epoch().Counter, headers, cargo)
 	if err != nil {
 		return false, err
 	}
-	if estimate.BlobGas == 0 || m.l1.config.Wait == (cost.Limits{}) {
+	if estimate.BlobGas == 0 || a.l1.config.Wait == (cost.Limits{}) {
 		return true, nil
 	}
-	fees, err := m.l1.config.Client.Fees(ctx, feeHistory)
+	fees, err := a.l1.config.Client.Fees(ctx, feeHistory)
 	if err != nil { // a wait only saves fees, so an unknown price must not hold up anchoring
-		m.log.WarnContext(ctx, "a commit does not wait for cheaper blobs: their price is not known", slog.Any("error", err))
+		a.log.WarnContext(ctx, "a commit does not wait for cheaper blobs: their price is not known", slog.Any("error", err))
 		return true, nil
 	}
 	lag := cost.Lag{Batches: cur.Heads().Sealed - headers[0].Number + 1}
 	if oldest, ok := cur.Batch(headers[0].Number); ok {
-		lag.AgeMs = max(0, m.parts.Cluster.TimeMs()-oldest.SealedMs)
+		lag.AgeMs = max(0, a.parts.Cluster.TimeMs()-oldest.SealedMs)
 	}
 	next := fees.Next()
-	decision := cost.Decide(estimate, next, fees.Blob, lag, m.l1.config.Wait)
-	m.l1.costs.waits(!decision.Send)
+	decision := cost.Decide(estimate, next, fees.Blob, lag, a.l1.config.Wait)
+	a.costs.waits(!decision.Send)
 	if !decision.Send {
-		m.l1.waiting = time.Now().Add(m.l1.config.PollInterval)
-		m.log.DebugContext(ctx, "a commit waits for cheaper blobs", slog.Uint64("first_batch", headers[0].Number),
+		a.waiting = time.Now().Add(a.l1.config.PollInterval)
+		a.log.DebugContext(ctx, "a commit waits for cheaper blobs", slog.Uint64("first_batch", headers[0].Number),
 			slog.String("blob_fee_wei", next.BlobFee.String()), slog.String("accepted_wei", decision.Accept.String()))
 		return false, nil
 	}
-	m.log.DebugContext(ctx, "commit estimated", slog.Uint64("first_batch", headers[0].Number), slog.Int("batches", len(headers)),
+	a.log.DebugContext(ctx, "commit estimated", slog.Uint64("first_batch", headers[0].Number), slog.Int("batches", len(headers)),
 		slog.Uint64("gas", estimate.Gas), slog.Uint64("blob_gas", estimate.BlobGas), slog.String("wei", estimate.Wei(next).String()))
 	return true, nil
 }
@@ -118,40 +118,40 @@ func (c *costs) add(a cursor.Anchor, estimate cost.Estimate, receipt layer1.Rece
 
 // measure compares the estimates of anchors that landed with their receipts. It leaves out an anchor whose receipt no
 // endpoint has.
-func (m *Manager) measure(ctx context.Context) error {
-	for _, a := range m.l1.costs.begin(m.parts.Machine.Cursor().InFlight()) {
+func (a *Anchorer) measure(ctx context.Context) error {
+	for _, landed := range a.costs.begin(a.parts.Machine.Cursor().InFlight()) {
 		var raw []byte
-		for _, at := range a.Attempts {
-			if at.TxHash == a.TxHash {
+		for _, at := range landed.Attempts {
+			if at.TxHash == landed.TxHash {
 				raw = at.RawTx
 			}
 		}
-		estimate, err := layer1.EstimateAnchor(a.Kind, a.First, int(a.Last-a.First+1), raw)
+		estimate, err := layer1.EstimateAnchor(landed.Kind, landed.First, int(landed.Last-landed.First+1), raw)
 		if err != nil {
 			return err
 		}
-		receipt, err := m.l1.config.Client.Receipt(ctx, a.TxHash)
+		receipt, err := a.l1.config.Client.Receipt(ctx, landed.TxHash)
 		if errors.Is(err, layer1.ErrNotFound) {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("measure the estimate of transaction %x: %w", a.TxHash, err)
+			return fmt.Errorf("measure the estimate of transaction %x: %w", landed.TxHash, err)
 		}
-		m.l1.costs.add(a, estimate, receipt)
+		a.costs.add(landed, estimate, receipt)
 	}
 	return nil
 }
 
 // Costs returns estimates and receipts by kind of anchor; nil without an L1.
-func (m *Manager) Costs() []Cost {
-	if m.l1 == nil {
+func (a *Anchorer) Costs() []Cost {
+	if a == nil {
 		return nil
 	}
-	c := &m.l1.costs
+	c := &a.costs
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := c.sums
 	out[0].Kind, out[1].Kind = cursor.Commit, cursor.Verify
-	out[0].WaitingForBlobs = out[0].WaitingForBlobs && m.leading.Load() != nil // a replica that does not lead waits for nothing
+	out[0].WaitingForBlobs = out[0].WaitingForBlobs && a.leading.Load() != nil // a replica that does not lead waits for nothing
 	return out[:]
 }

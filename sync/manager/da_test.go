@@ -62,7 +62,7 @@ func TestUnreadableBlobsDoNotCountAsCommitted(t *testing.T) {
 	r.eventually("a commit in a block", func() bool {
 		for _, a := range r.leader().machine.Cursor().InFlight() {
 			if a.Kind == cursor.Commit && a.Status == cursor.StatusIncluded {
-				return r.leader().manager.Alarms() > 0
+				return r.leader().manager.Anchorer.Alarms() > 0
 			}
 		}
 		return false
@@ -124,7 +124,7 @@ func TestCensusArchivesAgain(t *testing.T) {
 		_, err := os.Stat(objects[0])
 		return err == nil
 	})
-	r.eventually("nothing stands alone", func() bool { return r.leader().manager.Alone() == 0 })
+	r.eventually("nothing stands alone", func() bool { return r.leader().manager.Census.Alone() == 0 })
 }
 
 // A store that cannot be written to leaves what it lost in one place, and that is counted.
@@ -135,7 +135,7 @@ func TestCensusCountsWhatStandsAlone(t *testing.T) {
 	r.drain()
 	r.alt.forget()
 	committed := int(r.leader().machine.Cursor().Heads().Committed)
-	r.eventually("found in one place", func() bool { return r.leader().manager.Alone() >= committed })
+	r.eventually("found in one place", func() bool { return r.leader().manager.Census.Alone() >= committed })
 }
 
 // An operator's orders about anchors are audited, and what is refused says why and what to do.
@@ -157,12 +157,12 @@ func TestOrdersAboutAnchors(t *testing.T) {
 		return false
 	})
 	leader := r.leader()
-	r.check(leader.manager.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "stuck"))
-	r.check(leader.manager.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "wrong"))
+	r.check(leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "stuck"))
+	r.check(leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "wrong"))
 	for what, err := range map[string]error{
-		"cancelled": leader.manager.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "again"),
-		"never":     leader.manager.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "after the cancellation"),
-		"in flight": leader.manager.RetryAnchor(t.Context(), cursor.Commit, 1<<20, "unknown"),
+		"cancelled": leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "again"),
+		"never":     leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "after the cancellation"),
+		"in flight": leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, 1<<20, "unknown"),
 	} {
 		var refused *manager.OrderRefusedError
 		if !errors.As(err, &refused) || refused.Exit == "" || !strings.Contains(err.Error(), what) {
@@ -173,7 +173,7 @@ func TestOrdersAboutAnchors(t *testing.T) {
 		if x == leader {
 			continue
 		}
-		if err := x.manager.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "follower"); !errors.Is(err, manager.ErrNotAnchoring) {
+		if err := x.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "follower"); !errors.Is(err, manager.ErrNotAnchoring) {
 			t.Errorf("%s does not lead: %v", x.id, err)
 		}
 	}

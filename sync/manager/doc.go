@@ -2,12 +2,14 @@
 // the checker, which every replica runs.
 //
 //	m, err := manager.New(config, manager.Parts{Machine: machine, Cluster: node, Executor: executor, DA: providers, Logger: logger})
-//	node.ServeExecutions(m.Execute)      // other replicas may ask this one to execute a batch
-//	node.RunDuties(m.Duties, time.Minute) // whenever this node leads
-//	go m.Watch(ctx)                      // compares the layers, leader or not
+//	node.ServeExecutions(m.Executions.Execute) // other replicas may ask this one to execute a batch
+//	node.RunDuties(m.Duties, time.Minute)      // whenever this node leads
+//	go m.Watch(ctx)                            // compares the layers, leader or not
 //	heads, err := m.Synchronize(ctx, manager.HeadExecuted, progress)
 //
 // The package's example runs this on one replica without an L1.
+//
+// The Manager wires parts that have state of their own: [Checker], [Executions], [Anchorer], [Prover], [Census] and [Keeper].
 //
 // # Duties of the caller
 //
@@ -40,7 +42,7 @@
 // cheaper blobs up to a limit of lag (sync/layer1/cost). Before it counts as committed, the payloads that L1 names are fetched from
 // the primary and decoded; that is Published once more, with L1's reference.
 //
-// The anchor duty also does an operator's orders about an anchor ([Manager.RetryAnchor], [Manager.CancelAnchor]), between two steps,
+// The anchor duty also does an operator's orders about an anchor ([Anchorer.RetryAnchor], [Anchorer.CancelAnchor]), between two steps,
 // after they are in the audit trail.
 //
 // # Where a leader may die
@@ -50,12 +52,12 @@
 // dies between an intent and its send leaves a signed transaction, which the next leader sends at the same nonce. A leader that
 // dies after the send leaves a transaction that the next leader finds by its hash.
 //
-// Duties commit each step through one function of the Manager, which has a named place before and behind it ([Failpoint]). A test
+// Duties commit each step through one function, which has a named place before and behind it ([Failpoint]). A test
 // ends the leadership at every one of them.
 //
 // # Executions
 //
-// Any replica executes ([Manager.Execute]). The leader asks the others in turn by the batch's number, and itself last. It ends an
+// Any replica executes ([Executions.Execute]). The leader asks the others in turn by the batch's number, and itself last. It ends an
 // execution when it no longer reaches the replica, or at a time limit, and asks the next replica. If none was fast enough, it
 // begins again with twice the limit. A replica that stated another result of a batch that is not final is asked last.
 //
@@ -65,7 +67,7 @@
 // # Proofs
 //
 // Where finality needs proofs ([Config].Proofs), external provers lease committed batches without a proof, the oldest first
-// (package queue; [Manager.LeaseProof]). The leader verifies a proof against the journal that it makes of the header, as the
+// (package queue; [Prover.LeaseProof]). The leader verifies a proof against the journal that it makes of the header, as the
 // contract does, and only then records it as Proved. Replicas believe the record, so the next leader needs no prover for it. It
 // verifies once more each proof that it sends to L1, after it has compared the contract's schedule of programs with its
 // configuration. The next proof replaces a recorded one that does not hold.

@@ -46,11 +46,15 @@ type duty struct {
 	end   func() // if set, waits for the work that steps left running
 }
 
-// board keeps the last status of every duty, also after leadership has ended.
+// board runs duties, and keeps the last status of each, also after leadership has ended.
 type board struct {
+	log *slog.Logger
+
 	mu       sync.Mutex // guards statuses; nothing is called while it is held
 	statuses map[string]DutyStatus
 }
+
+func newBoard(log *slog.Logger) *board { return &board{log: log, statuses: map[string]DutyStatus{}} }
 
 func (b *board) update(name string, edit func(*DutyStatus)) {
 	b.mu.Lock()
@@ -68,11 +72,11 @@ func (b *board) all() []DutyStatus {
 }
 
 // run loops until the context ends.
-func (m *Manager) run(ctx context.Context, d duty) {
-	pprof.Do(ctx, pprof.Labels(profiled, d.name), func(ctx context.Context) { m.loop(ctx, d) })
+func (b *board) run(ctx context.Context, d duty) {
+	pprof.Do(ctx, pprof.Labels(profiled, d.name), func(ctx context.Context) { b.loop(ctx, d) })
 }
 
-func (m *Manager) loop(ctx context.Context, d duty) {
+func (b *board) loop(ctx context.Context, d duty) {
 	if d.end != nil {
 		defer d.end()
 	}
@@ -80,18 +84,18 @@ func (m *Manager) loop(ctx context.Context, d duty) {
 	first := min(firstDelay, limit)
 	delay := first
 	for ctx.Err() == nil {
-		m.board.update(d.name, func(s *DutyStatus) { s.Step = time.Now() })
+		b.update(d.name, func(s *DutyStatus) { s.Step = time.Now() })
 		progress, err := d.step(ctx)
-		m.board.update(d.name, func(s *DutyStatus) { s.Step = time.Time{} })
+		b.update(d.name, func(s *DutyStatus) { s.Step = time.Time{} })
 		if ctx.Err() != nil {
 			return
 		}
 		wait := d.idle
 		if err != nil {
-			m.failed(ctx, d.name, err)
+			b.failed(ctx, d.name, err)
 			wait, delay = delay, min(2*delay, limit)
 		} else {
-			m.succeeded(ctx, d.name, progress)
+			b.succeeded(ctx, d.name, progress)
 			delay = first
 			if progress {
 				continue
@@ -101,21 +105,21 @@ func (m *Manager) loop(ctx context.Context, d duty) {
 	}
 }
 
-func (m *Manager) failed(ctx context.Context, name string, err error) {
+func (b *board) failed(ctx context.Context, name string, err error) {
 	var before error
-	m.board.update(name, func(s *DutyStatus) {
+	b.update(name, func(s *DutyStatus) {
 		before = s.Err
 		s.Failures++
 		s.Err = err
 	})
 	if before == nil || before.Error() != err.Error() {
-		m.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))
+		b.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))
 	}
 }
 
-func (m *Manager) succeeded(ctx context.Context, name string, progress bool) {
+func (b *board) succeeded(ctx context.Context, name string, progress bool) {
 	var before error
-	m.board.update(name, func(s *DutyStatus) {
+	b.update(name, func(s *DutyStatus) {
 		before = s.Err
 		s.Failures, s.Err = 0, nil
 		if progress {
@@ -123,7 +127,7 @@ func (m *Manager) succeeded(ctx context.Context, name string, progress bool) {
 		}
 	})
 	if before != nil {
-		m.log.InfoContext(ctx, "duty goes on", slog.String("duty", name))
+		b.log.InfoContext(ctx, "duty goes on", slog.String("duty", name))
 	}
 }
 

@@ -21,12 +21,12 @@ func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.limit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				m := &Manager{log: slog.New(slog.DiscardHandler), board: board{statuses: map[string]DutyStatus{}}}
+				b := newBoard(slog.New(slog.DiscardHandler))
 				ctx, cancel := context.WithCancel(t.Context())
 				began, last := time.Now(), time.Now()
 				returned := began.Add(time.Hour)
 				calls := 0
-				m.run(ctx, duty{name: "follow", idle: poll, limit: c.limit, step: func(context.Context) (bool, error) {
+				b.run(ctx, duty{name: "follow", idle: poll, limit: c.limit, step: func(context.Context) (bool, error) {
 					calls++
 					if calls > 1 && !time.Now().After(last) {
 						t.Fatal("a failing step ran again without a pause")

@@ -21,8 +21,8 @@ func (e errands) run(ctx context.Context) bool {
 // entrust has a duty run do, and returns when that is done. After ErrNotLeading do was not and will not be run; after any other
 // error it may still be running. The duty reports progress as functions on told, if that is not nil, and entrust calls them: the
 // duty must not, because the caller may be gone by then.
-func (m *Manager) entrust(ctx context.Context, to errands, told <-chan func(), do func(ctx context.Context)) error {
-	leading := m.leading.Load()
+func (r *replica) entrust(ctx context.Context, to errands, told <-chan func(), do func(ctx context.Context)) error {
+	leading := r.leading.Load()
 	if leading == nil {
 		return ErrNotLeading
 	}

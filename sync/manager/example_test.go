@@ -50,7 +50,7 @@ func Example() {
 		Seal: manager.SealPolicy{MaxTransitions: 100, MaxBytes: 1 << 20, MaxAge: 50 * time.Millisecond},
 	}, manager.Parts{Machine: machine, Cluster: node, Executor: executor, DA: archive, Logger: logger})
 	check(err)
-	node.ServeExecutions(m.Execute)
+	node.ServeExecutions(m.Executions.Execute)
 	node.RunDuties(m.Duties, patience) // whenever this node leads
 
 	for !node.IsLeader() {

@@ -87,8 +87,8 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 				blocked, ok := errors.AsType[*manager.BlockedError](err)
 				return ok && len(blocked.Halts) > 0
 			})
-			before := r.leader().manager.Checks()
-			r.eventually("some checks later", func() bool { return r.leader().manager.Checks() > before+5 })
+			before := r.leader().manager.Checker.Checks()
+			r.eventually("some checks later", func() bool { return r.leader().manager.Checker.Checks() > before+5 })
 			most := 2 * int(r.leader().node.Term()) // two per leadership, of which a slow machine has more than one
 			executor.mu.Lock()
 			for n, times := range executor.batches {

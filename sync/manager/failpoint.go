@@ -33,16 +33,16 @@ func (f Failpoint) at(ctx context.Context, place string) error {
 }
 
 // anchorSteps calls the failpoint at those steps of anchors of one kind that have no command beside them.
-func (m *Manager) anchorSteps(kind cursor.Kind) layer1.Failpoint {
-	if m.parts.Failpoint == nil {
+func (r *replica) anchorSteps(kind cursor.Kind) layer1.Failpoint {
+	if r.parts.Failpoint == nil {
 		return nil
 	}
 	return func(s layer1.Step) error {
-		ctx := m.leading.Load()
+		ctx := r.leading.Load()
 		switch s {
 		case layer1.StepChosen, layer1.StepFenced, layer1.StepSent:
 			if ctx != nil {
-				return m.parts.Failpoint(*ctx, kind.String()+"/"+string(s))
+				return r.parts.Failpoint(*ctx, kind.String()+"/"+string(s))
 			}
 		default: // the command beside it has its own places
 		}

@@ -306,7 +306,7 @@ func walkProofs(t *testing.T) {
 		w.dieAt(p, func() {
 			x, a := w.lease("mortal", byte(10+i))
 			proof := w.proves(a)
-			go func() { _, _, _ = x.manager.SubmitProof(ctx, a.ID, proof) }() // dies with its leader
+			go func() { _, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, proof) }() // dies with its leader
 		})
 		cancel()
 	}
@@ -452,7 +452,7 @@ func (w *walk) cancelAt(place string) {
 	var ordering sync.WaitGroup
 	w.dieAt(place, func() {
 		leader := w.leader().manager
-		ordering.Go(func() { _ = leader.CancelAnchor(ctx, cursor.Commit, nonce, "walk") }) // dies with its leader
+		ordering.Go(func() { _ = leader.Anchorer.CancelAnchor(ctx, cursor.Commit, nonce, "walk") }) // dies with its leader
 	})
 	cancel()
 	ordering.Wait()

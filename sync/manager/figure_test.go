@@ -49,7 +49,7 @@ func TestFigureOfVerification(t *testing.T) {
 // checks of all replicas.
 func (r *rig) checks() (n uint64) {
 	for _, x := range r.replicas {
-		n += x.manager.Checks()
+		n += x.manager.Checker.Checks()
 	}
 	return n
 }

@@ -45,12 +45,12 @@ type funds struct {
 }
 
 // watchFunds looks at the accounts' balances until ctx ends.
-func (m *Manager) watchFunds(ctx context.Context) {
+func (a *Anchorer) watchFunds(ctx context.Context) {
 	ticker := time.NewTicker(fundsInterval)
 	defer ticker.Stop()
 	for {
-		if err := m.lookAtFunds(ctx); err != nil && ctx.Err() == nil {
-			m.log.DebugContext(ctx, "the L1 accounts' balances cannot be read", slog.Any("error", err))
+		if err := a.lookAtFunds(ctx); err != nil && ctx.Err() == nil {
+			a.log.DebugContext(ctx, "the L1 accounts' balances cannot be read", slog.Any("error", err))
 		}
 		select {
 		case <-ctx.Done():
@@ -60,47 +60,47 @@ func (m *Manager) watchFunds(ctx context.Context) {
 	}
 }
 
-func (m *Manager) lookAtFunds(ctx context.Context) error {
-	for i, signer := range []layer1.Signer{m.l1.config.Submitter, m.l1.config.Prover} {
-		balance, err := m.l1.config.Client.Balance(ctx, signer.Address(), layer1.Latest)
+func (a *Anchorer) lookAtFunds(ctx context.Context) error {
+	for i, signer := range []layer1.Signer{a.l1.config.Submitter, a.l1.config.Prover} {
+		balance, err := a.l1.config.Client.Balance(ctx, signer.Address(), layer1.Latest)
 		if err != nil {
 			return err
 		}
-		m.l1.funds.mu.Lock()
-		m.l1.funds.purses[i].Note(balance, time.Now().UnixMilli())
-		m.l1.funds.mu.Unlock()
+		a.funds.mu.Lock()
+		a.funds.purses[i].Note(balance, time.Now().UnixMilli())
+		a.funds.mu.Unlock()
 	}
-	head, err := m.l1.config.Client.Block(ctx, layer1.Latest)
+	head, err := a.l1.config.Client.Block(ctx, layer1.Latest)
 	if err != nil {
 		return err
 	}
-	m.l1.funds.mu.Lock()
-	defer m.l1.funds.mu.Unlock()
-	m.l1.funds.baseFee = head.BaseFee
+	a.funds.mu.Lock()
+	defer a.funds.mu.Unlock()
+	a.funds.baseFee = head.BaseFee
 	return nil
 }
 
 // Fees returns L1's base fee and the most that an anchor may pay, in wei per gas; nil before the first look, or without an L1.
-func (m *Manager) Fees() (base, most *big.Int) {
-	if m.l1 == nil {
+func (a *Anchorer) Fees() (base, most *big.Int) {
+	if a == nil {
 		return nil, nil
 	}
-	m.l1.funds.mu.Lock()
-	defer m.l1.funds.mu.Unlock()
-	return m.l1.funds.baseFee, m.l1.commits.MaxFeePerGas()
+	a.funds.mu.Lock()
+	defer a.funds.mu.Unlock()
+	return a.funds.baseFee, a.commits.MaxFeePerGas()
 }
 
 // Funds returns the balances and expenses of the accounts, commits first; none before their balances were read, or without an
 // L1.
-func (m *Manager) Funds() []Funds {
-	if m.l1 == nil {
+func (a *Anchorer) Funds() []Funds {
+	if a == nil {
 		return nil
 	}
-	f := &m.l1.funds
+	f := &a.funds
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []Funds
-	for i, signer := range []layer1.Signer{m.l1.config.Submitter, m.l1.config.Prover} {
+	for i, signer := range []layer1.Signer{a.l1.config.Submitter, a.l1.config.Prover} {
 		p := &f.purses[i]
 		if p.Balance() == nil {
 			continue
@@ -114,28 +114,28 @@ func (m *Manager) Funds() []Funds {
 }
 
 // Budget returns the sum that the accounts may spend in a day, in wei; 0 for any sum.
-func (m *Manager) Budget() *big.Int {
-	if m.l1 == nil || m.l1.config.DailyBudget == nil {
+func (a *Anchorer) Budget() *big.Int {
+	if a == nil || a.l1.config.DailyBudget == nil {
 		return new(big.Int)
 	}
-	return m.l1.config.DailyBudget
+	return a.l1.config.DailyBudget
 }
 
 // affordable refuses new anchors beyond the day's budget, and raises an alarm before it is spent.
-func (m *Manager) affordable(ctx context.Context) error {
-	budget := m.Budget()
+func (a *Anchorer) affordable(ctx context.Context) error {
+	budget := a.Budget()
 	if budget.Sign() == 0 {
 		return nil
 	}
 	spent := new(big.Int)
-	for _, f := range m.Funds() {
+	for _, f := range a.Funds() {
 		spent.Add(spent, f.Spent)
 	}
 	percent := new(big.Int).Div(new(big.Int).Mul(spent, big.NewInt(100)), budget)
 	if percent.Cmp(big.NewInt(budgetWarning)) < 0 {
 		return nil
 	}
-	f := &m.l1.funds
+	f := &a.funds
 	f.mu.Lock()
 	alarm := time.Since(f.alarmed) > budgetAlarms
 	if alarm {
@@ -143,8 +143,8 @@ func (m *Manager) affordable(ctx context.Context) error {
 	}
 	f.mu.Unlock()
 	if alarm {
-		m.l1.alarms.Add(1)
-		m.log.ErrorContext(ctx, "L1 alarm: the budget of the day is nearly spent", slog.String("spent_wei", spent.String()),
+		a.alarms.Add(1)
+		a.log.ErrorContext(ctx, "L1 alarm: the budget of the day is nearly spent", slog.String("spent_wei", spent.String()),
 			slog.String("budget_wei", budget.String()))
 	}
 	if spent.Cmp(budget) < 0 {

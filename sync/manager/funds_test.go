@@ -21,33 +21,33 @@ func (a purseHolder) Sign(context.Context, *types.Transaction, uint64) (*types.T
 
 // Both accounts spend from one budget: its alarm comes before it is spent, and new anchors end with it.
 func TestBudget(t *testing.T) {
-	m := &Manager{log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
+	a := &Anchorer{replica: &replica{log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
 		Submitter: purseHolder{1}, Prover: purseHolder{2}, DailyBudget: big.NewInt(1000),
-	}}}
+	}}}}
 	balances := [2]int64{5000, 5000}
 	spend := func(who int, wei int64) error {
 		balances[who] -= wei
 		for i := range balances {
-			m.l1.funds.purses[i].Note(big.NewInt(balances[i]), 1)
+			a.funds.purses[i].Note(big.NewInt(balances[i]), 1)
 		}
-		return m.affordable(t.Context())
+		return a.affordable(t.Context())
 	}
-	if err := spend(0, 0); err != nil || len(m.Funds()) != 2 {
-		t.Errorf("nothing spent: %v, %v", err, m.Funds())
+	if err := spend(0, 0); err != nil || len(a.Funds()) != 2 {
+		t.Errorf("nothing spent: %v, %v", err, a.Funds())
 	}
-	if err := spend(0, 700); err != nil || m.Alarms() != 0 {
-		t.Errorf("70 %% spent: %v, %d alarms", err, m.Alarms())
+	if err := spend(0, 700); err != nil || a.Alarms() != 0 {
+		t.Errorf("70 %% spent: %v, %d alarms", err, a.Alarms())
 	}
 	for range 2 {
-		if err := spend(1, 120); err != nil || m.Alarms() != 1 {
-			t.Errorf("more than 80 %% spent: %v, %d alarms", err, m.Alarms())
+		if err := spend(1, 120); err != nil || a.Alarms() != 1 {
+			t.Errorf("more than 80 %% spent: %v, %d alarms", err, a.Alarms())
 		}
 	}
 	if err := spend(0, 60); !errors.Is(err, ErrBudget) {
 		t.Errorf("all spent: %v", err)
 	}
-	m.l1.config.DailyBudget = nil
-	if err := m.affordable(t.Context()); err != nil {
+	a.l1.config.DailyBudget = nil
+	if err := a.affordable(t.Context()); err != nil {
 		t.Errorf("without a budget: %v", err)
 	}
 }

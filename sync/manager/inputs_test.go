@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 )
 
-// sealer is a machine that seals a batch at each call of next, which gives what its input is kept under.
-func sealer(t *testing.T) (m *fsm.Machine, next func() inputs.Key) {
+// sealingMachine is a machine that seals a batch at each call of next, which gives what its input is kept under.
+func sealingMachine(t *testing.T) (m *fsm.Machine, next func() inputs.Key) {
 	t.Helper()
 	m, index := fsm.New(fsm.Config{}), uint64(0)
 	apply := func(kind command.Type, body []byte) *fsm.Result {
@@ -57,7 +57,7 @@ func sealer(t *testing.T) (m *fsm.Machine, next func() inputs.Key) {
 // Versions are thinned out behind the executed head. Whoever has to prove a batch that is older, as after a recovery, gets
 // the input that it always had.
 func TestInputsOfBatchesWithoutTheirVersions(t *testing.T) {
-	machine, next := sealer(t)
+	machine, next := sealingMachine(t)
 	defer machine.Close()
 	store, err := inputs.Open(filepath.Join(t.TempDir(), "inputs"), 0)
 	if err != nil {
@@ -73,9 +73,8 @@ func TestInputsOfBatchesWithoutTheirVersions(t *testing.T) {
 	if kept := machine.Status().Versions; len(kept) > 60 {
 		t.Fatalf("versions %v", kept)
 	}
-	m := &Manager{log: slog.New(slog.NewTextHandler(t.Output(), nil)), parts: Parts{Machine: machine}, room: make(chan struct{}, 1)}
-	m.prover = m.newProver(ProofsConfig{Inputs: store})
-	m.keepInputsOnce(t.Context(), map[inputs.Key]time.Time{})
+	p := managerOf(t, Config{Proofs: &ProofsConfig{Inputs: store}}, Parts{Machine: machine, Logger: slog.New(slog.NewTextHandler(t.Output(), nil))}).Prover
+	p.keepInputsOnce(t.Context(), map[inputs.Key]time.Time{})
 	for k, input := range want {
 		if got, _, err := store.Load(k); err != nil || !bytes.Equal(got, input) {
 			t.Errorf("batch %d: %d bytes, want %d: %v", k.Batch, len(got), len(input), err)
@@ -92,33 +91,32 @@ func TestAnInputThatCouldNotBeKeptIsTriedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		machine, next := sealer(t)
+		machine, next := sealingMachine(t)
 		defer machine.Close()
 		key := next()
 		var said bytes.Buffer
-		m := &Manager{log: slog.New(slog.NewTextHandler(&said, nil)), parts: Parts{Machine: machine}, room: make(chan struct{}, 1)}
-		m.prover = m.newProver(ProofsConfig{Inputs: store})
+		p := managerOf(t, Config{Proofs: &ProofsConfig{Inputs: store}}, Parts{Machine: machine, Logger: slog.New(slog.NewTextHandler(&said, nil))}).Prover
 		failed := map[inputs.Key]time.Time{}
 		if err := os.RemoveAll(dir); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 {
-			m.keepInputsOnce(t.Context(), failed)
+			p.keepInputsOnce(t.Context(), failed)
 			time.Sleep(inputRetry)
 		}
 		if n := strings.Count(said.String(), "cannot be kept"); n != 1 || store.Has(key) {
 			t.Fatalf("kept: %t, told %d times: %s", store.Has(key), n, said.String())
 		}
-		m.keepInputsOnce(t.Context(), failed)
+		p.keepInputsOnce(t.Context(), failed)
 		if err := os.MkdirAll(dir, 0o750); err != nil {
 			t.Fatal(err)
 		}
-		m.keepInputsOnce(t.Context(), failed)
+		p.keepInputsOnce(t.Context(), failed)
 		if store.Has(key) {
 			t.Error("it is tried again without a pause")
 		}
 		time.Sleep(inputRetry)
-		if m.keepInputsOnce(t.Context(), failed); !store.Has(key) {
+		if p.keepInputsOnce(t.Context(), failed); !store.Has(key) {
 			t.Errorf("it is never kept: %s", said.String())
 		}
 	})
@@ -126,14 +124,14 @@ func TestAnInputThatCouldNotBeKeptIsTriedAgain(t *testing.T) {
 
 // Whether a commit waits for cheaper blobs is said by who leads: one that leads no more waits for nothing.
 func TestOnlyALeaderWaitsForBlobs(t *testing.T) {
-	m := &Manager{l1: &l1{}}
-	m.l1.costs.waits(true)
-	if m.Costs()[0].WaitingForBlobs {
+	a := &Anchorer{replica: &replica{}}
+	a.costs.waits(true)
+	if a.Costs()[0].WaitingForBlobs {
 		t.Error("a follower waits")
 	}
 	ctx := t.Context()
-	m.leading.Store(&ctx)
-	if !m.Costs()[0].WaitingForBlobs {
+	a.leading.Store(&ctx)
+	if !a.Costs()[0].WaitingForBlobs {
 		t.Error("the leader does not wait")
 	}
 }

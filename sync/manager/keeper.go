@@ -42,8 +42,9 @@ const (
 	checkpointsAtATime = 1
 )
 
-// keeper knows this replica's checkpoints and marks, from which a lost cluster can be recovered.
-type keeper struct {
+// Keeper makes checkpoints and marks, from which a lost cluster can be recovered.
+type Keeper struct {
+	*replica
 	making chan struct{} // a token for each checkpoint under way
 
 	mu     sync.Mutex // guards the fields below; nothing is called while it is held
@@ -52,7 +53,9 @@ type keeper struct {
 	looked uint64 // term in which the archive was looked at for the newest checkpoint
 }
 
-func newKeeper() *keeper { return &keeper{making: make(chan struct{}, checkpointsAtATime)} }
+func newKeeper(r *replica) *Keeper {
+	return &Keeper{replica: r, making: make(chan struct{}, checkpointsAtATime)}
+}
 
 // RecoveryStatus is the state of this replica's checkpoints, marks and snapshots.
 type RecoveryStatus struct {
@@ -62,62 +65,62 @@ type RecoveryStatus struct {
 }
 
 // RecoveryStatus returns the state of this replica's checkpoints, marks and snapshots.
-func (m *Manager) RecoveryStatus() RecoveryStatus {
+func (k *Keeper) RecoveryStatus() RecoveryStatus {
 	var damaged []string
-	if m.parts.Snapshots != nil {
-		damaged = m.parts.Snapshots.Damaged()
+	if k.parts.Snapshots != nil {
+		damaged = k.parts.Snapshots.Damaged()
 	}
-	m.keeper.mu.Lock()
-	defer m.keeper.mu.Unlock()
-	return RecoveryStatus{Newest: m.keeper.newest, Mark: m.keeper.marked, Damaged: damaged}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return RecoveryStatus{Newest: k.newest, Mark: k.marked, Damaged: damaged}
 }
 
-// keeperDuties returns the leader's duties for checkpoints and marks.
-func (m *Manager) keeperDuties() []duty {
-	if m.parts.Snapshots == nil {
+// duties returns the leader's duties for checkpoints and marks.
+func (k *Keeper) duties() []duty {
+	if k.parts.Snapshots == nil {
 		return nil
 	}
-	ds := []duty{{name: "checkpoint", idle: checkpointLook, step: m.checkpointStep}}
-	if m.l1 != nil {
-		ds = append(ds, duty{name: "mark", idle: markInterval, limit: markInterval, step: m.markStep})
+	ds := []duty{{name: "checkpoint", idle: checkpointLook, step: k.checkpointStep}}
+	if k.l1 != nil {
+		ds = append(ds, duty{name: "mark", idle: markInterval, limit: markInterval, step: k.markStep})
 	}
 	return ds
 }
 
 // markStep writes how far this history has come, signed by the submitter.
-func (m *Manager) markStep(ctx context.Context) (bool, error) {
-	s := m.parts.Machine.Status()
-	m.keeper.mu.Lock()
-	last := m.keeper.marked
-	m.keeper.mu.Unlock()
+func (k *Keeper) markStep(ctx context.Context) (bool, error) {
+	s := k.parts.Machine.Status()
+	k.mu.Lock()
+	last := k.marked
+	k.mu.Unlock()
 	mark := recovery.Mark{
-		Lineage: s.Lineage, Term: m.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
-		TimeMs: time.Now().UnixMilli(), Node: m.config.NodeID,
+		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
+		TimeMs: time.Now().UnixMilli(), Node: k.config.NodeID,
 	}
 	if s.Heads.Applied == 0 || last.Term == mark.Term && last.Sequence == mark.Sequence && last.Batch == mark.Batch {
 		return false, nil // the last mark already says so
 	}
-	by := recovery.Authority{ChainID: m.l1.config.Client.ChainID(), Contract: m.l1.config.Contract}
-	if err := recovery.WriteMark(ctx, m.parts.DA.Archive(), m.l1.config.Submitter, by, mark); err != nil {
+	by := recovery.Authority{ChainID: k.l1.config.Client.ChainID(), Contract: k.l1.config.Contract}
+	if err := recovery.WriteMark(ctx, k.parts.DA.Archive(), k.l1.config.Submitter, by, mark); err != nil {
 		return false, err
 	}
-	m.keeper.mu.Lock()
-	m.keeper.marked = mark
-	m.keeper.mu.Unlock()
+	k.mu.Lock()
+	k.marked = mark
+	k.mu.Unlock()
 	return false, nil
 }
 
 // checkpointStep makes a checkpoint when one is due, and removes those beyond the retention.
-func (m *Manager) checkpointStep(ctx context.Context) (bool, error) {
-	p := m.config.Checkpoints
+func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
+	p := k.config.Checkpoints
 	if p.Interval == 0 && p.Batches == 0 {
 		return false, nil
 	}
-	newest, err := m.newestCheckpoint(ctx)
+	newest, err := k.newestCheckpoint(ctx)
 	if err != nil {
 		return false, err
 	}
-	s := m.parts.Machine.Status()
+	s := k.parts.Machine.Status()
 	if s.Batch == 0 {
 		return false, nil
 	}
@@ -128,17 +131,17 @@ func (m *Manager) checkpointStep(ctx context.Context) (bool, error) {
 			return false, nil
 		}
 	}
-	if _, _, err = m.CreateCheckpoint(ctx, nil); err != nil || p.Keep == 0 {
+	if _, _, err = k.CreateCheckpoint(ctx, nil); err != nil || p.Keep == 0 {
 		return false, err
 	}
 	select {
-	case m.keeper.making <- struct{}{}: // no checkpoint under way may share a chunk that is about to go
+	case k.making <- struct{}{}: // no checkpoint under way may share a chunk that is about to go
 	case <-ctx.Done():
 		return false, context.Cause(ctx)
 	}
-	defer func() { <-m.keeper.making }()
+	defer func() { <-k.making }()
 	retention := recovery.Retention{Keep: p.Keep, Grace: checkpointGrace}
-	_, err = recovery.NewCheckpoints(m.parts.DA.Archive()).Prune(ctx, retention, time.Now(), false)
+	_, err = recovery.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, time.Now(), false)
 	if errors.Is(err, da.ErrInUse) {
 		return false, nil // a reader holds one; the surplus goes after the next checkpoint
 	}
@@ -146,15 +149,15 @@ func (m *Manager) checkpointStep(ctx context.Context) (bool, error) {
 }
 
 // newestCheckpoint returns this lineage's newest checkpoint. It looks into the archive once in each term.
-func (m *Manager) newestCheckpoint(ctx context.Context) (*recovery.Manifest, error) {
-	m.keeper.mu.Lock()
-	newest, looked := m.keeper.newest, m.keeper.looked
-	m.keeper.mu.Unlock()
-	term, lineage := m.term.Load(), m.parts.Machine.Status().Lineage
+func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, error) {
+	k.mu.Lock()
+	newest, looked := k.newest, k.looked
+	k.mu.Unlock()
+	term, lineage := k.term.Load(), k.parts.Machine.Status().Lineage
 	if looked == term {
 		return newest, nil
 	}
-	list, err := recovery.NewCheckpoints(m.parts.DA.Archive()).List(ctx)
+	list, err := recovery.NewCheckpoints(k.parts.DA.Archive()).List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -165,50 +168,50 @@ func (m *Manager) newestCheckpoint(ctx context.Context) (*recovery.Manifest, err
 			break
 		}
 	}
-	m.keeper.mu.Lock()
-	m.keeper.newest, m.keeper.looked = newest, term
-	m.keeper.mu.Unlock()
+	k.mu.Lock()
+	k.newest, k.looked = newest, term
+	k.mu.Unlock()
 	return newest, nil
 }
 
 // CreateCheckpoint takes a snapshot of this replica and puts it into the archive; progress, if not nil, is told how many
 // bytes are done. One is made at a time.
-func (m *Manager) CreateCheckpoint(ctx context.Context, progress func(done int64)) (*recovery.Manifest, recovery.Transfer, error) {
-	if m.parts.Snapshots == nil {
+func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)) (*recovery.Manifest, recovery.Transfer, error) {
+	if k.parts.Snapshots == nil {
 		return nil, recovery.Transfer{}, ErrNoCheckpoints
 	}
 	select {
-	case m.keeper.making <- struct{}{}:
-		defer func() { <-m.keeper.making }()
+	case k.making <- struct{}{}:
+		defer func() { <-k.making }()
 	case <-ctx.Done():
 		return nil, recovery.Transfer{}, fmt.Errorf("wait for the checkpoint under way: %w", context.Cause(ctx))
 	}
-	meta, content, err := m.parts.Snapshots.Checkpoint(ctx)
+	meta, content, err := k.parts.Snapshots.Checkpoint(ctx)
 	if err != nil {
 		return nil, recovery.Transfer{}, err
 	}
-	manifest, moved, err := recovery.NewCheckpoints(m.parts.DA.Archive()).Create(ctx, recovery.Source{
-		Snapshot: content, Term: meta.Term, Node: m.config.NodeID, NowMs: time.Now().UnixMilli(), Anchor: m.anchorOf, Progress: progress,
+	manifest, moved, err := recovery.NewCheckpoints(k.parts.DA.Archive()).Create(ctx, recovery.Source{
+		Snapshot: content, Term: meta.Term, Node: k.config.NodeID, NowMs: time.Now().UnixMilli(), Anchor: k.anchorOf, Progress: progress,
 	})
 	if err = errors.Join(err, content.Close()); err != nil {
 		return nil, moved, fmt.Errorf("make a checkpoint: %w", err)
 	}
-	m.keeper.mu.Lock()
-	m.keeper.newest = manifest
-	m.keeper.mu.Unlock()
-	m.log.InfoContext(ctx, "checkpoint made", slog.String("name", manifest.Name()), slog.Uint64("batch", manifest.Batch),
+	k.mu.Lock()
+	k.newest = manifest
+	k.mu.Unlock()
+	k.log.InfoContext(ctx, "checkpoint made", slog.String("name", manifest.Name()), slog.Uint64("batch", manifest.Batch),
 		slog.Int64("bytes", moved.Bytes), slog.Int64("moved", moved.Moved))
 	return manifest, moved, nil
 }
 
 // Checkpoints lists the checkpoints in the archive, newest first.
-func (m *Manager) Checkpoints(ctx context.Context) ([]recovery.Listed, error) {
-	return recovery.NewCheckpoints(m.parts.DA.Archive()).List(ctx)
+func (k *Keeper) Checkpoints(ctx context.Context) ([]recovery.Listed, error) {
+	return recovery.NewCheckpoints(k.parts.DA.Archive()).List(ctx)
 }
 
 // anchorOf returns where a batch stands on L1, as far as the cursor knows.
-func (m *Manager) anchorOf(n uint64, headerHash [32]byte) *recovery.Anchor {
-	b, ok := m.parts.Machine.Cursor().Batch(n)
+func (k *Keeper) anchorOf(n uint64, headerHash [32]byte) *recovery.Anchor {
+	b, ok := k.parts.Machine.Cursor().Batch(n)
 	if !ok || b.HeaderHash != headerHash || b.Commit == nil {
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"io"
-	"log/slog"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -79,18 +78,14 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 	s := &snapshotted{t: t, m: fsm.New(fsm.Config{})}
 	t.Cleanup(s.m.Close)
 	s.apply(command.TypeGenesis, command.Genesis{Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1}.Append(nil))
-	m := &Manager{
-		log: slog.New(slog.DiscardHandler), keeper: newKeeper(),
-		config: Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}},
-		parts:  Parts{Machine: s.m, DA: set, Snapshots: s},
-	}
+	m := managerOf(t, Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}}, Parts{Machine: s.m, DA: set, Snapshots: s})
 	step := func(n uint64, want int) []recovery.Listed {
 		t.Helper()
 		s.seal(n)
-		if _, serr := m.checkpointStep(t.Context()); serr != nil {
+		if _, serr := m.Keeper.checkpointStep(t.Context()); serr != nil {
 			t.Fatalf("batch %d: %v", n, serr)
 		}
-		list, lerr := m.Checkpoints(t.Context())
+		list, lerr := m.Keeper.Checkpoints(t.Context())
 		if lerr != nil || len(list) != want || list[0].Manifest.Batch != n {
 			t.Fatalf("batch %d: %+v, %v", n, list, lerr)
 		}

@@ -366,7 +366,7 @@ func (w *world) unreadable() {
 			w.failover()
 		}
 		for _, x := range w.replicas {
-			if report, ok := x.manager.Report(); ok {
+			if report, ok := x.manager.Checker.Report(); ok {
 				for _, v := range report.Verdicts {
 					if v.Pair == cursor.LocalDA && v.Finding == cursor.Missing {
 						return true

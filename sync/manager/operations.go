@@ -24,7 +24,7 @@ const watchInterval = 50 * time.Millisecond
 // Verify compares all layers now, on this replica.
 func (m *Manager) Verify(ctx context.Context, progress Progress) (consistency.Report, error) {
 	progress.tell("verify", 0, 1, "comparing the layers")
-	checker := consistency.New(m.comparisons())
+	checker := consistency.New(m.Checker.comparisons())
 	report := checker.Check(ctx)
 	if err := ctx.Err(); err != nil {
 		return report, err
@@ -95,7 +95,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 	if m.l1 == nil && (until == HeadCommitted || until == HeadProven || until == HeadFinalized) {
 		return cursor.Heads{}, fmt.Errorf("%w: without an L1 no batch is ever %s; wait for published instead", ErrNotAnchoring, until)
 	}
-	target, err := m.sealNow(ctx)
+	target, err := m.sealer.sealNow(ctx)
 	if err != nil {
 		return cursor.Heads{}, err
 	}
@@ -140,32 +140,6 @@ func blocked(cur *cursor.Cursor, until Head, target uint64) bool {
 	return cur.Halted(command.ScopeAnchoring)
 }
 
-// sealNow has the open batch sealed, and returns the number of the newest batch then. If earlier batches are cut and not
-// sealed yet, the open one is cut after those are sealed.
-func (m *Manager) sealNow(ctx context.Context) (uint64, error) {
-	status := m.parts.Machine.Status()
-	target := status.Open.Number
-	if status.Open.Transitions == 0 {
-		target--
-	}
-	for {
-		if status.Cut.Number == 0 {
-			if status.Heads.Sealed >= target || status.Open.Transitions == 0 { // or rolled back
-				return target, nil
-			}
-			cut := command.Cut{Number: status.Open.Number, TimeMs: m.parts.Cluster.TimeMs(), ProgramVersion: status.ProgramVersion}
-			// Refused if the seal duty was faster; the open batch is then cut too.
-			if _, err := m.parts.Cluster.Propose(ctx, command.TypeCut, cut.Append(nil)); err != nil {
-				return 0, err
-			}
-		}
-		if pause(ctx, watchInterval, nil); ctx.Err() != nil {
-			return 0, context.Cause(ctx)
-		}
-		status = m.parts.Machine.Status()
-	}
-}
-
 // Reconciled is the result of a Reconcile.
 type Reconciled struct {
 	Decision   reconcile.Decision
@@ -187,58 +161,18 @@ func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun b
 		decision, err := s.decide(ctx, &order)
 		return Reconciled{Decision: decision, Difference: s.difference}, err
 	}
-	out, err := m.decideOn(ctx, order, progress)
+	out, err := m.reconciler.decideOn(ctx, order, progress)
 	for err == nil && out.Decision.Unsettled { // L1's next blocks settle it
 		progress.tell("wait", 0, 0, "%s", out.Decision.Reason)
 		if pause(ctx, m.l1.config.PollInterval, nil); ctx.Err() != nil {
 			return out, context.Cause(ctx)
 		}
-		out, err = m.decideOn(ctx, order, progress)
+		out, err = m.reconciler.decideOn(ctx, order, progress)
 	}
 	if err != nil || out.Decision.Verb != reconcile.Act {
 		return out, err
 	}
 	out.Record, err = m.awaitPlan(ctx, out.Decision.Plan, progress)
-	return out, err
-}
-
-// decideOn has the reconcile duty decide by an operator's order, and begin the plan if there is one.
-func (m *Manager) decideOn(ctx context.Context, order reconcile.Order, progress Progress) (Reconciled, error) {
-	told := make(chan func(), 64)
-	tell := func(stage string, done, total uint64, text string) {
-		select {
-		case told <- func() { progress.tell(stage, done, total, "%s", text) }:
-		default: // the caller reads too slowly: this message is left out
-		}
-	}
-	var out Reconciled
-	var failed error
-	if err := m.entrust(ctx, m.reconciler.errands, told, func(ctx context.Context) { out, failed = m.decideBy(ctx, order, tell) }); err != nil {
-		return Reconciled{}, err
-	}
-	return out, failed
-}
-
-func (m *Manager) decideBy(ctx context.Context, order reconcile.Order, progress Progress) (out Reconciled, err error) {
-	cur := m.parts.Machine.Cursor()
-	if r, ok := cur.Reconciliation(); ok && r.Outcome == cursor.UnderWay {
-		return out, fmt.Errorf("reconciliation %d: %w", r.Number, cursor.ErrReconciling)
-	}
-	s := m.newSurvey(progress)
-	m.reconciler.survey = s
-	out.Decision, err = s.decide(ctx, &order)
-	out.Difference = s.difference
-	s.progress = nil
-	if err != nil {
-		return out, err
-	}
-	switch out.Decision.Verb {
-	case reconcile.Act:
-		err = m.record(ctx, cursor.Planned{Plan: out.Decision.Plan})
-	case reconcile.Nothing:
-		err = m.resume(ctx, cur, command.ScopeIntake|command.ScopeAnchoring, "an operator had it checked: "+out.Decision.Reason)
-	case reconcile.Wait, reconcile.Stop: // the duty makes the halts of the strategy
-	}
 	return out, err
 }
 
@@ -301,7 +235,7 @@ func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recover
 		}
 		refs := []cursor.Ref{da.ArchiveRef(sealed.Header)}
 		if m.l1 != nil {
-			if refs, err = m.places(ctx, sealed.Header); err != nil {
+			if refs, err = m.l1.places(ctx, sealed.Header); err != nil {
 				return out, fmt.Errorf("batch %d: %w", n, err)
 			}
 		}

@@ -32,22 +32,22 @@ type order struct {
 }
 
 // RetryAnchor has a pending anchor sent again at once, at its nonce and with higher fees.
-func (m *Manager) RetryAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
-	return m.order(ctx, order{kind: kind, nonce: nonce, reason: reason})
+func (a *Anchorer) RetryAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
+	return a.order(ctx, order{kind: kind, nonce: nonce, reason: reason})
 }
 
 // CancelAnchor has a pending anchor replaced by a transaction that only uses its nonce. Its batches go out again at a
 // later nonce, unless anchoring is halted.
-func (m *Manager) CancelAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
-	return m.order(ctx, order{kind: kind, nonce: nonce, cancel: true, reason: reason})
+func (a *Anchorer) CancelAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
+	return a.order(ctx, order{kind: kind, nonce: nonce, cancel: true, reason: reason})
 }
 
-func (m *Manager) order(ctx context.Context, o order) error {
-	if m.l1 == nil {
+func (a *Anchorer) order(ctx context.Context, o order) error {
+	if a == nil {
 		return ErrNotAnchoring
 	}
 	var refused error
-	err := m.entrust(ctx, m.l1.errands, nil, func(ctx context.Context) { refused = m.carryOut(ctx, o) })
+	err := a.entrust(ctx, a.errands, nil, func(ctx context.Context) { refused = a.carryOut(ctx, o) })
 	switch {
 	case errors.Is(err, ErrNotLeading):
 		return ErrNotAnchoring
@@ -57,25 +57,25 @@ func (m *Manager) order(ctx context.Context, o order) error {
 	return refused
 }
 
-func (m *Manager) carryOut(ctx context.Context, o order) error {
-	cur := m.parts.Machine.Cursor()
-	a, err := orderable(cur, o)
+func (a *Anchorer) carryOut(ctx context.Context, o order) error {
+	cur := a.parts.Machine.Cursor()
+	anchor, err := orderable(cur, o)
 	if err != nil {
 		return err
 	}
-	what, act := "retry", m.l1.commits.Retry
+	what, act := "retry", a.commits.Retry
 	if o.cancel {
-		what, act = "cancel", m.l1.commits.Cancel
+		what, act = "cancel", a.commits.Cancel
 	}
 	if o.kind == cursor.Verify {
-		act = m.l1.verifies.Retry
+		act = a.verifies.Retry
 		if o.cancel {
-			act = m.l1.verifies.Cancel
+			act = a.verifies.Cancel
 		}
 	}
-	m.log.WarnContext(ctx, "an operator orders an anchor's retry or cancellation", slog.String("what", what), slog.String("kind", o.kind.String()),
+	a.log.WarnContext(ctx, "an operator orders an anchor's retry or cancellation", slog.String("what", what), slog.String("kind", o.kind.String()),
 		slog.Uint64("nonce", o.nonce), slog.String("reason", o.reason))
-	err = m.record(ctx, cursor.Ordered{Kind: o.kind, Account: a.Account, Nonce: o.nonce, Cancel: o.cancel, Reason: clip(o.reason, cursor.MaxText)})
+	err = a.record(ctx, cursor.Ordered{Kind: o.kind, Account: anchor.Account, Nonce: o.nonce, Cancel: o.cancel, Reason: clip(o.reason, cursor.MaxText)})
 	if err != nil {
 		return fmt.Errorf("record the order: %w", err)
 	}

@@ -73,7 +73,7 @@ func (r *rig) lease(name string, worker byte) (x *replica, a queue.Assignment) {
 	r.eventually("a job for "+name, func() bool {
 		x = r.leader()
 		var err error
-		a, err = x.manager.LeaseProof(name, queue.Worker{worker}, 0)
+		a, err = x.manager.Prover.LeaseProof(name, queue.Worker{worker}, 0)
 		return err == nil
 	})
 	return x, a
@@ -97,7 +97,7 @@ func (r *rig) input(a queue.Assignment) (input []byte, ok bool) {
 			return false
 		}
 		var err error
-		input, _, err = x.manager.ProofInput(inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash})
+		input, _, err = x.manager.Prover.ProofInput(inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash})
 		return err == nil
 	})
 	return input, ok
@@ -117,8 +117,8 @@ func (r *rig) proveAll() {
 	r.t.Helper()
 	r.eventually("everything proved", func() bool {
 		x := r.leader()
-		if a, err := x.manager.LeaseProof("honest", queue.Worker{1}, 0); err == nil {
-			_, _, err = x.manager.SubmitProof(r.t.Context(), a.ID, r.proves(a))
+		if a, err := x.manager.Prover.LeaseProof("honest", queue.Worker{1}, 0); err == nil {
+			_, _, err = x.manager.Prover.SubmitProof(r.t.Context(), a.ID, r.proves(a))
 			if !r.late(err) {
 				r.check(err)
 			}
@@ -168,14 +168,14 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	other[0] ^= 1
 	wrong, err := develop.Prove(proof.Statement{Program: a.Program, Public: other})
 	r.check(err)
-	_, _, err = x.manager.SubmitProof(t.Context(), a.ID, wrong)
+	_, _, err = x.manager.Prover.SubmitProof(t.Context(), a.ID, wrong)
 	refusedAs(t, err, queue.Invalid)
 	// The lease is lost with it, and the prover waits, while another one gets the batch at once.
-	_, _, err = x.manager.SubmitProof(t.Context(), a.ID, good)
+	_, _, err = x.manager.Prover.SubmitProof(t.Context(), a.ID, good)
 	if lost, ok := errors.AsType[*queue.LeaseError](err); !ok || lost.End != queue.Refused {
 		t.Errorf("a second try on the lost lease: %v", err)
 	}
-	if _, err = x.manager.LeaseProof("liar", queue.Worker{1}, 0); !isWait(err) {
+	if _, err = x.manager.Prover.LeaseProof("liar", queue.Worker{1}, 0); !isWait(err) {
 		t.Errorf("the liar got another job: %v", err)
 	}
 	for i, junk := range [][]byte{nil, {1, 2, 3}, bytes.Repeat([]byte{0xff}, 260), make([]byte, cursor.MaxProof+1), append(slices.Clone(good), 0)} {
@@ -183,7 +183,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 		if a.Job.Batch != 1 {
 			t.Fatalf("the batch of a refused proof is not the next job: %+v", a.Job)
 		}
-		_, _, err = x.manager.SubmitProof(t.Context(), a.ID, junk)
+		_, _, err = x.manager.Prover.SubmitProof(t.Context(), a.ID, junk)
 		refusedAs(t, err, queue.Malformed)
 	}
 	if r.proof(1) != nil || r.leader().machine.Cursor().Heads().Proven != 0 {
@@ -193,33 +193,33 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	// The queue is the leader's; the input is the same on every replica.
 	x, a = r.lease("honest", 1)
 	k := inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash}
-	want, _, err := x.manager.ProofInput(k)
+	want, _, err := x.manager.Prover.ProofInput(k)
 	r.check(err)
 	for _, y := range r.replicas {
 		var got []byte
 		r.eventually("the input on "+y.id, func() bool {
-			got, _, err = y.manager.ProofInput(k)
+			got, _, err = y.manager.Prover.ProofInput(k)
 			return err == nil
 		})
 		if !bytes.Equal(got, want) {
 			t.Errorf("%s keeps another input", y.id)
 		}
-		if _, err = y.manager.ExtendProofLease(a.ID); (err == nil) != (y == x) {
+		if _, err = y.manager.Prover.ExtendProofLease(a.ID); (err == nil) != (y == x) {
 			t.Errorf("%s answers %v about a lease", y.id, err)
 		} else if y != x && !follows(err) {
 			t.Errorf("%s answers %v", y.id, err)
 		}
 	}
-	if batch, duplicate, serr := x.manager.SubmitProof(t.Context(), a.ID, good); serr != nil || batch != 1 || duplicate {
+	if batch, duplicate, serr := x.manager.Prover.SubmitProof(t.Context(), a.ID, good); serr != nil || batch != 1 || duplicate {
 		t.Fatalf("batch %d, %v, %v", batch, duplicate, serr)
 	}
-	if _, duplicate, serr := x.manager.SubmitProof(t.Context(), a.ID, good); serr != nil || !duplicate {
+	if _, duplicate, serr := x.manager.Prover.SubmitProof(t.Context(), a.ID, good); serr != nil || !duplicate {
 		t.Errorf("the same proof again: %v, %v", duplicate, serr)
 	}
 	if p := r.proof(1); p == nil || p.Prover != "honest" || !bytes.Equal(p.Proof, good) {
 		t.Errorf("recorded %+v", p)
 	}
-	state, _ := x.manager.ProofQueue()
+	state, _ := x.manager.Prover.ProofQueue()
 	if state.Totals.Invalid != 1 || state.Totals.Malformed != 5 || state.Totals.Proved != 1 {
 		t.Errorf("%+v", state.Totals)
 	}
@@ -229,7 +229,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	r.estimatedWell()
 	for _, y := range r.replicas { // nobody waits for these inputs any more
 		r.eventually("inputs removed on "+y.id, func() bool {
-			_, _, err = y.manager.ProofInput(k)
+			_, _, err = y.manager.Prover.ProofInput(k)
 			return errors.Is(err, inputs.ErrAbsent)
 		})
 	}
@@ -251,14 +251,14 @@ func TestProofsSurviveTheirLeader(t *testing.T) {
 	x, first := r.lease("a", 1)
 	_, second := r.lease("b", 2)
 	_, third := r.lease("c", 3)
-	_, _, err := x.manager.SubmitProof(t.Context(), first.ID, r.proves(first))
+	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, r.proves(first))
 	r.check(err)
 	late := r.proves(third)
 	r.close(x)
 
 	r.eventually("a leader that answers about leases", func() bool {
 		y := r.leader()
-		_, _, err = y.manager.SubmitProof(t.Context(), third.ID, late)
+		_, _, err = y.manager.Prover.SubmitProof(t.Context(), third.ID, late)
 		return !follows(err)
 	})
 	if lost, ok := errors.AsType[*queue.LeaseError](err); !ok || lost.End != queue.Stale {
@@ -268,12 +268,12 @@ func TestProofsSurviveTheirLeader(t *testing.T) {
 	if p := r.proof(first.Job.Batch); p == nil || p.Prover != "a" {
 		t.Fatalf("the recorded proof is lost: %+v", p)
 	}
-	again, err := y.manager.LeaseProof("c", queue.Worker{3}, third.Job.Batch)
+	again, err := y.manager.Prover.LeaseProof("c", queue.Worker{3}, third.Job.Batch)
 	r.check(err)
 	if again.Job != third.Job || again.ID.Term == third.ID.Term {
 		t.Errorf("the prover that names batch %d got %+v", third.Job.Batch, again.Lease)
 	}
-	_, _, err = y.manager.SubmitProof(t.Context(), again.ID, late)
+	_, _, err = y.manager.Prover.SubmitProof(t.Context(), again.ID, late)
 	r.check(err)
 	if p := r.proof(second.Job.Batch); p != nil {
 		t.Errorf("batch %d has a proof that nobody made: %+v", second.Job.Batch, p)

@@ -41,27 +41,27 @@ func TestASlowProverKeepsItsBatch(t *testing.T) {
 	late := r.proves(slow)
 	for range 2 {
 		_, a := r.lease("quick", 2)
-		_, _, err := x.manager.SubmitProof(t.Context(), a.ID, r.proves(a))
+		_, _, err := x.manager.Prover.SubmitProof(t.Context(), a.ID, r.proves(a))
 		r.check(err)
 	}
 	if h := r.leader().machine.Cursor().Heads(); slow.Job.Batch != 1 || h.Proven != 0 || r.spent() != 0 {
 		t.Fatalf("batch %d is slow, proven %d, %d transactions", slow.Job.Batch, h.Proven, r.spent())
 	}
-	_, err := x.manager.ExtendProofLease(slow.ID)
+	_, err := x.manager.Prover.ExtendProofLease(slow.ID)
 	r.check(err)
 	r.failover()
 	r.eventually("a leader that answers about the lease", func() bool {
-		_, err = r.leader().manager.ExtendProofLease(slow.ID)
+		_, err = r.leader().manager.Prover.ExtendProofLease(slow.ID)
 		return !follows(err)
 	})
 	ended(t, err, queue.Stale)
 	r.eventually("its batch again, and its late proof taken", func() bool {
 		y := r.leader()
-		again, terr := y.manager.LeaseProof("slow", queue.Worker{1}, slow.Job.Batch)
+		again, terr := y.manager.Prover.LeaseProof("slow", queue.Worker{1}, slow.Job.Batch)
 		if terr != nil || again.Job != slow.Job {
 			return false
 		}
-		_, _, terr = y.manager.SubmitProof(t.Context(), again.ID, late)
+		_, _, terr = y.manager.Prover.SubmitProof(t.Context(), again.ID, late)
 		return terr == nil
 	})
 	r.eventually("all three are proven by what was recorded", func() bool { return r.leader().machine.Cursor().Heads().Proven >= 3 })
@@ -81,20 +81,20 @@ func TestADeadProverHoldsNothingUp(t *testing.T) {
 	var heir queue.Assignment
 	r.eventually("its batch is somebody else's", func() bool {
 		y := r.leader()
-		a, err := y.manager.LeaseProof("heir", queue.Worker{2}, dead.Job.Batch)
+		a, err := y.manager.Prover.LeaseProof("heir", queue.Worker{2}, dead.Job.Batch)
 		if err == nil && a.Job != dead.Job { // the wrong one: it is given back
-			if rerr := y.manager.ReleaseProofLease(a.ID); !r.late(rerr) {
+			if rerr := y.manager.Prover.ReleaseProofLease(a.ID); !r.late(rerr) {
 				r.check(rerr)
 			}
 		}
 		x, heir = y, a
 		return err == nil && a.Job == dead.Job
 	})
-	_, _, err := x.manager.SubmitProof(t.Context(), dead.ID, late)
+	_, _, err := x.manager.Prover.SubmitProof(t.Context(), dead.ID, late)
 	if lost, ok := errors.AsType[*queue.LeaseError](err); !ok || lost.End != queue.Expired && lost.End != queue.Stale {
 		t.Errorf("a proof for a lease that expired: %v", err)
 	}
-	if state, _ := x.manager.ProofQueue(); heir.ID.Term == dead.ID.Term && state.Totals.Expired == 0 {
+	if state, _ := x.manager.Prover.ProofQueue(); heir.ID.Term == dead.ID.Term && state.Totals.Expired == 0 {
 		t.Errorf("%+v", state.Totals)
 	}
 	if r.proof(dead.Job.Batch) != nil {
@@ -118,19 +118,19 @@ func TestAMaliciousProverCostsNothing(t *testing.T) {
 	_, held := r.lease("thief", 9)
 	forged := first.ID
 	forged.Worker = held.ID.Worker // it guesses numbers, and does not know the worker's bytes
-	ended(t, x.manager.ReleaseProofLease(forged), queue.Unknown)
-	_, err := x.manager.ExtendProofLease(forged)
+	ended(t, x.manager.Prover.ReleaseProofLease(forged), queue.Unknown)
+	_, err := x.manager.Prover.ExtendProofLease(forged)
 	ended(t, err, queue.Unknown)
-	_, _, err = x.manager.SubmitProof(t.Context(), forged, good)
+	_, _, err = x.manager.Prover.SubmitProof(t.Context(), forged, good)
 	ended(t, err, queue.Unknown)
 	// What somebody else proved, under its own lease.
-	_, _, err = x.manager.SubmitProof(t.Context(), held.ID, good)
+	_, _, err = x.manager.Prover.SubmitProof(t.Context(), held.ID, good)
 	refusedAs(t, err, queue.Invalid)
-	if _, err = x.manager.LeaseProof("thief", queue.Worker{9}, 0); !isWait(err) {
+	if _, err = x.manager.Prover.LeaseProof("thief", queue.Worker{9}, 0); !isWait(err) {
 		t.Errorf("it gets the next batch at once: %v", err)
 	}
 	// An input that was never sealed is nobody's.
-	if _, _, err = x.manager.ProofInput(inputs.Key{Batch: 1, HeaderHash: [32]byte{1}}); !errors.Is(err, inputs.ErrAbsent) {
+	if _, _, err = x.manager.Prover.ProofInput(inputs.Key{Batch: 1, HeaderHash: [32]byte{1}}); !errors.Is(err, inputs.ErrAbsent) {
 		t.Errorf("an input under another header: %v", err)
 	}
 	if r.spent() != 0 || r.proof(first.Job.Batch) != nil || r.proof(held.Job.Batch) != nil {
@@ -139,7 +139,7 @@ func TestAMaliciousProverCostsNothing(t *testing.T) {
 	r.failover()
 	// The next leader does not know it, and is not taken in either.
 	y, again := r.lease("thief", 9)
-	_, _, err = y.manager.SubmitProof(t.Context(), again.ID, make([]byte, len(good)))
+	_, _, err = y.manager.Prover.SubmitProof(t.Context(), again.ID, make([]byte, len(good)))
 	refusedAs(t, err, queue.Malformed)
 	if h := r.leader().machine.Cursor().Heads(); h.Proven != 0 || r.spent() != 0 {
 		t.Errorf("proven %d, %d transactions", h.Proven, r.spent())
@@ -169,17 +169,17 @@ func TestAProofOfAnotherVersionIsNotKept(t *testing.T) {
 	r.commits(2)
 	x, first := r.lease("old", 1)
 	other := append(slices.Clone(otherSelector), r.proves(first)[4:]...)
-	_, _, err := x.manager.SubmitProof(t.Context(), first.ID, other) // what the contract takes is asked once there is a proof
+	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, other) // what the contract takes is asked once there is a proof
 	r.check(err)
 	var again queue.Assignment
 	r.eventually("its batch wants another proof", func() bool {
 		x = r.leader()
-		if again, err = x.manager.LeaseProof("old", queue.Worker{1}, first.Job.Batch); err == nil && again.Job != first.Job {
-			r.check(x.manager.ReleaseProofLease(again.ID))
+		if again, err = x.manager.Prover.LeaseProof("old", queue.Worker{1}, first.Job.Batch); err == nil && again.Job != first.Job {
+			r.check(x.manager.Prover.ReleaseProofLease(again.ID))
 		}
 		return err == nil && again.Job == first.Job
 	})
-	_, _, err = x.manager.SubmitProof(t.Context(), again.ID, other)
+	_, _, err = x.manager.Prover.SubmitProof(t.Context(), again.ID, other)
 	refusedAs(t, err, queue.Invalid)
 	if r.spent() != 0 {
 		t.Errorf("%d transactions for what the contract refuses", r.spent())
@@ -208,7 +208,7 @@ func TestInputsThatWaitForProversAreBounded(t *testing.T) {
 	bounded := func() {
 		t.Helper()
 		for _, x := range r.replicas {
-			if n, bytes := x.manager.ProofInputs(); n > beside || (n == 0) != (bytes == 0) {
+			if n, bytes := x.manager.Prover.ProofInputs(); n > beside || (n == 0) != (bytes == 0) {
 				t.Errorf("%s keeps %d inputs, %d bytes", x.id, n, bytes)
 			}
 		}

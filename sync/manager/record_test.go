@@ -2,7 +2,6 @@ package manager
 
 import (
 	"context"
-	"log/slog"
 	"maps"
 	"strings"
 	"testing"
@@ -30,7 +29,7 @@ func (*proposals) TimeMs() int64 { return 1 }
 // Text from outside never ends a replica: an endpoint's error page of any length and encoding can be recorded.
 func TestTextFromOutsideIsCut(t *testing.T) {
 	p := &proposals{bodies: map[command.Type][]byte{}}
-	m := &Manager{log: slog.New(slog.DiscardHandler), parts: Parts{Cluster: p, Machine: fsm.New(fsm.Config{})}}
+	m := managerOf(t, Config{}, Parts{Cluster: p, Machine: fsm.New(fsm.Config{})})
 	page := strings.Repeat("bad gateway \xff \u00e9", 2000)
 	if err := m.record(t.Context(), cursor.Failed{Kind: cursor.Commit, Reason: page}); err != nil {
 		t.Fatal(err)
@@ -80,7 +79,7 @@ func TestRootsOfARemovedBatchAreNotReported(t *testing.T) {
 		if b, _ := a.cursor.Batch(1); len(b.Reports) != reported {
 			t.Errorf("%d reports, want %d: %+v", len(b.Reports), reported, b.Reports)
 		}
-		if of, others := m.roots(1, cursor.Hash{2}), m.roots(1, cursor.Hash{9}); len(of) != reported || len(others) != 0 {
+		if of, others := m.Checker.roots(1, cursor.Hash{2}), m.Checker.roots(1, cursor.Hash{9}); len(of) != reported || len(others) != 0 {
 			t.Errorf("%d roots of the batch, %d of another", len(of), len(others))
 		}
 		r.claims["x"] = cluster.Root{Node: "x", Index: 9, Batch: 1, Root: [32]byte{3}}

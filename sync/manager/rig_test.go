@@ -356,7 +356,7 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	})
 	r.check(err)
 	x.node.RunDuties(x.manager.Duties, patience)
-	x.node.ServeExecutions(x.manager.Execute)
+	x.node.ServeExecutions(x.manager.Executions.Execute)
 	x.watched = make(chan struct{})
 	go func() {
 		defer close(x.watched)
@@ -592,12 +592,12 @@ func (r *rig) consistent() {
 		if x.node == nil {
 			continue
 		}
-		before := x.manager.Checks()
+		before := x.manager.Checker.Checks()
 		r.eventually("all layers the same", func() bool {
-			if x.manager.Checks() < before+2 {
+			if x.manager.Checker.Checks() < before+2 {
 				return false
 			}
-			report, _ := x.manager.Report()
+			report, _ := x.manager.Checker.Report()
 			if report.Worst().Finding.Stops() {
 				r.t.Fatalf("%s: %+v", x.id, report.Verdicts)
 			}
@@ -611,7 +611,7 @@ func (r *rig) estimatedWell() {
 	r.t.Helper()
 	sums := map[cursor.Kind]manager.Cost{}
 	for _, x := range r.replicas { // each measures what landed while it led
-		for _, c := range x.manager.Costs() {
+		for _, c := range x.manager.Anchorer.Costs() {
 			sum := sums[c.Kind]
 			sum.Receipts, sum.EstimatedGas, sum.Gas = sum.Receipts+c.Receipts, sum.EstimatedGas+c.EstimatedGas, sum.Gas+c.Gas
 			sums[c.Kind] = sum

@@ -26,7 +26,7 @@ func TestAPlanWhoseCommonBatchIsGoneStops(t *testing.T) {
 	if _, err := a.cursor.RollbackTo(2, 2, "an L1 reorganization", nil, cursor.Context{}); err != nil {
 		t.Fatal(err)
 	}
-	if progress, err := m.reconcileStep(t.Context()); err != nil || !progress {
+	if progress, err := m.reconciler.reconcileStep(t.Context()); err != nil || !progress {
 		t.Fatalf("%v, %v", progress, err)
 	}
 	if r, _ := a.cursor.Reconciliation(); r.Outcome != cursor.Stopped || r.Detail != errWentBack.Error() {
@@ -38,8 +38,8 @@ func TestAPlanWhoseCommonBatchIsGoneStops(t *testing.T) {
 func TestWhatIsNotCommittedIsInNoCensus(t *testing.T) {
 	a, m := newAlone(t)
 	a.sealedTo(3)
-	if progress, err := m.censusStep(t.Context()); err != nil || progress || m.sampled != 0 {
-		t.Errorf("%v, %v, batch %d sampled", progress, err, m.sampled)
+	if progress, err := m.Census.censusStep(t.Context()); err != nil || progress || m.Census.sampled != 0 {
+		t.Errorf("%v, %v, batch %d sampled", progress, err, m.Census.sampled)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestWhatIsOpenBehindACutIsSealedToo(t *testing.T) {
 		s.status.Heads.Sealed, s.status.Cut.Number = 1, 2
 		s.status.Open = fsm.OpenBatch{Number: 3, Transitions: 5}
 		m.parts.Machine, m.parts.Cluster = s, s
-		target, err := m.sealNow(t.Context())
+		target, err := m.sealer.sealNow(t.Context())
 		if err != nil || target != 3 || s.status.Heads.Sealed != 3 || !slices.Equal(s.cuts, []uint64{3}) {
 			t.Errorf("batch %d of %+v, cut %v: %v", target, s.status, s.cuts, err)
 		}
@@ -102,7 +102,7 @@ func TestBatchesGrowWhileL1IsAway(t *testing.T) {
 		m.parts.Machine, m.parts.Cluster = s, s
 		m.config.Seal = SealPolicy{MaxTransitions: 2, MaxBytes: 2, MaxAge: p.MaxAge}
 		time.Sleep(p.age(heads) - time.Millisecond)
-		if progress, err := m.sealStep(t.Context()); progress || err != nil || len(s.cuts) != 0 {
+		if progress, err := m.sealer.sealStep(t.Context()); progress || err != nil || len(s.cuts) != 0 {
 			t.Errorf("cut %v too early: %v, %v", s.cuts, progress, err)
 		}
 	})
@@ -143,7 +143,7 @@ func TestTheLogsTimeSealsNothing(t *testing.T) {
 				f.status.Open = fsm.OpenBatch{Number: number + 1, Transitions: 1, FirstTimeMs: f.TimeMs()}
 				began := time.Now()
 				for f.cuts == int(number) && time.Since(began) < time.Minute {
-					if _, err := m.sealStep(t.Context()); err != nil {
+					if _, err := m.sealer.sealStep(t.Context()); err != nil {
 						t.Fatal(err)
 					}
 					time.Sleep(10 * time.Millisecond)

@@ -41,15 +41,15 @@ type content struct {
 
 // survey holds the batches that were read from L1, and the results of their execution. One goroutine uses it.
 type survey struct {
-	m        *Manager
+	*replica
 	progress Progress
 	known    map[cursor.Hash]*content // by header hash
 
 	difference *reconcile.Difference // at the first batch that differs, if both versions were at hand
 }
 
-func (m *Manager) newSurvey(progress Progress) *survey {
-	return &survey{m: m, progress: progress, known: map[cursor.Hash]*content{}}
+func (r *replica) newSurvey(progress Progress) *survey {
+	return &survey{replica: r, progress: progress, known: map[cursor.Hash]*content{}}
 }
 
 // errNotFollowed says that the cursor has not seen enough of the chain yet, or the endpoint has not.
@@ -57,11 +57,10 @@ var errNotFollowed = errors.New("the L1 chain is not followed yet, or the endpoi
 
 // decide reads L1, executes the batches that it would adopt, and decides.
 func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.Decision, error) {
-	m := s.m
-	cur := m.parts.Machine.Cursor()
+	cur := s.parts.Machine.Cursor()
 	in := reconcile.Input{
-		Cursor: cur, Kind: batch.PayloadKind(m.parts.Machine.Status().Genesis.PayloadKind), Strategy: m.config.Strategy,
-		Allowed: m.config.Submitters, Order: order,
+		Cursor: cur, Kind: batch.PayloadKind(s.parts.Machine.Status().Genesis.PayloadKind), Strategy: s.config.Strategy,
+		Allowed: s.config.Submitters, Order: order,
 	}
 	var err error
 	in.L1, err = s.look(ctx, cur)
@@ -86,22 +85,21 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 
 // look reads the contract at a block at depth, and the batches that it holds there and this replica does not.
 func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, error) {
-	m := s.m
 	if cur.Follow().Latest == (cursor.BlockRef{}) {
 		return reconcile.L1{}, errNotFollowed
 	}
-	deep, err := m.l1.contract.Inspect(ctx, 0, m.l1.deep(cur))
+	deep, err := s.l1.contract.Inspect(ctx, 0, s.l1.deep(cur))
 	if err != nil {
 		return reconcile.L1{}, err
 	}
-	newest, err := m.l1.newest(ctx)
+	newest, err := s.l1.newest(ctx)
 	if err != nil {
 		return reconcile.L1{}, err
 	}
-	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < max(m.l1.highest.Load(), cur.Follow().Latest.Number) {
+	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < max(s.l1.highest.Load(), cur.Follow().Latest.Number) {
 		return reconcile.L1{}, fmt.Errorf("blocks %d and %d: %w", deep.Block.Number, newest.Block.Number, errNotFollowed)
 	}
-	own := m.parts.Machine.Status().Lineage
+	own := s.parts.Machine.Status().Lineage
 	for _, seen := range []layer1.Inspection{deep, newest} {
 		if seen.State.Lineage != ([16]byte{}) && seen.State.Lineage != own {
 			return reconcile.L1{}, fmt.Errorf("%w: the contract has %x, this cluster is %x", ErrSuperseded, seen.State.Lineage, own)
@@ -111,7 +109,7 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 		Last: deep.State.LastCommitted, Block: deep.Block.Ref(),
 		Same: newest.State.LastCommitted == deep.State.LastCommitted && newest.State.LastHash == deep.State.LastHash,
 	}
-	if next, serr := m.parts.Machine.SealedHeader(view.Last + 1); serr == nil {
+	if next, serr := s.parts.Machine.SealedHeader(view.Last + 1); serr == nil {
 		view.Passed = next.Header.Lineage != own
 	}
 	at := layer1.AtNumber(deep.Block.Number)
@@ -119,7 +117,7 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 	if err != nil || first == 0 {
 		return view, err
 	}
-	program, err := m.l1.contract.Program(ctx, m.parts.Machine.Status().ProgramVersion)
+	program, err := s.l1.contract.Program(ctx, s.parts.Machine.Status().ProgramVersion)
 	if err != nil {
 		return view, err
 	}
@@ -141,7 +139,7 @@ func (s *survey) first(ctx context.Context, cur *cursor.Cursor, last uint64, at 
 	heads := cur.Heads()
 	first, err := consistency.First(max(heads.Finalized, 1), min(last, heads.Sealed), func(n uint64) (bool, error) {
 		s.progress.tell("compare", 0, 0, "batch %d", n)
-		seen, err := s.m.l1.contract.Inspect(ctx, n, at)
+		seen, err := s.l1.contract.Inspect(ctx, n, at)
 		record, ok := cur.Batch(n)
 		return !ok || seen.HeaderHash == record.HeaderHash, err
 	})
@@ -150,10 +148,10 @@ func (s *survey) first(ctx context.Context, cur *cursor.Cursor, last uint64, at 
 	}
 	if first == 0 && last > heads.Sealed {
 		// A batch that L1 has and this replica has not applied yet is no difference.
-		if _, err = s.m.parts.Cluster.ReadBarrier(ctx); err != nil {
+		if _, err = s.parts.Cluster.ReadBarrier(ctx); err != nil {
 			return 0, err
 		}
-		if s.m.parts.Machine.Cursor().Heads().Sealed != heads.Sealed {
+		if s.parts.Machine.Cursor().Heads().Sealed != heads.Sealed {
 			return 0, errNotFollowed
 		}
 		return heads.Sealed + 1, nil
@@ -163,14 +161,14 @@ func (s *survey) first(ctx context.Context, cur *cursor.Cursor, last uint64, at 
 
 // held reads one batch that the contract holds.
 func (s *survey) held(ctx context.Context, n uint64, at layer1.Tag) (reconcile.Held, error) {
-	seen, err := s.m.l1.contract.Inspect(ctx, n, at)
+	seen, err := s.l1.contract.Inspect(ctx, n, at)
 	if err != nil {
 		return reconcile.Held{}, err
 	}
 	c := s.known[seen.HeaderHash]
 	if c == nil || c.missing != nil {
 		c = &content{}
-		if c.committal, err = s.m.l1.contract.Committal(ctx, seen); err != nil {
+		if c.committal, err = s.l1.contract.Committal(ctx, seen); err != nil {
 			return reconcile.Held{}, err
 		}
 		c.missing = s.fetch(ctx, c)
@@ -178,7 +176,7 @@ func (s *survey) held(ctx context.Context, n uint64, at layer1.Tag) (reconcile.H
 	}
 	refused := c.refused
 	if refused == nil && c.missing == nil { // asked anew: a program may have been activated
-		refused = s.m.parts.Machine.Suits(c.header)
+		refused = s.parts.Machine.Suits(c.header)
 	}
 	return reconcile.Held{
 		Number: n, HeaderHash: seen.HeaderHash, Submitter: c.committal.Submitter, Verified: seen.Verified(),
@@ -189,21 +187,21 @@ func (s *survey) held(ctx context.Context, n uint64, at layer1.Tag) (reconcile.H
 // fetch reads a batch's header and payload. Wrong bytes count as absent.
 func (s *survey) fetch(ctx context.Context, c *content) error {
 	if c.committal.Header == nil {
-		object, err := s.m.parts.DA.Archive().Load(ctx, c.committal.HeaderHash)
+		object, err := s.parts.DA.Archive().Load(ctx, c.committal.HeaderHash)
 		if err != nil {
 			return fmt.Errorf("its header: %w", err)
 		}
 		c.committal.Header = &object.Header
 	}
 	c.header = *c.committal.Header
-	if at := time.UnixMilli(c.header.SealTimeMs); c.header.SealTimeMs > s.m.parts.Cluster.TimeMs() {
+	if at := time.UnixMilli(c.header.SealTimeMs); c.header.SealTimeMs > s.parts.Cluster.TimeMs() {
 		return fmt.Errorf("it says that it was sealed at %s: %w", at.UTC().Format(time.RFC3339Nano), fsm.ErrSealedLater)
 	}
 	refs := []cursor.Ref{da.ArchiveRef(c.header)}
 	if da.ProviderID(c.committal.Ref.Provider) != da.ProviderArchive {
 		refs = append(refs, c.committal.Ref)
 	}
-	fetched, err := s.m.parts.DA.Reader.Fetch(ctx, c.header, refs)
+	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, refs)
 	if err != nil {
 		return err
 	}
@@ -217,7 +215,7 @@ func (s *survey) try(ctx context.Context, plan cursor.Plan) error {
 	if !slices.ContainsFunc(plan.Adopts, func(h cursor.Hash) bool { return !s.known[h].tried }) {
 		return nil
 	}
-	replayer, done, err := s.m.scratch(ctx, plan.To)
+	replayer, done, err := s.scratch(ctx, plan.To)
 	if err != nil {
 		return fmt.Errorf("execute the batches of L1 above %d: %w", plan.To, err)
 	}
@@ -244,8 +242,8 @@ func (s *survey) try(ctx context.Context, plan cursor.Plan) error {
 }
 
 // scratch returns a private state at the end of a batch, and a function that releases it.
-func (m *Manager) scratch(ctx context.Context, to uint64) (*fsm.Replayer, func(), error) {
-	machine := m.parts.Machine
+func (r *replica) scratch(ctx context.Context, to uint64) (*fsm.Replayer, func(), error) {
+	machine := r.parts.Machine
 	versions := machine.Status().Versions
 	at, ok := slices.BinarySearch(versions, to)
 	if !ok {
@@ -269,7 +267,7 @@ func (m *Manager) scratch(ctx context.Context, to uint64) (*fsm.Replayer, func()
 	}
 	for n := from + 1; err == nil && n <= to; n++ {
 		var own *fsm.SealedBatch
-		if own, err = m.sealed(ctx, n); err == nil {
+		if own, err = r.sealed(ctx, n); err == nil {
 			_, err = replayer.Add(own.Header, own.Content())
 		}
 	}
@@ -288,7 +286,7 @@ const (
 
 // compare lists the keys that differ between L1's history and this one after the first batch that differs.
 func (s *survey) compare(replayer *fsm.Replayer, n uint64) error {
-	here, err := s.m.parts.Machine.View(n)
+	here, err := s.parts.Machine.View(n)
 	if errors.Is(err, fsm.ErrUnknownBatch) || errors.Is(err, fsm.ErrVersionReleased) {
 		return nil // there is nothing to compare with
 	}

@@ -15,9 +15,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 )
 
-// verdicts is the verdict duty's memory between its steps.
+// verdicts is the verdict duty: it records the checker's findings, and halts on them.
 type verdicts struct {
-	term   uint64 // of the leadership that the other fields are of
+	*Checker
+	of     uint64 // term of the leadership that the fields below are of
 	halted bool   // whether anchoring was halted at the last step
 	fresh  uint64 // the first check that certainly began in this leadership, and after the end of the last halt
 	since  map[cursor.Pair]standing
@@ -30,58 +31,58 @@ type standing struct {
 }
 
 // verdictStep records the verdicts that changed and halts anchoring on those that forbid it.
-func (m *Manager) verdictStep(ctx context.Context) (bool, error) {
-	checks := m.checks.Load() // before the report, which is then at least as new
-	report, ok := m.Report()
+func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
+	checks := d.checks.Load() // before the report, which is then at least as new
+	report, ok := d.Report()
 	if !ok {
 		return false, nil
 	}
-	cur := m.parts.Machine.Cursor()
+	cur := d.parts.Machine.Cursor()
 	// A replica that was behind may have compared batches that a rollback removed. As leader it has applied everything.
-	if term := m.term.Load(); term != m.verdicts.term {
-		m.verdicts = verdicts{term: term, fresh: m.checks.Load() + 2}
+	if term := d.term.Load(); term != d.of {
+		*d = verdicts{Checker: d.Checker, of: term, fresh: d.checks.Load() + 2}
 	}
 	// An operator who ended a halt may have removed its cause since the last check: an older report must not halt again.
 	// The check under way may have begun before the end; the one after it has not.
 	halted := cur.Halted(command.ScopeAnchoring)
-	if m.verdicts.halted && !halted {
-		m.verdicts.fresh = m.checks.Load() + 2
+	if d.halted && !halted {
+		d.fresh = d.checks.Load() + 2
 	}
-	m.verdicts.halted = halted
-	if checks < m.verdicts.fresh {
+	d.halted = halted
+	if checks < d.fresh {
 		return false, nil
 	}
 	all := slices.Clone(report.Verdicts)
-	if v, audited := auditVerdict(m.config.NodeID, m.parts.Cluster.Audits(m.term.Load()), m.parts.Cluster.Replicas()); audited {
+	if v, audited := auditVerdict(d.config.NodeID, d.parts.Cluster.Audits(d.term.Load()), d.parts.Cluster.Replicas()); audited {
 		all = append(all, v)
 	}
 	for _, v := range all {
-		if err := m.recordVerdict(ctx, cur, v); err != nil {
+		if err := d.recordVerdict(ctx, cur, v); err != nil {
 			return false, err
 		}
 	}
-	return false, m.haltOn(ctx, report)
+	return false, d.haltOn(ctx, report)
 }
 
 // recordVerdict records a verdict that differs from the last one of its pair. A finding that may go by itself is logged when it
 // begins. Lag is not logged: it begins anew between any two blocks of a healthy L1, and lag without progress is a stall.
-func (m *Manager) recordVerdict(ctx context.Context, cur *cursor.Cursor, v cursor.Verdict) error {
+func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v cursor.Verdict) error {
 	v.Detail = clip(v.Detail, cursor.MaxText)
 	last, known := cur.LastVerdict(v.Pair)
 	lasts := known && last.Finding == v.Finding && last.Cause == v.Cause
 	if lasts && (v.Finding == cursor.Consistent || last.Batch == v.Batch && accusation(last.Verdict) == accusation(v)) {
-		delete(m.verdicts.since, v.Pair)
+		delete(d.since, v.Pair)
 		return nil
 	}
-	if !m.settled(v) {
+	if !d.settled(v) {
 		return nil
 	}
-	if err := m.record(ctx, v); err != nil {
+	if err := d.record(ctx, v); err != nil {
 		return fmt.Errorf("record verdict: %w", err)
 	}
-	delete(m.verdicts.since, v.Pair) // its next figures are recorded after another interval
+	delete(d.since, v.Pair) // its next figures are recorded after another interval
 	if v.Finding != cursor.Consistent && v.Finding != cursor.Lagging && (!lasts || v.Cause.Fatal()) {
-		m.log.WarnContext(ctx, "layers disagree", slog.String("pair", v.Pair.String()), slog.Uint64("batch", v.Batch),
+		d.log.WarnContext(ctx, "layers disagree", slog.String("pair", v.Pair.String()), slog.Uint64("batch", v.Batch),
 			slog.String("finding", v.Finding.String()), slog.String("cause", v.Cause.String()), slog.String("detail", v.Detail))
 	}
 	return nil
@@ -89,26 +90,26 @@ func (m *Manager) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curso
 
 // settled says whether to record a finding. A fatal one, and the end of one, are recorded at once, any other after it has lasted
 // for an interval.
-func (m *Manager) settled(v cursor.Verdict) bool {
+func (d *verdicts) settled(v cursor.Verdict) bool {
 	if v.Cause == cursor.CauseNone || v.Cause.Fatal() {
-		delete(m.verdicts.since, v.Pair)
+		delete(d.since, v.Pair)
 		return true
 	}
-	s, known := m.verdicts.since[v.Pair]
+	s, known := d.since[v.Pair]
 	if !known || s.finding != v.Finding {
-		if m.verdicts.since == nil {
-			m.verdicts.since = map[cursor.Pair]standing{}
+		if d.since == nil {
+			d.since = map[cursor.Pair]standing{}
 		}
 		s = standing{finding: v.Finding, since: time.Now()}
-		m.verdicts.since[v.Pair] = s
+		d.since[v.Pair] = s
 	}
-	return time.Since(s.since) >= m.config.Interval
+	return time.Since(s.since) >= d.config.Interval
 }
 
 // haltOn halts anchoring on this replica's own findings. It leaves two pairs of layers to others. The cursor itself halts when a
 // second execution by the zkVM states another root too. The cluster decides among replicas: the majority goes on, and
 // without one it halts. A quarantined minority's statement stays until its batch is final, and must not keep it from that.
-func (m *Manager) haltOn(ctx context.Context, report consistency.Report) error {
+func (d *verdicts) haltOn(ctx context.Context, report consistency.Report) error {
 	report.Verdicts = slices.DeleteFunc(slices.Clone(report.Verdicts), func(v cursor.Verdict) bool {
 		return v.Pair == cursor.LocalZKVM || v.Pair == cursor.Replicas
 	})
@@ -116,5 +117,5 @@ func (m *Manager) haltOn(ctx context.Context, report consistency.Report) error {
 	if !worst.Finding.Stops() {
 		return nil
 	}
-	return m.halt(ctx, command.ScopeAnchoring, fmt.Sprintf("%s %s at batch %d: %s", worst.Pair, worst.Finding, worst.Batch, worst.Detail), worst.Exit())
+	return d.halt(ctx, command.ScopeAnchoring, fmt.Sprintf("%s %s at batch %d: %s", worst.Pair, worst.Finding, worst.Batch, worst.Detail), worst.Exit())
 }

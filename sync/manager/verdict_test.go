@@ -2,6 +2,7 @@ package manager
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"log/slog"
 	"strings"
@@ -48,7 +49,18 @@ func (a *alone) TimeMs() int64 { return time.Now().UnixMilli() }
 func newAlone(t *testing.T) (*alone, *Manager) {
 	t.Helper()
 	a := &alone{t: t, cursor: cursor.New()}
-	return a, &Manager{log: slog.New(slog.DiscardHandler), parts: Parts{Machine: a, Cluster: a}}
+	return a, managerOf(t, Config{}, Parts{Machine: a, Cluster: a})
+}
+
+// managerOf returns a Manager of the parts that a test needs. Without a logger it logs nothing.
+func managerOf(t *testing.T, config Config, parts Parts) *Manager {
+	t.Helper()
+	parts.Logger = cmp.Or(parts.Logger, slog.New(slog.DiscardHandler))
+	m, err := New(config, parts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
 }
 
 // sealedTo seals batches up to last in a cluster of one.
@@ -69,8 +81,8 @@ func (a *alone) Replicas() int                 { return 3 }
 func TestVerdictsOfLongErrorsAreRecorded(t *testing.T) {
 	a, m := newAlone(t)
 	page := "502 Bad Gateway: \xff" + strings.Repeat("\u00e9", cursor.MaxText)
-	m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Finding: cursor.Unknown, Cause: cursor.CauseUnreachable, Detail: page}}})
-	if _, err := m.verdictStep(t.Context()); err != nil {
+	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Finding: cursor.Unknown, Cause: cursor.CauseUnreachable, Detail: page}}})
+	if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	v, ok := a.cursor.LastVerdict(cursor.LocalL1)
@@ -84,10 +96,10 @@ func TestVerdictsAreRecordedWhenTheyChange(t *testing.T) {
 	a, m := newAlone(t)
 	say := func(v cursor.Verdict, events int) {
 		t.Helper()
-		m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
+		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
 		before := a.events
 		for range 3 {
-			if _, err := m.verdictStep(t.Context()); err != nil {
+			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -115,8 +127,8 @@ func TestALastingFindingIsLoggedOnce(t *testing.T) {
 			var out bytes.Buffer
 			m.log, m.config.Interval = slog.New(slog.NewTextHandler(&out, nil)), time.Minute
 			for n := range uint64(600) {
-				m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: n, Finding: c.finding, Cause: c.cause}}})
-				if _, err := m.verdictStep(t.Context()); err != nil {
+				m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: n, Finding: c.finding, Cause: c.cause}}})
+				if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Second)
@@ -133,16 +145,16 @@ func TestALastingFindingIsLoggedOnce(t *testing.T) {
 func TestMinorityOfReplicasDoesNotHaltAnchoring(t *testing.T) {
 	a, m := newAlone(t)
 	for _, pair := range []cursor.Pair{cursor.Replicas, cursor.LocalZKVM} {
-		m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: pair, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
-		if _, err := m.verdictStep(t.Context()); err != nil {
+		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: pair, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
+		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if v, ok := a.cursor.LastVerdict(pair); !ok || v.Finding != cursor.Divergent || a.cursor.Halted(command.ScopeAnchoring) {
 			t.Errorf("%v: verdict %+v, halts %+v", pair, v, a.cursor.Halts())
 		}
 	}
-	m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
-	if _, err := m.verdictStep(t.Context()); err != nil {
+	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
+	if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if !a.cursor.Halted(command.ScopeAnchoring) {
@@ -155,7 +167,7 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 	a, m := newAlone(t)
 	step := func(what string, halted bool) {
 		t.Helper()
-		if _, err := m.verdictStep(t.Context()); err != nil {
+		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if a.cursor.Halted(command.ScopeAnchoring) != halted {
@@ -167,7 +179,7 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 		if f.Stops() {
 			cause = cursor.CauseContradiction
 		}
-		m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: batch, Finding: f, Cause: cause}}})
+		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: batch, Finding: f, Cause: cause}}})
 	}
 	say(1, cursor.Foreign)
 	step("a foreign batch", true)
@@ -176,9 +188,9 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	step("the report from before", false)
-	m.checks.Add(1)
+	m.Checker.checks.Add(1)
 	step("the check that was under way", false)
-	m.checks.Add(1)
+	m.Checker.checks.Add(1)
 	say(1, cursor.Consistent)
 	step("the cause is gone", false)
 	say(2, cursor.Foreign)
@@ -188,19 +200,19 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 // What a replica found before it led may be of a history that was rolled back since: it had not applied everything.
 func TestReportFromBeforeALeadershipDoesNotHalt(t *testing.T) {
 	a, m := newAlone(t)
-	m.checks.Store(7)
+	m.Checker.checks.Store(7)
 	m.term.Store(3)
-	m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{
+	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{
 		{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction},
 	}})
 	for checks, halted := range []bool{false, false, true} {
-		if _, err := m.verdictStep(t.Context()); err != nil {
+		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if a.cursor.Halted(command.ScopeAnchoring) != halted {
 			t.Errorf("after %d checks: halts %+v", checks, a.cursor.Halts())
 		}
-		m.checks.Add(1)
+		m.Checker.checks.Add(1)
 	}
 }
 
@@ -212,9 +224,9 @@ func TestTransientFindingsAreRecordedOnceTheyStand(t *testing.T) {
 		m.config.Interval = time.Second
 		say := func(v cursor.Verdict, events int) {
 			t.Helper()
-			m.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
+			m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
 			before := a.events
-			if _, err := m.verdictStep(t.Context()); err != nil {
+			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			if a.events-before != events {
@@ -260,8 +272,8 @@ func TestAuditsNameWhoseL1IsWrong(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			a, m := newAlone(t)
 			m.config.NodeID, a.audits = "a", c.said
-			m.report.Store(&consistency.Report{})
-			if _, err := m.verdictStep(t.Context()); err != nil {
+			m.Checker.report.Store(&consistency.Report{})
+			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			v, _ := a.cursor.LastVerdict(cursor.Audit)
@@ -280,7 +292,7 @@ func TestAnAccusationIsCorrected(t *testing.T) {
 	}
 	a, m := newAlone(t)
 	m.config.NodeID = "a"
-	m.report.Store(&consistency.Report{})
+	m.Checker.report.Store(&consistency.Report{})
 	for _, c := range []struct {
 		said   []cluster.Audit
 		detail string
@@ -294,7 +306,7 @@ func TestAnAccusationIsCorrected(t *testing.T) {
 	} {
 		a.audits = c.said
 		before := a.events
-		if _, err := m.verdictStep(t.Context()); err != nil {
+		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		v, _ := a.cursor.LastVerdict(cursor.Audit)

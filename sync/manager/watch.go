@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"runtime/pprof"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -18,61 +19,71 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// Watch runs the checker on this replica until ctx ends.
-func (m *Manager) Watch(ctx context.Context) {
-	if m.config.SealOnly {
-		<-ctx.Done()
-		return
-	}
+// Checker compares the layers on this replica.
+type Checker struct {
+	*replica
+	report   atomic.Pointer[consistency.Report]
+	checks   atomic.Uint64
+	audits   audits
+	reported chan struct{} // nudged when there is a new report
+}
+
+// watch compares at each interval and after each event that matters, until ctx ends.
+func (c *Checker) watch(ctx context.Context) {
 	events := make(chan struct{}, 1)
 	var beside sync.WaitGroup
 	defer beside.Wait()
-	beside.Go(func() { m.listen(ctx, events) })
-	if m.prover != nil {
-		beside.Go(func() { m.keepInputs(ctx) })
-	}
-	if m.l1 != nil {
-		beside.Go(func() { m.watchFunds(ctx) })
-	}
+	beside.Go(func() { c.listen(ctx, events) })
 	var auditor *consistency.Auditor
 	var audited time.Time
-	if m.l1 != nil {
-		auditor = consistency.NewAuditor(m.parts.Machine, m.l1)
+	if c.l1 != nil {
+		auditor = consistency.NewAuditor(c.parts.Machine, c.l1)
 	}
 	pprof.Do(ctx, pprof.Labels(profiled, "verify"), func(ctx context.Context) {
-		consistency.Watch(ctx, consistency.New(m.comparisons()), m.config.Interval, events, func(report consistency.Report) {
-			m.report.Store(&report)
-			m.checks.Add(1)
-			nudge(m.reported)
-			if auditor != nil && time.Since(audited) >= m.config.Interval {
+		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
+			c.report.Store(&report)
+			c.checks.Add(1)
+			nudge(c.reported)
+			if auditor != nil && time.Since(audited) >= c.config.Interval {
 				audited = time.Now()
-				m.audit(ctx, auditor, report)
+				c.audit(ctx, auditor, report)
 			}
 		})
 	})
 }
 
+// Report returns the newest result of this replica's checker; false before the first.
+func (c *Checker) Report() (consistency.Report, bool) {
+	if r := c.report.Load(); r != nil {
+		return *r, true
+	}
+	return consistency.Report{}, false
+}
+
+// Checks returns how many checks this replica has made.
+func (c *Checker) Checks() uint64 { return c.checks.Load() }
+
 // comparisons returns the configuration of this replica's checker.
-func (m *Manager) comparisons() consistency.Config {
+func (c *Checker) comparisons() consistency.Config {
 	seed := fnv.New64a()
-	_, _ = seed.Write([]byte(m.config.NodeID)) // never fails
+	_, _ = seed.Write([]byte(c.config.NodeID)) // never fails
 	config := consistency.Config{
-		Local: m.parts.Machine, DA: m.parts.DA.Reader, Headers: m.archivedHeader, Replicas: m.roots,
-		Tolerance: m.config.Tolerance, Seed: seed.Sum64(),
+		Local: c.parts.Machine, DA: c.parts.DA.Reader, Headers: c.archivedHeader, Replicas: c.roots,
+		Tolerance: c.config.Tolerance, Seed: seed.Sum64(),
 		Barrier: func(ctx context.Context) error {
-			_, err := m.parts.Cluster.ReadBarrier(ctx)
+			_, err := c.parts.Cluster.ReadBarrier(ctx)
 			return err
 		},
 	}
-	if m.l1 != nil {
-		config.L1 = m.l1
+	if c.l1 != nil {
+		config.L1 = c.l1
 	}
 	return config
 }
 
 // archivedHeader finds a header by its hash (consistency.Headers).
-func (m *Manager) archivedHeader(ctx context.Context, hash cursor.Hash) (batch.Header, cursor.Ref, error) {
-	object, err := m.parts.DA.Archive().Load(ctx, hash)
+func (c *Checker) archivedHeader(ctx context.Context, hash cursor.Hash) (batch.Header, cursor.Ref, error) {
+	object, err := c.parts.DA.Archive().Load(ctx, hash)
 	return object.Header, da.ArchiveRef(object.Header), err
 }
 
@@ -80,14 +91,14 @@ func (m *Manager) archivedHeader(ctx context.Context, hash cursor.Hash) (batch.H
 const eventBuffer = 1024
 
 // listen nudges the checker after an event that it should look at, and after it has missed events.
-func (m *Manager) listen(ctx context.Context, events chan<- struct{}) {
-	err := fsm.Follow(ctx, m.parts.Machine.Subscribe, eventBuffer, func() { nudge(events) }, func(ev fsm.Event) {
+func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
+	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { nudge(events) }, func(ev fsm.Event) {
 		if matters(ev) {
 			nudge(events)
 		}
 	})
 	if err != nil { // a poisoned replica: its process is about to end
-		m.log.WarnContext(ctx, "no more events from the state machine; the layers are compared at each interval only", slog.Any("error", err))
+		c.log.WarnContext(ctx, "no more events from the state machine; the layers are compared at each interval only", slog.Any("error", err))
 	}
 }
 
@@ -114,9 +125,9 @@ func nudge(c chan<- struct{}) {
 }
 
 // roots returns the roots that replicas reported for a batch (consistency.Replicas).
-func (m *Manager) roots(n uint64, sealed cursor.Hash) map[string][32]byte {
+func (c *Checker) roots(n uint64, sealed cursor.Hash) map[string][32]byte {
 	out := map[string][32]byte{}
-	stated, hash := m.stated(n)
+	stated, hash := c.stated(n)
 	if hash != sealed {
 		return out // a rollback removed it during the check
 	}
@@ -127,4 +138,4 @@ func (m *Manager) roots(n uint64, sealed cursor.Hash) map[string][32]byte {
 }
 
 // Interval returns the time between two checks.
-func (m *Manager) Interval() time.Duration { return m.config.Interval }
+func (c *Checker) Interval() time.Duration { return c.config.Interval }

@@ -17,19 +17,19 @@ const (
 
 // watchSteps hands leadership over when a step hangs, and tries again as long as it hangs. The handover ends the step's
 // context. If the step ignores that, the process ends (cluster.ErrDutyWedged).
-func (m *Manager) watchSteps(ctx context.Context) {
+func (b *board) watchSteps(ctx context.Context, yield func(ctx context.Context, why string) error) {
 	for {
 		pause(ctx, wedgeLook, nil)
 		if ctx.Err() != nil {
 			return
 		}
-		for _, s := range m.board.all() {
+		for _, s := range b.all() {
 			if s.Step.IsZero() || time.Since(s.Step) < wedgeLimit {
 				continue
 			}
 			why := fmt.Sprintf("a step of duty %s has not returned for %v", s.Name, time.Since(s.Step).Round(time.Second))
-			if err := m.parts.Cluster.Yield(ctx, why); err != nil && ctx.Err() == nil {
-				m.log.ErrorContext(ctx, "duty hangs and no other replica can lead", slog.String("duty", s.Name), slog.Any("error", err))
+			if err := yield(ctx, why); err != nil && ctx.Err() == nil {
+				b.log.ErrorContext(ctx, "duty hangs and no other replica can lead", slog.String("duty", s.Name), slog.Any("error", err))
 			}
 		}
 	}

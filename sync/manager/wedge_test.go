@@ -11,7 +11,6 @@ import (
 
 // yielding is a cluster that hands over at the second request.
 type yielding struct {
-	Cluster
 	asked []time.Duration // since began
 	began time.Time
 	hand  context.CancelFunc
@@ -32,14 +31,13 @@ func TestWedgedStepHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		y := &yielding{began: time.Now(), hand: cancel}
-		m := &Manager{log: slog.New(slog.DiscardHandler), board: board{statuses: map[string]DutyStatus{}}}
-		m.parts.Cluster = y
-		go m.run(ctx, duty{name: "checkpoint", step: func(ctx context.Context) (bool, error) {
+		b := newBoard(slog.New(slog.DiscardHandler))
+		go b.run(ctx, duty{name: "checkpoint", step: func(ctx context.Context) (bool, error) {
 			pause(ctx, wedgeLimit*9/10, nil)
 			return true, nil
 		}})
 		const healthy = 5 * wedgeLimit
-		go m.run(ctx, duty{name: "anchor", step: func(ctx context.Context) (bool, error) {
+		go b.run(ctx, duty{name: "anchor", step: func(ctx context.Context) (bool, error) {
 			if time.Since(y.began) < healthy {
 				pause(ctx, time.Minute, nil)
 				return true, nil
@@ -47,7 +45,7 @@ func TestWedgedStepHandsOver(t *testing.T) {
 			<-ctx.Done()
 			return false, nil
 		}})
-		m.watchSteps(ctx)
+		b.watchSteps(ctx, y.Yield)
 		if len(y.asked) != 2 || y.asked[0] < healthy+wedgeLimit || y.asked[0] > healthy+wedgeLimit+2*wedgeLook {
 			t.Errorf("asked to hand over after %v, the step hangs from %v on", y.asked, healthy)
 		}

@@ -378,19 +378,19 @@ func (w writer) anchors(c *cursor.Cursor, now time.Time) {
 }
 
 func (w writer) duties(m *manager.Manager) {
-	w.counter("checks_total", "Checks of all layers made here.", m.Checks())
-	w.gauge("check_interval_seconds", "Configured time between two checks (consistency.verification_interval).", m.Interval().Seconds())
-	if r, ok := m.Report(); ok {
+	w.counter("checks_total", "Checks of all layers made here.", m.Checker.Checks())
+	w.gauge("check_interval_seconds", "Configured time between two checks (consistency.verification_interval).", m.Checker.Interval().Seconds())
+	if r, ok := m.Checker.Report(); ok {
 		w.gauge("check_seconds", "Time that the newest check of all layers took here.", r.Took.Seconds())
 	}
-	au := m.Audits()
+	au := m.Checker.Audits()
 	w.counter("audits_total", "Audits of the leader's record of L1 by this replica's own endpoints.", au.Agreed, "outcome", "agreed")
 	w.counter("audits_total", "Audits of the leader's record of L1 by this replica's own endpoints.", au.Disagreed, "outcome", "disagreed")
 	w.counter("audits_total", "Audits of the leader's record of L1 by this replica's own endpoints.", au.Unread, "outcome", "unread")
 	w.flag("audit_disagrees", "Whether this replica's L1 contradicts the leader's record.", au.Standing != nil)
 	w.funds(m)
-	w.counter("l1_alarms_total", "Conditions on L1 that an operator must see; the log names each.", m.Alarms())
-	if c := m.L1Counters(); c != nil {
+	w.counter("l1_alarms_total", "Conditions on L1 that an operator must see; the log names each.", m.Anchorer.Alarms())
+	if c := m.Anchorer.L1Counters(); c != nil {
 		for _, x := range []struct {
 			outcome string
 			count   uint64
@@ -405,8 +405,8 @@ func (w writer) duties(m *manager.Manager) {
 			w.counter("l1_transactions_total", "Transactions of the accounts on L1 that this replica sent or observed, by outcome.", x.count, "outcome", x.outcome)
 		}
 	}
-	w.gauge("da_single_copy_batches", "Sampled batches that one DA provider alone still has, as this replica last saw as leader.", float64(m.Alone()))
-	for _, c := range m.Costs() {
+	w.gauge("da_single_copy_batches", "Sampled batches that one DA provider alone still has, as this replica last saw as leader.", float64(m.Census.Alone()))
+	for _, c := range m.Anchorer.Costs() {
 		kind := c.Kind.String()
 		w.counter("l1_receipts_total", "Receipts of anchors that were compared with their estimates.", c.Receipts, "kind", kind)
 		w.counter("l1_gas_estimated_total", "Gas that those anchors were estimated to use.", c.EstimatedGas, "kind", kind)
@@ -420,7 +420,7 @@ func (w writer) duties(m *manager.Manager) {
 			w.counter("l1_blob_waits_total", "Checks of the blob price after which a commit waited for a lower one.", c.WaitsForCheaperBlobs)
 		}
 	}
-	batch, failures := m.Failing()
+	batch, failures := m.Executions.Failing()
 	w.gauge("execution_failing_batch", "Batch whose execution failed here most often in a row; 0 if there is none.", float64(batch))
 	w.gauge("execution_failures", "How often in a row the execution of that batch failed.", float64(failures))
 	for _, d := range m.Status() {
@@ -441,17 +441,17 @@ func (w writer) funds(m *manager.Manager) {
 		f, _ := new(big.Float).SetInt(wei).Float64()
 		return f / 1e18
 	}
-	for _, f := range m.Funds() {
+	for _, f := range m.Anchorer.Funds() {
 		w.gauge("l1_balance_ether", "Balance on L1 of the account that sends a kind of anchor.", ether(f.Balance), "kind", f.Kind.String())
 		w.gauge("l1_spent_ether", "Ether that this account spent within the last day, as far as this replica has run.", ether(f.Spent), "kind", f.Kind.String())
 		w.gauge("l1_funds_seconds", "How long the balance of this account lasts at this pace; ten years at most.", f.Days*86400, "kind", f.Kind.String())
 	}
-	if base, most := m.Fees(); base != nil {
+	if base, most := m.Anchorer.Fees(); base != nil {
 		w.gauge("l1_base_fee_gwei", "Base fee of the newest L1 block.", 1e9*ether(base))
 		w.gauge("l1_max_fee_gwei", "The most that an anchor may pay for gas (l1.max_fee_gwei).", 1e9*ether(most))
 	}
-	w.gauge("l1_budget_ether", "Ether that both accounts together may spend within a day (l1.daily_budget_gwei); 0 for no limit.", ether(m.Budget()))
-	w.flag("l1_another_chain", "Whether the L1 endpoints serve another chain than the one that the leader followed.", m.AnotherChain())
+	w.gauge("l1_budget_ether", "Ether that both accounts together may spend within a day (l1.daily_budget_gwei); 0 for no limit.", ether(m.Anchorer.Budget()))
+	w.flag("l1_another_chain", "Whether the L1 endpoints serve another chain than the one that the leader followed.", m.Anchorer.AnotherChain())
 }
 
 func scope(s command.Scope) string {

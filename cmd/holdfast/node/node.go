@@ -216,7 +216,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 		return nil, fmt.Errorf("make manager: %w", err)
 	}
 	raft.RunDuties(mgr.Duties, dutyLimit)
-	raft.ServeExecutions(mgr.Execute)
+	raft.ServeExecutions(mgr.Executions.Execute)
 	return mgr, nil
 }
 
@@ -341,12 +341,12 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 	}
-	sc.Prover, sc.Operations, sc.Recovery = p.manager, p.manager, p.manager
+	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
 	if l.da != nil {
 		sc.Archive = archived{l.da.Archive()}
 	}
 	if l.anchors != nil {
-		sc.L1, sc.Anchors = l.anchors, orders{p.manager}
+		sc.L1, sc.Anchors = l.anchors, orders{p.manager.Anchorer}
 	}
 	return server.New(sc)
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-// orders passes an operator's orders about anchors on to the manager.
-type orders struct{ manager *manager.Manager }
+// orders passes an operator's orders about anchors on, with errors that the API knows.
+type orders struct{ anchorer *manager.Anchorer }
 
 // RetryAnchor implements server.Anchors.
 func (o orders) RetryAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
-	return answer(o.manager.RetryAnchor(ctx, kind, nonce, reason))
+	return answer(o.anchorer.RetryAnchor(ctx, kind, nonce, reason))
 }
 
 // CancelAnchor implements server.Anchors.
 func (o orders) CancelAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error {
-	return answer(o.manager.CancelAnchor(ctx, kind, nonce, reason))
+	return answer(o.anchorer.CancelAnchor(ctx, kind, nonce, reason))
 }
 
 // answer converts an error of the manager to one that the API knows.

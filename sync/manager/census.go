@@ -1,0 +1,66 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+// censusWindow is how many of the newest committed batches the census samples. It also samples every batch that is not
+// final, because that batch may be anchored again.
+const censusWindow = 256
+
+// Census asks the DA providers for committed batches in turn, while this replica leads.
+type Census struct {
+	*publisher
+	tally   da.Tally // batches that one DA provider alone has
+	sampled uint64   // of the duty alone: the batch of the last census
+}
+
+// censusStep takes one of the newest committed batches, in turn. It has the archive hold that batch, and asks every
+// provider for it.
+func (c *Census) censusStep(ctx context.Context) (bool, error) {
+	cur := c.parts.Machine.Cursor()
+	committed := cur.Heads().Committed
+	if committed == 0 {
+		return false, nil
+	}
+	lowest := min(committed-min(committed, censusWindow), cur.Heads().Finalized) + 1
+	n := max(c.sampled+1, lowest)
+	if n > committed {
+		n = lowest
+	}
+	c.sampled = n
+	sealed, err := c.parts.Machine.SealedHeader(n)
+	if errors.Is(err, fsm.ErrVersionReleased) || errors.Is(err, fsm.ErrUnknownBatch) {
+		return false, nil // this replica does not keep it any more
+	}
+	if err != nil {
+		return false, fmt.Errorf("census of batch %d: %w", n, err)
+	}
+	refs, err := c.l1.places(ctx, sealed.Header)
+	if err != nil {
+		return false, fmt.Errorf("census of batch %d: %w", n, err)
+	}
+	if err = c.archived(ctx, sealed, refs); err != nil {
+		c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n), slog.Any("error", err))
+	}
+	if c.parts.DA.PrimaryID() == da.ProviderArchive {
+		return false, nil // there is no other provider to ask
+	}
+	census := c.parts.DA.Reader.Census(ctx, sealed.Header, refs)
+	if ctx.Err() == nil {
+		c.tally.Note(n, census)
+	}
+	if census.Alone() {
+		c.log.WarnContext(ctx, "only one DA provider has a batch", slog.Uint64("batch", n), slog.String("provider", census.Holders[0]))
+	}
+	return false, nil
+}
+
+// Alone returns how many of the batches that this replica sampled as leader are with only one DA provider.
+func (c *Census) Alone() int { return c.tally.Alone() }

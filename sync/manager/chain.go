@@ -1,0 +1,120 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// l1 reads the chain and the contract. It sends nothing.
+type l1 struct {
+	config   L1Config
+	contract *layer1.Contract
+	highest  atomic.Uint64 // newest block that any endpoint showed; an endpoint that shows an older one is behind
+}
+
+// newest reads the contract at the newest block.
+func (x *l1) newest(ctx context.Context) (layer1.Inspection, error) {
+	seen, err := x.contract.Inspect(ctx, 0, layer1.Latest)
+	for old := x.highest.Load(); seen.Block.Number > old && !x.highest.CompareAndSwap(old, seen.Block.Number); {
+		old = x.highest.Load()
+	}
+	return seen, err
+}
+
+// LastCommitted implements consistency.L1.
+func (x *l1) LastCommitted(ctx context.Context) (number, block uint64, err error) {
+	seen, err := x.newest(ctx)
+	return seen.State.LastCommitted, seen.Block.Number, err
+}
+
+// Anchored implements consistency.L1.
+func (x *l1) Anchored(ctx context.Context, number uint64) (consistency.Anchored, error) {
+	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
+	if err != nil || !seen.Committed() {
+		return consistency.Anchored{}, err
+	}
+	root, err := x.contract.PostRoot(ctx, seen)
+	return consistency.Anchored{HeaderHash: seen.HeaderHash, Root: root}, err
+}
+
+// BlockHash implements consistency.L1.
+func (x *l1) BlockHash(ctx context.Context, number uint64) (cursor.Hash, error) {
+	b, err := x.config.Client.Block(ctx, layer1.AtNumber(number))
+	return b.Hash, err
+}
+
+// Commits implements consistency.L1.
+func (x *l1) Commits(ctx context.Context, block uint64) ([]consistency.Committed, error) {
+	events, err := x.contract.Commits(ctx, block, block)
+	out := make([]consistency.Committed, len(events))
+	for i, e := range events {
+		out[i] = consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}
+	}
+	return out, err
+}
+
+// Commit implements consistency.L1.
+func (x *l1) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
+	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
+	if err != nil {
+		return consistency.Committed{}, err
+	}
+	e, err := x.contract.CommitOf(ctx, seen)
+	return consistency.Committed{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref}, err
+}
+
+// Tip implements consistency.View. An endpoint without finality tags has finalized nothing.
+func (x *l1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
+	l, err := x.config.Client.Block(ctx, layer1.Latest)
+	if err != nil {
+		return latest, finalized, err
+	}
+	f, err := x.config.Client.Block(ctx, layer1.Finalized)
+	if _, refused := errors.AsType[*layer1.AnswerError](err); refused {
+		return l.Ref(), finalized, nil
+	}
+	return l.Ref(), f.Ref(), err
+}
+
+// deep returns the newest followed block that is at depth.
+func (x *l1) deep(cur *cursor.Cursor) layer1.Tag {
+	latest := cur.Follow().Latest.Number
+	return layer1.AtNumber(latest - min(x.config.Depth, latest))
+}
+
+// committedAs returns the reference that L1 holds for a batch. Usually it is in one of these events. If no endpoint had the
+// anchor's receipt, the commit may be in an older block than the recorded one.
+func (x *l1) committedAs(ctx context.Context, events []layer1.CommitEvent, n uint64) (cursor.Ref, error) {
+	for _, e := range slices.Backward(events) {
+		if e.Number == n {
+			return e.Ref, nil
+		}
+	}
+	seen, err := x.contract.Inspect(ctx, n, layer1.Latest)
+	if err != nil {
+		return cursor.Ref{}, err
+	}
+	event, err := x.contract.CommitOf(ctx, seen)
+	return event.Ref, err
+}
+
+// places returns the references of a committed batch: the archive's, which follows from the header, and L1's.
+func (x *l1) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
+	refs := []cursor.Ref{da.ArchiveRef(header)}
+	ref, err := x.committedAs(ctx, nil, header.Number)
+	if err != nil {
+		return nil, err
+	}
+	if da.ProviderID(ref.Provider) != da.ProviderArchive {
+		refs = append(refs, ref)
+	}
+	return refs, nil
+}

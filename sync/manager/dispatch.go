@@ -1,0 +1,133 @@
+package manager
+
+// What must hold here: a batch counts as executed only by a statement that names its header's hash. If a replica states a result
+// that differs, the batch is executed once more before anchoring halts, by another replica if there is one.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// dispatcher is the execute duty of one leadership: it has replicas execute the sealed batches.
+type dispatcher struct {
+	*replica
+	own  *Executions
+	late *sync.Map // when a replica was last silent or too slow, by its id; it outlasts the leadership
+
+	// Of the duty's goroutine alone; a job only sends its end.
+	running map[uint64]bool
+	slow    map[uint64]int // how often no replica gave a statement because one took too long, in a row
+	ended   chan executionEnd
+	jobs    sync.WaitGroup
+}
+
+type executionEnd struct {
+	batch uint64
+	err   error
+}
+
+func newDispatcher(own *Executions, late *sync.Map) *dispatcher {
+	return &dispatcher{
+		replica: own.replica, own: own, late: late,
+		running: map[uint64]bool{}, slow: map[uint64]int{}, ended: make(chan executionEnd, maxExecutions),
+	}
+}
+
+// step begins the execution of the next batches, and takes note of those that have ended.
+func (x *dispatcher) step(ctx context.Context) (progress bool, err error) {
+	for len(x.ended) > 0 {
+		end := <-x.ended
+		delete(x.running, end.batch)
+		progress = true
+		if end.err == nil {
+			delete(x.slow, end.batch)
+		} else {
+			if errors.Is(end.err, context.DeadlineExceeded) {
+				x.slow[end.batch]++
+			}
+			err = errors.Join(err, fmt.Errorf("execute batch %d: %w", end.batch, end.err))
+		}
+	}
+	cur := x.parts.Machine.Cursor()
+	heads := cur.Heads()
+	for n := heads.Executed + 1; n <= heads.Sealed && len(x.running) < maxExecutions; n++ {
+		record, ok := cur.Batch(n)
+		if !ok || record.Execution != nil || x.running[n] {
+			continue
+		}
+		if givenUp(cur, record) {
+			continue
+		}
+		x.running[n] = true
+		slow := x.slow[n]
+		x.jobs.Go(func() { x.ended <- executionEnd{n, x.executeBatch(ctx, record, slow)} })
+	}
+	return progress && err == nil, err
+}
+
+// givenUp says whether a batch's second execution differed too. When an operator ends the halt, the batch is executed once more.
+func givenUp(cur *cursor.Cursor, record cursor.Batch) bool {
+	return len(record.Mismatches) > 1 && record.Execution == nil && cur.Halted(command.ScopeAnchoring)
+}
+
+// wait returns when no job is left.
+func (x *dispatcher) wait() { x.jobs.Wait() }
+
+// executors returns the replicas that may execute batch n, in the order in which the leader asks them. The others come first, in
+// turn by the batch's number. This one leads and has more to do, so it comes behind them. A replica that was late with an
+// execution comes behind those that were not. One that has stated a different result for a batch that is not final comes last:
+// its batch is then executed again elsewhere, if there is another replica.
+func executors(self string, others []string, cur *cursor.Cursor, n uint64, late func(id string) bool) []string {
+	others = slices.DeleteFunc(slices.Clone(others), func(id string) bool { return id == self || cur.Quarantined(id) })
+	var order []string
+	if len(others) > 0 {
+		first := int(n % uint64(len(others)))
+		order = append(slices.Clone(others[first:]), others[:first]...)
+	}
+	order = append(order, self)
+	suspects := map[string]int{}
+	for i := cur.Heads().Finalized + 1; i <= cur.Heads().Sealed; i++ {
+		record, _ := cur.Batch(i)
+		for _, wrong := range record.Mismatches {
+			suspects[wrong.Node] = max(suspects[wrong.Node], 1)
+			if i == n {
+				suspects[wrong.Node] = 2
+			}
+		}
+	}
+	rank := func(id string) int {
+		if late(id) {
+			return 2*suspects[id] + 1
+		}
+		return 2 * suspects[id]
+	}
+	slices.SortStableFunc(order, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	return order
+}
+
+// executeBatch has a batch executed and records the statement. slow is how often that took too long before.
+func (x *dispatcher) executeBatch(ctx context.Context, record cursor.Batch, slow int) error {
+	stated, err := x.askExecution(ctx, record.Number, record.HeaderHash, slow)
+	if errors.Is(err, errUnwanted) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if stated.Detail != "" || stated.Root != record.Root || stated.HeaderHash != record.HeaderHash {
+		x.log.ErrorContext(ctx, "the zkVM result of a replica differs from the sealed batch", slog.Uint64("batch", record.Number),
+			slog.String("replica", stated.Node), slog.String("detail", stated.Detail))
+	}
+	return x.record(ctx, cursor.Executed{
+		Batch: stated.Batch, Sealed: stated.Sealed, Root: stated.Root, HeaderHash: stated.HeaderHash,
+		JournalHash: stated.JournalHash, Node: stated.Node, Detail: stated.Detail,
+	})
+}

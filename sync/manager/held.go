@@ -1,0 +1,63 @@
+package manager
+
+// What must hold here: a batch that L1 holds without an anchor of this cluster is recorded with the transaction that brought it.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// nextHeld finds the next batch, up to last, that L1 holds without the cursor saying so; done if there is none.
+func (r *replica) nextHeld(ctx context.Context, cur *cursor.Cursor, kind cursor.Kind, last uint64) (n uint64, seen layer1.Inspection, done bool, err error) {
+	heads := cur.Heads()
+	n = heads.Committed + 1
+	if kind == cursor.Verify {
+		n = heads.Proven + 1
+	}
+	if n > last {
+		return n, seen, true, nil
+	}
+	seen, err = r.l1.contract.Inspect(ctx, n, r.l1.deep(cur))
+	if err != nil {
+		return n, seen, false, err
+	}
+	record, ok := cur.Batch(n)
+	done = !ok || seen.HeaderHash != record.HeaderHash || kind == cursor.Verify && !seen.Verified()
+	return n, seen, done, nil
+}
+
+// heldAlready handles the outcome of an anchor. If the contract refuses the anchor because it already holds the next batch,
+// heldAlready records that. An adopted batch has no anchor of its own by which the follower could find it.
+func (a *Anchorer) heldAlready(ctx context.Context, kind cursor.Kind, outcome error) (bool, error) {
+	if _, refused := errors.AsType[*layer1.RevertError](outcome); !refused {
+		return outcome == nil, outcome
+	}
+	cur := a.parts.Machine.Cursor()
+	n, seen, done, err := a.nextHeld(ctx, cur, kind, cur.Heads().Sealed)
+	if next, _ := cur.NextAnchor(kind); err != nil || done || next != n { // or an anchor in flight brought it
+		return false, errors.Join(outcome, err)
+	}
+	return true, a.recordHeldBatch(ctx, kind, seen)
+}
+
+// recordHeldBatch records the transaction and the block by which L1 took a batch.
+func (r *replica) recordHeldBatch(ctx context.Context, kind cursor.Kind, seen layer1.Inspection) error {
+	held := cursor.Held{Kind: kind, Batch: seen.Number, HeaderHash: seen.HeaderHash}
+	if kind == cursor.Commit {
+		c, err := r.l1.contract.Committal(ctx, seen)
+		if err != nil {
+			return err
+		}
+		held.TxHash, held.Block = c.TxHash, c.Block
+	} else {
+		v, err := r.l1.contract.VerificationOf(ctx, seen)
+		if err != nil {
+			return err
+		}
+		held.TxHash, held.Block = v.TxHash, v.Block
+	}
+	return r.record(ctx, held)
+}

@@ -1,0 +1,83 @@
+package manager
+
+// What must hold here: only facts that were observed are recorded, each with its evidence, and nothing is sent to L1
+// that the cursor does not already hold as an intent.
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// replica is shared by all parts of a Manager: the local state, its cluster, and the leadership that the duties run in.
+type replica struct {
+	config Config
+	parts  Parts
+	log    *slog.Logger
+	l1     *l1           // nil without an L1
+	term   atomic.Uint64 // of the duties that run
+	// leading is the duties' context while they run.
+	leading atomic.Pointer[context.Context]
+}
+
+// fence confirms, right before a send, that a quorum still knows this node as the leader of the duties' term.
+func (r *replica) fence(ctx context.Context) error {
+	term, err := r.parts.Cluster.ConfirmLeadership(ctx)
+	if err != nil {
+		return err
+	}
+	if want := r.term.Load(); term != want {
+		return fmt.Errorf("duties of term %d, the quorum is in term %d", want, term)
+	}
+	return nil
+}
+
+// record commits one fact about a layer. An event that the cursor refuses is an error.
+func (r *replica) record(ctx context.Context, event cursor.Event) error {
+	if e, ok := event.(cursor.Failed); ok {
+		e.Reason = clip(e.Reason, cursor.MaxText)
+		event = e
+	}
+	return r.commit(ctx, cursor.Name(event), command.TypeCursor, cursor.Append(nil, event))
+}
+
+func (r *replica) propose(ctx context.Context, t command.Type, body []byte) error {
+	return r.commit(ctx, t.String(), t, body)
+}
+
+// commit brings one step of a duty into the replicated state. Everything that a duty does goes through here or through
+// an anchor's steps, so these are the places where it may die.
+func (r *replica) commit(ctx context.Context, fact string, t command.Type, body []byte) error {
+	if err := r.parts.Failpoint.at(ctx, fact+Unrecorded); err != nil {
+		return err
+	}
+	result, err := r.parts.Cluster.Propose(ctx, t, body)
+	if err != nil {
+		return err
+	}
+	if result.Err != nil {
+		return result.Err
+	}
+	return r.parts.Failpoint.at(ctx, fact+Recorded)
+}
+
+// halt halts those of the scopes that are not halted for this reason yet (cursor.Unhalted). exit tells the operator how to end
+// the halt.
+func (r *replica) halt(ctx context.Context, scopes command.Scope, reason, exit string) error {
+	if scopes = r.parts.Machine.Cursor().Unhalted(scopes, reason); scopes == 0 {
+		return nil
+	}
+	r.log.ErrorContext(ctx, "halted", slog.Bool("intake", scopes&command.ScopeIntake != 0),
+		slog.Bool("anchoring", scopes&command.ScopeAnchoring != 0), slog.String("reason", reason), slog.String("exit", exit))
+	h := command.Halt{Scope: scopes, Reason: clip(reason, command.MaxReason), Exit: clip(exit, command.MaxReason), TimeMs: r.parts.Cluster.TimeMs()}
+	return r.propose(ctx, command.TypeHalt, h.Append(nil))
+}
+
+// clip makes another program's text fit to be recorded: at most limit bytes of valid UTF-8. An endpoint's error may
+// hold a whole page.
+func clip(s string, limit int) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), limit) }
