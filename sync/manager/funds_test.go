@@ -23,50 +23,40 @@ func (a purseHolder) Sign(context.Context, *types.Transaction, uint64) (*types.T
 
 // Both accounts spend from one budget: its alarm comes before it is spent, and new anchors end with it.
 func TestBudget(t *testing.T) {
-	cur := cursor.New()
-	m := &Manager{parts: Parts{Machine: cursorOnly{cur: cur}}, log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
+	machine := &alone{cursor: cursor.New()}
+	a := &Anchorer{replica: &replica{parts: Parts{Machine: machine}, log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
 		Submitter: purseHolder{1}, Prover: purseHolder{2}, DailyBudget: big.NewInt(1000),
-	}}}
+	}}}}
 	balances := [2]int64{5000, 5000}
 	spend := func(who int, wei int64) error {
 		balances[who] -= wei
 		for i := range balances {
-			m.l1.funds.purses[i].Note(big.NewInt(balances[i]), 1)
+			a.funds.purses[i].Note(big.NewInt(balances[i]), 1)
 		}
-		return m.affordable(t.Context())
+		return a.affordable(t.Context())
 	}
-	if err := spend(0, 0); err != nil || len(m.Funds()) != 2 {
-		t.Errorf("nothing spent: %v, %v", err, m.Funds())
+	if err := spend(0, 0); err != nil || len(a.Funds()) != 2 {
+		t.Errorf("nothing spent: %v, %v", err, a.Funds())
 	}
-	if err := spend(0, 700); err != nil || m.Alarms() != 0 {
-		t.Errorf("70 %% spent: %v, %d alarms", err, m.Alarms())
+	if err := spend(0, 700); err != nil || a.Alarms() != 0 {
+		t.Errorf("70 %% spent: %v, %d alarms", err, a.Alarms())
 	}
 	for range 2 {
-		if err := spend(1, 120); err != nil || m.Alarms() != 1 {
-			t.Errorf("more than 80 %% spent: %v, %d alarms", err, m.Alarms())
+		if err := spend(1, 120); err != nil || a.Alarms() != 1 {
+			t.Errorf("more than 80 %% spent: %v, %d alarms", err, a.Alarms())
 		}
 	}
 	if err := spend(0, 60); !errors.Is(err, ErrBudget) {
 		t.Errorf("all spent: %v", err)
 	}
-	if err := cur.Apply(cursor.Configured{Setting: cursor.SettingDailyBudget, Value: 1}, cursor.Context{}); err != nil {
+	if err := machine.cursor.Apply(cursor.Configured{Setting: cursor.SettingDailyBudget, Value: 1}, cursor.Context{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.affordable(t.Context()); err != nil || m.Budget().Int64() != 1e9 {
-		t.Errorf("under an operator's budget of %s: %v", m.Budget(), err)
+	if err := a.affordable(t.Context()); err != nil || a.Budget().Int64() != 1e9 {
+		t.Errorf("under an operator's budget of %s: %v", a.Budget(), err)
 	}
-	*cur = *cursor.New()
-	m.l1.config.DailyBudget = nil
-	if err := m.affordable(t.Context()); err != nil {
+	machine.cursor, a.l1.config.DailyBudget = cursor.New(), nil
+	if err := a.affordable(t.Context()); err != nil {
 		t.Errorf("without a budget: %v", err)
 	}
 }
-
-// cursorOnly is a machine that has nothing but a cursor.
-type cursorOnly struct {
-	Machine
-
-	cur *cursor.Cursor
-}
-
-func (m cursorOnly) Cursor() *cursor.Cursor { return m.cur }
