@@ -85,13 +85,18 @@ func number(t *testing.T, chain counterpart.Chain, tag string) uint64 {
 
 func send(t *testing.T, chain counterpart.Chain, nonce uint64) {
 	t.Helper()
+	sendWithTip(t, chain, nonce, 1e9)
+}
+
+func sendWithTip(t *testing.T, chain counterpart.Chain, nonce uint64, tipWei int64) {
+	t.Helper()
 	secret := embedded.DevKey(0)
 	key, err := crypto.ToECDSA(secret[:])
 	if err != nil {
 		t.Fatal(err)
 	}
 	tx, err := types.SignNewTx(key, types.LatestSignerForChainID(new(big.Int).SetUint64(chain.ChainID())), &types.DynamicFeeTx{
-		Nonce: nonce, GasTipCap: big.NewInt(1e9), GasFeeCap: big.NewInt(1e11), Gas: 21_000, To: &common.Address{1},
+		Nonce: nonce, GasTipCap: big.NewInt(tipWei), GasFeeCap: big.NewInt(100 * tipWei), Gas: 21_000, To: &common.Address{1},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -255,5 +260,22 @@ func TestWhatIsNotThere(t *testing.T) {
 	t.Setenv(counterpart.AnvilEnv, "/bin/true") // ends at once
 	if _, err := counterpart.Start(t.Context(), counterpart.Anvil, embedded.Config{}); err == nil {
 		t.Error("a program that is no anvil was taken for one")
+	}
+}
+
+// A replacement may arrive while a block with the replaced transaction is on its way. It can never be mined, and must not keep
+// the account's later transactions out of blocks.
+func TestALateReplacementBlocksNothing(t *testing.T) {
+	chain := start(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth})
+	head := must(t)(chain.Mine(1))
+	send(t, chain, 0)
+	built := must(t)(chain.Fork(head.Number, 1, true))
+	sendWithTip(t, chain, 0, 2e9)
+	if err := chain.Adopt(built.Hash); err != nil || built.Transactions != 1 {
+		t.Fatalf("block %+v: %v", built, err)
+	}
+	send(t, chain, 1)
+	if b := must(t)(chain.Mine(1)); b.Transactions != 1 {
+		t.Errorf("the next block has %d transactions", b.Transactions)
 	}
 }

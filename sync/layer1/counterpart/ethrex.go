@@ -36,7 +36,9 @@ func startEthrex(ctx context.Context, cfg embedded.Config) (Chain, error) {
 	return e, nil
 }
 
-func (*ethrex) settle() error { return nil }
+// settle removes the transactions whose nonce is used. ethrex removes only those that a block has, and behind any other one it
+// builds no block with that account's transactions. On a network with builders of other makes, these would include them.
+func (e *ethrex) settle() error { return e.remove("used") }
 
 func (e *ethrex) takeBack(abandoned [][]byte) error {
 	for _, raw := range abandoned {
@@ -47,18 +49,24 @@ func (e *ethrex) takeBack(abandoned [][]byte) error {
 	return nil
 }
 
-// DropPending empties the pool: the program does so for each connection to its socket, and then closes the connection.
+// DropPending empties the pool.
 func (e *ethrex) DropPending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	conn, err := net.Dial("unix", filepath.Join(e.dir, "forget"))
-	if err == nil {
-		if err = conn.SetDeadline(time.Now().Add(callTimeout)); err == nil {
-			_, err = io.Copy(io.Discard, conn)
-		}
-		err = errors.Join(err, conn.Close())
-	}
-	if err != nil && e.cfg.Logger != nil {
+	if err := e.remove("all"); err != nil && e.cfg.Logger != nil {
 		e.cfg.Logger.Error("counterpart cannot clear ethrex's pool", "error", err)
 	}
+}
+
+// remove removes transactions from the pool: the program does so for each connection to one of its sockets, and then closes the
+// connection.
+func (e *ethrex) remove(socket string) error {
+	conn, err := net.Dial("unix", filepath.Join(e.dir, socket))
+	if err != nil {
+		return err
+	}
+	if err = conn.SetDeadline(time.Now().Add(callTimeout)); err == nil {
+		_, err = io.Copy(io.Discard, conn)
+	}
+	return errors.Join(err, conn.Close())
 }

@@ -76,7 +76,7 @@ async fn serve(http: SocketAddr, engine: SocketAddr) -> Result<()> {
     )
     .await;
 
-    let orders = UnixListener::bind("forget")?;
+    let (all, used) = (UnixListener::bind("all")?, UnixListener::bind("used")?);
     let namespaces = ethrex_rpc::DEFAULT_HTTP_API
         .iter()
         .copied()
@@ -85,7 +85,7 @@ async fn serve(http: SocketAddr, engine: SocketAddr) -> Result<()> {
         http,
         None,
         engine,
-        store,
+        store.clone(),
         chain.clone(),
         hex::decode(jwt.trim_start_matches("0x"))?.into(),
         node,
@@ -101,7 +101,7 @@ async fn serve(http: SocketAddr, engine: SocketAddr) -> Result<()> {
     );
     tokio::select! {
         ended = api => Ok(ended?),
-        failed = forget(orders, &chain) => failed,
+        failed = remove(all, used, &chain, &store) => failed,
     }
 }
 
@@ -130,12 +130,26 @@ fn no_peers(
     Ok(PeerHandler::new(table, RLPxInitiator::new(context).start()))
 }
 
-/// Empties the pool for each connection, and then closes the connection. ethrex has no RPC method for that.
-async fn forget(orders: UnixListener, chain: &Blockchain) -> Result<()> {
+/// Removes transactions from the pool for each connection, and then closes the connection: all of them, or those whose nonce
+/// is used. ethrex has no RPC method for that.
+async fn remove(
+    all: UnixListener,
+    used: UnixListener,
+    chain: &Blockchain,
+    store: &Store,
+) -> Result<()> {
     loop {
-        let _connection = orders.accept().await?;
+        let (_connection, every) = tokio::select! {
+            connection = all.accept() => (connection?, true),
+            connection = used.accept() => (connection?, false),
+        };
+        let head = store.get_latest_block_number().await?;
         for tx in chain.mempool.content()? {
-            chain.mempool.remove_transaction(&tx.hash(&NativeCrypto))?;
+            let sender = tx.sender(&NativeCrypto)?;
+            let next = store.get_nonce_by_account_address(head, sender).await?;
+            if every || tx.nonce() < next.unwrap_or(0) {
+                chain.mempool.remove_transaction(&tx.hash(&NativeCrypto))?;
+            }
         }
     }
 }
