@@ -128,6 +128,14 @@ func (r *rig) transfer(from *replica) {
 	})
 }
 
+// depose has another replica lead. One transfer may not be enough: the old leader can win the election.
+func (r *rig) depose(old *replica) {
+	r.t.Helper()
+	for r.leader() == old {
+		r.transfer(old)
+	}
+}
+
 // whole checks that everything is final and anchored once, and that these places were reached and none that nobody
 // knows.
 func (w *walk) whole(places []string) {

@@ -390,9 +390,8 @@ func TestNextLeaderGoesOnWithAPlan(t *testing.T) {
 	r.halted(command.ScopeIntake | command.ScopeAnchoring)
 	old, done := r.adoptsUntil("adopt")
 	r.eventually("rolled back", func() bool { return len(old.machine.Cursor().Rollbacks()) == 1 })
-	r.transfer(old)
+	r.depose(old)
 	r.failing.Store(nil)
-	r.eventually("another leader", func() bool { return r.leader() != old })
 	r.eventually("adopted by the next leader", func() bool {
 		mine, err := r.leader().machine.SealedHeader(n + 3)
 		return err == nil && mine.Hash == foreign[2].Hash
@@ -423,7 +422,7 @@ func TestNextLeaderLeavesWhatIsTakenBack(t *testing.T) {
 	for _, o := range objects {
 		r.check(os.Remove(o))
 	}
-	r.transfer(old)
+	r.depose(old)
 	r.failing.Store(nil)
 	r.eventually("the next leader misses the payload", func() bool {
 		x := r.leader()

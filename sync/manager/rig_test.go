@@ -477,9 +477,12 @@ func (r *rig) eventually(what string, ok func() bool) {
 			for _, x := range r.replicas {
 				if x.node != nil {
 					r.t.Logf("%s: leader %v heads %+v duties %+v halts %+v", x.id, x.node.IsLeader(), x.machine.Cursor().Heads(), x.manager.Status(), x.machine.Cursor().Halts())
+					for _, a := range x.machine.Cursor().InFlight() {
+						r.t.Logf("%s: %s at nonce %d is %s after %d attempts", x.id, a.Kind, a.Nonce, a.Status, len(a.Attempts))
+					}
 				}
 			}
-			r.t.Fatalf("timed out: %s", what)
+			r.t.Fatalf("timed out at L1 block %d: %s", r.chain.Head().Number, what)
 		}
 	}
 }
