@@ -7,12 +7,12 @@ import {IVerifier} from "./Verifiers.sol";
 /// - batch numbers run from 1 without gaps, lastVerified <= lastCommitted;
 /// - each batch's parent hash and pre-root are the header hash and the post-root
 ///   of the batch before it, so equal roots under another header do not fit;
-/// - of each batch that is committed now, its header hash is stored, computed
-///   here from the header's bytes; nothing is stored of numbers above the last;
-/// - what a proof is checked against is rebuilt from a header with the stored
-///   hash, and a withdrawal is paid against such a header of a verified batch;
-/// - a withdrawal index is paid once, and of each token no more than came in:
-///   what was deposited, and what was funded for a book's balances.
+/// - the contract stores the header hash of each committed batch, which it computes
+///   from the header's bytes; it stores nothing for numbers above the last;
+/// - the contract rebuilds a proof's journal from a header with the stored hash, and
+///   pays a withdrawal only against the header of a verified batch;
+/// - it pays each withdrawal index once, and pays no more of a token than came in by
+///   deposits and by funds for a book's balances.
 ///
 /// A header is 274 bytes: its fields big-endian, in order, without padding.
 ///
@@ -46,7 +46,7 @@ struct Withdrawal {
     uint64 amount;
 }
 
-/// That a withdrawal stands at `position` among `count`; siblings from the leaf
+/// Proves that a withdrawal is at `position` among `count`; siblings from the leaf
 /// upwards.
 struct WithdrawalProof {
     uint32 position;
@@ -61,7 +61,7 @@ interface IERC20 {
 }
 
 contract Holdfast {
-    /// Everything that a follower asks at once.
+    /// The state that the L1 follower reads, in one call.
     struct State {
         bytes16 lineage;
         uint64 epoch;
@@ -78,7 +78,7 @@ contract Holdfast {
         address guardian;
     }
 
-    /// What every call reads, in one slot.
+    /// The fields that every call reads, packed into one slot.
     struct Tip {
         uint64 lastCommitted;
         uint64 lastVerified;
@@ -86,8 +86,8 @@ contract Holdfast {
         uint64 pausedSince; // seconds since the Unix epoch; 0 while the contract runs
     }
 
-    /// Who may anchor. The lineage is zero until the first commit registers its
-    /// header's.
+    /// The lineage and counter that may anchor. The lineage is zero until the first
+    /// commit registers the one in its header.
     struct Epoch {
         bytes16 lineage;
         uint64 counter;
@@ -108,7 +108,7 @@ contract Holdfast {
         bool open; // takes deposits
     }
 
-    /// How one asset stands, as `listings` shows it.
+    /// One asset's listing and amounts, as `listings` returns them.
     struct Listing {
         uint32 asset;
         address token;
@@ -127,8 +127,8 @@ contract Holdfast {
     uint256 private constant MAX_BLOBS = 6;
     uint256 private constant ENVELOPE_HEADER_SIZE = 9;
     uint8 public constant MAX_SCALE = 36;
-    /// Half of what the rollup's 64-bit supply takes: a queued deposit that the
-    /// rollup must refuse would stop the queue for good.
+    /// Half of the rollup's 64-bit supply limit: a queued deposit that the rollup must
+    /// refuse would block the queue for good.
     uint64 public constant MAX_HELD = type(uint64).max / 2;
     /// A pause holds claims back for this long and no longer.
     uint64 public constant CLAIMS_HOLD = 7 days;
@@ -161,8 +161,8 @@ contract Holdfast {
 
     mapping(uint32 asset => Token) public tokens;
     mapping(address token => uint32) public assetOf;
-    /// How much of it was funded, in listed units: for the balances of the order
-    /// book that the history began with, which nobody deposited.
+    /// The amount funded, in listed units. It covers the balances of the imported order
+    /// book, which were never deposited.
     mapping(uint32 asset => uint64) public funded;
     uint32[] private listed; // in the order of their listing
     /// Bit index % 256 of word index / 256 says that the withdrawal is paid.
@@ -261,7 +261,8 @@ contract Holdfast {
         _;
     }
 
-    /// Around everything that moves value: a token's code runs within.
+    /// Reentrancy guard for every function that moves value, since it runs a token's
+    /// code.
     modifier locked() {
         if (entered) revert Reentered();
         entered = true;
@@ -295,7 +296,7 @@ contract Holdfast {
 
     // ---- batches ----
 
-    /// What a commit carries from one batch to the next.
+    /// The state that a commit carries from one batch to the next.
     struct Walk {
         uint64 number;
         uint64 inbox;
@@ -307,9 +308,9 @@ contract Holdfast {
         uint256 left; // bytes of call data behind the last one
     }
 
-    /// Commits one or more whole batches that follow the last one. Envelopes come
-    /// as the transaction's blobs, or one behind the other at the end of its call
-    /// data; some reference names each of them.
+    /// Commits one or more whole batches that follow the last one. Envelopes come as
+    /// the transaction's blobs, or concatenated at the end of its call data; a
+    /// reference names each of them.
     function commitBatches(uint64 counter, bytes[] calldata headers, DaRef[] calldata refs) external whenNotPaused {
         if (msg.sender != submitter) revert NotSubmitter(msg.sender);
         if (headers.length == 0) revert NothingToCommit();
@@ -365,7 +366,7 @@ contract Holdfast {
         uint64 to = _u64(h, 182);
         if (_u64(h, 174) != w.inbox || to < w.inbox) revert InboxMismatch(number, w.inbox, _u64(h, 174), to);
         bytes32 expected = inboxHashes[to];
-        // Nothing is stored of positions that the queue has not reached.
+        // No hash is stored for positions beyond the end of the queue.
         if (_word(h, 190) != expected || (to != 0 && expected == 0)) {
             revert InboxHashMismatch(number, to, expected, _word(h, 190));
         }
@@ -377,8 +378,8 @@ contract Holdfast {
         headerHashes[number] = w.hash;
     }
 
-    /// Checks what the transaction can show of a reference: of blobs and call data
-    /// that it carries them, in the order of the batches.
+    /// Checks a reference as far as the transaction allows: for blobs and call data,
+    /// that the transaction carries them, in the order of the batches.
     function _reference(Walk memory w, DaRef calldata ref) private view {
         if (ref.provider == PROVIDER_BLOB) _blobs(w, ref);
         else if (ref.provider == PROVIDER_CALLDATA) _calldata(w, ref);
@@ -417,8 +418,8 @@ contract Holdfast {
         w.left = left - size;
     }
 
-    /// Verifies batches from `first` on, in order: of each its header, which must
-    /// be the committed one, and a proof.
+    /// Verifies batches from `first` on, in order. Each needs its committed header and
+    /// a proof.
     function verifyBatches(uint64 first, bytes[] calldata headers, bytes[] calldata proofs) external whenNotPaused {
         if (msg.sender != prover) revert NotProver(msg.sender);
         if (headers.length == 0) revert NothingToVerify();
@@ -462,9 +463,9 @@ contract Holdfast {
         tip = t;
     }
 
-    /// Hands the contract to another lineage: to a cluster that was recovered.
-    /// What the old one still has in flight then fits no more. A lineage never
-    /// comes back, nor would its old transactions.
+    /// Hands the contract to the lineage of a recovered cluster. The old lineage's
+    /// pending transactions then revert. A lineage can never return, so they stay
+    /// invalid.
     function takeOver(bytes16 to, uint64 expectedLast, bytes32 expectedHash) external onlyGuardian {
         if (to == 0) revert LineageZero();
         if (lineageUsed[to]) revert LineageReused(to);
@@ -596,10 +597,10 @@ contract Holdfast {
         emit Deposited(index, account, token, units, hash);
     }
 
-    /// Adds the ether sent along to what the contract holds, and credits nobody:
-    /// the balances of the order book that the history began with are owed, and
-    /// nobody deposited them. Anybody may fund, nobody gets it back. `before` is
-    /// what was funded until now, so that sent twice it counts once.
+    /// Adds the attached ether to the contract's holdings without crediting an account.
+    /// It covers the balances of the imported order book, which are owed but were never
+    /// deposited. Anybody may fund; there is no refund. `before` is the amount funded
+    /// so far, so that a call sent twice counts once.
     function fundETH(uint64 before) external payable whenNotPaused locked {
         _fund(address(0), msg.value, before);
     }
@@ -652,8 +653,8 @@ contract Holdfast {
 
     // ---- withdrawals ----
 
-    /// Pays one withdrawal of a verified batch, once. Anybody may have it paid
-    /// to its account; the account itself may name another recipient.
+    /// Pays one withdrawal of a verified batch, once. Any caller can have it paid to
+    /// the withdrawal's account; only that account can name another recipient.
     function claim(bytes calldata header, Withdrawal calldata w, WithdrawalProof calldata p, address recipient)
         external
         locked
@@ -720,7 +721,7 @@ contract Holdfast {
             mstore8(free, 0x11)
             mstore(add(free, 1), left)
             mstore(add(free, 33), right)
-            // The precompile fails for want of gas alone.
+            // The precompile fails only if it runs out of gas.
             if iszero(staticcall(gas(), 2, free, 65, 0, 32)) { revert(0, 0) }
             h := mload(0)
         }
@@ -745,8 +746,8 @@ contract Holdfast {
         emit ProgramScheduled(version, address(verifier), activeFrom);
     }
 
-    /// Ends a program version at once and for good: one whose verifier or key
-    /// proved wrong. Its batches that are not verified yet can only be reverted.
+    /// Retires a program version at once and for good, if its verifier or key proved
+    /// wrong. Its unverified batches can then only be reverted.
     function retireProgram(uint32 version) external onlyOwner {
         if (address(programs[version].verifier) == address(0)) revert ProgramUnknown(version);
         programs[version].activeFrom = type(uint64).max;
@@ -788,8 +789,8 @@ contract Holdfast {
         emit OwnershipTaken(msg.sender);
     }
 
-    /// Stops commits, verifications, deposits and funds, and for CLAIMS_HOLD claims.
-    /// The guardian acts fast, the owner decides when it is over.
+    /// Stops commits, verifications, deposits and funding. Claims stop for CLAIMS_HOLD
+    /// at most. The guardian acts fast; the owner decides when the pause ends.
     function pause() external onlyGuardian {
         if (tip.pausedSince != 0) revert IsPaused();
         tip.pausedSince = uint64(block.timestamp);

@@ -8,11 +8,11 @@ interface IVerifier {
     function verify(bytes calldata journal, bytes calldata proof) external view;
 }
 
-/// What works on development chains alone.
+/// Base of the contracts that work only on development chains.
 abstract contract DevelopmentOnly {
     error NotADevelopmentChain(uint256 chainId);
 
-    /// Asked at every call: a chain may change its id in a fork.
+    /// Checked at every call: a chain may change its id in a fork.
     function _checkChain() internal view {
         if (block.chainid != 1337 && block.chainid != 31337) revert NotADevelopmentChain(block.chainid);
     }
@@ -39,9 +39,9 @@ interface IRiscZeroVerifier {
     function verify(bytes calldata seal, bytes32 imageId, bytes32 journalDigest) external view;
 }
 
-/// The selector, a proof's first four bytes, names the verifier's version behind
-/// a gateway. It is pinned, so that whoever runs the gateway cannot give the
-/// program key a verifier that nobody here agreed to.
+/// The selector, a proof's first four bytes, names the verifier's version behind a
+/// gateway. The adapter pins it, so that the gateway's owner cannot route proofs to
+/// another version.
 abstract contract PinnedSelector {
     bytes4 public immutable selector;
 
@@ -99,11 +99,11 @@ contract RiscZeroAdapter is IVerifier, PinnedSelector {
     }
 }
 
-/// Groth16 over BN254 by the precompiles of EIP-196 and EIP-197, under a key that
-/// is given once: alpha, beta, gamma, delta and the input points, each coordinate
-/// a word, imaginary limbs first. Nothing is reduced: what is not canonical is
-/// refused, here or by the precompiles. They get what gas there is: what they cost
-/// has changed before, and this code cannot.
+/// Groth16 over BN254 by the precompiles of EIP-196 and EIP-197, under a key that is
+/// set once: alpha, beta, gamma, delta and the input points, each coordinate a word,
+/// imaginary limbs first. Values are never reduced: this contract or the precompiles
+/// refuse non-canonical ones. The precompiles get all remaining gas, because a fork can
+/// change their price and this code cannot change.
 abstract contract Groth16 {
     uint256 private constant Q = 21888242871839275222246405745257275088696311157297823662689037894645226208583;
     uint256 private constant R = 21888242871839275222246405745257275088548364400416034343698204186575808495617;
@@ -142,7 +142,7 @@ abstract contract Groth16 {
         if (!ok) revert ProofInvalid();
     }
 
-    /// The first input point plus each other times its input.
+    /// The first input point, plus each other input point times its input.
     function _sum(uint256[] memory k, uint256[] memory inputs) private view returns (uint256 x, uint256 y) {
         (x, y) = (k[HEAD], k[HEAD + 1]);
         for (uint256 i = 0; i < inputs.length; i++) {
@@ -168,8 +168,8 @@ interface IGroth16Verifier {
     function verifyProof(uint256[8] calldata proof, uint256[5] calldata input) external view;
 }
 
-/// The check of one key, for the verifiers below. Under a key of another number of
-/// inputs it reverts.
+/// Checks proofs under one key, for the verifiers below. It reverts if the key has a
+/// different number of inputs.
 contract Groth16Verifier is IGroth16Verifier, Groth16 {
     constructor(uint256[] memory key) Groth16(key) {}
 
@@ -266,7 +266,7 @@ contract RiscZeroVerifier is IRiscZeroVerifier, ProofLayout {
         );
     }
 
-    /// The number whose little-endian bytes the word is.
+    /// Reads the word as a little-endian number.
     function _reverse(bytes32 word) private pure returns (uint256 out) {
         for (uint256 i = 0; i < 32; i++) out |= uint256(uint8(word[i])) << (8 * i);
     }
