@@ -21,15 +21,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// HaltScope is what a halt stops.
+// HaltScope names the activity that a halt stops.
 type HaltScope int32
 
 const (
 	// Not given; refused.
 	HaltScope_HALT_SCOPE_UNSPECIFIED HaltScope = 0
-	// Taking transitions.
+	// Intake: accepting transitions.
 	HaltScope_HALT_SCOPE_INTAKE HaltScope = 1
-	// Sending to L1.
+	// Anchoring: sending transactions to L1.
 	HaltScope_HALT_SCOPE_ANCHORING HaltScope = 2
 )
 
@@ -74,7 +74,7 @@ func (HaltScope) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{0}
 }
 
-// AnchorKind is what an anchor does.
+// AnchorKind says whether an anchor commits or verifies batches.
 type AnchorKind int32
 
 const (
@@ -127,17 +127,17 @@ func (AnchorKind) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{1}
 }
 
-// AnchorStatus is where an anchor stands.
+// AnchorStatus is the status of an anchor on L1.
 type AnchorStatus int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	AnchorStatus_ANCHOR_STATUS_UNSPECIFIED AnchorStatus = 0
-	// Signed, perhaps sent, in no block.
+	// Signed and possibly sent, but not yet in a block.
 	AnchorStatus_ANCHOR_STATUS_PENDING AnchorStatus = 1
 	// In a block.
 	AnchorStatus_ANCHOR_STATUS_INCLUDED AnchorStatus = 2
-	// In a block that is deep enough.
+	// In a block that has reached the confirmation depth.
 	AnchorStatus_ANCHOR_STATUS_AT_DEPTH AnchorStatus = 3
 	// Its nonce was used without effect.
 	AnchorStatus_ANCHOR_STATUS_FAILED AnchorStatus = 4
@@ -236,7 +236,7 @@ type Peer struct {
 	RpcAddress string `protobuf:"bytes,3,opt,name=rpc_address,json=rpcAddress,proto3" json:"rpc_address,omitempty"`
 	// Whether it votes.
 	Voter bool `protobuf:"varint,4,opt,name=voter,proto3" json:"voter,omitempty"`
-	// Time since it was last heard of; -1 if never or not known here.
+	// Time since the last contact; -1 if there was none, or if this replica does not know.
 	LastContactMs int64 `protobuf:"varint,5,opt,name=last_contact_ms,json=lastContactMs,proto3" json:"last_contact_ms,omitempty"`
 	// Newest Raft index it is known to hold; 0 if not known here.
 	LastIndex     uint64 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
@@ -316,7 +316,7 @@ func (x *Peer) GetLastIndex() uint64 {
 	return 0
 }
 
-// StatusResponse is how this replica is.
+// StatusResponse is the status of this replica.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of this replica.
@@ -335,7 +335,7 @@ type StatusResponse struct {
 	LastIndex uint64 `protobuf:"varint,7,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	// Newest Raft index applied here.
 	AppliedIndex uint64 `protobuf:"varint,8,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Whether this replica has caught up and may be used.
+	// Whether this replica has caught up and is ready to serve.
 	Ready bool `protobuf:"varint,9,opt,name=ready,proto3" json:"ready,omitempty"`
 	// The heads.
 	Heads *Heads `protobuf:"bytes,10,opt,name=heads,proto3" json:"heads,omitempty"`
@@ -345,11 +345,11 @@ type StatusResponse struct {
 	Peers []*Peer `protobuf:"bytes,12,rep,name=peers,proto3" json:"peers,omitempty"`
 	// Sessions open.
 	Sessions uint64 `protobuf:"varint,13,opt,name=sessions,proto3" json:"sessions,omitempty"`
-	// What the proven head rests on: "execution", "development", "sp1", "risc0" or "ziren".
+	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,14,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// Version of the program.
 	Version string `protobuf:"bytes,15,opt,name=version,proto3" json:"version,omitempty"`
-	// What is halted ("intake", "anchoring") and how to end it; empty if nothing is.
+	// Active halts ("intake", "anchoring"), each with the way to end it; empty if there are none.
 	Halts []string `protobuf:"bytes,16,rep,name=halts,proto3" json:"halts,omitempty"`
 	// The batch that is open.
 	OpenBatch *OpenBatch `protobuf:"bytes,17,opt,name=open_batch,json=openBatch,proto3" json:"open_batch,omitempty"`
@@ -357,11 +357,12 @@ type StatusResponse struct {
 	Versions []uint64 `protobuf:"varint,18,rep,packed,name=versions,proto3" json:"versions,omitempty"`
 	// This replica's disk.
 	Disk *Disk `protobuf:"bytes,19,opt,name=disk,proto3" json:"disk,omitempty"`
-	// The leader's duties whose last step failed. They are tried again for ever.
+	// The leader's duties whose last step failed. The leader retries them without limit.
 	Failing []*FailingDuty `protobuf:"bytes,20,rep,name=failing,proto3" json:"failing,omitempty"`
-	// What this replica's wall clock showed when it answered, in Unix milliseconds.
+	// This replica's wall clock when it answered, in Unix milliseconds.
 	ClockMs int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
-	// Hash of the configured values that should be the same on all replicas. Only those of one version of the program compare.
+	// Hash of the configured values that should be the same on all replicas. Compare it only between replicas that run the
+	// same version of the program.
 	ConfigDigest  []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -554,11 +555,11 @@ func (x *StatusResponse) GetConfigDigest() []byte {
 // FailingDuty is one loop of the leader that makes no progress.
 type FailingDuty struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Such as "publish" or "anchor".
+	// Name of the duty, such as "publish" or "anchor".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Failures in a row.
 	Failures uint64 `protobuf:"varint,2,opt,name=failures,proto3" json:"failures,omitempty"`
-	// Of the last one.
+	// Error of the last failure.
 	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -682,7 +683,7 @@ func (x *OpenBatch) GetFirstTimeMs() int64 {
 // TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of the replica; empty for whichever is furthest.
+	// Name of the replica; empty for the most up-to-date voter.
 	To            string `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -725,7 +726,7 @@ func (x *TransferLeadershipRequest) GetTo() string {
 	return ""
 }
 
-// TransferLeadershipResponse confirms that the transfer was begun.
+// TransferLeadershipResponse confirms that the old leader has stepped down.
 type TransferLeadershipResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the replica that gave leadership up.
@@ -771,12 +772,12 @@ func (x *TransferLeadershipResponse) GetFrom() string {
 	return ""
 }
 
-// HaltRequest names what stops.
+// HaltRequest names the activity to stop.
 type HaltRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What stops.
+	// The activity to stop.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
-	// Why; kept in the audit trail and shown beside the halt. 1 to 512 bytes.
+	// The reason, for the audit trail; also shown beside the halt. 1 to 512 bytes.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -826,15 +827,15 @@ func (x *HaltRequest) GetReason() string {
 	return ""
 }
 
-// HaltResponse is what is halted.
+// HaltResponse lists the active halts.
 type HaltResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether this call did it, or made it last beyond a reconciliation that had halted it; false if it was halted before, for the
-	// reason that halts gives.
+	// True if this call halted the scope, or made a reconciliation's halt outlast that reconciliation. False if the scope was
+	// already halted; halts then gives the reason.
 	Halted bool `protobuf:"varint,1,opt,name=halted,proto3" json:"halted,omitempty"`
 	// State with the halt.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// What is halted and how to end it.
+	// Active halts ("intake", "anchoring"), each with the way to end it; empty if there are none.
 	Halts         []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -894,9 +895,9 @@ func (x *HaltResponse) GetHalts() []string {
 // ResumeRequest names the halts to end.
 type ResumeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What goes on again.
+	// The activity to resume.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
-	// Why it may; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -946,14 +947,14 @@ func (x *ResumeRequest) GetReason() string {
 	return ""
 }
 
-// ResumeResponse is what is still halted.
+// ResumeResponse lists the remaining halts.
 type ResumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether anything was halted in that scope.
 	Resumed bool `protobuf:"varint,1,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	// State with the halt ended.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// What is still halted and how to end it; empty if nothing is.
+	// Remaining halts, each with the way to end it; empty if there are none.
 	Halts         []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1015,7 +1016,7 @@ type AnchorAttempt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Hash of the transaction, 32 bytes.
 	TxHash []byte `protobuf:"bytes,1,opt,name=tx_hash,json=txHash,proto3" json:"tx_hash,omitempty"`
-	// Whether it only uses the nonce.
+	// Whether it is a cancellation, which only uses up the nonce.
 	Cancel bool `protobuf:"varint,2,opt,name=cancel,proto3" json:"cancel,omitempty"`
 	// Whether it carries content that a rollback removed.
 	Stale bool `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
@@ -1086,7 +1087,7 @@ func (x *AnchorAttempt) GetRawTx() []byte {
 // InFlightAnchor is an L1 transaction whose block is not finalized.
 type InFlightAnchor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// First batch; 0 for one that only closes a gap in the nonces.
 	FirstBatch uint64 `protobuf:"varint,2,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
@@ -1098,9 +1099,9 @@ type InFlightAnchor struct {
 	Account []byte `protobuf:"bytes,5,opt,name=account,proto3" json:"account,omitempty"`
 	// Nonce of that account.
 	Nonce uint64 `protobuf:"varint,6,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Where it stands.
+	// Its status on L1.
 	Status AnchorStatus `protobuf:"varint,7,opt,name=status,proto3,enum=holdfast.v1.AnchorStatus" json:"status,omitempty"`
-	// Whether its content was rolled back while the nonce is open.
+	// Whether a rollback removed its content while its nonce is still unused.
 	Stale bool `protobuf:"varint,8,opt,name=stale,proto3" json:"stale,omitempty"`
 	// Every transaction signed for the nonce, the oldest first.
 	Attempts []*AnchorAttempt `protobuf:"bytes,9,rep,name=attempts,proto3" json:"attempts,omitempty"`
@@ -1286,7 +1287,7 @@ func (*ListAnchorsRequest) Descriptor() ([]byte, []int) {
 // ListAnchorsResponse is the anchors, as this replica has them.
 type ListAnchorsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By kind and nonce.
+	// The anchors, sorted by kind and nonce.
 	Anchors []*InFlightAnchor `protobuf:"bytes,1,rep,name=anchors,proto3" json:"anchors,omitempty"`
 	// State they were read from.
 	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
@@ -1341,11 +1342,11 @@ func (x *ListAnchorsResponse) GetPosition() *Position {
 // RetryAnchorRequest names an anchor.
 type RetryAnchorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// Its nonce.
 	Nonce uint64 `protobuf:"varint,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Why; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1405,7 +1406,7 @@ func (x *RetryAnchorRequest) GetReason() string {
 // RetryAnchorResponse is the anchor afterwards.
 type RetryAnchorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With the new attempt.
+	// The anchor, including the new attempt.
 	Anchor        *InFlightAnchor `protobuf:"bytes,1,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1451,11 +1452,11 @@ func (x *RetryAnchorResponse) GetAnchor() *InFlightAnchor {
 // CancelAnchorRequest names an anchor.
 type CancelAnchorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// Its nonce.
 	Nonce uint64 `protobuf:"varint,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Why; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1515,7 +1516,7 @@ func (x *CancelAnchorRequest) GetReason() string {
 // CancelAnchorResponse is the anchor afterwards.
 type CancelAnchorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With the new attempt.
+	// The anchor, including the new attempt.
 	Anchor        *InFlightAnchor `protobuf:"bytes,1,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1641,14 +1642,14 @@ func (x *ConfigResponse) GetYaml() string {
 	return ""
 }
 
-// SessionFilter says which sessions are meant: those to which all fields that are given apply.
+// SessionFilter selects the sessions that match every field that is set.
 type SessionFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The one with this number; 0 for all.
+	// Only the session with this number; 0 for all.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	// Those of this owner; empty for all.
+	// Only sessions of this owner; empty for all.
 	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	// Those that were idle for at least so long; 0 for all.
+	// Only sessions that have been idle for at least this long; 0 for all.
 	IdleMs        int64 `protobuf:"varint,3,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1710,11 +1711,11 @@ type OpenSession struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its number.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	// Its owner: the identity of the certificate that opened it, else what the client called itself.
+	// Its owner: the identity in the client's certificate or, without one, the name that the client gave.
 	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Sequence number of its next transition.
 	Next uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
-	// Receipts kept for it: those that its client has not acknowledged.
+	// Number of receipts that its client has not acknowledged yet.
 	Receipts uint64 `protobuf:"varint,4,opt,name=receipts,proto3" json:"receipts,omitempty"`
 	// Time since it was last used, by the log's clock.
 	IdleMs        int64 `protobuf:"varint,5,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`
@@ -1787,12 +1788,12 @@ func (x *OpenSession) GetIdleMs() int64 {
 	return 0
 }
 
-// ListSessionsRequest says which.
+// ListSessionsRequest selects a page of sessions.
 type ListSessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which ones.
+	// The sessions to list.
 	Filter *SessionFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
-	// From this number on.
+	// Lowest session number to list.
 	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	// At most this many, up to 1000; 0 for 100.
 	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -1854,11 +1855,11 @@ func (x *ListSessionsRequest) GetLimit() uint32 {
 // ListSessionsResponse are the sessions.
 type ListSessionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By number.
+	// The sessions, sorted by number.
 	Sessions []*OpenSession `protobuf:"bytes,1,rep,name=sessions,proto3" json:"sessions,omitempty"`
 	// How many sessions are open in all.
 	Open uint64 `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
-	// How many may be open.
+	// Limit on open sessions.
 	Most          uint64 `protobuf:"varint,3,opt,name=most,proto3" json:"most,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1915,10 +1916,10 @@ func (x *ListSessionsResponse) GetMost() uint64 {
 	return 0
 }
 
-// EndSessionsRequest says which.
+// EndSessionsRequest selects the sessions to close.
 type EndSessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which ones; at least one field must be given.
+	// The sessions to close; at least one field must be set.
 	Filter        *SessionFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1961,7 +1962,7 @@ func (x *EndSessionsRequest) GetFilter() *SessionFilter {
 	return nil
 }
 
-// EndSessionsResponse says what was done.
+// EndSessionsResponse counts the closed sessions.
 type EndSessionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many sessions were closed.
@@ -2062,7 +2063,7 @@ func (x *SetLogLevelRequest) GetLevel() string {
 	return ""
 }
 
-// SetLogLevelResponse says what it was.
+// SetLogLevelResponse returns the previous level.
 type SetLogLevelResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Level before the call.
@@ -2108,7 +2109,7 @@ func (x *SetLogLevelResponse) GetBefore() string {
 	return ""
 }
 
-// Setting is a key of the configuration that can be changed while the cluster runs.
+// Setting is a configuration key that an operator can change at run time.
 type Setting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "sessions.max_sessions".
@@ -2258,9 +2259,9 @@ func (x *ListSettingsResponse) GetSettings() []*Setting {
 // ChangeSettingRequest names a setting and its value.
 type ChangeSettingRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of ListSettings.
+	// A name that ListSettings reports.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// A decimal number, a duration such as "1h30m", or a log level. Empty to take the operator's value back.
+	// A decimal number, a duration such as "1h30m", or a log level. Empty clears the operator's value.
 	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2410,7 +2411,7 @@ type SubmitLatencyResponse struct {
 	Leader string `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	// Groups that got their receipts.
 	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	// By rising bound.
+	// The buckets, sorted by rising bound.
 	Buckets       []*LatencyBucket `protobuf:"bytes,3,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2472,7 +2473,7 @@ type LatencyBucket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The bound, in microseconds.
 	WithinUs uint32 `protobuf:"varint,1,opt,name=within_us,json=withinUs,proto3" json:"within_us,omitempty"`
-	// Groups, those of the buckets before included.
+	// Number of groups; cumulative, so it includes the lower buckets.
 	Count         uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -41,12 +41,11 @@ const (
 //
 // AdminService is for operators.
 type AdminServiceClient interface {
-	// Status reports how this replica and its peers are.
+	// Status reports the state of this replica and its peers.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
 	// TransferLeadership hands leadership to another replica. A follower forwards it.
 	TransferLeadership(ctx context.Context, in *TransferLeadershipRequest, opts ...grpc.CallOption) (*TransferLeadershipResponse, error)
-	// Halt stops taking transitions, or sending to L1, until somebody resumes it. A follower forwards it. Repeating it is
-	// harmless.
+	// Halt stops intake or anchoring until an operator resumes it. A follower forwards it. Repeating it is harmless.
 	Halt(ctx context.Context, in *HaltRequest, opts ...grpc.CallOption) (*HaltResponse, error)
 	// Resume ends a halt once its cause is removed. A follower forwards it. Repeating it is harmless.
 	Resume(ctx context.Context, in *ResumeRequest, opts ...grpc.CallOption) (*ResumeResponse, error)
@@ -54,22 +53,22 @@ type AdminServiceClient interface {
 	ListAnchors(ctx context.Context, in *ListAnchorsRequest, opts ...grpc.CallOption) (*ListAnchorsResponse, error)
 	// RetryAnchor has the leader send a pending anchor again at once, at its nonce and with higher fees. A follower forwards it.
 	RetryAnchor(ctx context.Context, in *RetryAnchorRequest, opts ...grpc.CallOption) (*RetryAnchorResponse, error)
-	// CancelAnchor has the leader replace a pending anchor by a transaction that only uses its nonce. Its batches go out
-	// again at a later nonce unless anchoring is halted. A follower forwards it.
+	// CancelAnchor has the leader replace a pending anchor with a transaction that only uses up its nonce. The leader sends
+	// its batches again at a later nonce, unless anchoring is halted. A follower forwards it.
 	CancelAnchor(ctx context.Context, in *CancelAnchorRequest, opts ...grpc.CallOption) (*CancelAnchorResponse, error)
 	// Config reports the configuration in force on this replica, secrets masked.
 	Config(ctx context.Context, in *ConfigRequest, opts ...grpc.CallOption) (*ConfigResponse, error)
 	// ListSessions lists clients' sessions as this replica knows them, by number.
 	ListSessions(ctx context.Context, in *ListSessionsRequest, opts ...grpc.CallOption) (*ListSessionsResponse, error)
-	// EndSessions closes sessions of any owner. Their clients open new ones; what they submit in the old ones is answered as
-	// expired. A follower forwards it. Repeating it is harmless.
+	// EndSessions closes sessions of any owner. Later submissions in these sessions get EXPIRED, and their clients open new
+	// ones. A follower forwards it. Repeating it is harmless.
 	EndSessions(ctx context.Context, in *EndSessionsRequest, opts ...grpc.CallOption) (*EndSessionsResponse, error)
-	// SetLogLevel changes how much this replica logs, until it is started again.
+	// SetLogLevel changes this replica's log level until it restarts.
 	SetLogLevel(ctx context.Context, in *SetLogLevelRequest, opts ...grpc.CallOption) (*SetLogLevelResponse, error)
-	// ListSettings reports the keys of the configuration that can be changed while the cluster runs, with their values at the
-	// leader. A follower forwards it.
+	// ListSettings reports the configuration keys that an operator can change at run time, with their values at the leader. A
+	// follower forwards it.
 	ListSettings(ctx context.Context, in *ListSettingsRequest, opts ...grpc.CallOption) (*ListSettingsResponse, error)
-	// ChangeSetting gives one of these keys a replicated value, or takes that back. It needs minimum version 2. A follower forwards
+	// ChangeSetting sets or clears the replicated value of one of these keys. It needs minimum version 2. A follower forwards
 	// it. Repeating it is harmless.
 	ChangeSetting(ctx context.Context, in *ChangeSettingRequest, opts ...grpc.CallOption) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.
@@ -230,12 +229,11 @@ func (c *adminServiceClient) SubmitLatency(ctx context.Context, in *SubmitLatenc
 //
 // AdminService is for operators.
 type AdminServiceServer interface {
-	// Status reports how this replica and its peers are.
+	// Status reports the state of this replica and its peers.
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
 	// TransferLeadership hands leadership to another replica. A follower forwards it.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
-	// Halt stops taking transitions, or sending to L1, until somebody resumes it. A follower forwards it. Repeating it is
-	// harmless.
+	// Halt stops intake or anchoring until an operator resumes it. A follower forwards it. Repeating it is harmless.
 	Halt(context.Context, *HaltRequest) (*HaltResponse, error)
 	// Resume ends a halt once its cause is removed. A follower forwards it. Repeating it is harmless.
 	Resume(context.Context, *ResumeRequest) (*ResumeResponse, error)
@@ -243,22 +241,22 @@ type AdminServiceServer interface {
 	ListAnchors(context.Context, *ListAnchorsRequest) (*ListAnchorsResponse, error)
 	// RetryAnchor has the leader send a pending anchor again at once, at its nonce and with higher fees. A follower forwards it.
 	RetryAnchor(context.Context, *RetryAnchorRequest) (*RetryAnchorResponse, error)
-	// CancelAnchor has the leader replace a pending anchor by a transaction that only uses its nonce. Its batches go out
-	// again at a later nonce unless anchoring is halted. A follower forwards it.
+	// CancelAnchor has the leader replace a pending anchor with a transaction that only uses up its nonce. The leader sends
+	// its batches again at a later nonce, unless anchoring is halted. A follower forwards it.
 	CancelAnchor(context.Context, *CancelAnchorRequest) (*CancelAnchorResponse, error)
 	// Config reports the configuration in force on this replica, secrets masked.
 	Config(context.Context, *ConfigRequest) (*ConfigResponse, error)
 	// ListSessions lists clients' sessions as this replica knows them, by number.
 	ListSessions(context.Context, *ListSessionsRequest) (*ListSessionsResponse, error)
-	// EndSessions closes sessions of any owner. Their clients open new ones; what they submit in the old ones is answered as
-	// expired. A follower forwards it. Repeating it is harmless.
+	// EndSessions closes sessions of any owner. Later submissions in these sessions get EXPIRED, and their clients open new
+	// ones. A follower forwards it. Repeating it is harmless.
 	EndSessions(context.Context, *EndSessionsRequest) (*EndSessionsResponse, error)
-	// SetLogLevel changes how much this replica logs, until it is started again.
+	// SetLogLevel changes this replica's log level until it restarts.
 	SetLogLevel(context.Context, *SetLogLevelRequest) (*SetLogLevelResponse, error)
-	// ListSettings reports the keys of the configuration that can be changed while the cluster runs, with their values at the
-	// leader. A follower forwards it.
+	// ListSettings reports the configuration keys that an operator can change at run time, with their values at the leader. A
+	// follower forwards it.
 	ListSettings(context.Context, *ListSettingsRequest) (*ListSettingsResponse, error)
-	// ChangeSetting gives one of these keys a replicated value, or takes that back. It needs minimum version 2. A follower forwards
+	// ChangeSetting sets or clears the replicated value of one of these keys. It needs minimum version 2. A follower forwards
 	// it. Repeating it is harmless.
 	ChangeSetting(context.Context, *ChangeSettingRequest) (*ChangeSettingResponse, error)
 	// SubmitLatency reports how long submissions took at the leader. A follower forwards it.

@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// AuditRequest says from where on.
+// AuditRequest selects a page of the trail.
 type AuditRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Entries after this number; 0 for all that are kept.
@@ -79,20 +79,20 @@ func (x *AuditRequest) GetLimit() uint32 {
 // AuditEntry is one line of the trail.
 type AuditEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// From 1, without gaps.
+	// Number of the entry: from 1, without gaps.
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
 	// Raft index of the command that made it.
 	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	// Time of the log, milliseconds since the Unix epoch.
 	TimeMs int64 `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// What it records: "operator" for an administrative call, "outcome" for its end, others for what happened to the layers.
+	// Kind of entry: "operator" for an administrative call, "outcome" for its result. Other kinds are events in the layers.
 	Kind string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Batch it concerns; 0 if none.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
-	// Who or what it is about: of "operator", the identity of the caller.
+	// Subject of the entry. For "operator" it is the caller's identity.
 	Subject string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
-	// What happened: of "operator", the method and what it was asked to act on. Of "outcome", the number of the call's entry,
-	// and "done", or "failed" or "unknown" with the error.
+	// Details. For "operator": the method and its target. For "outcome": the number of the call's entry, then "done", or
+	// "failed" or "unknown" with the error.
 	Detail        string `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -182,9 +182,9 @@ type AuditResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Oldest first.
 	Entries []*AuditEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Entries ever made; those before the oldest that is kept are in the digest alone.
+	// Number of entries ever made. Entries before oldest survive only in the digest.
 	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	// SHA-256 chain over every entry ever made, 32 bytes: replicas with the same count have the same.
+	// SHA-256 chain over every entry ever made, 32 bytes. Replicas with the same count have the same digest.
 	Digest []byte `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Number of the oldest entry that is kept; 0 if there is none.
 	Oldest        uint64 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"`
@@ -250,14 +250,14 @@ func (x *AuditResponse) GetOldest() uint64 {
 	return 0
 }
 
-// RecordActionRequest is an administrative call that another replica was asked for.
+// RecordActionRequest describes an administrative call that another replica received.
 type RecordActionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identity of the caller. 1 to 256 bytes.
 	Who string `protobuf:"bytes,1,opt,name=who,proto3" json:"who,omitempty"`
 	// Service and method. 1 to 128 bytes.
 	Method string `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
-	// What it was asked to act on. At most 512 bytes.
+	// Target of the call. At most 512 bytes.
 	Subject       string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -28,13 +28,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// AuditService is the replicated audit trail: what operators asked for, and what happened to the layers.
+// AuditService serves the replicated audit trail of administrative calls and of events in the layers.
 type AuditServiceClient interface {
 	// Audit reports the trail, as this replica has it.
 	Audit(ctx context.Context, in *AuditRequest, opts ...grpc.CallOption) (*AuditResponse, error)
-	// RecordAction adds what somebody asked another replica for. For replicas only; the leader takes it.
+	// RecordAction records an administrative call that another replica received. Only replicas call it, on the leader.
 	RecordAction(ctx context.Context, in *RecordActionRequest, opts ...grpc.CallOption) (*RecordActionResponse, error)
-	// RecordOutcome adds how such a call ended. For replicas only; the leader takes it, from minimum version 2 on.
+	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader. It needs minimum version 2.
 	RecordOutcome(ctx context.Context, in *RecordOutcomeRequest, opts ...grpc.CallOption) (*RecordOutcomeResponse, error)
 }
 
@@ -80,13 +80,13 @@ func (c *auditServiceClient) RecordOutcome(ctx context.Context, in *RecordOutcom
 // All implementations must embed UnimplementedAuditServiceServer
 // for forward compatibility.
 //
-// AuditService is the replicated audit trail: what operators asked for, and what happened to the layers.
+// AuditService serves the replicated audit trail of administrative calls and of events in the layers.
 type AuditServiceServer interface {
 	// Audit reports the trail, as this replica has it.
 	Audit(context.Context, *AuditRequest) (*AuditResponse, error)
-	// RecordAction adds what somebody asked another replica for. For replicas only; the leader takes it.
+	// RecordAction records an administrative call that another replica received. Only replicas call it, on the leader.
 	RecordAction(context.Context, *RecordActionRequest) (*RecordActionResponse, error)
-	// RecordOutcome adds how such a call ended. For replicas only; the leader takes it, from minimum version 2 on.
+	// RecordOutcome records how a recorded call ended. Only replicas call it, on the leader. It needs minimum version 2.
 	RecordOutcome(context.Context, *RecordOutcomeRequest) (*RecordOutcomeResponse, error)
 	mustEmbedUnimplementedAuditServiceServer()
 }

@@ -25,18 +25,18 @@ const (
 type FinalityOutcome int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	FinalityOutcome_FINALITY_OUTCOME_UNSPECIFIED FinalityOutcome = 0
-	// The head that was waited for is reached.
+	// The transition or batch has reached the requested head.
 	FinalityOutcome_FINALITY_OUTCOME_REACHED FinalityOutcome = 1
-	// It is not reached yet.
+	// It has not reached that head yet.
 	FinalityOutcome_FINALITY_OUTCOME_PENDING FinalityOutcome = 2
 	// A rollback removed it; the same submission will never run again.
 	FinalityOutcome_FINALITY_OUTCOME_REVERTED FinalityOutcome = 3
 	// The transition was rejected: it is in no batch, and its receipt is final.
 	FinalityOutcome_FINALITY_OUTCOME_REJECTED FinalityOutcome = 4
-	// Nothing of that name is known: not submitted yet, or its session expired or was closed
-	// and no batch that is kept holds it.
+	// The replica does not know the submission. Either it has not arrived yet, or its session has ended and no retained batch
+	// holds it.
 	FinalityOutcome_FINALITY_OUTCOME_UNKNOWN FinalityOutcome = 5
 )
 
@@ -87,22 +87,23 @@ func (FinalityOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_finality_proto_rawDescGZIP(), []int{0}
 }
 
-// Finality is how far a transition, a group of them, or a batch has come. Whether a submission was accepted is not known
-// any more once its receipt was acknowledged: what it did, if anything, has then come so far.
+// Finality is the progress of a transition, a group of transitions, or a batch. After a client acknowledges a receipt, the
+// cluster forgets whether it accepted that submission. The head then applies to the submission's effect, if it had one.
 type Finality struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How the wait for the head ended; without one, whether it is applied.
+	// Result of the wait. If the request names no head, the outcome refers to APPLIED.
 	Outcome FinalityOutcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=holdfast.v1.FinalityOutcome" json:"outcome,omitempty"`
 	// Furthest head that it has reached.
 	Head Head `protobuf:"varint,2,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
-	// Batch that it is or will be part of; of a group, the last one's. 0 if there is none.
+	// Batch that holds it or will hold it; for a group, the batch of the last transition. 0 if there is none or it is not
+	// known.
 	Batch uint64 `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Number of the accepted transition in the whole history; 0 if rejected or not known.
 	AcceptedSequence uint64 `protobuf:"varint,4,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
-	// Hash of the batch's header, 32 bytes; empty until it is sealed, and of a batch that is no longer recorded.
+	// Hash of the batch's header, 32 bytes; empty before the seal, and after the replica has dropped the batch's record.
 	HeaderHash []byte `protobuf:"bytes,5,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
-	// How many rollbacks have removed a transition of that number, or a batch of that number.
-	// A number is used again; a submission's (session, sequence) never is.
+	// Number of rollbacks that removed a transition or a batch with this number. The cluster reuses these numbers after a
+	// rollback, but never a submission's (session, sequence).
 	Removals      uint32 `protobuf:"varint,6,opt,name=removals,proto3" json:"removals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -180,7 +181,7 @@ func (x *Finality) GetRemovals() uint32 {
 	return 0
 }
 
-// SubmissionKey names a submission for ever.
+// SubmissionKey identifies a submission permanently.
 type SubmissionKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session.
@@ -235,10 +236,10 @@ func (x *SubmissionKey) GetSequence() uint64 {
 	return 0
 }
 
-// FinalityRequest names what is asked about.
+// FinalityRequest names a submission, a transition or a batch.
 type FinalityRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What; exactly one must be set.
+	// The subject of the query; exactly one must be set.
 	//
 	// Types that are valid to be assigned to Subject:
 	//
@@ -246,7 +247,7 @@ type FinalityRequest struct {
 	//	*FinalityRequest_AcceptedSequence
 	//	*FinalityRequest_Batch
 	Subject isFinalityRequest_Subject `protobuf_oneof:"subject"`
-	// Answers when this head is reached, or it has been reverted, or after wait_ms.
+	// The replica answers when the subject reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,4,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
 	// Longest wait; 0: no wait.
 	WaitMs int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
@@ -369,7 +370,7 @@ func (*FinalityRequest_Batch) isFinalityRequest_Subject() {}
 // FinalityResponse is the answer.
 type FinalityResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How far it has come.
+	// Progress of the subject.
 	Finality *Finality `protobuf:"bytes,1,opt,name=finality,proto3" json:"finality,omitempty"`
 	// All heads.
 	Heads *Heads `protobuf:"bytes,2,opt,name=heads,proto3" json:"heads,omitempty"`

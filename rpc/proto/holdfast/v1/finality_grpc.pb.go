@@ -26,10 +26,10 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// FinalityService says how far transitions and batches have come. Any replica
-// answers from its own replicated record, and waits without asking another.
+// FinalityService reports which head a transition or a batch has reached. Any replica answers from its own replicated
+// record, and waits without asking another replica.
 type FinalityServiceClient interface {
-	// Finality says which head a transition or a batch has reached, and waits for one if asked to.
+	// Finality reports which head a transition or a batch has reached. It can also wait for a head.
 	Finality(ctx context.Context, in *FinalityRequest, opts ...grpc.CallOption) (*FinalityResponse, error)
 }
 
@@ -55,10 +55,10 @@ func (c *finalityServiceClient) Finality(ctx context.Context, in *FinalityReques
 // All implementations must embed UnimplementedFinalityServiceServer
 // for forward compatibility.
 //
-// FinalityService says how far transitions and batches have come. Any replica
-// answers from its own replicated record, and waits without asking another.
+// FinalityService reports which head a transition or a batch has reached. Any replica answers from its own replicated
+// record, and waits without asking another replica.
 type FinalityServiceServer interface {
-	// Finality says which head a transition or a batch has reached, and waits for one if asked to.
+	// Finality reports which head a transition or a batch has reached. It can also wait for a head.
 	Finality(context.Context, *FinalityRequest) (*FinalityResponse, error)
 	mustEmbedUnimplementedFinalityServiceServer()
 }

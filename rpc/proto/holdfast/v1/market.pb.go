@@ -26,7 +26,7 @@ type GetBestPricesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market's id.
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
-	// Which state. Proofs of best prices come from VerifyService.Prove.
+	// The state to read. Proofs of best prices come from VerifyService.Prove.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -145,9 +145,9 @@ type GetOrderDepthRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market's id.
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
-	// Most orders of each side, at most 1000; 0 for 20. WatchBook sends a whole book.
+	// Maximum number of orders of each side, up to 1000; 0 for 20. WatchBook sends a whole book.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Which state. Proofs of depth are range proofs and come from VerifyService.Prove.
+	// The state to read. Proofs of depth are range proofs and come from VerifyService.Prove.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -268,10 +268,10 @@ func (x *GetOrderDepthResponse) GetPosition() *Position {
 	return nil
 }
 
-// Trade is a fill with its place and time.
+// Trade is a fill with its position in the history and its time.
 type Trade struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its place, the same on every replica and in WatchFills.
+	// Its position in the history, the same on every replica and in WatchFills.
 	Mark *FillMark `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"`
 	// Time by the log's clock, in milliseconds since 1970.
 	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
@@ -339,11 +339,11 @@ type ListTradesRequest struct {
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
 	// Only trades with this account on either side; 0 for all accounts.
 	Account uint64 `protobuf:"varint,2,opt,name=account,proto3" json:"account,omitempty"`
-	// Most trades, at most 1000; 0 for 20.
+	// Maximum number of trades, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Only trades before this mark: the last one of the page before. Not given: the newest.
+	// Only trades before this mark; pass the last mark of the previous page. Unset for the newest trades.
 	Before *FillMark `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`
-	// Which state; not ANCHORED, since trades are outside the root.
+	// The state to read; not ANCHORED, since trades are outside the root.
 	Read          *ReadOptions `protobuf:"bytes,5,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -613,11 +613,11 @@ type ListCandlesRequest struct {
 	// Length of a candle: whole seconds, at most a day; 0 for a minute. Candles of whole
 	// minutes reach further back than others.
 	IntervalMs int64 `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
-	// Most candles, at most 1000; 0 for 20.
+	// Maximum number of candles, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Only candles that start before this time: the last start_ms of the page before; 0 for the newest.
+	// Only candles that start before this time; pass the last start_ms of the previous page. 0 for the newest.
 	BeforeMs int64 `protobuf:"varint,4,opt,name=before_ms,json=beforeMs,proto3" json:"before_ms,omitempty"`
-	// Which state; not ANCHORED, since candles are outside the root.
+	// The state to read; not ANCHORED, since candles are outside the root.
 	Read          *ReadOptions `protobuf:"bytes,5,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

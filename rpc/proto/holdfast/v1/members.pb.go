@@ -26,19 +26,19 @@ type Member struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Where it speaks Raft.
+	// Address of its Raft listener.
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	// Where it serves the API; empty if it has not said so yet.
+	// Address of its API; empty until the member has reported it.
 	RpcAddress string `protobuf:"bytes,3,opt,name=rpc_address,json=rpcAddress,proto3" json:"rpc_address,omitempty"`
 	// Whether it votes.
 	Voter bool `protobuf:"varint,4,opt,name=voter,proto3" json:"voter,omitempty"`
 	// Whether it leads.
 	Leader bool `protobuf:"varint,5,opt,name=leader,proto3" json:"leader,omitempty"`
-	// Whether it was heard of lately and keeps up.
+	// Whether it was in contact recently and keeps up with the log.
 	Healthy bool `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	// Why it is not healthy; empty if it is.
 	Problem string `protobuf:"bytes,7,opt,name=problem,proto3" json:"problem,omitempty"`
-	// Time since it was last heard of; 0 for the observer itself, -1 if never.
+	// Time since the last contact; 0 for the observer itself, -1 if there was none.
 	LastContactMs int64 `protobuf:"varint,8,opt,name=last_contact_ms,json=lastContactMs,proto3" json:"last_contact_ms,omitempty"`
 	// Its Raft term.
 	Term uint64 `protobuf:"varint,9,opt,name=term,proto3" json:"term,omitempty"`
@@ -52,7 +52,7 @@ type Member struct {
 	LastWriteUs uint64 `protobuf:"varint,13,opt,name=last_write_us,json=lastWriteUs,proto3" json:"last_write_us,omitempty"`
 	// Whether it is receiving or restoring a snapshot.
 	Installing bool `protobuf:"varint,14,opt,name=installing,proto3" json:"installing,omitempty"`
-	// Version of the state machine that it runs; 0 if it has not said so yet.
+	// Version of its state machine; 0 until the member has reported it.
 	Version       uint32 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -230,12 +230,12 @@ func (*ListMembersRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_members_proto_rawDescGZIP(), []int{1}
 }
 
-// ListMembersResponse is the configuration and what is known of its servers.
+// ListMembersResponse is the Raft configuration with the status of each server.
 type ListMembersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By name.
+	// The members, sorted by name.
 	Members []*Member `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
-	// Raft index of the configuration: what a change must name.
+	// Raft index of the configuration. Pass it in a request that changes the membership.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
 	// Name of the leader; empty if there is none.
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -247,9 +247,9 @@ type ListMembersResponse struct {
 	Voters uint32 `protobuf:"varint,6,opt,name=voters,proto3" json:"voters,omitempty"`
 	// Members that vote and are healthy.
 	HealthyVoters uint32 `protobuf:"varint,7,opt,name=healthy_voters,json=healthyVoters,proto3" json:"healthy_voters,omitempty"`
-	// How many more of them may be lost before writes stop.
+	// How many more voters can fail without stopping writes.
 	FailureTolerance uint32 `protobuf:"varint,8,opt,name=failure_tolerance,json=failureTolerance,proto3" json:"failure_tolerance,omitempty"`
-	// Name of the replica that saw it so.
+	// Name of the replica whose view this is.
 	Observer      string `protobuf:"bytes,9,opt,name=observer,proto3" json:"observer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -353,7 +353,7 @@ type AddMemberRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Where it speaks Raft, host:port.
+	// Address of its Raft listener, host:port.
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	// Configuration that the caller saw; 0 for whichever is the newest.
 	ConfigurationIndex uint64 `protobuf:"varint,3,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
@@ -412,7 +412,7 @@ func (x *AddMemberRequest) GetConfigurationIndex() uint64 {
 	return 0
 }
 
-// AddMemberResponse is what was committed.
+// AddMemberResponse names the committed configuration.
 type AddMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Raft index of the configuration with the member.
@@ -458,16 +458,16 @@ func (x *AddMemberResponse) GetConfigurationIndex() uint64 {
 	return 0
 }
 
-// CatchUp is how far a member is.
+// CatchUp is a member's progress in catching up with the leader.
 type CatchUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest index that it has applied; 0 if it was not heard of yet.
+	// Newest index that it has applied; 0 before the first contact.
 	AppliedIndex uint64 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// Index that it must reach in this round.
 	TargetIndex uint64 `protobuf:"varint,2,opt,name=target_index,json=targetIndex,proto3" json:"target_index,omitempty"`
 	// Whether it is receiving or restoring a snapshot.
 	Installing bool `protobuf:"varint,3,opt,name=installing,proto3" json:"installing,omitempty"`
-	// Step, for people.
+	// The current step, in words.
 	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -538,7 +538,7 @@ type PromoteMemberRequest struct {
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Configuration that the caller saw; 0 for whichever is the newest.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
-	// Whether to go on although too few voters are heard of.
+	// Whether to proceed even if too few voters are reachable.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -598,7 +598,7 @@ func (x *PromoteMemberRequest) GetForce() bool {
 // PromoteMemberResponse is progress, or in the last message the result.
 type PromoteMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How far it is.
+	// The member's progress.
 	Progress *CatchUp `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Raft index of the configuration in which it votes; 0 until then.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
@@ -657,7 +657,7 @@ type DemoteMemberRequest struct {
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Configuration that the caller saw; 0 for whichever is the newest.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
-	// Whether to do it although quorum would be lost.
+	// Whether to proceed even if the cluster would lose its quorum.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -714,7 +714,7 @@ func (x *DemoteMemberRequest) GetForce() bool {
 	return false
 }
 
-// DemoteMemberResponse is what was committed.
+// DemoteMemberResponse names the committed configuration.
 type DemoteMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Raft index of the configuration in which it does not vote.
@@ -767,7 +767,7 @@ type RemoveMemberRequest struct {
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Configuration that the caller saw; 0 for whichever is the newest.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
-	// Whether to do it although quorum would be lost.
+	// Whether to proceed even if the cluster would lose its quorum.
 	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -824,7 +824,7 @@ func (x *RemoveMemberRequest) GetForce() bool {
 	return false
 }
 
-// RemoveMemberResponse is what was committed.
+// RemoveMemberResponse names the committed configuration.
 type RemoveMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Raft index of the configuration without it.
@@ -870,18 +870,18 @@ func (x *RemoveMemberResponse) GetConfigurationIndex() uint64 {
 	return 0
 }
 
-// ReplaceMemberRequest names a member and what takes its place.
+// ReplaceMemberRequest names a member and its replacement.
 type ReplaceMemberRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the member.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Name of the new one; empty for the same name with an empty disk.
+	// Name of the replacement; empty for the same name with an empty disk.
 	NewId string `protobuf:"bytes,2,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
-	// Where the new one speaks Raft; empty for the old one's address.
+	// Raft address of the replacement; empty for the old member's address.
 	NewAddress string `protobuf:"bytes,3,opt,name=new_address,json=newAddress,proto3" json:"new_address,omitempty"`
 	// Configuration that the caller saw; 0 for whichever is the newest.
 	ConfigurationIndex uint64 `protobuf:"varint,4,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
-	// Whether to go on although too few voters are heard of.
+	// Whether to proceed even if too few voters are reachable.
 	Force         bool `protobuf:"varint,5,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -955,7 +955,7 @@ func (x *ReplaceMemberRequest) GetForce() bool {
 // ReplaceMemberResponse is progress, or in the last message the result.
 type ReplaceMemberResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How far the new one is.
+	// The replacement's progress.
 	Progress *CatchUp `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Raft index of the configuration in which it votes; 0 until then.
 	ConfigurationIndex uint64 `protobuf:"varint,2,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`

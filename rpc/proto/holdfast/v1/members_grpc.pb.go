@@ -31,21 +31,21 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// MembersService is for operators: who belongs to the cluster. Followers pass every call on to the leader. Each change names
-// the configuration that its caller saw, and is refused if that is not the newest one any more.
+// MembersService lets operators list and change the cluster's members. Followers forward every call to the leader. Each
+// change names the configuration that its caller saw; the leader refuses the change if a newer one exists.
 type MembersServiceClient interface {
 	// ListMembers reports the members and their health, as the leader sees them; without a leader, as this replica does.
 	ListMembers(ctx context.Context, in *ListMembersRequest, opts ...grpc.CallOption) (*ListMembersResponse, error)
-	// AddMember invites a replica that does not vote: it gets a copy of everything and counts for nothing.
+	// AddMember invites a replica as a non-voter: it replicates everything but does not count towards the quorum.
 	AddMember(ctx context.Context, in *AddMemberRequest, opts ...grpc.CallOption) (*AddMemberResponse, error)
-	// PromoteMember waits until a member has caught up, tells how far it is, and gives it its vote.
+	// PromoteMember streams a member's progress until it has caught up, then makes it a voter.
 	PromoteMember(ctx context.Context, in *PromoteMemberRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PromoteMemberResponse], error)
-	// DemoteMember takes a member's vote and keeps the member.
+	// DemoteMember turns a voter into a non-voter.
 	DemoteMember(ctx context.Context, in *DemoteMemberRequest, opts ...grpc.CallOption) (*DemoteMemberResponse, error)
 	// RemoveMember ends a membership.
 	RemoveMember(ctx context.Context, in *RemoveMemberRequest, opts ...grpc.CallOption) (*RemoveMemberResponse, error)
-	// ReplaceMember puts a replica with an empty disk in a member's place: removed, added, caught up, promoted. Called again
-	// after an interruption, it goes on where it stopped.
+	// ReplaceMember replaces a member with a replica that has an empty disk: it removes, adds, waits for the catch-up, and
+	// promotes. After an interruption, the same call continues where it stopped.
 	ReplaceMember(ctx context.Context, in *ReplaceMemberRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReplaceMemberResponse], error)
 }
 
@@ -139,21 +139,21 @@ type MembersService_ReplaceMemberClient = grpc.ServerStreamingClient[ReplaceMemb
 // All implementations must embed UnimplementedMembersServiceServer
 // for forward compatibility.
 //
-// MembersService is for operators: who belongs to the cluster. Followers pass every call on to the leader. Each change names
-// the configuration that its caller saw, and is refused if that is not the newest one any more.
+// MembersService lets operators list and change the cluster's members. Followers forward every call to the leader. Each
+// change names the configuration that its caller saw; the leader refuses the change if a newer one exists.
 type MembersServiceServer interface {
 	// ListMembers reports the members and their health, as the leader sees them; without a leader, as this replica does.
 	ListMembers(context.Context, *ListMembersRequest) (*ListMembersResponse, error)
-	// AddMember invites a replica that does not vote: it gets a copy of everything and counts for nothing.
+	// AddMember invites a replica as a non-voter: it replicates everything but does not count towards the quorum.
 	AddMember(context.Context, *AddMemberRequest) (*AddMemberResponse, error)
-	// PromoteMember waits until a member has caught up, tells how far it is, and gives it its vote.
+	// PromoteMember streams a member's progress until it has caught up, then makes it a voter.
 	PromoteMember(*PromoteMemberRequest, grpc.ServerStreamingServer[PromoteMemberResponse]) error
-	// DemoteMember takes a member's vote and keeps the member.
+	// DemoteMember turns a voter into a non-voter.
 	DemoteMember(context.Context, *DemoteMemberRequest) (*DemoteMemberResponse, error)
 	// RemoveMember ends a membership.
 	RemoveMember(context.Context, *RemoveMemberRequest) (*RemoveMemberResponse, error)
-	// ReplaceMember puts a replica with an empty disk in a member's place: removed, added, caught up, promoted. Called again
-	// after an interruption, it goes on where it stopped.
+	// ReplaceMember replaces a member with a replica that has an empty disk: it removes, adds, waits for the catch-up, and
+	// promotes. After an interruption, the same call continues where it stopped.
 	ReplaceMember(*ReplaceMemberRequest, grpc.ServerStreamingServer[ReplaceMemberResponse]) error
 	mustEmbedUnimplementedMembersServiceServer()
 }

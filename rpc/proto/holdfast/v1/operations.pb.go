@@ -21,19 +21,19 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ReconcileVerb is what a reconciliation is about to do.
+// ReconcileVerb is the decision of a reconciliation.
 type ReconcileVerb int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	ReconcileVerb_RECONCILE_VERB_UNSPECIFIED ReconcileVerb = 0
-	// The layers agree, or lag.
+	// Do nothing: the layers agree, or one only lags.
 	ReconcileVerb_RECONCILE_VERB_NOTHING ReconcileVerb = 1
-	// What is needed is not there yet.
+	// Wait: data that the decision needs is not available yet.
 	ReconcileVerb_RECONCILE_VERB_WAIT ReconcileVerb = 2
-	// Until somebody decides otherwise.
+	// Stop until an operator decides.
 	ReconcileVerb_RECONCILE_VERB_STOP ReconcileVerb = 3
-	// The plan is carried out.
+	// Carry out the plan.
 	ReconcileVerb_RECONCILE_VERB_ACT ReconcileVerb = 4
 )
 
@@ -82,16 +82,16 @@ func (ReconcileVerb) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_operations_proto_rawDescGZIP(), []int{0}
 }
 
-// Progress is how far an operation has come.
+// Progress is the progress of an operation.
 type Progress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does now, such as "execute".
+	// The current stage, such as "execute".
 	Stage string `protobuf:"bytes,1,opt,name=stage,proto3" json:"stage,omitempty"`
-	// Of total.
+	// Units of work done, out of total.
 	Done uint64 `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
-	// 0 if it is not known.
+	// Units of work in all; 0 if unknown.
 	Total uint64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
-	// The same for people.
+	// The progress, in words.
 	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -155,7 +155,7 @@ func (x *Progress) GetText() string {
 	return ""
 }
 
-// SynchronizeRequest says how far.
+// SynchronizeRequest names the head to wait for.
 type SynchronizeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The layer to wait for; COMMITTED if not given.
@@ -204,9 +204,9 @@ func (x *SynchronizeRequest) GetUntil() Head {
 // SynchronizeResponse is progress, or at the end the result.
 type SynchronizeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What happens.
+	// Progress so far.
 	Progress *Progress `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
-	// How far every layer is; only in the last message.
+	// The heads of all layers; only in the last message.
 	Heads         *Heads `protobuf:"bytes,2,opt,name=heads,proto3" json:"heads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -296,9 +296,9 @@ func (*VerifyRequest) Descriptor() ([]byte, []int) {
 // VerifyResponse is progress, or at the end the result.
 type VerifyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What happens.
+	// Progress so far.
 	Progress *Progress `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
-	// What was found; only in the last message.
+	// The result; only in the last message.
 	Result        *VerifyResult `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -348,14 +348,14 @@ func (x *VerifyResponse) GetResult() *VerifyResult {
 	return nil
 }
 
-// VerifyResult is what a check of all layers found.
+// VerifyResult is the result of a check of all layers.
 type VerifyResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of each pair of layers.
+	// One verdict for each pair of layers.
 	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
-	// Whether nothing diverges, is foreign or was reverted.
+	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED.
 	Consistent bool `protobuf:"varint,2,opt,name=consistent,proto3" json:"consistent,omitempty"`
-	// What they speak of.
+	// The heads that the verdicts refer to.
 	Heads *Heads `protobuf:"bytes,3,opt,name=heads,proto3" json:"heads,omitempty"`
 	// Time that it took.
 	TookMs        int64 `protobuf:"varint,4,opt,name=took_ms,json=tookMs,proto3" json:"took_ms,omitempty"`
@@ -421,19 +421,19 @@ func (x *VerifyResult) GetTookMs() int64 {
 	return 0
 }
 
-// ReconcileRequest says what may be done. At most one of accept_foreign, reanchor and to is given; without any, what the
-// strategy l1_wins would do.
+// ReconcileRequest says which actions the operator allows. Set at most one of accept_foreign, reanchor and to. With none of
+// them, the leader acts as under the strategy l1_wins.
 type ReconcileRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only says what would be done.
+	// Reports the plan and changes nothing.
 	DryRun bool `protobuf:"varint,1,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	// Adopts what L1 holds although nobody vouches for it, if executing it gives its roots.
+	// Adopts L1's batches even if they lack a proof or an accepted submitter, provided that executing them gives their roots.
 	AcceptForeign bool `protobuf:"varint,2,opt,name=accept_foreign,json=acceptForeign,proto3" json:"accept_foreign,omitempty"`
-	// Sends again, as it is, what the contract's guardian took back.
+	// Sends the batches that the contract's guardian reverted to L1 again, unchanged.
 	Reanchor bool `protobuf:"varint,3,opt,name=reanchor,proto3" json:"reanchor,omitempty"`
-	// Takes the state back to this batch, which L1 holds or a later one.
+	// Rolls the state back to this batch. It must be the newest batch that L1 holds, or a later one.
 	To *uint64 `protobuf:"varint,4,opt,name=to,proto3,oneof" json:"to,omitempty"`
-	// Why; kept in the audit trail. At most 1024 bytes.
+	// The reason, for the audit trail. At most 1024 bytes.
 	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -507,9 +507,9 @@ func (x *ReconcileRequest) GetReason() string {
 // ReconcileResponse is progress, or at the end the result.
 type ReconcileResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What happens.
+	// Progress so far.
 	Progress *Progress `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
-	// What was decided and what became of it; only in the last message.
+	// The decision and its outcome; only in the last message.
 	Result        *ReconcileResult `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -559,28 +559,28 @@ func (x *ReconcileResponse) GetResult() *ReconcileResult {
 	return nil
 }
 
-// ReconcileResult is what was decided about a divergence from L1, and what became of it.
+// ReconcileResult is the decision about a divergence from L1, and its outcome.
 type ReconcileResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What is to be done.
+	// The decision.
 	Verb ReconcileVerb `protobuf:"varint,1,opt,name=verb,proto3,enum=holdfast.v1.ReconcileVerb" json:"verb,omitempty"`
-	// What was found.
+	// The finding behind it.
 	Finding VerdictKind `protobuf:"varint,2,opt,name=finding,proto3,enum=holdfast.v1.VerdictKind" json:"finding,omitempty"`
 	// First batch that it is about; 0 if none.
 	FirstBatch uint64 `protobuf:"varint,3,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
-	// Why.
+	// The reason for the decision.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// What ends it, if nothing was done.
+	// For WAIT and STOP: how to end that state.
 	Exit string `protobuf:"bytes,5,opt,name=exit,proto3" json:"exit,omitempty"`
 	// The plan: "adopt", "roll_back" or "reanchor"; empty if there is none.
 	Action string `protobuf:"bytes,6,opt,name=action,proto3" json:"action,omitempty"`
 	// Newest batch that stays.
 	ToBatch uint64 `protobuf:"varint,7,opt,name=to_batch,json=toBatch,proto3" json:"to_batch,omitempty"`
-	// Header hashes of the batches above it that are adopted, 32 bytes each.
+	// Header hashes of the batches after to_batch that the plan adopts, 32 bytes each.
 	Adopts [][]byte `protobuf:"bytes,8,rep,name=adopts,proto3" json:"adopts,omitempty"`
 	// The plan's steps, in words.
 	Steps []string `protobuf:"bytes,9,rep,name=steps,proto3" json:"steps,omitempty"`
-	// Where the state after the first batch that differs differs.
+	// Differences between the two states after the first divergent batch.
 	Difference *StateDifference `protobuf:"bytes,10,opt,name=difference,proto3" json:"difference,omitempty"`
 	// Whether the plan was carried out to its end.
 	Done bool `protobuf:"varint,11,opt,name=done,proto3" json:"done,omitempty"`
@@ -709,11 +709,11 @@ type StateDifference struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The first keys that differ, in words.
 	Keys []string `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
-	// By kind of record.
+	// The differences, grouped by kind of record.
 	Ranges []*DifferingRange `protobuf:"bytes,2,rep,name=ranges,proto3" json:"ranges,omitempty"`
-	// How many keys differ, as far as they were counted.
+	// Number of differing keys that the comparison counted.
 	Total uint64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
-	// Whether more differ than were counted.
+	// Whether more keys differ than total says.
 	More          bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -890,9 +890,9 @@ func (*RecoverStatusRequest) Descriptor() ([]byte, []int) {
 // RecoverStatusResponse is progress, or at the end the result.
 type RecoverStatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What happens.
+	// Progress so far.
 	Progress *Progress `protobuf:"bytes,1,opt,name=progress,proto3" json:"progress,omitempty"`
-	// What was found; only in the last message.
+	// The result; only in the last message.
 	Result        *RecoverStatusResult `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -942,24 +942,24 @@ func (x *RecoverStatusResponse) GetResult() *RecoverStatusResult {
 	return nil
 }
 
-// RecoverStatusResult is from what a history could be recovered.
+// RecoverStatusResult describes the sources from which the history could be recovered.
 type RecoverStatusResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Newest batch that is finalized on L1.
 	Finalized uint64 `protobuf:"varint,1,opt,name=finalized,proto3" json:"finalized,omitempty"`
 	// Newest batch that is committed on L1 at depth.
 	Committed uint64 `protobuf:"varint,2,opt,name=committed,proto3" json:"committed,omitempty"`
-	// How many of the newest committed batches every DA provider was asked for.
+	// Number of batches that the replica requested from every DA provider; these are the newest committed ones.
 	Checked uint64 `protobuf:"varint,3,opt,name=checked,proto3" json:"checked,omitempty"`
-	// Those of them that no provider has.
+	// Checked batches that no provider has.
 	Missing []uint64 `protobuf:"varint,4,rep,packed,name=missing,proto3" json:"missing,omitempty"`
-	// Those of them that one provider alone has.
+	// Checked batches that only one provider has.
 	Alone []uint64 `protobuf:"varint,5,rep,packed,name=alone,proto3" json:"alone,omitempty"`
 	// Number of the newest reconciliation; 0 if there never was one.
 	Reconciliation uint64 `protobuf:"varint,6,opt,name=reconciliation,proto3" json:"reconciliation,omitempty"`
-	// Where it stands: "under_way", "done" or "stopped".
+	// Status of that reconciliation: "under_way", "done" or "stopped".
 	Outcome string `protobuf:"bytes,7,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	// What it did last, or why it stopped.
+	// Its last step, or why it stopped.
 	Detail        string `protobuf:"bytes,8,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -29,17 +29,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OperationsService brings the layers together: what the leader does by itself all the time, on demand. Every call streams
-// how far it has come, and ends with its result; a client that goes away ends the waiting, not what was begun.
+// OperationsService runs on demand the work that the leader does continuously to keep the layers the same. Every call
+// streams its progress and ends with its result. If the client disconnects, work that has begun continues.
 type OperationsServiceClient interface {
-	// Synchronize seals what is open and waits until a layer has come as far as what was accepted before the call. A follower
+	// Synchronize seals the open batch and waits until a layer covers every transition accepted before the call. A follower
 	// forwards it.
 	Synchronize(ctx context.Context, in *SynchronizeRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SynchronizeResponse], error)
-	// Verify compares all layers now, on the replica that is asked.
+	// Verify compares all layers now, on the replica that receives the call.
 	Verify(ctx context.Context, in *VerifyRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VerifyResponse], error)
 	// Reconcile removes a divergence from L1, or says how it would. A follower forwards it.
 	Reconcile(ctx context.Context, in *ReconcileRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReconcileResponse], error)
-	// RecoverStatus says from what the history could be recovered now, as far as the replica that is asked can tell.
+	// RecoverStatus reports the sources from which the history could be recovered now, as this replica sees them.
 	RecoverStatus(ctx context.Context, in *RecoverStatusRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[RecoverStatusResponse], error)
 }
 
@@ -131,17 +131,17 @@ type OperationsService_RecoverStatusClient = grpc.ServerStreamingClient[RecoverS
 // All implementations must embed UnimplementedOperationsServiceServer
 // for forward compatibility.
 //
-// OperationsService brings the layers together: what the leader does by itself all the time, on demand. Every call streams
-// how far it has come, and ends with its result; a client that goes away ends the waiting, not what was begun.
+// OperationsService runs on demand the work that the leader does continuously to keep the layers the same. Every call
+// streams its progress and ends with its result. If the client disconnects, work that has begun continues.
 type OperationsServiceServer interface {
-	// Synchronize seals what is open and waits until a layer has come as far as what was accepted before the call. A follower
+	// Synchronize seals the open batch and waits until a layer covers every transition accepted before the call. A follower
 	// forwards it.
 	Synchronize(*SynchronizeRequest, grpc.ServerStreamingServer[SynchronizeResponse]) error
-	// Verify compares all layers now, on the replica that is asked.
+	// Verify compares all layers now, on the replica that receives the call.
 	Verify(*VerifyRequest, grpc.ServerStreamingServer[VerifyResponse]) error
 	// Reconcile removes a divergence from L1, or says how it would. A follower forwards it.
 	Reconcile(*ReconcileRequest, grpc.ServerStreamingServer[ReconcileResponse]) error
-	// RecoverStatus says from what the history could be recovered now, as far as the replica that is asked can tell.
+	// RecoverStatus reports the sources from which the history could be recovered now, as this replica sees them.
 	RecoverStatus(*RecoverStatusRequest, grpc.ServerStreamingServer[RecoverStatusResponse]) error
 	mustEmbedUnimplementedOperationsServiceServer()
 }

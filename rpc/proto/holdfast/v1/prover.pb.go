@@ -21,14 +21,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ProofLease names a lease. One that a leader before the current one gave is void.
+// ProofLease names a lease. A lease from an earlier leader is void.
 type ProofLease struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Raft term of the leader that gave it.
 	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	// Number among that leader's leases, from 1.
 	Number uint64 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	// The worker that it was given to, 16 bytes: nobody else knows it, so nobody else can end the lease.
+	// Id of the worker that holds the lease, 16 bytes. It is secret, so no other worker can end the lease.
 	Worker        []byte `protobuf:"bytes,3,opt,name=worker,proto3" json:"worker,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -85,16 +85,16 @@ func (x *ProofLease) GetWorker() []byte {
 	return nil
 }
 
-// LeaseJobRequest says who wants a job.
+// LeaseJobRequest identifies the worker that wants a job.
 type LeaseJobRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of the prover, 1 to 64 letters, digits, '-', '.' and '_': what refusals and back-offs are counted by. Where
-	// callers have identities, it is the caller's identity that counts, and this is ignored.
+	// Name of the prover: 1 to 64 letters, digits, '-', '.' and '_'. The leader counts refusals and back-offs by this name.
+	// If the caller has an authenticated identity, the leader uses that identity instead.
 	Prover string `protobuf:"bytes,1,opt,name=prover,proto3" json:"prover,omitempty"`
-	// 16 random bytes, chosen once by each worker of the prover and kept to itself: a worker holds one lease at most.
+	// 16 random bytes that each worker chooses once and keeps secret. A worker holds at most one lease.
 	Worker []byte `protobuf:"bytes,2,opt,name=worker,proto3" json:"worker,omitempty"`
-	// A batch that the worker has a proof of already, whose lease was lost with its leader: it gets that one if the batch
-	// waits and nobody holds it. 0 for none.
+	// A batch that the worker has already proved, under a lease that a change of leader voided. The worker gets this batch
+	// again if it still waits and has no lease. 0 for none.
 	ResumeBatch   uint64 `protobuf:"varint,3,opt,name=resume_batch,json=resumeBatch,proto3" json:"resume_batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -158,15 +158,15 @@ type ProofJob struct {
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Hash of its header, 32 bytes.
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
-	// Proof system that is wanted: "development", "sp1", "risc0" or "ziren".
+	// Required proof system: "development", "sp1", "risc0" or "ziren".
 	System string `protobuf:"bytes,3,opt,name=system,proto3" json:"system,omitempty"`
 	// Program that must have run: verifying key's hash or image id, 32 bytes.
 	Program []byte `protobuf:"bytes,4,opt,name=program,proto3" json:"program,omitempty"`
 	// Program version, as the header names it.
 	ProgramVersion uint32 `protobuf:"varint,5,opt,name=program_version,json=programVersion,proto3" json:"program_version,omitempty"`
-	// What the program must have written: public values or journal.
+	// Output that the program must have written: public values or journal.
 	PublicValues []byte `protobuf:"bytes,6,opt,name=public_values,json=publicValues,proto3" json:"public_values,omitempty"`
-	// Longest proof that is taken.
+	// Size of the longest proof that the leader accepts.
 	MaxProofBytes uint32 `protobuf:"varint,7,opt,name=max_proof_bytes,json=maxProofBytes,proto3" json:"max_proof_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -595,7 +595,7 @@ type SubmitProofResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batch.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
-	// Whether a proof had been recorded before; it stays.
+	// Whether the batch already had a proof; the cluster keeps the earlier one.
 	Duplicate     bool `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -774,7 +774,7 @@ type QueuedProof struct {
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	// Time since it was sealed.
 	AgeMs uint64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
-	// Prover that holds it; empty if nobody does.
+	// Prover that holds its lease; empty if it has no lease.
 	Prover string `protobuf:"bytes,4,opt,name=prover,proto3" json:"prover,omitempty"`
 	// Time since the lease on it began.
 	HeldMs uint64 `protobuf:"varint,5,opt,name=held_ms,json=heldMs,proto3" json:"held_ms,omitempty"`
@@ -865,7 +865,7 @@ func (x *QueuedProof) GetFailures() uint32 {
 	return 0
 }
 
-// ProverRecord is what a prover did since this leader began.
+// ProverRecord counts a prover's work since this leader took over.
 type ProverRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name.
@@ -874,9 +874,9 @@ type ProverRecord struct {
 	Leases uint32 `protobuf:"varint,2,opt,name=leases,proto3" json:"leases,omitempty"`
 	// Proofs that were recorded.
 	Proved uint64 `protobuf:"varint,3,opt,name=proved,proto3" json:"proved,omitempty"`
-	// Proofs that do not hold.
+	// Proofs that failed verification.
 	RefusedInvalid uint64 `protobuf:"varint,4,opt,name=refused_invalid,json=refusedInvalid,proto3" json:"refused_invalid,omitempty"`
-	// Submissions that are no proof.
+	// Submissions that were not well-formed proofs.
 	RefusedMalformed uint64 `protobuf:"varint,5,opt,name=refused_malformed,json=refusedMalformed,proto3" json:"refused_malformed,omitempty"`
 	// Leases that expired.
 	Expired uint64 `protobuf:"varint,6,opt,name=expired,proto3" json:"expired,omitempty"`
@@ -968,7 +968,7 @@ func (x *ProverRecord) GetBackoffMs() uint64 {
 // ProofQueueResponse is the queue as the leader has it.
 type ProofQueueResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What finality needs: "execution" (no proofs, and no queue), "development", "sp1", "risc0" or "ziren".
+	// Proof policy for finality: "execution" (no proofs, and no queue), "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,1,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// Name of the leader.
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -980,7 +980,7 @@ type ProofQueueResponse struct {
 	WaitingTotal uint64 `protobuf:"varint,5,opt,name=waiting_total,json=waitingTotal,proto3" json:"waiting_total,omitempty"`
 	// Batches that have a proof and are not verified on L1.
 	Proved uint64 `protobuf:"varint,6,opt,name=proved,proto3" json:"proved,omitempty"`
-	// The provers that were heard of, by name.
+	// The provers that have contacted this leader, sorted by name.
 	Provers       []*ProverRecord `protobuf:"bytes,7,rep,name=provers,proto3" json:"provers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

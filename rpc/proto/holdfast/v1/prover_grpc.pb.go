@@ -31,18 +31,18 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// ProverService hands out batches to be proved and takes proofs of them. The queue is the leader's: a follower forwards
-// every call but FetchInput, which any replica answers from what it keeps.
+// ProverService leases batches to provers and accepts their proofs. The leader owns the queue, so a follower forwards every
+// call except FetchInput, which any replica answers from its stored inputs.
 type ProverServiceClient interface {
-	// LeaseJob hands out the oldest batch that waits for a proof and that nobody holds. Repeating it for a worker that
-	// holds a lease gives that lease again.
+	// LeaseJob leases the oldest batch that waits for a proof and has no lease. A worker that already holds a lease gets the
+	// same lease again.
 	LeaseJob(ctx context.Context, in *LeaseJobRequest, opts ...grpc.CallOption) (*LeaseJobResponse, error)
-	// ExtendLease says that a worker is alive. A lease that is not extended in time is given to somebody else.
+	// ExtendLease is a worker's keepalive. If a lease expires, the leader offers its batch to other workers.
 	ExtendLease(ctx context.Context, in *ExtendLeaseRequest, opts ...grpc.CallOption) (*ExtendLeaseResponse, error)
 	// FetchInput streams the guest's input for a batch that waits for a proof.
 	FetchInput(ctx context.Context, in *FetchInputRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchInputResponse], error)
-	// SubmitProof verifies a proof and records it. A proof that does not hold ends the lease, and its prover waits before
-	// it gets another one. Repeating what was taken is harmless.
+	// SubmitProof verifies a proof and records it. An invalid proof ends the lease, and its prover must back off before it
+	// gets another one. Repeating an accepted proof is harmless.
 	SubmitProof(ctx context.Context, in *SubmitProofRequest, opts ...grpc.CallOption) (*SubmitProofResponse, error)
 	// ReleaseLease gives a job back before its lease expires.
 	ReleaseLease(ctx context.Context, in *ReleaseLeaseRequest, opts ...grpc.CallOption) (*ReleaseLeaseResponse, error)
@@ -131,18 +131,18 @@ func (c *proverServiceClient) ProofQueue(ctx context.Context, in *ProofQueueRequ
 // All implementations must embed UnimplementedProverServiceServer
 // for forward compatibility.
 //
-// ProverService hands out batches to be proved and takes proofs of them. The queue is the leader's: a follower forwards
-// every call but FetchInput, which any replica answers from what it keeps.
+// ProverService leases batches to provers and accepts their proofs. The leader owns the queue, so a follower forwards every
+// call except FetchInput, which any replica answers from its stored inputs.
 type ProverServiceServer interface {
-	// LeaseJob hands out the oldest batch that waits for a proof and that nobody holds. Repeating it for a worker that
-	// holds a lease gives that lease again.
+	// LeaseJob leases the oldest batch that waits for a proof and has no lease. A worker that already holds a lease gets the
+	// same lease again.
 	LeaseJob(context.Context, *LeaseJobRequest) (*LeaseJobResponse, error)
-	// ExtendLease says that a worker is alive. A lease that is not extended in time is given to somebody else.
+	// ExtendLease is a worker's keepalive. If a lease expires, the leader offers its batch to other workers.
 	ExtendLease(context.Context, *ExtendLeaseRequest) (*ExtendLeaseResponse, error)
 	// FetchInput streams the guest's input for a batch that waits for a proof.
 	FetchInput(*FetchInputRequest, grpc.ServerStreamingServer[FetchInputResponse]) error
-	// SubmitProof verifies a proof and records it. A proof that does not hold ends the lease, and its prover waits before
-	// it gets another one. Repeating what was taken is harmless.
+	// SubmitProof verifies a proof and records it. An invalid proof ends the lease, and its prover must back off before it
+	// gets another one. Repeating an accepted proof is harmless.
 	SubmitProof(context.Context, *SubmitProofRequest) (*SubmitProofResponse, error)
 	// ReleaseLease gives a job back before its lease expires.
 	ReleaseLease(context.Context, *ReleaseLeaseRequest) (*ReleaseLeaseResponse, error)

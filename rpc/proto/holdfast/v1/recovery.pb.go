@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Checkpoint is one of the archive.
+// Checkpoint describes one checkpoint in the archive.
 type Checkpoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the checkpoint.
@@ -40,7 +40,7 @@ type Checkpoint struct {
 	Sequence uint64 `protobuf:"varint,7,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Replica that made it.
 	Node string `protobuf:"bytes,8,opt,name=node,proto3" json:"node,omitempty"`
-	// When, in milliseconds since the Unix epoch.
+	// Time of creation, in milliseconds since the Unix epoch.
 	MadeMs int64 `protobuf:"varint,9,opt,name=made_ms,json=madeMs,proto3" json:"made_ms,omitempty"`
 	// L1 block that held the batch's commit then; 0 if it was not on L1.
 	L1Block uint64 `protobuf:"varint,10,opt,name=l1_block,json=l1Block,proto3" json:"l1_block,omitempty"`
@@ -48,7 +48,7 @@ type Checkpoint struct {
 	Bytes int64 `protobuf:"varint,11,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	// Chunks it is stored in.
 	Chunks uint64 `protobuf:"varint,12,opt,name=chunks,proto3" json:"chunks,omitempty"`
-	// Why its manifest cannot be read; the other fields but the name are empty then.
+	// Why its manifest is unreadable. If set, all other fields except name are empty.
 	Error         string `protobuf:"bytes,13,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -212,12 +212,12 @@ func (*CreateCheckpointRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_recovery_proto_rawDescGZIP(), []int{1}
 }
 
-// CreateCheckpointResponse is how far it is.
+// CreateCheckpointResponse is progress, or in the last message the checkpoint.
 type CreateCheckpointResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Bytes that are in the archive.
+	// Bytes of the snapshot that are in the archive so far.
 	DoneBytes int64 `protobuf:"varint,1,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
-	// Bytes that were not there before; set at the end.
+	// Bytes that the archive did not have before this call; set in the last message.
 	MovedBytes int64 `protobuf:"varint,2,opt,name=moved_bytes,json=movedBytes,proto3" json:"moved_bytes,omitempty"`
 	// The checkpoint; set at the end.
 	Checkpoint    *Checkpoint `protobuf:"bytes,3,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
@@ -276,7 +276,7 @@ func (x *CreateCheckpointResponse) GetCheckpoint() *Checkpoint {
 	return nil
 }
 
-// ListCheckpointsRequest asks for all.
+// ListCheckpointsRequest has no options.
 type ListCheckpointsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -313,7 +313,7 @@ func (*ListCheckpointsRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_recovery_proto_rawDescGZIP(), []int{3}
 }
 
-// ListCheckpointsResponse has all.
+// ListCheckpointsResponse lists all checkpoints.
 type ListCheckpointsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Newest first.
@@ -396,7 +396,7 @@ func (*CheckpointStatusRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_recovery_proto_rawDescGZIP(), []int{5}
 }
 
-// CheckpointStatusResponse is how one replica's ways back stand.
+// CheckpointStatusResponse is one replica's checkpoint status.
 type CheckpointStatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of this replica.

@@ -28,14 +28,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// RecoveryService keeps the ways back: checkpoints in the archive, and what a replica found of its own directory.
+// RecoveryService manages the checkpoints in the archive, and reports the damage that a replica found in its own directory.
 type RecoveryServiceClient interface {
-	// CreateCheckpoint takes a snapshot of the replica that is asked, and puts it into the archive. It reports how far it
-	// is, and ends with the checkpoint.
+	// CreateCheckpoint takes a snapshot of the replica that receives the call, and stores it in the archive. It streams its
+	// progress and ends with the checkpoint.
 	CreateCheckpoint(ctx context.Context, in *CreateCheckpointRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CreateCheckpointResponse], error)
 	// ListCheckpoints lists the checkpoints of the archive, newest first.
 	ListCheckpoints(ctx context.Context, in *ListCheckpointsRequest, opts ...grpc.CallOption) (*ListCheckpointsResponse, error)
-	// CheckpointStatus says how the ways back of this replica stand.
+	// CheckpointStatus reports this replica's newest checkpoint, its high-water mark and its damaged snapshots.
 	CheckpointStatus(ctx context.Context, in *CheckpointStatusRequest, opts ...grpc.CallOption) (*CheckpointStatusResponse, error)
 }
 
@@ -90,14 +90,14 @@ func (c *recoveryServiceClient) CheckpointStatus(ctx context.Context, in *Checkp
 // All implementations must embed UnimplementedRecoveryServiceServer
 // for forward compatibility.
 //
-// RecoveryService keeps the ways back: checkpoints in the archive, and what a replica found of its own directory.
+// RecoveryService manages the checkpoints in the archive, and reports the damage that a replica found in its own directory.
 type RecoveryServiceServer interface {
-	// CreateCheckpoint takes a snapshot of the replica that is asked, and puts it into the archive. It reports how far it
-	// is, and ends with the checkpoint.
+	// CreateCheckpoint takes a snapshot of the replica that receives the call, and stores it in the archive. It streams its
+	// progress and ends with the checkpoint.
 	CreateCheckpoint(*CreateCheckpointRequest, grpc.ServerStreamingServer[CreateCheckpointResponse]) error
 	// ListCheckpoints lists the checkpoints of the archive, newest first.
 	ListCheckpoints(context.Context, *ListCheckpointsRequest) (*ListCheckpointsResponse, error)
-	// CheckpointStatus says how the ways back of this replica stand.
+	// CheckpointStatus reports this replica's newest checkpoint, its high-water mark and its damaged snapshots.
 	CheckpointStatus(context.Context, *CheckpointStatusRequest) (*CheckpointStatusResponse, error)
 	mustEmbedUnimplementedRecoveryServiceServer()
 }

@@ -25,7 +25,7 @@ const (
 type BookUpdate int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	BookUpdate_BOOK_UPDATE_UNSPECIFIED BookUpdate = 0
 	// The levels are the whole book. They replace every level of the copy.
 	BookUpdate_BOOK_UPDATE_SNAPSHOT BookUpdate = 1
@@ -79,19 +79,19 @@ func (BookUpdate) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{0}
 }
 
-// HeadsMove says why the heads are where they are.
+// HeadsMove says why the heads changed.
 type HeadsMove int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	HeadsMove_HEADS_MOVE_UNSPECIFIED HeadsMove = 0
 	// The first answer: the heads now.
 	HeadsMove_HEADS_MOVE_CURRENT HeadsMove = 1
 	// Some moved forward, and none back.
 	HeadsMove_HEADS_MOVE_ADVANCED HeadsMove = 2
-	// A rollback removed batches; what it removed is told by WatchReverted.
+	// A rollback removed batches; WatchReverted lists their transitions.
 	HeadsMove_HEADS_MOVE_ROLLED_BACK HeadsMove = 3
-	// A reorganization of L1 took inclusions back: committed and proven may be lower.
+	// An L1 reorganization removed included anchors: committed and proven may be lower.
 	HeadsMove_HEADS_MOVE_REORGANIZED HeadsMove = 4
 )
 
@@ -147,13 +147,11 @@ type OpenSessionRequest struct {
 	Nonce []byte `protobuf:"bytes,1,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	// A name for people and logs, at most 64 bytes.
 	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	// For how long the session refuses client ids that were used, at most 86,400,000 (a day).
-	// With 0 it refuses only ids of orders that still rest. An id is used once an order with it
-	// was accepted, even if the order was filled at once or cancelled; a rejected order does not
-	// use its id. The ids count for the account: a session refuses those that this or any other
-	// session with this option has used within that session's time. The repeated order is
-	// rejected with DUPLICATE_CLIENT_ID (code 14), and its receipt names the first order. Needs
-	// the minimum version 2.
+	// How long the session refuses a client order id after its use, at most 86,400,000 (a day). With 0 it refuses only the
+	// ids of resting orders. An accepted order uses its id, even if it was filled at once or cancelled; a rejected order does
+	// not. Ids count per account: the session also refuses ids that any other session with this option used, for that
+	// session's period. The cluster rejects the repeated order with DUPLICATE_CLIENT_ID (code 14), and its receipt names the
+	// first order. Needs minimum version 2.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -219,12 +217,12 @@ type OpenSessionResponse struct {
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Most submissions of the session that may be unacknowledged at a time.
 	MaxInFlight uint32 `protobuf:"varint,3,opt,name=max_in_flight,json=maxInFlight,proto3" json:"max_in_flight,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`
-	// How this owner's requests name the session, in the field session. A request that gives
-	// the plain id speaks for no owner: it is taken whoever has the session.
+	// The value that this owner passes in the field session of its requests. A request with the plain id bypasses fencing:
+	// the cluster accepts it regardless of the session's owner.
 	Reference uint64 `protobuf:"varint,5,opt,name=reference,proto3" json:"reference,omitempty"`
-	// The request's value, which says that the replica knows the option.
+	// Echoes the request's value, to show that the replica supports the option.
 	RefuseUsedIdsMs int64 `protobuf:"varint,6,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -307,7 +305,7 @@ type ResumeSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session's id.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	// As in OpenSessionRequest; with 0 the session goes on as before.
+	// As in OpenSessionRequest; 0 keeps the session's current setting.
 	RefuseUsedIdsMs int64 `protobuf:"varint,2,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -357,15 +355,15 @@ func (x *ResumeSessionRequest) GetRefuseUsedIdsMs() int64 {
 	return 0
 }
 
-// ResumeSessionResponse makes the caller its owner.
+// ResumeSessionResponse confirms that the caller now owns the session.
 type ResumeSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How the owner's requests name the session; its plain id while the cluster's minimum
-	// version is below 2, where sessions have no owners.
+	// The value that the new owner passes in the field session of its requests. Below minimum version 2 sessions have no
+	// owners, and this is the plain id.
 	Reference uint64 `protobuf:"varint,1,opt,name=reference,proto3" json:"reference,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
-	// The request's value, which says that the replica knows the option.
+	// Echoes the request's value, to show that the replica supports the option.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -473,7 +471,7 @@ type CloseSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// State without the session.
 	Position *Position `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader        string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -523,22 +521,20 @@ func (x *CloseSessionResponse) GetLeader() string {
 	return ""
 }
 
-// SubmitRequest is one group of submissions of a stream. A group is applied
-// together or not at all, so far as its fate is known.
+// SubmitRequest is one group of submissions in a stream. The cluster applies the whole group or none of it; after a failure
+// the client may not know which.
 type SubmitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session, by its id or reference; the same in every request of a stream.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// Submissions in rising order of sequence; at least one, at most 2048.
 	Submissions []*Submission `protobuf:"bytes,2,rep,name=submissions,proto3" json:"submissions,omitempty"`
-	// Receipts up to this sequence are no longer needed; 0 for no news.
+	// The client no longer needs the receipts up to this sequence; 0 acknowledges nothing new.
 	Acknowledged uint64 `protobuf:"varint,3,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// Answers when the accepted transitions of the group have reached this head, or
-	// have been reverted, or after wait_ms. Answers come in order: the groups behind
-	// this one wait as well.
+	// The server replies when the group's accepted transitions reach this head, when a rollback removes them, or after
+	// wait_ms. Replies come in order, so later groups wait as well.
 	WaitFor Head `protobuf:"varint,4,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
-	// Longest wait for the head; 0: until shortly before the call's deadline, which
-	// must then be given.
+	// Longest wait for the head. 0 waits until shortly before the call's deadline; the call must then have one.
 	WaitMs        int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -616,9 +612,9 @@ type SubmitResponse struct {
 	Receipts []*Receipt `protobuf:"bytes,1,rep,name=receipts,proto3" json:"receipts,omitempty"`
 	// State after the group.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
-	// How far the group has come; set only if the request waits for a head.
+	// The head that the group has reached; set only if the request waits for a head.
 	Finality      *Finality `protobuf:"bytes,4,opt,name=finality,proto3" json:"finality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -689,13 +685,11 @@ type SubmitOneRequest struct {
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// The submission.
 	Submission *Submission `protobuf:"bytes,2,opt,name=submission,proto3" json:"submission,omitempty"`
-	// Receipts up to this sequence are no longer needed; 0 for no news.
+	// The client no longer needs the receipts up to this sequence; 0 acknowledges nothing new.
 	Acknowledged uint64 `protobuf:"varint,3,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
-	// Answers when the transition has reached this head, or has been reverted, or
-	// after wait_ms.
+	// The server replies when the transition reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,4,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
-	// Longest wait for the head; 0: until shortly before the call's deadline, which
-	// must then be given.
+	// Longest wait for the head. 0 waits until shortly before the call's deadline; the call must then have one.
 	WaitMs        int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -769,13 +763,13 @@ func (x *SubmitOneRequest) GetWaitMs() int64 {
 // SubmitOneResponse is its receipt.
 type SubmitOneResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it did.
+	// Result of the transition.
 	Receipt *Receipt `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	// State after it.
+	// State after the transition.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
-	// How far it has come; set only if the request waits for a head.
+	// The head that the transition has reached; set only if the request waits for a head.
 	Finality      *Finality `protobuf:"bytes,4,opt,name=finality,proto3" json:"finality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -842,18 +836,14 @@ func (x *SubmitOneResponse) GetFinality() *Finality {
 // SubmitOnceRequest is one transition.
 type SubmitOnceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What to do.
+	// The transition to execute.
 	Transition *Transition `protobuf:"bytes,1,opt,name=transition,proto3" json:"transition,omitempty"`
-	// A name that the caller gives this transition, at most 64 bytes. The same transition
-	// with the same key is executed once, however often it is sent within the expiry of
-	// sessions, and gets its first receipt again. Without a key a repeated call is another
-	// transition.
+	// Idempotency key, at most 64 bytes. Within the session expiry time, the cluster executes the same transition with the
+	// same key once, and answers repeats with the first receipt. Without a key, each call is a new transition.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// Answers when the transition has reached this head, or has been reverted, or
-	// after wait_ms.
+	// The server replies when the transition reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,3,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
-	// Longest wait for the head; 0: until shortly before the call's deadline, which
-	// must then be given.
+	// Longest wait for the head. 0 waits until shortly before the call's deadline; the call must then have one.
 	WaitMs        int64 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -920,13 +910,13 @@ func (x *SubmitOnceRequest) GetWaitMs() int64 {
 // SubmitOnceResponse is its receipt. The fields are those of SubmitOneResponse.
 type SubmitOnceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it did.
+	// Result of the transition.
 	Receipt *Receipt `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	// State after it.
+	// State after the transition.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
-	// How far it has come; set only if the request waits for a head.
+	// The head that the transition has reached; set only if the request waits for a head.
 	Finality      *Finality `protobuf:"bytes,4,opt,name=finality,proto3" json:"finality,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1053,7 +1043,7 @@ type FillMark struct {
 	Lineage []byte `protobuf:"bytes,1,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	// Raft index of the command that traded.
 	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
-	// Number of the fill within that command, from 0; all ones behind the last one.
+	// Number of the fill within that command, from 0; 2^32-1 marks the point after the command's last fill.
 	Offset        uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1110,12 +1100,11 @@ func (x *FillMark) GetOffset() uint32 {
 	return 0
 }
 
-// WatchFillsResponse is one fill, or a mark alone, so that the watch can be resumed from
-// there: the first one says where it begins, later ones how far it has come past the
-// fills of other accounts.
+// WatchFillsResponse is one fill, or only a mark from which the client can resume. The first mark says where the watch
+// begins. Later marks without a fill show progress past the fills of other accounts.
 type WatchFillsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Where it stands; give the last one back to resume.
+	// Position in the stream; to resume, pass the last mark as after.
 	Mark *FillMark `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"`
 	// The trade; not set where the mark comes alone.
 	Fill          *Fill `protobuf:"bytes,2,opt,name=fill,proto3" json:"fill,omitempty"`
@@ -1352,24 +1341,22 @@ func (x *BookOrder) GetSize() uint64 {
 	return 0
 }
 
-// WatchBookResponse is one update of the book. A large one comes in several messages, of
-// which all but the last say that there are more.
+// WatchBookResponse is one update of the book. A large update spans several messages; all but the last set more.
 type WatchBookResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the levels do to the copy; the same in every message of an update.
+	// How to apply the levels to the client's copy; the same in every message of an update.
 	Update BookUpdate `protobuf:"varint,1,opt,name=update,proto3,enum=holdfast.v1.BookUpdate" json:"update,omitempty"`
 	// Levels of bids with their size now, best (highest) first.
 	Bids []*Level `protobuf:"bytes,2,rep,name=bids,proto3" json:"bids,omitempty"`
 	// Levels of asks with their size now, best (lowest) first.
 	Asks []*Level `protobuf:"bytes,3,rep,name=asks,proto3" json:"asks,omitempty"`
-	// State that the book is of after the update.
+	// State that the book reflects after the update.
 	Position *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	// Whether the update goes on in the next message. The copy is of no state until its end.
+	// Whether the update continues in the next message. The client's copy is inconsistent until the update ends.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
-	// Where the update stands; give the last one back to resume. Not set if there is more.
+	// Position in the stream; to resume, pass the last mark as after. Not set while more is true.
 	Mark *BookMark `protobuf:"bytes,6,opt,name=mark,proto3" json:"mark,omitempty"`
-	// CRC-32 of the best ten levels of each side after the update, as rpc/README.md describes
-	// it. Not set if there is more.
+	// CRC-32 of the best ten levels of each side after the update, as rpc/README.md describes it. Not set while more is true.
 	Checksum uint32 `protobuf:"varint,7,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// With by_order: bids, in the order in which they trade. An update treats them as it does levels.
 	BidOrders []*BookOrder `protobuf:"bytes,8,rep,name=bid_orders,json=bidOrders,proto3" json:"bid_orders,omitempty"`
@@ -1527,7 +1514,7 @@ func (x *HeadsMark) GetIndex() uint64 {
 	return 0
 }
 
-// WatchHeadsRequest says from where on.
+// WatchHeadsRequest says where the stream begins.
 type WatchHeadsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resumes after this mark (that of the last change seen). Not given: the heads
@@ -1582,13 +1569,13 @@ type WatchHeadsResponse struct {
 	Heads *Heads `protobuf:"bytes,1,opt,name=heads,proto3" json:"heads,omitempty"`
 	// State they were read from.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Where the change stands; give the last one back to resume.
+	// Position in the stream; to resume, pass the last mark as after.
 	Mark *HeadsMark `protobuf:"bytes,3,opt,name=mark,proto3" json:"mark,omitempty"`
-	// Why they are where they are.
+	// Why the heads changed.
 	Move HeadsMove `protobuf:"varint,4,opt,name=move,proto3,enum=holdfast.v1.HeadsMove" json:"move,omitempty"`
-	// Whether changes between the mark that was given and this answer are not told.
+	// Whether the stream skips changes between the request's mark and this answer.
 	Gap bool `protobuf:"varint,5,opt,name=gap,proto3" json:"gap,omitempty"`
-	// How many rollbacks this history has had: more than before says that one fell into a gap.
+	// Number of rollbacks in this history. If it has risen after a gap, the client missed a rollback.
 	Rollbacks     uint64 `protobuf:"varint,6,opt,name=rollbacks,proto3" json:"rollbacks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1666,7 +1653,7 @@ func (x *WatchHeadsResponse) GetRollbacks() uint64 {
 	return 0
 }
 
-// RevertedMark is a place in what rollbacks removed, the same on every replica.
+// RevertedMark is a position in the stream of reverted entries, the same on every replica.
 type RevertedMark struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the cluster's history, 16 bytes.
@@ -1730,7 +1717,7 @@ func (x *RevertedMark) GetOffset() uint64 {
 	return 0
 }
 
-// WatchRevertedRequest says from where on.
+// WatchRevertedRequest says where the stream begins.
 type WatchRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resumes after this mark (that of the last entry seen). Not given: from the
@@ -1777,13 +1764,13 @@ func (x *WatchRevertedRequest) GetAfter() *RevertedMark {
 	return nil
 }
 
-// WatchRevertedResponse is one entry. The first of a rollback is the rollback
-// itself; for each batch, the submissions that it held follow, then its transitions.
+// WatchRevertedResponse is one entry. A rollback's first entry describes the rollback itself. Then follow, for each batch,
+// its submissions and its transitions.
 type WatchRevertedResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Where it stands; give the last one back to resume.
+	// Position in the stream; to resume, pass the last mark as after.
 	Mark *RevertedMark `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"`
-	// What was removed.
+	// The entry.
 	//
 	// Types that are valid to be assigned to Entry:
 	//
@@ -1896,17 +1883,17 @@ type Rollback struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Newest batch that stayed.
 	ToBatch uint64 `protobuf:"varint,1,opt,name=to_batch,json=toBatch,proto3" json:"to_batch,omitempty"`
-	// Newest sealed batch before.
+	// Newest sealed batch before the rollback.
 	FromBatch uint64 `protobuf:"varint,2,opt,name=from_batch,json=fromBatch,proto3" json:"from_batch,omitempty"`
 	// Newest accepted sequence that stayed.
 	ToSequence uint64 `protobuf:"varint,3,opt,name=to_sequence,json=toSequence,proto3" json:"to_sequence,omitempty"`
-	// Newest accepted sequence before.
+	// Newest accepted sequence before the rollback.
 	FromSequence uint64 `protobuf:"varint,4,opt,name=from_sequence,json=fromSequence,proto3" json:"from_sequence,omitempty"`
-	// Why.
+	// Reason for the rollback.
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Time by the log's clock.
 	TimeMs int64 `protobuf:"varint,6,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// How many entries follow, so that the end can be seen.
+	// Number of entries that follow, so that the client can detect the end.
 	Entries       uint64 `protobuf:"varint,7,opt,name=entries,proto3" json:"entries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2067,12 +2054,11 @@ func (x *RevertedSubmissions) GetTo() uint64 {
 // RevertedTransition is a transition that was accepted and removed.
 type RevertedTransition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Batch it was in; its number may be another batch's by now.
+	// Batch that held it; another batch may have this number now.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Number that it had among the accepted transitions.
 	AcceptedSequence uint64 `protobuf:"varint,2,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
-	// The transition in its normalised form. A deposit is credited again by itself
-	// as soon as L1 has it again.
+	// The transition in its normalised form. The cluster credits a deposit again automatically once L1 has it again.
 	Transition    *Transition `protobuf:"bytes,3,opt,name=transition,proto3" json:"transition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2129,10 +2115,10 @@ func (x *RevertedTransition) GetTransition() *Transition {
 	return nil
 }
 
-// AcknowledgeRevertedRequest says what was read.
+// AcknowledgeRevertedRequest names the rollbacks that the client has read.
 type AcknowledgeRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The newest rollback that was read to its end; those before count too.
+	// The newest rollback that the client has read to its end; this acknowledges all earlier ones too.
 	Rollback      uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2180,7 +2166,7 @@ type AcknowledgeRevertedResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// State in which it is acknowledged.
 	Position *Position `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	// Name of the leader that did it.
+	// Name of the leader that handled the call.
 	Leader        string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

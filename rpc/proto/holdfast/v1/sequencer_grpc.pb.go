@@ -36,21 +36,19 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// SequencerService takes transitions in and reports what they did. Any replica
-// takes any call; a follower forwards writes to the leader, and the reply names it.
+// SequencerService accepts transitions and reports their results. Any replica accepts any call; a follower forwards writes
+// to the leader, and the reply names the leader.
 type SequencerServiceClient interface {
 	// OpenSession opens a session. Repeating a call with the same nonce returns the same session.
 	OpenSession(ctx context.Context, in *OpenSessionRequest, opts ...grpc.CallOption) (*OpenSessionResponse, error)
-	// ResumeSession goes on with a session that was opened before, and fences off whoever
-	// had it: requests by an earlier reference are answered FENCED from then on.
+	// ResumeSession takes over an open session and fences off its previous owner: from then on, requests with an earlier
+	// reference get FENCED.
 	ResumeSession(ctx context.Context, in *ResumeSessionRequest, opts ...grpc.CallOption) (*ResumeSessionResponse, error)
-	// CloseSession closes a session; its receipts are forgotten.
+	// CloseSession closes a session and drops its receipts.
 	CloseSession(ctx context.Context, in *CloseSessionRequest, opts ...grpc.CallOption) (*CloseSessionResponse, error)
-	// Submit is a pipelined stream of submissions of one session. Replies come in
-	// the order of the requests, one for each. The server stops reading while its
-	// window is full, so that a fast caller is slowed down by the transport. The
-	// first failure ends the stream: whatever was not answered is to be sent again
-	// with the same sequence numbers on a new stream.
+	// Submit is a pipelined stream of one session's submissions. Each request gets one reply, in order. The server stops
+	// reading while its window is full, so the transport's flow control slows a fast caller down. The first failure ends the
+	// stream. The client then opens a new stream and resends every unanswered submission with the same sequence number.
 	Submit(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitRequest, SubmitResponse], error)
 	// SubmitOne submits one transition and waits for its receipt.
 	SubmitOne(ctx context.Context, in *SubmitOneRequest, opts ...grpc.CallOption) (*SubmitOneResponse, error)
@@ -59,16 +57,16 @@ type SequencerServiceClient interface {
 	SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all.
 	WatchFills(ctx context.Context, in *WatchFillsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchFillsResponse], error)
-	// WatchBook follows the order book of one market by level or by order: the whole book, or the
-	// changes since a mark, then each command's changes. A mark is good on every replica.
+	// WatchBook follows the order book of one market, by level or by order. It sends the whole book, or the changes since a
+	// mark, and then each command's changes. A mark is valid on every replica.
 	WatchBook(ctx context.Context, in *WatchBookRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBookResponse], error)
-	// WatchHeads follows the heads of all layers: the heads now, or the changes since
-	// a mark, then each change. No change is left out, and a mark is good on every replica.
+	// WatchHeads follows the heads of all layers. It sends the current heads, or the changes since a mark, and then every
+	// change. A mark is valid on every replica.
 	WatchHeads(ctx context.Context, in *WatchHeadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchHeadsResponse], error)
-	// WatchReverted follows what rollbacks removed. It is the same on every replica,
-	// and kept until it is acknowledged.
+	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
+	// keeps them until a client acknowledges them.
 	WatchReverted(ctx context.Context, in *WatchRevertedRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRevertedResponse], error)
-	// AcknowledgeReverted says that what rollbacks removed was read: it is kept no longer.
+	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them.
 	AcknowledgeReverted(ctx context.Context, in *AcknowledgeRevertedRequest, opts ...grpc.CallOption) (*AcknowledgeRevertedResponse, error)
 }
 
@@ -233,21 +231,19 @@ func (c *sequencerServiceClient) AcknowledgeReverted(ctx context.Context, in *Ac
 // All implementations must embed UnimplementedSequencerServiceServer
 // for forward compatibility.
 //
-// SequencerService takes transitions in and reports what they did. Any replica
-// takes any call; a follower forwards writes to the leader, and the reply names it.
+// SequencerService accepts transitions and reports their results. Any replica accepts any call; a follower forwards writes
+// to the leader, and the reply names the leader.
 type SequencerServiceServer interface {
 	// OpenSession opens a session. Repeating a call with the same nonce returns the same session.
 	OpenSession(context.Context, *OpenSessionRequest) (*OpenSessionResponse, error)
-	// ResumeSession goes on with a session that was opened before, and fences off whoever
-	// had it: requests by an earlier reference are answered FENCED from then on.
+	// ResumeSession takes over an open session and fences off its previous owner: from then on, requests with an earlier
+	// reference get FENCED.
 	ResumeSession(context.Context, *ResumeSessionRequest) (*ResumeSessionResponse, error)
-	// CloseSession closes a session; its receipts are forgotten.
+	// CloseSession closes a session and drops its receipts.
 	CloseSession(context.Context, *CloseSessionRequest) (*CloseSessionResponse, error)
-	// Submit is a pipelined stream of submissions of one session. Replies come in
-	// the order of the requests, one for each. The server stops reading while its
-	// window is full, so that a fast caller is slowed down by the transport. The
-	// first failure ends the stream: whatever was not answered is to be sent again
-	// with the same sequence numbers on a new stream.
+	// Submit is a pipelined stream of one session's submissions. Each request gets one reply, in order. The server stops
+	// reading while its window is full, so the transport's flow control slows a fast caller down. The first failure ends the
+	// stream. The client then opens a new stream and resends every unanswered submission with the same sequence number.
 	Submit(grpc.BidiStreamingServer[SubmitRequest, SubmitResponse]) error
 	// SubmitOne submits one transition and waits for its receipt.
 	SubmitOne(context.Context, *SubmitOneRequest) (*SubmitOneResponse, error)
@@ -256,16 +252,16 @@ type SequencerServiceServer interface {
 	SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error)
 	// WatchFills follows the trades of one account, or of all.
 	WatchFills(*WatchFillsRequest, grpc.ServerStreamingServer[WatchFillsResponse]) error
-	// WatchBook follows the order book of one market by level or by order: the whole book, or the
-	// changes since a mark, then each command's changes. A mark is good on every replica.
+	// WatchBook follows the order book of one market, by level or by order. It sends the whole book, or the changes since a
+	// mark, and then each command's changes. A mark is valid on every replica.
 	WatchBook(*WatchBookRequest, grpc.ServerStreamingServer[WatchBookResponse]) error
-	// WatchHeads follows the heads of all layers: the heads now, or the changes since
-	// a mark, then each change. No change is left out, and a mark is good on every replica.
+	// WatchHeads follows the heads of all layers. It sends the current heads, or the changes since a mark, and then every
+	// change. A mark is valid on every replica.
 	WatchHeads(*WatchHeadsRequest, grpc.ServerStreamingServer[WatchHeadsResponse]) error
-	// WatchReverted follows what rollbacks removed. It is the same on every replica,
-	// and kept until it is acknowledged.
+	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
+	// keeps them until a client acknowledges them.
 	WatchReverted(*WatchRevertedRequest, grpc.ServerStreamingServer[WatchRevertedResponse]) error
-	// AcknowledgeReverted says that what rollbacks removed was read: it is kept no longer.
+	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them.
 	AcknowledgeReverted(context.Context, *AcknowledgeRevertedRequest) (*AcknowledgeRevertedResponse, error)
 	mustEmbedUnimplementedSequencerServiceServer()
 }

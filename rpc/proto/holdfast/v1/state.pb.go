@@ -30,7 +30,7 @@ type Asset struct {
 	Decimals uint32 `protobuf:"varint,2,opt,name=decimals,proto3" json:"decimals,omitempty"`
 	// L1 token address, 20 bytes.
 	Token []byte `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
-	// All that was deposited or imported and not withdrawn: the sum of all balances.
+	// Total deposited or imported, less withdrawals; equals the sum of all balances.
 	Supply        uint64 `protobuf:"varint,4,opt,name=supply,proto3" json:"supply,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -111,7 +111,7 @@ type Market struct {
 	MakerFee uint32 `protobuf:"varint,6,opt,name=maker_fee,json=makerFee,proto3" json:"maker_fee,omitempty"`
 	// Fee of the incoming side, in hundredths of a basis point.
 	TakerFee uint32 `protobuf:"varint,7,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
-	// What the market accepts.
+	// The transitions that the market accepts.
 	Status        MarketStatus `protobuf:"varint,8,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -258,7 +258,7 @@ func (x *Account) GetAddress() []byte {
 	return nil
 }
 
-// Balance is what an account has of one asset.
+// Balance is an account's holding of one asset.
 type Balance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The asset.
@@ -337,7 +337,7 @@ type Order struct {
 	Account uint64 `protobuf:"varint,5,opt,name=account,proto3" json:"account,omitempty"`
 	// Size that still rests, in base units.
 	Remaining uint64 `protobuf:"varint,6,opt,name=remaining,proto3" json:"remaining,omitempty"`
-	// The owner's own id; 0 for none.
+	// The id that the owner gave the order; 0 for none.
 	ClientOrderId uint64 `protobuf:"varint,7,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
 	// Whether it was placed post-only.
 	PostOnly      bool `protobuf:"varint,8,opt,name=post_only,json=postOnly,proto3" json:"post_only,omitempty"`
@@ -500,7 +500,7 @@ type GetAssetRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The asset's id.
 	Asset uint32 `protobuf:"varint,1,opt,name=asset,proto3" json:"asset,omitempty"`
-	// Which state.
+	// The state to read.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -617,11 +617,11 @@ func (x *GetAssetResponse) GetProof() *Proof {
 // ListAssetsRequest asks for a page of assets.
 type ListAssetsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only assets with a higher id: the last one of the page before; 0 for the first page.
+	// Only assets with a higher id: the last id of the previous page; 0 for the first page.
 	After uint32 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
-	// Most assets, at most 1000; 0 for 20.
+	// Maximum number of assets, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Which state. Proofs of lists are range proofs and come from VerifyService.Prove.
+	// The state to read. Proofs of lists are range proofs and come from VerifyService.Prove.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -747,7 +747,7 @@ type GetMarketRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market's id.
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
-	// Which state.
+	// The state to read.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -864,11 +864,11 @@ func (x *GetMarketResponse) GetProof() *Proof {
 // ListMarketsRequest asks for a page of markets.
 type ListMarketsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only markets with a higher id: the last one of the page before; 0 for the first page.
+	// Only markets with a higher id: the last id of the previous page; 0 for the first page.
 	After uint32 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
-	// Most markets, at most 1000; 0 for 20.
+	// Maximum number of markets, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Which state. Proofs of lists are range proofs and come from VerifyService.Prove.
+	// The state to read. Proofs of lists are range proofs and come from VerifyService.Prove.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -994,10 +994,10 @@ type GetAccountRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account's id; 0 to name it by address.
 	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Which state. At a batch, the address is looked up by the index of now.
+	// The state to read. A read at a batch resolves the address through the current index.
 	Read *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
-	// L1 address as L1's tools write it: 0x and 40 hexadecimal digits. Of several accounts
-	// with this address it names the one that deposits are credited to.
+	// L1 address: 0x and 40 hexadecimal digits. If several accounts have this address, it names the one that receives
+	// deposits.
 	Address       string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1123,7 +1123,7 @@ type ListBalancesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account's id; 0 is the account that fees go to.
 	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Which state.
+	// The state to read.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1173,7 +1173,7 @@ func (x *ListBalancesRequest) GetRead() *ReadOptions {
 	return nil
 }
 
-// ListBalancesResponse is all that the account has.
+// ListBalancesResponse lists all balances of the account.
 type ListBalancesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Balances in rising order of asset.
@@ -1237,16 +1237,16 @@ func (x *ListBalancesResponse) GetProof() *Proof {
 	return nil
 }
 
-// GetOrderRequest names an order: by its id, or by its owner's id.
+// GetOrderRequest names an order: by its id, or by account and client order id.
 type GetOrderRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The order's id; 0 to name it by client_order_id.
 	OrderId uint64 `protobuf:"varint,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// Account that owns it; needed with client_order_id.
 	Account uint64 `protobuf:"varint,2,opt,name=account,proto3" json:"account,omitempty"`
-	// The owner's own id.
+	// The id that the owner gave the order; 0 for none.
 	ClientOrderId uint64 `protobuf:"varint,3,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
-	// Which state. At a batch, the order is looked up by the index of now.
+	// The state to read. A read at a batch looks the order up through the current index.
 	Read          *ReadOptions `protobuf:"bytes,4,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1379,11 +1379,11 @@ type ListOrdersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Account that owns the orders.
 	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Only orders with a higher id: the last one of the page before; 0 for the first page.
+	// Only orders with a higher id: the last id of the previous page; 0 for the first page.
 	After uint64 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`
-	// Most orders, at most 1000; 0 for 20.
+	// Maximum number of orders, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Which state; not ANCHORED, since a batch has no index of accounts' orders.
+	// The state to read; not ANCHORED, since a batch has no index of accounts' orders.
 	Read          *ReadOptions `protobuf:"bytes,4,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1516,9 +1516,9 @@ type GetDepthRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market's id.
 	Market uint32 `protobuf:"varint,1,opt,name=market,proto3" json:"market,omitempty"`
-	// Most levels of each side, at most 1000; 0 for 20.
+	// Maximum number of levels of each side, up to 1000; 0 for 20.
 	Levels uint32 `protobuf:"varint,2,opt,name=levels,proto3" json:"levels,omitempty"`
-	// Which state. Proofs of depth are range proofs and come from VerifyService.Prove.
+	// The state to read. Proofs of depth are range proofs and come from VerifyService.Prove.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1646,7 +1646,7 @@ type GetReceiptRequest struct {
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// Number of the submission within the session.
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// Which state; not ANCHORED, since receipts are outside the root.
+	// The state to read; not ANCHORED, since receipts are outside the root.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1769,7 +1769,7 @@ type DaReference struct {
 	Commitment []byte `protobuf:"bytes,3,opt,name=commitment,proto3" json:"commitment,omitempty"`
 	// Length of the envelope in bytes.
 	Length uint64 `protobuf:"varint,4,opt,name=length,proto3" json:"length,omitempty"`
-	// What else the provider needs to find it (sync/da has the layouts); empty for the archive.
+	// Further data that the provider needs to find the envelope (sync/da has the layouts); empty for the archive.
 	Extra         []byte `protobuf:"bytes,5,opt,name=extra,proto3" json:"extra,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1840,14 +1840,14 @@ func (x *DaReference) GetExtra() []byte {
 	return nil
 }
 
-// BatchProof is a recorded proof of a batch. What it proves is that the program wrote the batch's journal.
+// BatchProof is a recorded proof of a batch. It proves that the program wrote the batch's journal.
 type BatchProof struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Proof system: "sp1", "risc0", "ziren", or "development", which proves nothing.
 	System string `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
 	// Program that was proved to have run: verifying key's hash or image id, 32 bytes.
 	Program []byte `protobuf:"bytes,2,opt,name=program,proto3" json:"program,omitempty"`
-	// Who brought it.
+	// Name of the prover that submitted it.
 	Prover string `protobuf:"bytes,3,opt,name=prover,proto3" json:"prover,omitempty"`
 	// The proof, selector first.
 	Proof []byte `protobuf:"bytes,4,opt,name=proof,proto3" json:"proof,omitempty"`
@@ -2153,7 +2153,7 @@ type GetBatchRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batch's number; 0 for the newest sealed.
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	// Which state; not ANCHORED.
+	// The state to read; not ANCHORED.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2263,9 +2263,9 @@ type ListBatchesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Newest batch wanted; 0 for the newest sealed.
 	Newest uint64 `protobuf:"varint,1,opt,name=newest,proto3" json:"newest,omitempty"`
-	// Most batches, at most 1000; 0 for 20.
+	// Maximum number of batches, up to 1000; 0 for 20.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Which state; not ANCHORED.
+	// The state to read; not ANCHORED.
 	Read          *ReadOptions `protobuf:"bytes,3,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2382,7 +2382,7 @@ type GetRootRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batch's number; 0 for the newest sealed.
 	Number uint64 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	// Which state; not ANCHORED.
+	// The state to read; not ANCHORED.
 	Read          *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

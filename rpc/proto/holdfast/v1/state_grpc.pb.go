@@ -38,9 +38,8 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// StateService reads the order book and the batches. Every reply carries the
-// position it speaks of; what does not exist is NOT_FOUND, except under a proof,
-// where absence is an answer: the record is not set and the proof shows it.
+// StateService reads the order book and the batches. Every reply carries the position of the state that it read. A missing
+// record gives NOT_FOUND, unless the request asks for a proof: then the record is unset, and the proof shows its absence.
 type StateServiceClient interface {
 	// GetAsset reads one asset.
 	GetAsset(ctx context.Context, in *GetAssetRequest, opts ...grpc.CallOption) (*GetAssetResponse, error)
@@ -62,7 +61,7 @@ type StateServiceClient interface {
 	GetDepth(ctx context.Context, in *GetDepthRequest, opts ...grpc.CallOption) (*GetDepthResponse, error)
 	// GetReceipt reads a receipt that its session still keeps.
 	GetReceipt(ctx context.Context, in *GetReceiptRequest, opts ...grpc.CallOption) (*GetReceiptResponse, error)
-	// GetBatch reads one batch and how far it came on every layer.
+	// GetBatch reads one batch and its progress on every layer.
 	GetBatch(ctx context.Context, in *GetBatchRequest, opts ...grpc.CallOption) (*GetBatchResponse, error)
 	// ListBatches reads batches, newest first.
 	ListBatches(ctx context.Context, in *ListBatchesRequest, opts ...grpc.CallOption) (*ListBatchesResponse, error)
@@ -212,9 +211,8 @@ func (c *stateServiceClient) GetRoot(ctx context.Context, in *GetRootRequest, op
 // All implementations must embed UnimplementedStateServiceServer
 // for forward compatibility.
 //
-// StateService reads the order book and the batches. Every reply carries the
-// position it speaks of; what does not exist is NOT_FOUND, except under a proof,
-// where absence is an answer: the record is not set and the proof shows it.
+// StateService reads the order book and the batches. Every reply carries the position of the state that it read. A missing
+// record gives NOT_FOUND, unless the request asks for a proof: then the record is unset, and the proof shows its absence.
 type StateServiceServer interface {
 	// GetAsset reads one asset.
 	GetAsset(context.Context, *GetAssetRequest) (*GetAssetResponse, error)
@@ -236,7 +234,7 @@ type StateServiceServer interface {
 	GetDepth(context.Context, *GetDepthRequest) (*GetDepthResponse, error)
 	// GetReceipt reads a receipt that its session still keeps.
 	GetReceipt(context.Context, *GetReceiptRequest) (*GetReceiptResponse, error)
-	// GetBatch reads one batch and how far it came on every layer.
+	// GetBatch reads one batch and its progress on every layer.
 	GetBatch(context.Context, *GetBatchRequest) (*GetBatchResponse, error)
 	// ListBatches reads batches, newest first.
 	ListBatches(context.Context, *ListBatchesRequest) (*ListBatchesResponse, error)

@@ -4,12 +4,12 @@
 // 	protoc        (unknown)
 // source: holdfast/v1/types.proto
 
-// Package holdfast.v1 is what programs say to a Holdfast replica.
+// Package holdfast.v1 is the API of a Holdfast replica.
 //
-// Words. A transition is one input to the order book. A receipt says what one
-// transition did. A position says which state a reply speaks of. A batch is a
-// sealed, contiguous run of accepted transitions. A head is how far a layer
-// (local, DA, zkVM, L1) has come.
+// Words. A transition is one input to the order book. A receipt is the result of one
+// transition. A position identifies the state that a reply refers to. A batch is a
+// sealed, contiguous run of accepted transitions. A head is the newest batch
+// that a layer (local, DA, zkVM, L1) has reached.
 //
 // Units. Sizes and amounts are whole numbers of an asset's smallest unit;
 // prices are quote units per whole base unit (10^decimals smallest units).
@@ -148,11 +148,11 @@ type TimeInForce int32
 const (
 	// Not given; refused.
 	TimeInForce_TIME_IN_FORCE_UNSPECIFIED TimeInForce = 0
-	// Rests until cancelled.
+	// Good till cancelled: the remainder rests on the book.
 	TimeInForce_TIME_IN_FORCE_GTC TimeInForce = 1
-	// Is cancelled.
+	// Immediate or cancel: the remainder is cancelled.
 	TimeInForce_TIME_IN_FORCE_IOC TimeInForce = 2
-	// Nothing trades unless everything does.
+	// Fill or kill: the order trades in full or not at all.
 	TimeInForce_TIME_IN_FORCE_FOK TimeInForce = 3
 	// The order is rejected if any of it would trade at once.
 	TimeInForce_TIME_IN_FORCE_POST_ONLY TimeInForce = 4
@@ -274,11 +274,11 @@ type MarketStatus int32
 const (
 	// Not given; refused where a status is needed.
 	MarketStatus_MARKET_STATUS_UNSPECIFIED MarketStatus = 0
-	// Everything.
+	// The market accepts orders, amends and cancels.
 	MarketStatus_MARKET_STATUS_OPEN MarketStatus = 1
-	// Nothing.
+	// The market accepts no orders, amends or cancels.
 	MarketStatus_MARKET_STATUS_HALTED MarketStatus = 2
-	// Cancels, and amends that keep their place.
+	// The market accepts only cancels, and amends that keep the order's priority.
 	MarketStatus_MARKET_STATUS_CANCEL_ONLY MarketStatus = 3
 )
 
@@ -329,7 +329,7 @@ func (MarketStatus) EnumDescriptor() ([]byte, []int) {
 type ReceiptStatus int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	ReceiptStatus_RECEIPT_STATUS_UNSPECIFIED ReceiptStatus = 0
 	// Executed: accepted if code is 0, else rejected with that code. Either is final.
 	ReceiptStatus_RECEIPT_STATUS_EXECUTED ReceiptStatus = 1
@@ -339,21 +339,21 @@ const (
 	ReceiptStatus_RECEIPT_STATUS_GAP ReceiptStatus = 3
 	// The session was never opened in this lineage.
 	ReceiptStatus_RECEIPT_STATUS_UNKNOWN_SESSION ReceiptStatus = 4
-	// The session or this receipt is past keeping; nothing happened now.
+	// The cluster no longer keeps the session or this receipt; this request had no effect.
 	ReceiptStatus_RECEIPT_STATUS_EXPIRED ReceiptStatus = 5
-	// It was executed and later taken back by a rollback; it will never run again.
+	// The cluster executed it, and a rollback removed it later; it will never run again.
 	ReceiptStatus_RECEIPT_STATUS_REVERTED ReceiptStatus = 6
 	// Intake is halted; nothing happened and the number is still free.
 	ReceiptStatus_RECEIPT_STATUS_HALTED ReceiptStatus = 7
-	// Too many unacknowledged receipts in the session, or too many used client ids are kept;
-	// nothing happened and the number is still free.
+	// The session has too many unacknowledged receipts, or the cluster holds too many used client ids; nothing happened and
+	// the number is still free.
 	ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL ReceiptStatus = 8
-	// It took effect, but its receipt was acknowledged away.
+	// The cluster executed it, and dropped its receipt when the client acknowledged it.
 	ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED ReceiptStatus = 9
-	// Another program has resumed the session; nothing happened now.
+	// Another client has resumed the session; this request had no effect.
 	ReceiptStatus_RECEIPT_STATUS_FENCED ReceiptStatus = 10
-	// The sequence was used for another transition; nothing happened now. Requests that give a
-	// session's plain id get EXPIRED instead.
+	// Another transition has used this sequence; this request had no effect. Requests with a session's plain id get EXPIRED
+	// instead.
 	ReceiptStatus_RECEIPT_STATUS_CONFLICT ReceiptStatus = 11
 )
 
@@ -422,11 +422,11 @@ type Consistency int32
 const (
 	// Same as LINEARIZABLE.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	// Sees every write that was acknowledged before the read was asked, on any replica.
+	// Sees every write that was acknowledged before the read began, on any replica.
 	Consistency_CONSISTENCY_LINEARIZABLE Consistency = 1
 	// No staler than max_staleness_ms and min_index allow.
 	Consistency_CONSISTENCY_BOUNDED Consistency = 2
-	// Whatever this replica has now (and min_index, if given).
+	// Reads this replica's current state, after waiting for min_index if that is set.
 	Consistency_CONSISTENCY_LOCAL Consistency = 3
 	// At a sealed batch: the head or the batch that the options name. Can be proved.
 	Consistency_CONSISTENCY_ANCHORED Consistency = 4
@@ -495,8 +495,8 @@ const (
 	Head_HEAD_PROVEN Head = 5
 	// Newest batch whose anchor's block is finalized on L1.
 	Head_HEAD_FINALIZED Head = 6
-	// Executed locally and replicated, perhaps in no sealed batch yet. For waits and
-	// answers: a read of it is LINEARIZABLE, and proofs exist at sealed batches.
+	// Executed locally and replicated, possibly not sealed yet. Only for waits and their answers: use LINEARIZABLE to read
+	// this state. Proofs exist only at sealed batches.
 	Head_HEAD_APPLIED Head = 7
 )
 
@@ -608,7 +608,7 @@ func (ProofKind) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{8}
 }
 
-// Position says which state a reply speaks of.
+// Position identifies the state that a reply refers to.
 type Position struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the cluster's history, 16 bytes. Positions of different lineages do not compare.
@@ -684,7 +684,7 @@ func (x *Position) GetRoot() []byte {
 // Transition is one input to the order book.
 type Transition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What is to be done; exactly one must be set.
+	// The action; exactly one must be set.
 	//
 	// Types that are valid to be assigned to Kind:
 	//
@@ -966,9 +966,9 @@ type Place struct {
 	Side Side `protobuf:"varint,3,opt,name=side,proto3,enum=holdfast.v1.Side" json:"side,omitempty"`
 	// Limit or market.
 	Type OrderType `protobuf:"varint,4,opt,name=type,proto3,enum=holdfast.v1.OrderType" json:"type,omitempty"`
-	// What becomes of the rest; for a market order GTC is the same as IOC.
+	// How to treat the part that does not trade at once; for a market order GTC is the same as IOC.
 	TimeInForce TimeInForce `protobuf:"varint,5,opt,name=time_in_force,json=timeInForce,proto3,enum=holdfast.v1.TimeInForce" json:"time_in_force,omitempty"`
-	// What happens when the account would trade with itself.
+	// How to treat a match with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
 	// Limit price, a multiple of the market's tick, not 0; must be 0 for a market order.
 	Price uint64 `protobuf:"varint,7,opt,name=price,proto3" json:"price,omitempty"`
@@ -1207,7 +1207,7 @@ type Amend struct {
 	Price uint64 `protobuf:"varint,4,opt,name=price,proto3" json:"price,omitempty"`
 	// New remaining size, a multiple of the market's lot; not 0.
 	Size uint64 `protobuf:"varint,5,opt,name=size,proto3" json:"size,omitempty"`
-	// What happens when the amended order would trade with its own account.
+	// How to treat a match of the amended order with an order of the same account.
 	SelfTradePrevention SelfTradePrevention `protobuf:"varint,6,opt,name=self_trade_prevention,json=selfTradePrevention,proto3,enum=holdfast.v1.SelfTradePrevention" json:"self_trade_prevention,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
@@ -1521,7 +1521,7 @@ type CreateMarket struct {
 	MakerFee uint32 `protobuf:"varint,6,opt,name=maker_fee,json=makerFee,proto3" json:"maker_fee,omitempty"`
 	// Fee of the incoming side, in hundredths of a basis point.
 	TakerFee uint32 `protobuf:"varint,7,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
-	// What the market accepts from the start.
+	// Initial status of the market.
 	Status        MarketStatus `protobuf:"varint,8,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1622,7 +1622,7 @@ type UpdateMarket struct {
 	MakerFee uint32 `protobuf:"varint,2,opt,name=maker_fee,json=makerFee,proto3" json:"maker_fee,omitempty"`
 	// Fee of the incoming side, in hundredths of a basis point.
 	TakerFee uint32 `protobuf:"varint,3,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
-	// What the market accepts from now on.
+	// New status of the market.
 	Status        MarketStatus `protobuf:"varint,4,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1936,10 +1936,9 @@ func (*EndImport) Descriptor() ([]byte, []int) {
 // Submission is a transition with its place in a session.
 type Submission struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number within the session: contiguous from 1. A number that was used before
-	// is answered with the first receipt and does nothing.
+	// Number within the session: contiguous from 1. A repeated number has no effect and gets the first receipt.
 	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// What is to be done.
+	// The transition to execute.
 	Transition    *Transition `protobuf:"bytes,2,opt,name=transition,proto3" json:"transition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2125,21 +2124,21 @@ func (x *Fill) GetTakerSide() Side {
 	return Side_SIDE_UNSPECIFIED
 }
 
-// Receipt says what one submission did.
+// Receipt is the result of one submission.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Session of the submission.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// Number of the submission within the session.
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// What the cluster did with it.
+	// How the cluster handled the submission.
 	Status ReceiptStatus `protobuf:"varint,3,opt,name=status,proto3,enum=holdfast.v1.ReceiptStatus" json:"status,omitempty"`
 	// 0 when accepted, else the number of the rejection.
 	Code uint32 `protobuf:"varint,4,opt,name=code,proto3" json:"code,omitempty"`
 	// Name of the code, such as "insufficient balance".
 	CodeName string `protobuf:"bytes,5,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
-	// Id of the order placed, amended or cancelled; of an order that is rejected because its
-	// client id was used, the id of the order that used it; 0 if there is none.
+	// Id of the order placed, amended or cancelled; for a withdrawal, its index. For a duplicate client id, the id of the
+	// order that used it first. 0 if there is none.
 	OrderId uint64 `protobuf:"varint,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// Number of the accepted transition in the whole history; 0 when rejected.
 	AcceptedSequence uint64 `protobuf:"varint,7,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
@@ -2280,7 +2279,7 @@ func (x *Receipt) GetBatch() uint64 {
 	return 0
 }
 
-// ReadOptions say which state a read may speak of.
+// ReadOptions select the state that a read may use.
 type ReadOptions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How fresh the state must be.
@@ -2289,8 +2288,8 @@ type ReadOptions struct {
 	MaxStalenessMs int64 `protobuf:"varint,2,opt,name=max_staleness_ms,json=maxStalenessMs,proto3" json:"max_staleness_ms,omitempty"`
 	// Waits until the replica has applied this Raft index (read your own writes); 0 for none.
 	MinIndex uint64 `protobuf:"varint,3,opt,name=min_index,json=minIndex,proto3" json:"min_index,omitempty"`
-	// ANCHORED: the head at which is read: the newest batch that has reached it and
-	// whose state is kept; the answer's position says which.
+	// ANCHORED: the head to read at. The replica uses the newest batch that has reached this head and whose state it keeps;
+	// the reply's position names that batch.
 	Head Head `protobuf:"varint,4,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
 	// ANCHORED: an exact batch instead of a head; 0 for none.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
@@ -2472,11 +2471,11 @@ func (x *Heads) GetFinalized() uint64 {
 	return 0
 }
 
-// Proof is a Merkle proof under one batch's root, in the canonical encoding of
-// fsm/tree. Whoever checks it derives the keys by himself.
+// Proof is a Merkle proof under one batch's root, in the canonical encoding of fsm/tree. A verifier derives the keys
+// itself.
 type Proof struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the proof shows.
+	// Kind of proof.
 	Kind ProofKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.ProofKind" json:"kind,omitempty"`
 	// Batch whose root it is under.
 	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
@@ -2486,7 +2485,7 @@ type Proof struct {
 	Keys [][]byte `protobuf:"bytes,4,rep,name=keys,proto3" json:"keys,omitempty"`
 	// Canonical encoding of the proof.
 	Encoding []byte `protobuf:"bytes,5,opt,name=encoding,proto3" json:"encoding,omitempty"`
-	// Version of this format, which is 1; 0 stands for 1 too. A verifier refuses any other.
+	// Version of this format: 1, and 0 also means 1. A verifier refuses any other version.
 	Version       uint32 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -122,7 +122,7 @@ func (*VersionsRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_upgrade_proto_rawDescGZIP(), []int{1}
 }
 
-// VersionsResponse is what this replica knows.
+// VersionsResponse lists the versions that this replica supports and those in use.
 type VersionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the replica that answers.
@@ -131,7 +131,7 @@ type VersionsResponse struct {
 	Version uint32 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	// Program versions that it can execute batches of, ascending.
 	Programs []uint32 `protobuf:"varint,3,rep,packed,name=programs,proto3" json:"programs,omitempty"`
-	// No program whose state machine is older serves in this cluster; 0 if there was no activation.
+	// Oldest state machine version that may serve in this cluster; 0 before the first activation.
 	MinimumVersion uint32 `protobuf:"varint,4,opt,name=minimum_version,json=minimumVersion,proto3" json:"minimum_version,omitempty"`
 	// The version that executes the open batch.
 	ProgramVersion uint32 `protobuf:"varint,5,opt,name=program_version,json=programVersion,proto3" json:"program_version,omitempty"`
@@ -222,10 +222,10 @@ func (x *VersionsResponse) GetActivations() []*Activation {
 	return nil
 }
 
-// ActivateRequest says what comes into use.
+// ActivateRequest names the versions to activate.
 type ActivateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The program version; 0 keeps the newest one, and raises the minimum alone.
+	// The program version; 0 keeps the newest one and only raises the minimum version.
 	ProgramVersion uint32 `protobuf:"varint,1,opt,name=program_version,json=programVersion,proto3" json:"program_version,omitempty"`
 	// The first batch that it executes; 0 for the one after the open batch.
 	AtBatch uint64 `protobuf:"varint,2,opt,name=at_batch,json=atBatch,proto3" json:"at_batch,omitempty"`
@@ -286,7 +286,7 @@ func (x *ActivateRequest) GetMinimumVersion() uint32 {
 	return 0
 }
 
-// ActivateResponse is what was committed.
+// ActivateResponse is the committed activation.
 type ActivateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The activation.

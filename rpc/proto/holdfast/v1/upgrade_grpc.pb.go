@@ -31,9 +31,9 @@ const (
 type UpgradeServiceClient interface {
 	// Versions says which versions are in use, and which this replica's program has.
 	Versions(ctx context.Context, in *VersionsRequest, opts ...grpc.CallOption) (*VersionsResponse, error)
-	// Activate raises the minimum version, and switches the program version from a batch on. It is refused unless every
-	// member was heard of lately and is new enough, and unless L1 verifies the program version already. It cannot be taken
-	// back: no older program serves afterwards. A follower forwards it.
+	// Activate raises the minimum version, and switches the program version from a given batch on. Every member must have
+	// been in contact recently and be new enough, and L1 must already verify the program version; otherwise the leader
+	// refuses. An activation is permanent: no older program serves afterwards. A follower forwards it.
 	Activate(ctx context.Context, in *ActivateRequest, opts ...grpc.CallOption) (*ActivateResponse, error)
 }
 
@@ -73,9 +73,9 @@ func (c *upgradeServiceClient) Activate(ctx context.Context, in *ActivateRequest
 type UpgradeServiceServer interface {
 	// Versions says which versions are in use, and which this replica's program has.
 	Versions(context.Context, *VersionsRequest) (*VersionsResponse, error)
-	// Activate raises the minimum version, and switches the program version from a batch on. It is refused unless every
-	// member was heard of lately and is new enough, and unless L1 verifies the program version already. It cannot be taken
-	// back: no older program serves afterwards. A follower forwards it.
+	// Activate raises the minimum version, and switches the program version from a given batch on. Every member must have
+	// been in contact recently and be new enough, and L1 must already verify the program version; otherwise the leader
+	// refuses. An activation is permanent: no older program serves afterwards. A follower forwards it.
 	Activate(context.Context, *ActivateRequest) (*ActivateResponse, error)
 	mustEmbedUnimplementedUpgradeServiceServer()
 }

@@ -21,13 +21,13 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// VerdictKind says how two layers stand to each other.
+// VerdictKind is the result of comparing two layers.
 type VerdictKind int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	VerdictKind_VERDICT_KIND_UNSPECIFIED VerdictKind = 0
-	// They state the same.
+	// The layers agree.
 	VerdictKind_VERDICT_KIND_CONSISTENT VerdictKind = 1
 	// One is behind, within tolerance.
 	VerdictKind_VERDICT_KIND_LAGGING VerdictKind = 2
@@ -37,7 +37,7 @@ const (
 	VerdictKind_VERDICT_KIND_MISSING VerdictKind = 4
 	// They state different roots for the same batch.
 	VerdictKind_VERDICT_KIND_DIVERGENT VerdictKind = 5
-	// L1 has a batch without our intent.
+	// L1 has a batch for which this cluster recorded no intent.
 	VerdictKind_VERDICT_KIND_FOREIGN VerdictKind = 6
 	// L1 took a batch back.
 	VerdictKind_VERDICT_KIND_REVERTED VerdictKind = 7
@@ -386,7 +386,7 @@ type KeyRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// First key.
 	From []byte `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	// First key beyond; empty for no end.
+	// End of the range, exclusive; empty for no end.
 	To            []byte `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -439,8 +439,8 @@ func (x *KeyRange) GetTo() []byte {
 // ProveRequest asks for a proof.
 type ProveRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Head at which is proved: the newest batch that has reached it and whose state is
-	// kept; the answer's position says which.
+	// The head to prove at. The replica uses the newest batch that has reached this head and whose state it keeps; the
+	// reply's position names that batch.
 	Head Head `protobuf:"varint,1,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
 	// An exact batch instead of a head; 0 for none.
 	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
@@ -448,8 +448,8 @@ type ProveRequest struct {
 	Keys []*RecordKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 	// A range instead of keys; at most 10,000 records.
 	Range *KeyRange `protobuf:"bytes,4,opt,name=range,proto3" json:"range,omitempty"`
-	// Ends the range behind its first record, if it has several. The first record of one side
-	// of a book is its best order. The proof's keys say where the range ends.
+	// Ends the range after its first record, if it has several. The first record of one side of a book is its best order. The
+	// proof's keys say where the range ends.
 	FirstOnly     bool `protobuf:"varint,5,opt,name=first_only,json=firstOnly,proto3" json:"first_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -525,11 +525,12 @@ type ProveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The proof.
 	Proof *Proof `protobuf:"bytes,1,opt,name=proof,proto3" json:"proof,omitempty"`
-	// State it is of.
+	// State that the proof refers to.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Hash of the batch's header, 32 bytes.
 	HeaderHash []byte `protobuf:"bytes,3,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
-	// The header, 274 bytes; empty if it is released. It has the root, and one call to L1 confirms its hash.
+	// The header, 274 bytes; empty if the replica no longer keeps it. It contains the root, and one call to L1 confirms its
+	// hash.
 	Header        []byte `protobuf:"bytes,4,opt,name=header,proto3" json:"header,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -703,14 +704,14 @@ func (x *ProvenRecord) GetValue() []byte {
 	return nil
 }
 
-// VerifyProofResponse is what the proof shows.
+// VerifyProofResponse is the result of the check.
 type VerifyProofResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the proof holds under the root that this replica has for the batch.
 	Valid bool `protobuf:"varint,1,opt,name=valid,proto3" json:"valid,omitempty"`
-	// Why not.
+	// Why the proof is invalid.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// What it shows.
+	// The records that the proof shows.
 	Records []*ProvenRecord `protobuf:"bytes,3,rep,name=records,proto3" json:"records,omitempty"`
 	// State of that batch.
 	Position      *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
@@ -822,7 +823,7 @@ func (x *VerifyAnchorRequest) GetBatch() uint64 {
 	return 0
 }
 
-// VerifyAnchorResponse is what L1 holds.
+// VerifyAnchorResponse compares L1's record of the batch with the local one.
 type VerifyAnchorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batch's number.
@@ -843,7 +844,7 @@ type VerifyAnchorResponse struct {
 	Verified bool `protobuf:"varint,8,opt,name=verified,proto3" json:"verified,omitempty"`
 	// Whether the batch is part of L1's finalized state.
 	Finalized bool `protobuf:"varint,9,opt,name=finalized,proto3" json:"finalized,omitempty"`
-	// L1 block that was asked.
+	// L1 block at which the replica read the contract.
 	L1Block uint64 `protobuf:"varint,10,opt,name=l1_block,json=l1Block,proto3" json:"l1_block,omitempty"`
 	// State of this replica.
 	Position      *Position `protobuf:"bytes,11,opt,name=position,proto3" json:"position,omitempty"`
@@ -1004,19 +1005,19 @@ type Verdict struct {
 	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
 	// The finding.
 	Kind VerdictKind `protobuf:"varint,3,opt,name=kind,proto3,enum=holdfast.v1.VerdictKind" json:"kind,omitempty"`
-	// What was compared and what differs; what to do next if something does.
+	// The compared values and their difference, with the next step if they differ.
 	Detail string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
-	// What the finding rests on, such as "unreachable" or "contradiction"; "none" if consistent.
+	// Cause of the finding, such as "unreachable" or "contradiction"; "none" if consistent.
 	Cause string `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`
-	// Whether no waiting heals it.
+	// Whether the cause stays until an operator or a reconciliation removes it.
 	Fatal bool `protobuf:"varint,6,opt,name=fatal,proto3" json:"fatal,omitempty"`
-	// Log time at which the pair was first found so, without another finding since.
+	// Log time since which the pair has had this finding without interruption.
 	SinceMs int64 `protobuf:"varint,7,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// Raft index of that.
+	// Raft index that corresponds to since_ms.
 	SinceIndex uint64 `protobuf:"varint,8,opt,name=since_index,json=sinceIndex,proto3" json:"since_index,omitempty"`
 	// Log time at which the verdict last changed.
 	ChangedMs int64 `protobuf:"varint,9,opt,name=changed_ms,json=changedMs,proto3" json:"changed_ms,omitempty"`
-	// Raft index of that.
+	// Raft index that corresponds to changed_ms.
 	ChangedIndex  uint64 `protobuf:"varint,10,opt,name=changed_index,json=changedIndex,proto3" json:"changed_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1127,9 +1128,9 @@ type ConsistencyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The last verdict of each pair of layers.
 	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
-	// Whether nothing diverges, is foreign or was reverted.
+	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED.
 	Consistent bool `protobuf:"varint,2,opt,name=consistent,proto3" json:"consistent,omitempty"`
-	// What the proven head rests on: "execution", "development", "sp1", "risc0" or "ziren".
+	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,3,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// State they were read from.
 	Position      *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
@@ -1303,7 +1304,7 @@ type Lag struct {
 	Head Head `protobuf:"varint,1,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
 	// In batches.
 	Batches uint64 `protobuf:"varint,2,opt,name=batches,proto3" json:"batches,omitempty"`
-	// Age of the oldest batch that the head has not reached; 0 when level.
+	// Age of the oldest batch that the head has not reached; 0 if there is no lag.
 	AgeMs         int64 `protobuf:"varint,3,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1363,7 +1364,7 @@ func (x *Lag) GetAgeMs() int64 {
 // Anchor is an L1 transaction in flight.
 type Anchor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does: "commit" or "verify".
+	// Kind of anchor: "commit" or "verify".
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// First batch.
 	FirstBatch uint64 `protobuf:"varint,2,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
@@ -1451,7 +1452,7 @@ func (x *Anchor) GetBlock() uint64 {
 	return 0
 }
 
-// LayersResponse is how far every layer has come.
+// LayersResponse is the progress of every layer.
 type LayersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The heads.
@@ -1466,7 +1467,7 @@ type LayersResponse struct {
 	L1Finalized *BlockRef `protobuf:"bytes,5,opt,name=l1_finalized,json=l1Finalized,proto3" json:"l1_finalized,omitempty"`
 	// L1 transactions in flight.
 	Anchors []*Anchor `protobuf:"bytes,6,rep,name=anchors,proto3" json:"anchors,omitempty"`
-	// What the proven head rests on: "execution", "development", "sp1", "risc0" or "ziren".
+	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,7,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// State they were read from.
 	Position      *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
@@ -1571,7 +1572,7 @@ type Withdrawal struct {
 	Address []byte `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
 	// Amount.
 	Amount uint64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
-	// Batch that holds it; 0 if this replica was filled from a snapshot after the batch, and does not know it.
+	// Batch that holds it; 0 if this replica does not know, because it was restored from a later snapshot.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Furthest head that has reached the batch.
 	Head          Head `protobuf:"varint,6,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
@@ -1651,7 +1652,7 @@ func (x *Withdrawal) GetHead() Head {
 	return Head_HEAD_UNSPECIFIED
 }
 
-// ListWithdrawalsRequest says which.
+// ListWithdrawalsRequest selects a page of withdrawals.
 type ListWithdrawalsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only those to this L1 address, 20 bytes; empty for all.
@@ -1718,7 +1719,7 @@ func (x *ListWithdrawalsRequest) GetLimit() uint32 {
 // ListWithdrawalsResponse are the withdrawals.
 type ListWithdrawalsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By index.
+	// The withdrawals, sorted by index.
 	Withdrawals []*Withdrawal `protobuf:"bytes,1,rep,name=withdrawals,proto3" json:"withdrawals,omitempty"`
 	// State they were read from.
 	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
@@ -1775,7 +1776,7 @@ type ProveWithdrawalRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its index.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// Batch that holds it; 0 if this replica shall find it. An old batch is read from the archive.
+	// Batch that holds it; 0 lets the replica find it. The replica reads an old batch from the archive.
 	Batch         uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1825,8 +1826,8 @@ func (x *ProveWithdrawalRequest) GetBatch() uint64 {
 	return 0
 }
 
-// ProveWithdrawalResponse is a claim's content. It can be checked against L1 alone:
-// the header's hash is the contract's.
+// ProveWithdrawalResponse is the data for a claim. A client needs only L1 to check it: the contract stores the header's
+// hash.
 type ProveWithdrawalResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The withdrawal.

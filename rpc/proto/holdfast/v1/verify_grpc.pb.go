@@ -32,14 +32,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// VerifyService compares the layers and gives proofs. What it says is the
-// replica's word; rpc/client checks proofs and anchors by itself.
+// VerifyService compares the layers and serves proofs. Its answers are only the replica's claims; rpc/client checks proofs
+// and anchors independently.
 type VerifyServiceClient interface {
 	// Prove gives a proof of presence, absence or a range at a head or batch.
 	Prove(ctx context.Context, in *ProveRequest, opts ...grpc.CallOption) (*ProveResponse, error)
 	// VerifyProof checks a proof against this replica's root of the batch.
 	VerifyProof(ctx context.Context, in *VerifyProofRequest, opts ...grpc.CallOption) (*VerifyProofResponse, error)
-	// VerifyAnchor asks L1 now what it holds for a batch and compares it with the local batch.
+	// VerifyAnchor reads L1's record of a batch now and compares it with the local batch.
 	VerifyAnchor(ctx context.Context, in *VerifyAnchorRequest, opts ...grpc.CallOption) (*VerifyAnchorResponse, error)
 	// Consistency reports the last verdicts of the layers.
 	Consistency(ctx context.Context, in *ConsistencyRequest, opts ...grpc.CallOption) (*ConsistencyResponse, error)
@@ -47,7 +47,7 @@ type VerifyServiceClient interface {
 	Layers(ctx context.Context, in *LayersRequest, opts ...grpc.CallOption) (*LayersResponse, error)
 	// ListWithdrawals lists withdrawals of the newest sealed state, by index.
 	ListWithdrawals(ctx context.Context, in *ListWithdrawalsRequest, opts ...grpc.CallOption) (*ListWithdrawalsResponse, error)
-	// ProveWithdrawal gives what the L1 contract takes for a claim.
+	// ProveWithdrawal returns the data that the L1 contract needs for a claim.
 	ProveWithdrawal(ctx context.Context, in *ProveWithdrawalRequest, opts ...grpc.CallOption) (*ProveWithdrawalResponse, error)
 }
 
@@ -133,14 +133,14 @@ func (c *verifyServiceClient) ProveWithdrawal(ctx context.Context, in *ProveWith
 // All implementations must embed UnimplementedVerifyServiceServer
 // for forward compatibility.
 //
-// VerifyService compares the layers and gives proofs. What it says is the
-// replica's word; rpc/client checks proofs and anchors by itself.
+// VerifyService compares the layers and serves proofs. Its answers are only the replica's claims; rpc/client checks proofs
+// and anchors independently.
 type VerifyServiceServer interface {
 	// Prove gives a proof of presence, absence or a range at a head or batch.
 	Prove(context.Context, *ProveRequest) (*ProveResponse, error)
 	// VerifyProof checks a proof against this replica's root of the batch.
 	VerifyProof(context.Context, *VerifyProofRequest) (*VerifyProofResponse, error)
-	// VerifyAnchor asks L1 now what it holds for a batch and compares it with the local batch.
+	// VerifyAnchor reads L1's record of a batch now and compares it with the local batch.
 	VerifyAnchor(context.Context, *VerifyAnchorRequest) (*VerifyAnchorResponse, error)
 	// Consistency reports the last verdicts of the layers.
 	Consistency(context.Context, *ConsistencyRequest) (*ConsistencyResponse, error)
@@ -148,7 +148,7 @@ type VerifyServiceServer interface {
 	Layers(context.Context, *LayersRequest) (*LayersResponse, error)
 	// ListWithdrawals lists withdrawals of the newest sealed state, by index.
 	ListWithdrawals(context.Context, *ListWithdrawalsRequest) (*ListWithdrawalsResponse, error)
-	// ProveWithdrawal gives what the L1 contract takes for a claim.
+	// ProveWithdrawal returns the data that the L1 contract needs for a claim.
 	ProveWithdrawal(context.Context, *ProveWithdrawalRequest) (*ProveWithdrawalResponse, error)
 	mustEmbedUnimplementedVerifyServiceServer()
 }

@@ -1,4 +1,4 @@
-// The peer service: what replicas ask each other beside Raft. It runs on
+// The peer service: calls between replicas, outside Raft. It runs on
 // Raft's own listener, behind the same identity handshake, so a caller is
 // always a member of the same cluster and of the same lineage.
 
@@ -484,7 +484,7 @@ func (x *LeaderGoneRequest) GetTerm() uint64 {
 	return 0
 }
 
-// LeaderGoneResponse is what the callee found.
+// LeaderGoneResponse is the result of the callee's check.
 type LeaderGoneResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the callee's own connection attempt was refused.
@@ -539,7 +539,7 @@ func (x *LeaderGoneResponse) GetLastIndex() uint64 {
 	return 0
 }
 
-// NodeStatus is how far one replica is.
+// NodeStatus is the status of one replica.
 type NodeStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the replica.
@@ -554,11 +554,11 @@ type NodeStatus struct {
 	CommitIndex uint64 `protobuf:"varint,5,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
 	// Index that the state machine has applied.
 	AppliedIndex uint64 `protobuf:"varint,6,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Whether the replica takes itself for the leader.
+	// Whether the replica believes that it is the leader.
 	Leader bool `protobuf:"varint,7,opt,name=leader,proto3" json:"leader,omitempty"`
 	// Duration of the replica's last write to its log, in microseconds.
 	LastWriteUs uint64 `protobuf:"varint,8,opt,name=last_write_us,json=lastWriteUs,proto3" json:"last_write_us,omitempty"`
-	// What the replica's newest audit found; absent if it makes none or leads.
+	// Result of the replica's newest audit; absent on the leader and on a replica that does not audit.
 	Audit *Audit `protobuf:"bytes,9,opt,name=audit,proto3" json:"audit,omitempty"`
 	// Where the replica serves the API.
 	RpcAddress string `protobuf:"bytes,10,opt,name=rpc_address,json=rpcAddress,proto3" json:"rpc_address,omitempty"`
@@ -570,27 +570,25 @@ type NodeStatus struct {
 	DiskRefuses string `protobuf:"bytes,13,opt,name=disk_refuses,json=diskRefuses,proto3" json:"disk_refuses,omitempty"`
 	// Duration of the slowest of its latest writes to its log, in microseconds.
 	SlowestWriteUs uint64 `protobuf:"varint,14,opt,name=slowest_write_us,json=slowestWriteUs,proto3" json:"slowest_write_us,omitempty"`
-	// Whether it holds nothing and takes no Raft message: it gives no vote.
+	// Whether it waits for an invitation. Until then it refuses Raft messages and does not vote.
 	Waiting bool `protobuf:"varint,15,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	// Whether it lost what it held, had a vote, and wants it back once it is filled.
+	// Whether it is a voter that lost its data and wants its vote back after the refill.
 	Refill bool `protobuf:"varint,16,opt,name=refill,proto3" json:"refill,omitempty"`
-	// Number of its directory while that is empty and waits for the others to begin
-	// a history with; 0 otherwise.
+	// Number of its data directory, while that is empty and the replica waits for the others to begin a history; 0 otherwise.
 	EmptyDirectory uint64 `protobuf:"fixed64,17,opt,name=empty_directory,json=emptyDirectory,proto3" json:"empty_directory,omitempty"`
-	// Numbers of the directories that were all empty at one moment before it began a
-	// history, its own included.
+	// Numbers of the directories that it found all empty at the same moment before it began a history, including its own.
 	BeganWith []uint64 `protobuf:"fixed64,18,rep,packed,name=began_with,json=beganWith,proto3" json:"began_with,omitempty"`
-	// Its wall clock, in milliseconds since the Unix epoch; 0 if it does not tell.
+	// Its wall clock, in milliseconds since the Unix epoch; 0 if not reported.
 	WallClockMs int64 `protobuf:"varint,19,opt,name=wall_clock_ms,json=wallClockMs,proto3" json:"wall_clock_ms,omitempty"`
-	// Number that this run of the process drew; two processes never have the same one.
+	// Random id of this run of the process; two processes never share one.
 	Process uint64 `protobuf:"fixed64,20,opt,name=process,proto3" json:"process,omitempty"`
-	// Whether it has not asked the others yet what they remember of it: it takes no
-	// part, and what it says of itself counts for nothing.
+	// Whether it has yet to ask its peers what they remember of it. Until then it takes no part in Raft, and its peers do not
+	// rely on its status.
 	Unproven bool `protobuf:"varint,21,opt,name=unproven,proto3" json:"unproven,omitempty"`
-	// What it has lived through; absent if it keeps no record.
+	// Record of its runs; absent if it keeps none.
 	Biography *Biography `protobuf:"bytes,22,opt,name=biography,proto3" json:"biography,omitempty"`
-	// Why the word of this replica does not count, or what it noticed of others'
-	// words; empty if all is well.
+	// A problem with this replica's promises or a peer's, such as forgotten entries or a second process under its name; empty
+	// if there is none.
 	MemoryProblem string `protobuf:"bytes,23,opt,name=memory_problem,json=memoryProblem,proto3" json:"memory_problem,omitempty"`
 	// The newest terms of its committed entries, oldest first.
 	History       []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
@@ -874,7 +872,7 @@ type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Drawn at random when the process started.
 	Id uint64 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
-	// How often the replica has written its record during this run.
+	// Number of times that the replica has written its Memory record during this run.
 	Beats         uint64 `protobuf:"varint,2,opt,name=beats,proto3" json:"beats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -924,16 +922,16 @@ func (x *Run) GetBeats() uint64 {
 	return 0
 }
 
-// Biography is what a replica's directory has lived through. A copy of a directory
-// lacks what the directory lived through after the copy was made.
+// Biography records the runs of a replica's process on its directory. A copy of the directory lacks the runs and beats that
+// came after the copy was made.
 type Biography struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Commit index at which a leader last invited the replica; 0 for one that belongs
-	// to the beginning. What others remember from before it counts no more.
+	// Commit index at which a leader last invited the replica; 0 for a founding member. Promises from before this invitation
+	// no longer count.
 	Invited uint64 `protobuf:"varint,1,opt,name=invited,proto3" json:"invited,omitempty"`
-	// How many runs there were since.
+	// Number of runs since that invitation.
 	Runs uint64 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
-	// The newest of them, the present one last.
+	// The newest runs, the current one last.
 	Latest        []*Run `protobuf:"bytes,3,rep,name=latest,proto3" json:"latest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -990,20 +988,20 @@ func (x *Biography) GetLatest() []*Run {
 	return nil
 }
 
-// Promise is what one replica remembers of another.
+// Promise is one replica's record of a peer's runs, acknowledgements and votes.
 type Promise struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The other's invitation, as in its biography.
+	// Commit index of the peer's invitation, as in its biography.
 	Invited uint64 `protobuf:"varint,1,opt,name=invited,proto3" json:"invited,omitempty"`
-	// Which run it was in, counted from 1; 0 if it never said.
+	// Number of the peer's last known run, from 1; 0 if it never reported one.
 	Runs uint64 `protobuf:"varint,2,opt,name=runs,proto3" json:"runs,omitempty"`
-	// That run, as far as it was heard of.
+	// That run, as the peer last reported it.
 	Run *Run `protobuf:"bytes,3,opt,name=run,proto3" json:"run,omitempty"`
 	// Newest term in which it acknowledged entries or led.
 	Term uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// Last index that it held then, for the leader of that term or as that leader.
+	// Last index that the peer acknowledged in that term, or sent as the leader of that term.
 	Index uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
-	// Newest term in which it gave the caller its vote.
+	// Newest term in which the peer voted for the replica that keeps this record.
 	Voted         uint64 `protobuf:"varint,6,opt,name=voted,proto3" json:"voted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1084,9 +1082,9 @@ func (x *Promise) GetVoted() uint64 {
 // Memory is the record that a replica keeps in its stable store.
 type Memory struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What its own directory has lived through.
+	// The runs on its own directory.
 	Biography *Biography `protobuf:"bytes,1,opt,name=biography,proto3" json:"biography,omitempty"`
-	// What it remembers of the others, by id.
+	// Its records of its peers, by id.
 	Others map[string]*Promise `protobuf:"bytes,2,rep,name=others,proto3" json:"others,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// An index that was committed.
 	Committed uint64 `protobuf:"varint,3,opt,name=committed,proto3" json:"committed,omitempty"`
@@ -1163,23 +1161,22 @@ func (x *Memory) GetHistory() []*Span {
 	return nil
 }
 
-// Audit is what a replica found when it compared what the leader recorded of L1
-// with what its own L1 endpoints show.
+// Audit is the result of comparing the leader's record of L1 with a replica's own L1 endpoints.
 type Audit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Term in which the audit was made.
 	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	// Id of the leader of that term, as the replica knows it.
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
-	// Whether everything that was compared is the same.
+	// Whether all compared records match.
 	Agrees bool `protobuf:"varint,3,opt,name=agrees,proto3" json:"agrees,omitempty"`
-	// Which record is not: "follow_point", "finalized", "inclusion" or "contract".
+	// The record that differs: "follow_point", "finalized", "inclusion" or "contract".
 	What string `protobuf:"bytes,4,opt,name=what,proto3" json:"what,omitempty"`
 	// Batch that it concerns; 0 if none.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
 	// L1 block that it concerns; 0 if none.
 	Block uint64 `protobuf:"varint,6,opt,name=block,proto3" json:"block,omitempty"`
-	// Both sides, at most 1024 bytes.
+	// The recorded value and the observed one, at most 1024 bytes.
 	Detail        string `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1269,7 +1266,7 @@ type ExchangeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's status.
 	Status *NodeStatus `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
-	// What the caller remembers of the callee; absent if nothing.
+	// The caller's record of the callee; absent if it has none.
 	Remembered    *Promise `protobuf:"bytes,2,opt,name=remembered,proto3" json:"remembered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1324,15 +1321,14 @@ type ExchangeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The callee's status.
 	Status *NodeStatus `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
-	// Whether the callee leads and the caller is a member without a vote: what a
-	// replica with an empty disk waits for.
+	// Whether the callee leads and the caller is a non-voter. A replica with an empty disk waits for this invitation.
 	Invited bool `protobuf:"varint,2,opt,name=invited,proto3" json:"invited,omitempty"`
-	// Whether the callee leads and the caller is a member with a vote: one that
-	// waits has forgotten what it promised with it.
+	// Whether the callee leads and the caller is a voter. If the caller still waits for an invitation, it has lost the record
+	// of its votes and acknowledgements.
 	Voter bool `protobuf:"varint,3,opt,name=voter,proto3" json:"voter,omitempty"`
 	// Whether the callee leads and the caller is no member any more.
 	Removed bool `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
-	// What the callee remembers of the caller; absent if nothing.
+	// The callee's record of the caller; absent if it has none.
 	Remembered    *Promise `protobuf:"bytes,5,opt,name=remembered,proto3" json:"remembered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1476,22 +1472,22 @@ func (x *ExecuteRequest) GetIndex() uint64 {
 	return 0
 }
 
-// Execution is one replica's statement of what the zkVM layer makes of a batch.
+// Execution is one replica's result of executing a batch in the zkVM layer.
 type Execution struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the replica that executed.
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	// Number of the batch.
 	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
-	// Hash of the header of what was executed, 32 bytes.
+	// Hash of the sealed header of the executed batch, 32 bytes.
 	Sealed []byte `protobuf:"bytes,3,opt,name=sealed,proto3" json:"sealed,omitempty"`
-	// Root after the batch that came out, 32 bytes; zero if the guest refused it.
+	// Computed root after the batch, 32 bytes; zero if the guest refused the batch.
 	Root []byte `protobuf:"bytes,4,opt,name=root,proto3" json:"root,omitempty"`
-	// Hash of the header that came out, 32 bytes; zero if the guest refused it.
+	// Hash of the computed header, 32 bytes; zero if the guest refused the batch.
 	HeaderHash []byte `protobuf:"bytes,5,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	// Hash of the journal, 32 bytes; zero if the guest refused the batch.
 	JournalHash []byte `protobuf:"bytes,6,opt,name=journal_hash,json=journalHash,proto3" json:"journal_hash,omitempty"`
-	// Where the result differs from what the replica had sealed; empty if nowhere.
+	// How the result differs from the batch that the replica sealed; empty if they match.
 	Detail        string `protobuf:"bytes,7,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

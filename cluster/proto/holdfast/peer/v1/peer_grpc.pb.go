@@ -1,4 +1,4 @@
-// The peer service: what replicas ask each other beside Raft. It runs on
+// The peer service: calls between replicas, outside Raft. It runs on
 // Raft's own listener, behind the same identity handshake, so a caller is
 // always a member of the same cluster and of the same lineage.
 
@@ -35,12 +35,10 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// PeerService is served by every replica to every other replica, and to nobody
-// else.
+// PeerService is the API that every replica serves to the other replicas, and only to them.
 type PeerServiceClient interface {
-	// ConfirmTerm answers with the callee's current Raft term. A vote raises the
-	// term before it is given, so an answer <= T proves that the callee has not
-	// yet helped to elect a leader of a term > T.
+	// ConfirmTerm returns the callee's current Raft term. A replica raises its term before it votes, so an answer <= T proves
+	// that the callee has not yet helped to elect a leader of a term > T.
 	ConfirmTerm(ctx context.Context, in *ConfirmTermRequest, opts ...grpc.CallOption) (*ConfirmTermResponse, error)
 	// ReadIndex runs one confirmation round on the leader and answers with the
 	// index that a linearizable read must have reached.
@@ -48,13 +46,12 @@ type PeerServiceClient interface {
 	// ReportRoot pushes one sealed batch's root and answers with the callee's own
 	// report of the same batch, if it has one.
 	ReportRoot(ctx context.Context, in *ReportRootRequest, opts ...grpc.CallOption) (*ReportRootResponse, error)
-	// LeaderGone asks whether the callee, too, finds nobody listening at the
-	// leader's address.
+	// LeaderGone asks whether the leader's address refuses the callee's connections too.
 	LeaderGone(ctx context.Context, in *LeaderGoneRequest, opts ...grpc.CallOption) (*LeaderGoneResponse, error)
 	// Exchange tells the callee the caller's status and answers with its own.
 	Exchange(ctx context.Context, in *ExchangeRequest, opts ...grpc.CallOption) (*ExchangeResponse, error)
-	// Execute has the callee execute one sealed batch in the zkVM layer and
-	// answers with what came out, right or wrong. An error says that nothing did.
+	// Execute has the callee execute one sealed batch in the zkVM layer. It returns the result, even one that differs from
+	// the sealed batch. An error means that there is no result.
 	Execute(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteResponse, error)
 }
 
@@ -130,12 +127,10 @@ func (c *peerServiceClient) Execute(ctx context.Context, in *ExecuteRequest, opt
 // All implementations must embed UnimplementedPeerServiceServer
 // for forward compatibility.
 //
-// PeerService is served by every replica to every other replica, and to nobody
-// else.
+// PeerService is the API that every replica serves to the other replicas, and only to them.
 type PeerServiceServer interface {
-	// ConfirmTerm answers with the callee's current Raft term. A vote raises the
-	// term before it is given, so an answer <= T proves that the callee has not
-	// yet helped to elect a leader of a term > T.
+	// ConfirmTerm returns the callee's current Raft term. A replica raises its term before it votes, so an answer <= T proves
+	// that the callee has not yet helped to elect a leader of a term > T.
 	ConfirmTerm(context.Context, *ConfirmTermRequest) (*ConfirmTermResponse, error)
 	// ReadIndex runs one confirmation round on the leader and answers with the
 	// index that a linearizable read must have reached.
@@ -143,13 +138,12 @@ type PeerServiceServer interface {
 	// ReportRoot pushes one sealed batch's root and answers with the callee's own
 	// report of the same batch, if it has one.
 	ReportRoot(context.Context, *ReportRootRequest) (*ReportRootResponse, error)
-	// LeaderGone asks whether the callee, too, finds nobody listening at the
-	// leader's address.
+	// LeaderGone asks whether the leader's address refuses the callee's connections too.
 	LeaderGone(context.Context, *LeaderGoneRequest) (*LeaderGoneResponse, error)
 	// Exchange tells the callee the caller's status and answers with its own.
 	Exchange(context.Context, *ExchangeRequest) (*ExchangeResponse, error)
-	// Execute has the callee execute one sealed batch in the zkVM layer and
-	// answers with what came out, right or wrong. An error says that nothing did.
+	// Execute has the callee execute one sealed batch in the zkVM layer. It returns the result, even one that differs from
+	// the sealed batch. An error means that there is no result.
 	Execute(context.Context, *ExecuteRequest) (*ExecuteResponse, error)
 	mustEmbedUnimplementedPeerServiceServer()
 }
