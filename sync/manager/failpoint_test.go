@@ -128,6 +128,14 @@ func (r *rig) transfer(from *replica) {
 	})
 }
 
+// depose has another replica lead. One transfer may not be enough: the old leader can win the election.
+func (r *rig) depose(old *replica) {
+	r.t.Helper()
+	for r.leader() == old {
+		r.transfer(old)
+	}
+}
+
 // whole checks that everything is final and anchored once, and that these places were reached and none that nobody
 // knows.
 func (w *walk) whole(places []string) {
@@ -306,7 +314,7 @@ func walkProofs(t *testing.T) {
 		w.dieAt(p, func() {
 			x, a := w.lease("mortal", byte(10+i))
 			proof := w.proves(a)
-			go func() { _, _, _ = x.manager.SubmitProof(ctx, a.ID, proof) }() // dies with its leader
+			go func() { _, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, proof) }() // dies with its leader
 		})
 		cancel()
 	}
@@ -452,7 +460,7 @@ func (w *walk) cancelAt(place string) {
 	var ordering sync.WaitGroup
 	w.dieAt(place, func() {
 		leader := w.leader().manager
-		ordering.Go(func() { _ = leader.CancelAnchor(ctx, cursor.Commit, nonce, "walk") }) // dies with its leader
+		ordering.Go(func() { _ = leader.Anchorer.CancelAnchor(ctx, cursor.Commit, nonce, "walk") }) // dies with its leader
 	})
 	cancel()
 	ordering.Wait()

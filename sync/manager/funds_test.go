@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // purseHolder is an account that nobody signs with.
@@ -21,33 +23,40 @@ func (a purseHolder) Sign(context.Context, *types.Transaction, uint64) (*types.T
 
 // Both accounts spend from one budget: its alarm comes before it is spent, and new anchors end with it.
 func TestBudget(t *testing.T) {
-	m := &Manager{log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
+	machine := &alone{cursor: cursor.New()}
+	a := &Anchorer{replica: &replica{parts: Parts{Machine: machine}, log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
 		Submitter: purseHolder{1}, Prover: purseHolder{2}, DailyBudget: big.NewInt(1000),
-	}}}
+	}}}}
 	balances := [2]int64{5000, 5000}
 	spend := func(who int, wei int64) error {
 		balances[who] -= wei
 		for i := range balances {
-			m.l1.funds.purses[i].Note(big.NewInt(balances[i]), 1)
+			a.funds.purses[i].Note(big.NewInt(balances[i]), 1)
 		}
-		return m.affordable(t.Context())
+		return a.affordable(t.Context())
 	}
-	if err := spend(0, 0); err != nil || len(m.Funds()) != 2 {
-		t.Errorf("nothing spent: %v, %v", err, m.Funds())
+	if err := spend(0, 0); err != nil || len(a.Funds()) != 2 {
+		t.Errorf("nothing spent: %v, %v", err, a.Funds())
 	}
-	if err := spend(0, 700); err != nil || m.Alarms() != 0 {
-		t.Errorf("70 %% spent: %v, %d alarms", err, m.Alarms())
+	if err := spend(0, 700); err != nil || a.Alarms() != 0 {
+		t.Errorf("70 %% spent: %v, %d alarms", err, a.Alarms())
 	}
 	for range 2 {
-		if err := spend(1, 120); err != nil || m.Alarms() != 1 {
-			t.Errorf("more than 80 %% spent: %v, %d alarms", err, m.Alarms())
+		if err := spend(1, 120); err != nil || a.Alarms() != 1 {
+			t.Errorf("more than 80 %% spent: %v, %d alarms", err, a.Alarms())
 		}
 	}
 	if err := spend(0, 60); !errors.Is(err, ErrBudget) {
 		t.Errorf("all spent: %v", err)
 	}
-	m.l1.config.DailyBudget = nil
-	if err := m.affordable(t.Context()); err != nil {
+	if err := machine.cursor.Apply(cursor.Configured{Setting: cursor.SettingDailyBudget, Value: 1}, cursor.Context{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.affordable(t.Context()); err != nil || a.Budget().Int64() != 1e9 {
+		t.Errorf("under an operator's budget of %s: %v", a.Budget(), err)
+	}
+	machine.cursor, a.l1.config.DailyBudget = cursor.New(), nil
+	if err := a.affordable(t.Context()); err != nil {
 		t.Errorf("without a budget: %v", err)
 	}
 }

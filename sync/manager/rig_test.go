@@ -356,7 +356,7 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	})
 	r.check(err)
 	x.node.RunDuties(x.manager.Duties, patience)
-	x.node.ServeExecutions(x.manager.Execute)
+	x.node.ServeExecutions(x.manager.Executions.Execute)
 	x.watched = make(chan struct{})
 	go func() {
 		defer close(x.watched)
@@ -477,9 +477,12 @@ func (r *rig) eventually(what string, ok func() bool) {
 			for _, x := range r.replicas {
 				if x.node != nil {
 					r.t.Logf("%s: leader %v heads %+v duties %+v halts %+v", x.id, x.node.IsLeader(), x.machine.Cursor().Heads(), x.manager.Status(), x.machine.Cursor().Halts())
+					for _, a := range x.machine.Cursor().InFlight() {
+						r.t.Logf("%s: %s at nonce %d is %s after %d attempts", x.id, a.Kind, a.Nonce, a.Status, len(a.Attempts))
+					}
 				}
 			}
-			r.t.Fatalf("timed out: %s", what)
+			r.t.Fatalf("timed out at L1 block %d: %s", r.chain.Head().Number, what)
 		}
 	}
 }
@@ -592,12 +595,12 @@ func (r *rig) consistent() {
 		if x.node == nil {
 			continue
 		}
-		before := x.manager.Checks()
+		before := x.manager.Checker.Checks()
 		r.eventually("all layers the same", func() bool {
-			if x.manager.Checks() < before+2 {
+			if x.manager.Checker.Checks() < before+2 {
 				return false
 			}
-			report, _ := x.manager.Report()
+			report, _ := x.manager.Checker.Report()
 			if report.Worst().Finding.Stops() {
 				r.t.Fatalf("%s: %+v", x.id, report.Verdicts)
 			}
@@ -611,7 +614,7 @@ func (r *rig) estimatedWell() {
 	r.t.Helper()
 	sums := map[cursor.Kind]manager.Cost{}
 	for _, x := range r.replicas { // each measures what landed while it led
-		for _, c := range x.manager.Costs() {
+		for _, c := range x.manager.Anchorer.Costs() {
 			sum := sums[c.Kind]
 			sum.Receipts, sum.EstimatedGas, sum.Gas = sum.Receipts+c.Receipts, sum.EstimatedGas+c.EstimatedGas, sum.Gas+c.Gas
 			sums[c.Kind] = sum

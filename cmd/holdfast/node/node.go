@@ -166,7 +166,8 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	defer stopWork()
 	g.Go(func() error { return api.Run(work) })
 	g.Go(func() error { return watch(work, p.manager, p.layers, log) })
-	g.Go(func() error { return compareGenesis(work, machine, cfg, log) })
+	g.Go(func() error { return compareGenesis(work, machine, cfg) })
+	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })
 	g.Go(func() error {
 		if err := grpcServer.Serve(sockets.rpc); !errors.Is(err, grpc.ErrServerStopped) { // the error of a server that was stopped before it began to serve
 			return err
@@ -218,7 +219,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 		return nil, fmt.Errorf("make manager: %w", err)
 	}
 	raft.RunDuties(mgr.Duties, dutyLimit)
-	raft.ServeExecutions(mgr.Execute)
+	raft.ServeExecutions(mgr.Executions.Execute)
 	return mgr, nil
 }
 
@@ -334,21 +335,26 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	values, err := config.ReadValues(yaml)
+	if err != nil {
+		return nil, err
+	}
 	sc := server.Config{
 		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, SubmitLatency: p.metrics.submitLatency, Logger: p.log,
-		ConfigYAML: yaml, Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
+		ConfigYAML: yaml, ConfigDigest: values.Digest(), Settings: cfg.Settings(),
+		Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
 		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
 		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
 		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 	}
-	sc.Prover, sc.Operations, sc.Recovery = p.manager, p.manager, p.manager
+	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
 	if l.da != nil {
 		sc.Archive = archived{l.da.Archive()}
 	}
 	if l.anchors != nil {
-		sc.L1, sc.Anchors = l.anchors, orders{p.manager}
+		sc.L1, sc.Anchors = l.anchors, orders{p.manager.Anchorer}
 	}
 	return server.New(sc)
 }

@@ -21,15 +21,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// HaltScope is what a halt stops.
+// HaltScope names the activity that a halt stops.
 type HaltScope int32
 
 const (
 	// Not given; refused.
 	HaltScope_HALT_SCOPE_UNSPECIFIED HaltScope = 0
-	// Taking transitions.
+	// Intake: accepting transitions.
 	HaltScope_HALT_SCOPE_INTAKE HaltScope = 1
-	// Sending to L1.
+	// Anchoring: sending transactions to L1.
 	HaltScope_HALT_SCOPE_ANCHORING HaltScope = 2
 )
 
@@ -74,7 +74,7 @@ func (HaltScope) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{0}
 }
 
-// AnchorKind is what an anchor does.
+// AnchorKind says whether an anchor commits or verifies batches.
 type AnchorKind int32
 
 const (
@@ -127,17 +127,17 @@ func (AnchorKind) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{1}
 }
 
-// AnchorStatus is where an anchor stands.
+// AnchorStatus is the status of an anchor on L1.
 type AnchorStatus int32
 
 const (
-	// Never sent.
+	// No replica returns this value.
 	AnchorStatus_ANCHOR_STATUS_UNSPECIFIED AnchorStatus = 0
-	// Signed, perhaps sent, in no block.
+	// Signed and possibly sent, but not yet in a block.
 	AnchorStatus_ANCHOR_STATUS_PENDING AnchorStatus = 1
 	// In a block.
 	AnchorStatus_ANCHOR_STATUS_INCLUDED AnchorStatus = 2
-	// In a block that is deep enough.
+	// In a block that has reached the confirmation depth.
 	AnchorStatus_ANCHOR_STATUS_AT_DEPTH AnchorStatus = 3
 	// Its nonce was used without effect.
 	AnchorStatus_ANCHOR_STATUS_FAILED AnchorStatus = 4
@@ -236,7 +236,7 @@ type Peer struct {
 	RpcAddress string `protobuf:"bytes,3,opt,name=rpc_address,json=rpcAddress,proto3" json:"rpc_address,omitempty"`
 	// Whether it votes.
 	Voter bool `protobuf:"varint,4,opt,name=voter,proto3" json:"voter,omitempty"`
-	// Time since it was last heard of; -1 if never or not known here.
+	// Time since the last contact; -1 if there was none, or if this replica does not know.
 	LastContactMs int64 `protobuf:"varint,5,opt,name=last_contact_ms,json=lastContactMs,proto3" json:"last_contact_ms,omitempty"`
 	// Newest Raft index it is known to hold; 0 if not known here.
 	LastIndex     uint64 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
@@ -316,7 +316,7 @@ func (x *Peer) GetLastIndex() uint64 {
 	return 0
 }
 
-// StatusResponse is how this replica is.
+// StatusResponse is the status of this replica.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of this replica.
@@ -335,7 +335,7 @@ type StatusResponse struct {
 	LastIndex uint64 `protobuf:"varint,7,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	// Newest Raft index applied here.
 	AppliedIndex uint64 `protobuf:"varint,8,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Whether this replica has caught up and may be used.
+	// Whether this replica has caught up and is ready to serve.
 	Ready bool `protobuf:"varint,9,opt,name=ready,proto3" json:"ready,omitempty"`
 	// The heads.
 	Heads *Heads `protobuf:"bytes,10,opt,name=heads,proto3" json:"heads,omitempty"`
@@ -345,11 +345,11 @@ type StatusResponse struct {
 	Peers []*Peer `protobuf:"bytes,12,rep,name=peers,proto3" json:"peers,omitempty"`
 	// Sessions open.
 	Sessions uint64 `protobuf:"varint,13,opt,name=sessions,proto3" json:"sessions,omitempty"`
-	// What the proven head rests on: "execution", "development", "sp1", "risc0" or "ziren".
+	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,14,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// Version of the program.
 	Version string `protobuf:"bytes,15,opt,name=version,proto3" json:"version,omitempty"`
-	// What is halted ("intake", "anchoring") and how to end it; empty if nothing is.
+	// Active halts ("intake", "anchoring"), each with the way to end it; empty if there are none.
 	Halts []string `protobuf:"bytes,16,rep,name=halts,proto3" json:"halts,omitempty"`
 	// The batch that is open.
 	OpenBatch *OpenBatch `protobuf:"bytes,17,opt,name=open_batch,json=openBatch,proto3" json:"open_batch,omitempty"`
@@ -357,10 +357,13 @@ type StatusResponse struct {
 	Versions []uint64 `protobuf:"varint,18,rep,packed,name=versions,proto3" json:"versions,omitempty"`
 	// This replica's disk.
 	Disk *Disk `protobuf:"bytes,19,opt,name=disk,proto3" json:"disk,omitempty"`
-	// The leader's duties whose last step failed. They are tried again for ever.
+	// The leader's duties whose last step failed. The leader retries them without limit.
 	Failing []*FailingDuty `protobuf:"bytes,20,rep,name=failing,proto3" json:"failing,omitempty"`
-	// What this replica's wall clock showed when it answered, in Unix milliseconds.
-	ClockMs       int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
+	// This replica's wall clock when it answered, in Unix milliseconds.
+	ClockMs int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
+	// Hash of the configured values that should be the same on all replicas. Compare it only between replicas that run the
+	// same version of the program.
+	ConfigDigest  []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -542,14 +545,21 @@ func (x *StatusResponse) GetClockMs() int64 {
 	return 0
 }
 
+func (x *StatusResponse) GetConfigDigest() []byte {
+	if x != nil {
+		return x.ConfigDigest
+	}
+	return nil
+}
+
 // FailingDuty is one loop of the leader that makes no progress.
 type FailingDuty struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Such as "publish" or "anchor".
+	// Name of the duty, such as "publish" or "anchor".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Failures in a row.
 	Failures uint64 `protobuf:"varint,2,opt,name=failures,proto3" json:"failures,omitempty"`
-	// Of the last one.
+	// Error of the last failure.
 	Error         string `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -673,7 +683,7 @@ func (x *OpenBatch) GetFirstTimeMs() int64 {
 // TransferLeadershipRequest names the next leader.
 type TransferLeadershipRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Name of the replica; empty for whichever is furthest.
+	// Name of the replica; empty for the most up-to-date voter.
 	To            string `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -716,7 +726,7 @@ func (x *TransferLeadershipRequest) GetTo() string {
 	return ""
 }
 
-// TransferLeadershipResponse confirms that the transfer was begun.
+// TransferLeadershipResponse confirms that the old leader has stepped down.
 type TransferLeadershipResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the replica that gave leadership up.
@@ -762,12 +772,12 @@ func (x *TransferLeadershipResponse) GetFrom() string {
 	return ""
 }
 
-// HaltRequest names what stops.
+// HaltRequest names the activity to stop.
 type HaltRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What stops.
+	// The activity to stop.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
-	// Why; kept in the audit trail and shown beside the halt. 1 to 512 bytes.
+	// The reason, for the audit trail; also shown beside the halt. 1 to 512 bytes.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -817,15 +827,15 @@ func (x *HaltRequest) GetReason() string {
 	return ""
 }
 
-// HaltResponse is what is halted.
+// HaltResponse lists the active halts.
 type HaltResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether this call did it, or made it last beyond a reconciliation that had halted it; false if it was halted before, for the
-	// reason that halts gives.
+	// True if this call halted the scope, or made a reconciliation's halt outlast that reconciliation. False if the scope was
+	// already halted; halts then gives the reason.
 	Halted bool `protobuf:"varint,1,opt,name=halted,proto3" json:"halted,omitempty"`
 	// State with the halt.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// What is halted and how to end it.
+	// Active halts ("intake", "anchoring"), each with the way to end it; empty if there are none.
 	Halts         []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -885,9 +895,9 @@ func (x *HaltResponse) GetHalts() []string {
 // ResumeRequest names the halts to end.
 type ResumeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What goes on again.
+	// The activity to resume.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
-	// Why it may; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -937,14 +947,14 @@ func (x *ResumeRequest) GetReason() string {
 	return ""
 }
 
-// ResumeResponse is what is still halted.
+// ResumeResponse lists the remaining halts.
 type ResumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether anything was halted in that scope.
 	Resumed bool `protobuf:"varint,1,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	// State with the halt ended.
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// What is still halted and how to end it; empty if nothing is.
+	// Remaining halts, each with the way to end it; empty if there are none.
 	Halts         []string `protobuf:"bytes,3,rep,name=halts,proto3" json:"halts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1006,7 +1016,7 @@ type AnchorAttempt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Hash of the transaction, 32 bytes.
 	TxHash []byte `protobuf:"bytes,1,opt,name=tx_hash,json=txHash,proto3" json:"tx_hash,omitempty"`
-	// Whether it only uses the nonce.
+	// Whether it is a cancellation, which only uses up the nonce.
 	Cancel bool `protobuf:"varint,2,opt,name=cancel,proto3" json:"cancel,omitempty"`
 	// Whether it carries content that a rollback removed.
 	Stale bool `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
@@ -1077,7 +1087,7 @@ func (x *AnchorAttempt) GetRawTx() []byte {
 // InFlightAnchor is an L1 transaction whose block is not finalized.
 type InFlightAnchor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// First batch; 0 for one that only closes a gap in the nonces.
 	FirstBatch uint64 `protobuf:"varint,2,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
@@ -1089,9 +1099,9 @@ type InFlightAnchor struct {
 	Account []byte `protobuf:"bytes,5,opt,name=account,proto3" json:"account,omitempty"`
 	// Nonce of that account.
 	Nonce uint64 `protobuf:"varint,6,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Where it stands.
+	// Its status on L1.
 	Status AnchorStatus `protobuf:"varint,7,opt,name=status,proto3,enum=holdfast.v1.AnchorStatus" json:"status,omitempty"`
-	// Whether its content was rolled back while the nonce is open.
+	// Whether a rollback removed its content while its nonce is still unused.
 	Stale bool `protobuf:"varint,8,opt,name=stale,proto3" json:"stale,omitempty"`
 	// Every transaction signed for the nonce, the oldest first.
 	Attempts []*AnchorAttempt `protobuf:"bytes,9,rep,name=attempts,proto3" json:"attempts,omitempty"`
@@ -1277,7 +1287,7 @@ func (*ListAnchorsRequest) Descriptor() ([]byte, []int) {
 // ListAnchorsResponse is the anchors, as this replica has them.
 type ListAnchorsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By kind and nonce.
+	// The anchors, sorted by kind and nonce.
 	Anchors []*InFlightAnchor `protobuf:"bytes,1,rep,name=anchors,proto3" json:"anchors,omitempty"`
 	// State they were read from.
 	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
@@ -1332,11 +1342,11 @@ func (x *ListAnchorsResponse) GetPosition() *Position {
 // RetryAnchorRequest names an anchor.
 type RetryAnchorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// Its nonce.
 	Nonce uint64 `protobuf:"varint,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Why; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1396,7 +1406,7 @@ func (x *RetryAnchorRequest) GetReason() string {
 // RetryAnchorResponse is the anchor afterwards.
 type RetryAnchorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With the new attempt.
+	// The anchor, including the new attempt.
 	Anchor        *InFlightAnchor `protobuf:"bytes,1,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1442,11 +1452,11 @@ func (x *RetryAnchorResponse) GetAnchor() *InFlightAnchor {
 // CancelAnchorRequest names an anchor.
 type CancelAnchorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it does.
+	// Commit or verify.
 	Kind AnchorKind `protobuf:"varint,1,opt,name=kind,proto3,enum=holdfast.v1.AnchorKind" json:"kind,omitempty"`
 	// Its nonce.
 	Nonce uint64 `protobuf:"varint,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
-	// Why; kept in the audit trail. 1 to 1024 bytes.
+	// The reason, for the audit trail. 1 to 1024 bytes.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1506,7 +1516,7 @@ func (x *CancelAnchorRequest) GetReason() string {
 // CancelAnchorResponse is the anchor afterwards.
 type CancelAnchorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// With the new attempt.
+	// The anchor, including the new attempt.
 	Anchor        *InFlightAnchor `protobuf:"bytes,1,opt,name=anchor,proto3" json:"anchor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1632,14 +1642,14 @@ func (x *ConfigResponse) GetYaml() string {
 	return ""
 }
 
-// SessionFilter says which sessions are meant: those to which all fields that are given apply.
+// SessionFilter selects the sessions that match every field that is set.
 type SessionFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The one with this number; 0 for all.
+	// Only the session with this number; 0 for all.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	// Those of this owner; empty for all.
+	// Only sessions of this owner; empty for all.
 	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
-	// Those that were idle for at least so long; 0 for all.
+	// Only sessions that have been idle for at least this long; 0 for all.
 	IdleMs        int64 `protobuf:"varint,3,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1701,11 +1711,11 @@ type OpenSession struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its number.
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	// Its owner: the identity of the certificate that opened it, else what the client called itself.
+	// Its owner: the identity in the client's certificate or, without one, the name that the client gave.
 	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
 	// Sequence number of its next transition.
 	Next uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
-	// Receipts kept for it: those that its client has not acknowledged.
+	// Number of receipts that its client has not acknowledged yet.
 	Receipts uint64 `protobuf:"varint,4,opt,name=receipts,proto3" json:"receipts,omitempty"`
 	// Time since it was last used, by the log's clock.
 	IdleMs        int64 `protobuf:"varint,5,opt,name=idle_ms,json=idleMs,proto3" json:"idle_ms,omitempty"`
@@ -1778,12 +1788,12 @@ func (x *OpenSession) GetIdleMs() int64 {
 	return 0
 }
 
-// ListSessionsRequest says which.
+// ListSessionsRequest selects a page of sessions.
 type ListSessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which ones.
+	// The sessions to list.
 	Filter *SessionFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
-	// From this number on.
+	// Lowest session number to list.
 	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	// At most this many, up to 1000; 0 for 100.
 	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -1845,11 +1855,11 @@ func (x *ListSessionsRequest) GetLimit() uint32 {
 // ListSessionsResponse are the sessions.
 type ListSessionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By number.
+	// The sessions, sorted by number.
 	Sessions []*OpenSession `protobuf:"bytes,1,rep,name=sessions,proto3" json:"sessions,omitempty"`
 	// How many sessions are open in all.
 	Open uint64 `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`
-	// How many may be open.
+	// Limit on open sessions.
 	Most          uint64 `protobuf:"varint,3,opt,name=most,proto3" json:"most,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1906,10 +1916,10 @@ func (x *ListSessionsResponse) GetMost() uint64 {
 	return 0
 }
 
-// EndSessionsRequest says which.
+// EndSessionsRequest selects the sessions to close.
 type EndSessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Which ones; at least one field must be given.
+	// The sessions to close; at least one field must be set.
 	Filter        *SessionFilter `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1952,7 +1962,7 @@ func (x *EndSessionsRequest) GetFilter() *SessionFilter {
 	return nil
 }
 
-// EndSessionsResponse says what was done.
+// EndSessionsResponse counts the closed sessions.
 type EndSessionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How many sessions were closed.
@@ -2053,7 +2063,7 @@ func (x *SetLogLevelRequest) GetLevel() string {
 	return ""
 }
 
-// SetLogLevelResponse says what it was.
+// SetLogLevelResponse returns the previous level.
 type SetLogLevelResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Level before the call.
@@ -2099,6 +2109,263 @@ func (x *SetLogLevelResponse) GetBefore() string {
 	return ""
 }
 
+// Setting is a configuration key that an operator can change at run time.
+type Setting struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as "sessions.max_sessions".
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The value in force.
+	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// Where the value is from: "operator" (ChangeSetting), "genesis", or "file" for each replica's own configuration.
+	Source        string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Setting) Reset() {
+	*x = Setting{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Setting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Setting) ProtoMessage() {}
+
+func (x *Setting) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Setting.ProtoReflect.Descriptor instead.
+func (*Setting) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Setting) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Setting) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Setting) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+// ListSettingsRequest has no options.
+type ListSettingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSettingsRequest) Reset() {
+	*x = ListSettingsRequest{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSettingsRequest) ProtoMessage() {}
+
+func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSettingsRequest.ProtoReflect.Descriptor instead.
+func (*ListSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+}
+
+// ListSettingsResponse has every setting.
+type ListSettingsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In a fixed order.
+	Settings      []*Setting `protobuf:"bytes,1,rep,name=settings,proto3" json:"settings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListSettingsResponse) Reset() {
+	*x = ListSettingsResponse{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListSettingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListSettingsResponse) ProtoMessage() {}
+
+func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListSettingsResponse.ProtoReflect.Descriptor instead.
+func (*ListSettingsResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ListSettingsResponse) GetSettings() []*Setting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+// ChangeSettingRequest names a setting and its value.
+type ChangeSettingRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A name that ListSettings reports.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// A decimal number, a duration such as "1h30m", or a log level. Empty clears the operator's value.
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingRequest) Reset() {
+	*x = ChangeSettingRequest{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingRequest) ProtoMessage() {}
+
+func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingRequest.ProtoReflect.Descriptor instead.
+func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ChangeSettingRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChangeSettingRequest) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// ChangeSettingResponse is the setting before and after the change.
+type ChangeSettingResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Before the call.
+	Before *Setting `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"`
+	// After it.
+	After         *Setting `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSettingResponse) Reset() {
+	*x = ChangeSettingResponse{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSettingResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSettingResponse) ProtoMessage() {}
+
+func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSettingResponse.ProtoReflect.Descriptor instead.
+func (*ChangeSettingResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ChangeSettingResponse) GetBefore() *Setting {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *ChangeSettingResponse) GetAfter() *Setting {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 // SubmitLatencyRequest has no options.
 type SubmitLatencyRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2108,7 +2375,7 @@ type SubmitLatencyRequest struct {
 
 func (x *SubmitLatencyRequest) Reset() {
 	*x = SubmitLatencyRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2387,7 @@ func (x *SubmitLatencyRequest) String() string {
 func (*SubmitLatencyRequest) ProtoMessage() {}
 
 func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2400,7 @@ func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 // SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
@@ -2144,7 +2411,7 @@ type SubmitLatencyResponse struct {
 	Leader string `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	// Groups that got their receipts.
 	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	// By rising bound.
+	// The buckets, sorted by rising bound.
 	Buckets       []*LatencyBucket `protobuf:"bytes,3,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2152,7 +2419,7 @@ type SubmitLatencyResponse struct {
 
 func (x *SubmitLatencyResponse) Reset() {
 	*x = SubmitLatencyResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2431,7 @@ func (x *SubmitLatencyResponse) String() string {
 func (*SubmitLatencyResponse) ProtoMessage() {}
 
 func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2444,7 @@ func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SubmitLatencyResponse) GetLeader() string {
@@ -2206,7 +2473,7 @@ type LatencyBucket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The bound, in microseconds.
 	WithinUs uint32 `protobuf:"varint,1,opt,name=within_us,json=withinUs,proto3" json:"within_us,omitempty"`
-	// Groups, those of the buckets before included.
+	// Number of groups; cumulative, so it includes the lower buckets.
 	Count         uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2214,7 +2481,7 @@ type LatencyBucket struct {
 
 func (x *LatencyBucket) Reset() {
 	*x = LatencyBucket{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2493,7 @@ func (x *LatencyBucket) String() string {
 func (*LatencyBucket) ProtoMessage() {}
 
 func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2506,7 @@ func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
 func (*LatencyBucket) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LatencyBucket) GetWithinUs() uint32 {
@@ -2270,7 +2537,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xc4\x05\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe9\x05\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2295,7 +2562,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\bversions\x18\x12 \x03(\x04R\bversions\x12%\n" +
 	"\x04disk\x18\x13 \x01(\v2\x11.holdfast.v1.DiskR\x04disk\x122\n" +
 	"\afailing\x18\x14 \x03(\v2\x18.holdfast.v1.FailingDutyR\afailing\x12\x19\n" +
-	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\"S\n" +
+	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\x12#\n" +
+	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\"S\n" +
 	"\vFailingDuty\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\x04R\bfailures\x12\x14\n" +
@@ -2391,7 +2659,20 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x12SetLogLevelRequest\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\tR\x05level\"-\n" +
 	"\x13SetLogLevelResponse\x12\x16\n" +
-	"\x06before\x18\x01 \x01(\tR\x06before\"\x16\n" +
+	"\x06before\x18\x01 \x01(\tR\x06before\"K\n" +
+	"\aSetting\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\"\x15\n" +
+	"\x13ListSettingsRequest\"H\n" +
+	"\x14ListSettingsResponse\x120\n" +
+	"\bsettings\x18\x01 \x03(\v2\x14.holdfast.v1.SettingR\bsettings\"@\n" +
+	"\x14ChangeSettingRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"q\n" +
+	"\x15ChangeSettingResponse\x12,\n" +
+	"\x06before\x18\x01 \x01(\v2\x14.holdfast.v1.SettingR\x06before\x12*\n" +
+	"\x05after\x18\x02 \x01(\v2\x14.holdfast.v1.SettingR\x05after\"\x16\n" +
 	"\x14SubmitLatencyRequest\"{\n" +
 	"\x15SubmitLatencyResponse\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12\x14\n" +
@@ -2414,7 +2695,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x15ANCHOR_STATUS_PENDING\x10\x01\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_INCLUDED\x10\x02\x12\x1a\n" +
 	"\x16ANCHOR_STATUS_AT_DEPTH\x10\x03\x12\x18\n" +
-	"\x14ANCHOR_STATUS_FAILED\x10\x042\xc5\a\n" +
+	"\x14ANCHOR_STATUS_FAILED\x10\x042\xf2\b\n" +
 	"\fAdminService\x12A\n" +
 	"\x06Status\x12\x1a.holdfast.v1.StatusRequest\x1a\x1b.holdfast.v1.StatusResponse\x12e\n" +
 	"\x12TransferLeadership\x12&.holdfast.v1.TransferLeadershipRequest\x1a'.holdfast.v1.TransferLeadershipResponse\x12;\n" +
@@ -2426,7 +2707,9 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x06Config\x12\x1a.holdfast.v1.ConfigRequest\x1a\x1b.holdfast.v1.ConfigResponse\x12S\n" +
 	"\fListSessions\x12 .holdfast.v1.ListSessionsRequest\x1a!.holdfast.v1.ListSessionsResponse\x12P\n" +
 	"\vEndSessions\x12\x1f.holdfast.v1.EndSessionsRequest\x1a .holdfast.v1.EndSessionsResponse\x12P\n" +
-	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponse\x12V\n" +
+	"\vSetLogLevel\x12\x1f.holdfast.v1.SetLogLevelRequest\x1a .holdfast.v1.SetLogLevelResponse\x12S\n" +
+	"\fListSettings\x12 .holdfast.v1.ListSettingsRequest\x1a!.holdfast.v1.ListSettingsResponse\x12V\n" +
+	"\rChangeSetting\x12!.holdfast.v1.ChangeSettingRequest\x1a\".holdfast.v1.ChangeSettingResponse\x12V\n" +
 	"\rSubmitLatency\x12!.holdfast.v1.SubmitLatencyRequest\x1a\".holdfast.v1.SubmitLatencyResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
@@ -2442,7 +2725,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -2476,29 +2759,34 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*EndSessionsResponse)(nil),        // 29: holdfast.v1.EndSessionsResponse
 	(*SetLogLevelRequest)(nil),         // 30: holdfast.v1.SetLogLevelRequest
 	(*SetLogLevelResponse)(nil),        // 31: holdfast.v1.SetLogLevelResponse
-	(*SubmitLatencyRequest)(nil),       // 32: holdfast.v1.SubmitLatencyRequest
-	(*SubmitLatencyResponse)(nil),      // 33: holdfast.v1.SubmitLatencyResponse
-	(*LatencyBucket)(nil),              // 34: holdfast.v1.LatencyBucket
-	(*Heads)(nil),                      // 35: holdfast.v1.Heads
-	(*Position)(nil),                   // 36: holdfast.v1.Position
-	(*Disk)(nil),                       // 37: holdfast.v1.Disk
+	(*Setting)(nil),                    // 32: holdfast.v1.Setting
+	(*ListSettingsRequest)(nil),        // 33: holdfast.v1.ListSettingsRequest
+	(*ListSettingsResponse)(nil),       // 34: holdfast.v1.ListSettingsResponse
+	(*ChangeSettingRequest)(nil),       // 35: holdfast.v1.ChangeSettingRequest
+	(*ChangeSettingResponse)(nil),      // 36: holdfast.v1.ChangeSettingResponse
+	(*SubmitLatencyRequest)(nil),       // 37: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 38: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 39: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 40: holdfast.v1.Heads
+	(*Position)(nil),                   // 41: holdfast.v1.Position
+	(*Disk)(nil),                       // 42: holdfast.v1.Disk
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	35, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	36, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	40, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	41, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
 	7,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	37, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	42, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	6,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
 	0,  // 6: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	36, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	41, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
 	0,  // 8: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	36, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	41, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
 	1,  // 10: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
 	2,  // 11: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
 	14, // 12: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
 	15, // 13: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	36, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	41, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
 	1,  // 15: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
 	15, // 16: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
 	1,  // 17: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
@@ -2506,37 +2794,44 @@ var file_holdfast_v1_admin_proto_depIdxs = []int32{
 	24, // 19: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
 	25, // 20: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
 	24, // 21: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	36, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	34, // 23: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 24: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	8,  // 25: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	10, // 26: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	12, // 27: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	16, // 28: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	18, // 29: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	20, // 30: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	22, // 31: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	26, // 32: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	28, // 33: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	30, // 34: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	32, // 35: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 36: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	9,  // 37: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	11, // 38: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	13, // 39: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	17, // 40: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	19, // 41: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	21, // 42: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	23, // 43: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	27, // 44: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	29, // 45: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	31, // 46: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	33, // 47: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	36, // [36:48] is the sub-list for method output_type
-	24, // [24:36] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	41, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	32, // 23: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	32, // 24: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	32, // 25: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	39, // 26: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 27: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	8,  // 28: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	10, // 29: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	12, // 30: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	16, // 31: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	18, // 32: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	20, // 33: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	22, // 34: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	26, // 35: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	28, // 36: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	30, // 37: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	33, // 38: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	35, // 39: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	37, // 40: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 41: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	9,  // 42: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	11, // 43: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	13, // 44: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	17, // 45: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	19, // 46: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	21, // 47: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	23, // 48: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	27, // 49: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	29, // 50: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	31, // 51: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	34, // 52: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	36, // 53: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	38, // 54: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	41, // [41:55] is the sub-list for method output_type
+	27, // [27:41] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -2552,7 +2847,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   32,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
