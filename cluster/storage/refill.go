@@ -40,7 +40,7 @@ type RefillRecord struct {
 // WantsVote reports whether the leader is to give a vote back.
 func (r *RefillRecord) WantsVote() bool { return r != nil && r.Voter }
 
-// RefillRecord reads the file, nil if there is none. It completes a move of the stores that a crash interrupted. If the
+// Refill reads the record of a refill, nil if there is none. It completes a move of the stores that a crash interrupted. If the
 // file cannot be read, the stores may be incomplete, and are set aside.
 func (d *Directory) Refill() (*RefillRecord, error) {
 	if d == nil {
@@ -63,6 +63,7 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 	return r, nil
 }
 
+// WriteRefill replaces the record of a refill.
 func (d *Directory) WriteRefill(r *RefillRecord) error {
 	raw, err := json.MarshalIndent(r, "", "  ")
 	if err == nil {

@@ -35,7 +35,7 @@ func TestFullSessionTableIsCleared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
+	t.Cleanup(func() { _ = c.Close() })
 	if _, err = c.OpenSession(t.Context(), "late"); wire.ErrorDetails(err).Reason != wire.ReasonSessionLimit {
 		t.Errorf("a client's session while the table is full: %v", err)
 	}

@@ -113,14 +113,14 @@ func (c *Cursor) LastVerdict(pair Pair) (VerdictRecord, bool) {
 	return VerdictRecord{}, false
 }
 
-func (e Verdict) apply(c *Cursor, at Context) error {
-	if !e.wellFormed() {
+func (v Verdict) apply(c *Cursor, at Context) error {
+	if !v.wellFormed() {
 		return ErrMalformed
 	}
-	if v, ok := c.LastVerdict(e.Pair); ok && v.Verdict == e {
+	if last, ok := c.LastVerdict(v.Pair); ok && last.Verdict == v {
 		return errRepeat
 	}
-	c.setVerdict(e, at)
+	c.setVerdict(v, at)
 	return nil
 }
 
@@ -151,12 +151,12 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	}
 }
 
-func (e *Verdict) fields(c *codec) {
-	enum(c, &e.Pair, Audit)
-	c.uint(&e.Batch)
-	enum(c, &e.Finding, Unknown)
-	enum(c, &e.Cause, CauseWithdrawn)
-	c.text(&e.Detail)
+func (v *Verdict) fields(c *codec) {
+	enum(c, &v.Pair, Audit)
+	c.uint(&v.Batch)
+	enum(c, &v.Finding, Unknown)
+	enum(c, &v.Cause, CauseWithdrawn)
+	c.text(&v.Detail)
 }
 
 func (c *codec) verdictRecord(v *VerdictRecord) {
