@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/clock"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 )
 
@@ -108,7 +109,7 @@ func (h *host) shift() error {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	return shiftClock(pid, h.offset)
+	return clock.Shift(pid, h.offset)
 }
 
 // setClock sets the host's clock off from that of the others.

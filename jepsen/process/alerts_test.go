@@ -57,9 +57,9 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// A new rule needs an incident, or a reason why there can be none.
+// A new rule needs an incident.
 func TestEveryAlertHasAnIncident(t *testing.T) {
-	covered := slices.Collect(maps.Keys(withoutIncident()))
+	var covered []string
 	for _, x := range incidents() {
 		for _, alert := range x.fires {
 			covered = append(covered, strings.Fields(alert)[0])

@@ -21,6 +21,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/clock"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -36,14 +37,6 @@ type incident struct {
 	prepare       func(w *watched) // before the replicas start; may be nil
 	// cause does the fault. heal is nil if the fault is an event, whose alerts end by themselves.
 	cause func(w *watched) (heal func())
-}
-
-// withoutIncident says for each rule without an incident why it has none.
-func withoutIncident() map[string]string {
-	return map[string]string{
-		"HoldfastClockSkewed": "all processes of a machine read one wall clock, and no namespace parts it; " +
-			"`make jepsen FAULTS=clock` rewrites a replica's code for the clock instead, and checks its log",
-	}
 }
 
 func incidents() []incident {
@@ -70,6 +63,12 @@ func replicaIncidents() []incident {
 			w.node3.process.signal(w.t, syscall.SIGSTOP)
 			w.submit("burst", slices.Repeat([]command.Transition{smallOrder(probeAccount)}, 5001)...)
 			return func() { w.node3.process.signal(w.t, syscall.SIGCONT) }
+		},
+	}, {
+		name: "clock is an hour ahead", fires: []string{"HoldfastClockSkewed instance=node3"},
+		cause: func(w *watched) func() {
+			must(w.t, clock.Shift(w.node3.process.cmd.Process.Pid, time.Hour))
+			return func() { must(w.t, clock.Shift(w.node3.process.cmd.Process.Pid, 0)) }
 		},
 	}, {
 		name: "bit flips in memory", fires: []string{"HoldfastReplicaQuarantined"},

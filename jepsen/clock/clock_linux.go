@@ -1,10 +1,4 @@
-//go:build linux
-
-package main
-
-// A Go program asks the kernel's code page in its own memory (the vDSO) for the time. Here that code is replaced, so that
-// CLOCK_REALTIME is off by an offset; CLOCK_MONOTONIC is not. The process is stopped meanwhile, and no thread may be within
-// the page.
+package clock
 
 import (
 	"bufio"
@@ -37,8 +31,8 @@ var clockCode = []byte{
 
 const offsetAt = 18
 
-// shiftClock sets the process's clock off by whole seconds.
-func shiftClock(pid int, offset time.Duration) error {
+// Shift sets the process's clock off by whole seconds.
+func Shift(pid int, offset time.Duration) error {
 	if runtime.GOARCH != "amd64" {
 		return errors.New("shift a clock: this needs an amd64 processor")
 	}
