@@ -112,11 +112,15 @@ func newBenchProve(a *app) *cobra.Command {
 counts cycles: the instructions, and SP1's charge for SHA-256. It prints the cycles per
 accepted transition, and for a day of the flow in batches of that size. With --price it
 also prints the cost of the day. It makes no proof. Larger batches are cheaper, because
-each run has a fixed part.`,
+each run has a fixed part.
+
+--out writes the program as sp1.elf, and each batch's input as N.input, where N is the
+batch's size in --batch. prover-sp1 executes and proves these files.`,
 		RunE: figure(a, figures.Prove, &o),
 	}
 	f := c.Flags()
 	f.IntSliceVar(&o.Batches, "batch", o.Batches, "submitted transitions in each batch")
+	f.StringVar(&o.Out, "out", o.Out, "directory to write the program and the batches' inputs to")
 	f.Float64Var(&o.Price, "price", o.Price, "price of a billion cycles, in any currency")
 	f.Float64Var(&o.Rate, "rate", o.Rate, "accepted transitions per second of the day")
 	f.IntVar(&o.Before, "before", o.Before, "transitions that fill the book before the first batch")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -106,6 +107,7 @@ func TestRestore(t *testing.T) {
 func TestProve(t *testing.T) {
 	o := figures.DefaultProve()
 	o.Batches, o.Before, o.Accounts, o.Rate, o.Price = []int{20, 200}, 300, 50, 1000, 2
+	o.Out = filepath.Join(t.TempDir(), "out")
 	r, err := figures.Prove(t.Context(), o, func(string, ...any) {})
 	if err != nil {
 		t.Fatal(err)
@@ -113,6 +115,9 @@ func TestProve(t *testing.T) {
 	small, large := r.Batches[0], r.Batches[1]
 	if small.Cycles <= small.Instructions || small.Hashes == 0 || large.CyclesPerTransition >= small.CyclesPerTransition {
 		t.Errorf("%+v, %+v", small, large)
+	}
+	if written, _ := filepath.Glob(filepath.Join(o.Out, "*")); len(written) != 3 || large.Trades == 0 {
+		t.Errorf("wrote %v, and counted %d trades", written, large.Trades)
 	}
 	if want := large.CyclesPerTransition * 1000 * 86_400 / 1e9 * 2; large.DayCost != want {
 		t.Errorf("a day costs %g, want %g", large.DayCost, want)

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
+	"path/filepath"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -29,6 +31,7 @@ type ProveOptions struct {
 	Accounts int     // accounts of the generator
 	Markets  int
 	Seed     uint64
+	Out      string // directory for the program and the inputs; empty to write none
 }
 
 // DefaultProve returns the options of `holdfast bench prove` without flags.
@@ -72,6 +75,7 @@ type ProveReport struct {
 // ProveBatch has the figures of one batch, and of a day of such batches.
 type ProveBatch struct {
 	Transitions         uint32  `json:"transitions"` // accepted transitions, which the batch records
+	Trades              int     `json:"trades"`
 	Instructions        uint64  `json:"instructions"`
 	Hashes              uint64  `json:"sha256_calls"`
 	Cycles              uint64  `json:"cycles"` // including the zkVM's charge for the SHA-256 calls
@@ -93,6 +97,9 @@ func Prove(ctx context.Context, o ProveOptions, say Progress) (_ *ProveReport, e
 	if err != nil {
 		return nil, err
 	}
+	if err = o.write(string(zkvm.SP1), executable); err != nil {
+		return nil, err
+	}
 	flow, done, err := workload.Open(o.Flow, o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets})
 	if err != nil {
 		return nil, err
@@ -109,17 +116,30 @@ func Prove(ctx context.Context, o ProveOptions, say Progress) (_ *ProveReport, e
 	r := &ProveReport{Flow: o.Flow, Rate: o.Rate, Price: o.Price}
 	for _, n := range o.Batches {
 		say("running a batch of %d transitions", n)
-		run, transitions, err := b.prove(ctx, program, take(flow, n))
+		row, input, err := b.prove(ctx, program, take(flow, n))
+		if err == nil {
+			err = o.write(fmt.Sprintf("%d.input", n), input)
+		}
 		if err != nil {
 			return nil, err
 		}
-		row := ProveBatch{Transitions: transitions, Instructions: run.Cycles, Hashes: run.Extends + run.Compresses, Cycles: run.ProvenCycles()}
-		row.CyclesPerTransition = float64(row.Cycles) / float64(transitions)
+		row.CyclesPerTransition = float64(row.Cycles) / float64(row.Transitions)
 		row.DayBillions = row.CyclesPerTransition * o.Rate * 86_400 / 1e9
 		row.DayCost = row.DayBillions * o.Price
 		r.Batches = append(r.Batches, row)
 	}
 	return r, nil
+}
+
+// write puts a file into the directory Out, if there is one.
+func (o ProveOptions) write(name string, content []byte) error {
+	if o.Out == "" {
+		return nil
+	}
+	if err := os.MkdirAll(o.Out, 0o750); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(o.Out, name), content, 0o600)
 }
 
 // take returns the next n transitions of a flow, or fewer if the flow ends.
@@ -132,47 +152,51 @@ func take(flow workload.Flow, n int) []command.Transition {
 	return ts
 }
 
-// prove executes transitions as a batch and runs the program over it. It returns the run and the number of accepted
-// transitions.
-func (b *book) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (*rv64im.Run, uint32, error) {
+// prove executes transitions as a batch and runs the program over it. It returns the counts and the program's input.
+func (b *book) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (row ProveBatch, input []byte, err error) {
 	versions := b.tree.Versions()
 	pre, err := b.tree.View(versions[len(versions)-1].Version)
 	if err != nil {
-		return nil, 0, err
+		return row, nil, err
 	}
 	defer pre.Close()
-	accepted, err := b.accept(ts)
-	if err != nil {
-		return nil, 0, err
+	var accepted []command.Transition
+	for i := range ts {
+		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
+		row.Trades += len(b.receipt.Fills)
+	}
+	if err = b.store.Err(); err != nil {
+		return row, nil, err
 	}
 	if len(accepted) == 0 {
-		return nil, 0, errors.New("the flow has no accepted transition for a batch; choose another --seed or a larger --batch")
+		return row, nil, errors.New("the flow has no accepted transition for a batch; choose another --seed or a larger --batch")
 	}
 	version, root := b.tree.Seal()
 	post, err := b.tree.View(version)
 	if err != nil {
-		return nil, 0, err
+		return row, nil, err
 	}
 	defer post.Close()
-	input, err := proverInput(pre, post, accepted)
-	if err != nil {
-		return nil, 0, err
+	if input, err = proverInput(pre, post, accepted); err != nil {
+		return row, nil, err
 	}
 	run, err := program.Run(ctx, input)
 	if err != nil {
-		return nil, 0, err
+		return row, nil, err
 	}
 	if run.Status != 0 {
-		return nil, 0, fmt.Errorf("the program refused the batch: %s", run.Messages)
+		return row, nil, fmt.Errorf("the program refused the batch: %s", run.Messages)
 	}
 	journal, err := guest.DecodeJournal(run.Output[:min(guest.JournalSize, len(run.Output))])
 	if err != nil {
-		return nil, 0, err
+		return row, nil, err
 	}
 	if journal.PostRoot != root {
-		return nil, 0, fmt.Errorf("the program ended in root %x, this process in %x", journal.PostRoot, root)
+		return row, nil, fmt.Errorf("the program ended in root %x, this process in %x", journal.PostRoot, root)
 	}
-	return run, uint32(len(accepted)), nil
+	row.Transitions, row.Instructions = uint32(len(accepted)), run.Cycles
+	row.Hashes, row.Cycles = run.Extends+run.Compresses, run.ProvenCycles()
+	return row, input, nil
 }
 
 // proverInput returns the guest's input for accepted transitions between two versions.
@@ -194,13 +218,13 @@ func (r *ProveReport) WriteTable(w io.Writer) {
 	if r.Price == 0 {
 		cost = "cost (give --price)"
 	}
-	line(w, "transitions", "instructions", "SHA-256 calls", "cycles", "per transition", "a day, billions", cost)
+	line(w, "transitions", "trades", "instructions", "SHA-256 calls", "cycles", "per transition", "a day, billions", cost)
 	for _, b := range r.Batches {
 		price := "-"
 		if r.Price > 0 {
 			price = fmt.Sprintf("%.2f", b.DayCost)
 		}
-		line(w, fmt.Sprint(b.Transitions), fmt.Sprint(b.Instructions), fmt.Sprint(b.Hashes), fmt.Sprint(b.Cycles),
+		line(w, fmt.Sprint(b.Transitions), fmt.Sprint(b.Trades), fmt.Sprint(b.Instructions), fmt.Sprint(b.Hashes), fmt.Sprint(b.Cycles),
 			fmt.Sprintf("%.0f", b.CyclesPerTransition), fmt.Sprintf("%.1f", b.DayBillions), price)
 	}
 	line(w, "a day of flow", r.Flow, fmt.Sprintf("at %g transitions/s", r.Rate))
