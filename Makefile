@@ -16,7 +16,7 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 export GOFLAGS
 export CGO_ENABLED ?= 0
 
-.PHONY: build devnet test test-full test-web test-ethrex test-profiles release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -36,6 +36,12 @@ test-web: ## of test-full: the console in Chromium, the examples in TypeScript a
 test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
 	.ci/test-ethrex
 
+prover: ## bin/prover-sp1, which proves batches with SP1; needs Rust and protoc (cmd/prover-sp1/README.md)
+	cmd/prover-sp1/build $(PROVER_FEATURES)
+
+test-prover: ## the program in SP1 itself: its key, its executor, real proofs; installs what it needs
+	.ci/test-prover
+
 test-profiles: ## the suite of sync/layer1 through each make of endpoint, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)
 
@@ -50,7 +56,7 @@ test-deploy: ## release, package under systemd, compose and chart, tried for rea
 
 runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; two builds in a rolling upgrade
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
-		-run 'Bootstrap|Lost|Corrupted|Migration|Rolling|Replace|RotateKeys' ./jepsen/process
+		-run 'Bootstrap|Lost|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
 
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'

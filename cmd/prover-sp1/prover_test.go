@@ -1,0 +1,219 @@
+// These tests run the real prover-sp1, as `make test-prover` does. They skip unless HOLDFAST_PROVER_SP1 names the program.
+package prover_test
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
+)
+
+// rig is prover-sp1 with the program and with batches of the generated flow.
+type rig struct {
+	t       *testing.T
+	dir     string
+	batches []figures.ProveBatch
+}
+
+// newRig makes one batch for each number of submitted transitions.
+func newRig(t *testing.T, sizes ...int) *rig {
+	t.Helper()
+	if os.Getenv("HOLDFAST_PROVER_SP1") == "" {
+		t.Skip("run `make test-prover`")
+	}
+	o := figures.DefaultProve()
+	o.Batches, o.Out = sizes, t.TempDir()
+	report, err := figures.Prove(t.Context(), o, func(string, ...any) {})
+	must(t, err)
+	return &rig{t, o.Out, report.Batches}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// batch returns a batch's input, and the journal that the guest computes natively, in hexadecimal.
+func (r *rig) batch(size int) (input []byte, journal string) {
+	r.t.Helper()
+	input, err := os.ReadFile(filepath.Join(r.dir, fmt.Sprintf("%d.input", size)))
+	must(r.t, err)
+	output, err := guest.Run(input, guest.Host{})
+	must(r.t, err)
+	return input, hex.EncodeToString(output[:guest.JournalSize])
+}
+
+// run runs prover-sp1. The words of line are its environment and its arguments. It inherits no variable, so it finds neither
+// Docker nor the tester's account on the prover network.
+func (r *rig) run(line string, stdin []byte) (stdout []byte, stderr string, err error) {
+	cmd := exec.CommandContext(r.t.Context(), os.Getenv("HOLDFAST_PROVER_SP1"), "--elf", filepath.Join(r.dir, "sp1.elf"), "--memory", "11")
+	cmd.Env = []string{"PATH=" + r.dir}
+	for word := range strings.FieldsSeq(line) {
+		if strings.Contains(word, "=") {
+			cmd.Env = append(cmd.Env, word)
+		} else {
+			cmd.Args = append(cmd.Args, word)
+		}
+	}
+	var said bytes.Buffer
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(stdin), io.MultiWriter(&said, r.t.Output())
+	if stdout, err = cmd.Output(); cmd.ProcessState != nil {
+		r.t.Logf("%.1f s of processor time", (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
+	}
+	return stdout, said.String(), err
+}
+
+func (r *rig) output(line string, stdin []byte) []byte {
+	r.t.Helper()
+	stdout, _, err := r.run(line, stdin)
+	must(r.t, err)
+	return stdout
+}
+
+func (r *rig) refuses(line string, stdin []byte, why string) {
+	r.t.Helper()
+	if stdout, stderr, err := r.run(line, stdin); err == nil || len(stdout) > 0 || !strings.Contains(stderr, why) {
+		r.t.Errorf("%s: %v with %d bytes of output; want a refusal with %q", line, err, len(stdout), why)
+	}
+}
+
+func TestCommittedKeyIsSP1s(t *testing.T) {
+	got := strings.TrimSpace(string(newRig(t, 1).output("key", nil)))
+	if want, err := zkvm.SP1Key(zkvm.ProgramVersion); err != nil || got != want {
+		t.Errorf("SP1 derives %s, committed is %q (%v)", got, want, err)
+	}
+}
+
+// SP1's executor gives the native journal, and counts the instructions and hashes that our interpreter counts.
+func TestExecutor(t *testing.T) {
+	sizes := []int{1, 120, 1180, 20_000} // the flow's rejected transitions are in no batch
+	r := newRig(t, sizes...)
+	table := "| transitions | trades | instructions | SHA-256 calls | cycles a transition | prover gas |\n"
+	for i, want := range r.batches {
+		input, journal := r.batch(sizes[i])
+		var got struct {
+			Instructions uint64
+			Hashes       uint64 `json:"sha256_calls"`
+			Gas          uint64 `json:"prover_gas"`
+			Public       string `json:"public_values"`
+		}
+		must(t, json.Unmarshal(r.output("execute", input), &got))
+		if got.Public != journal || got.Instructions != want.Instructions || got.Hashes != want.Hashes {
+			t.Errorf("SP1 gives %+v; want %+v and the journal %s", got, want, journal)
+		}
+		table += fmt.Sprintf("| %d | %d | %d | %d | %.0f | %d |\n",
+			want.Transitions, want.Trades, got.Instructions, got.Hashes, want.CyclesPerTransition, got.Gas)
+	}
+	t.Log("\n" + table)
+}
+
+// No proof is begun that the cluster would refuse, or that this machine cannot finish.
+func TestRefusals(t *testing.T) {
+	r := newRig(t, 1)
+	input, _ := r.batch(1)
+	r.refuses("core", input[:len(input)-1], "the program refused the input")
+	r.refuses("core HOLDFAST_PUBLIC_VALUES=00", input, "the job wants 00 (HOLDFAST_PUBLIC_VALUES)")
+	r.refuses("core HOLDFAST_PROGRAM=00", input, "the job wants 00 (HOLDFAST_PROGRAM)")
+	r.refuses("core HOLDFAST_SYSTEM=risc0", input, "the job wants risc0")
+	r.refuses("groth16 SP1_PROVER=mock", input, "must be cpu or network")
+	r.refuses("groth16", input, "needs Docker")
+	r.refuses("verify", input, "no proof of SP1")
+}
+
+// The prover tells a proof's highest cost, and orders no proof above --max-cost. The network is a server of the test that
+// knows only its prices: a base fee of 2 PROVE and 1 wei for a unit of gas.
+func TestNetworkCostComesFirst(t *testing.T) {
+	r := newRig(t, 1)
+	input, _ := r.batch(1)
+	var mu sync.Mutex // guards calls
+	var calls []string
+	server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+		method, _ := grpc.MethodFromServerStream(stream)
+		mu.Lock()
+		calls = append(calls, filepath.Base(method))
+		mu.Unlock()
+		fields := protowire.AppendString(protowire.AppendTag(nil, 5, protowire.BytesType), "1")
+		fields = protowire.AppendString(protowire.AppendTag(fields, 6, protowire.BytesType), "2000000000000000000")
+		prices := &emptypb.Empty{}
+		prices.ProtoReflect().SetUnknown(fields)
+		return stream.SendMsg(prices)
+	}))
+	port, release, err := loopback.Block()
+	must(t, err)
+	defer func() { must(t, release()) }()
+	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+1))
+	must(t, err)
+	go func() { _ = server.Serve(listener) }()
+	defer server.Stop()
+
+	network := "groth16 SP1_PROVER=network NETWORK_RPC_URL=http://" + listener.Addr().String()
+	r.refuses(network, input, "give --max-cost")
+	r.refuses(network+" --max-cost 1.5", input, "needs NETWORK_PRIVATE_KEY")
+	r.refuses(network+" --max-cost 1.5 NETWORK_PRIVATE_KEY="+strings.Repeat("11", 32), input, "may cost 2.0000 PROVE, and --max-cost is 1.5")
+	mu.Lock()
+	defer mu.Unlock()
+	if !slices.Equal(calls, []string{"GetProofRequestParams"}) {
+		t.Errorf("the network was called for %v", calls)
+	}
+}
+
+// SP1 proves a batch with a trade. Its verifier accepts the proof for the native journal, and refuses changed copies.
+func TestProof(t *testing.T) {
+	for _, mode := range []string{"core", "compressed"} {
+		t.Run(mode, func(t *testing.T) {
+			r := newRig(t, 1, 2, 3)
+			if r.batches[2].Trades == 0 {
+				t.Fatalf("the batch has no trade: %+v", r.batches[2])
+			}
+			input, journal := r.batch(3)
+			proof := r.output(mode+" HOLDFAST_PUBLIC_VALUES="+journal, input)
+			t.Logf("%+v: a proof of %d bytes", r.batches[2], len(proof))
+			must(t, os.WriteFile(filepath.Join(t.ArtifactDir(), mode+".proof"), proof, 0o600))
+			r.checkProof(proof, journal)
+		})
+	}
+}
+
+func (r *rig) checkProof(proof []byte, journal string) {
+	r.t.Helper()
+	if got := strings.TrimSpace(string(r.output("verify", proof))); got != journal {
+		r.t.Errorf("the proof is of %s, want %s", got, journal)
+	}
+	public, err := hex.DecodeString(journal)
+	must(r.t, err)
+	flipped := func(at int) []byte {
+		changed := bytes.Clone(proof)
+		changed[at] ^= 1
+		return changed
+	}
+	r.refuses("verify", flipped(bytes.LastIndex(proof, public)+len(public)/2), "does not hold: Invalid public values")
+	r.refuses("verify", flipped(len(proof)/2), "does not hold")
+	r.refuses("verify", proof[:len(proof)-1], "no proof of SP1")
+
+	// Another program: one letter of a message differs.
+	path := filepath.Join(r.dir, "sp1.elf")
+	elf, err := os.ReadFile(path)
+	must(r.t, err)
+	must(r.t, os.WriteFile(path, bytes.Replace(elf, []byte("is too long"), []byte("is too lung"), 1), 0o600))
+	r.refuses("verify", proof, "does not hold")
+}
