@@ -158,7 +158,7 @@ func (a *app) registered(ctx context.Context, id uint32) (*pb.Asset, error) {
 }
 
 func newContractProgram(a *app) *cobra.Command {
-	return group("program", "Schedule a program version, or retire one (the owner)", newProgramSchedule(a), newProgramRetire(a))
+	return group("program", "Show program versions; schedule or retire one (the owner)", newProgramShow(a), newProgramSchedule(a), newProgramRetire(a))
 }
 
 func newProgramSchedule(a *app) *cobra.Command {

@@ -69,6 +69,10 @@ func TestInitDeploysVerifiers(t *testing.T) {
 			p.Kind != c.kind || addressText(p.Adapter) != told["adapter"] || cfg.ZKVM.Program[0].Key != program {
 			t.Errorf("%s: told %v, on L1 %+v, configured %+v", c.version, told, p, cfg.ZKVM)
 		}
+		shown := mustRun(t, "contract", "program", "show", "--config", report["configs"].([]any)[0].(string))["programs"].([]any)[0].(map[string]any)
+		if own, _ := zkvm.SP1Key(1); shown["verifies"] != string(c.kind) || shown["key"] != program || shown["selector"] != "0x"+c.selector || shown["sp1_key"] != own {
+			t.Errorf("%s: contract program show says %v", c.version, shown)
+		}
 		if c.args[len(c.args)-1] == "the last" && told["verifier"] != verifier {
 			t.Errorf("%s: told %v, wanted the verifier at %s", c.version, told, verifier)
 		}

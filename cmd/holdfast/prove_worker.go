@@ -19,6 +19,8 @@ import (
 
 type workerFlags struct {
 	name, prover, exec string
+	sp1Flags           string
+	sp1, dry           bool
 	parallel, jobs     int
 }
 
@@ -31,7 +33,11 @@ func newProveWorker(a *app) *cobra.Command {
 --prover development executes the guest and makes a development proof, which proves
 nothing. Only clusters with zkvm.proofs: development accept it.
 
---exec attaches a real prover. The program is run once per job, without a shell:
+--sp1 makes Groth16 proofs of SP1 with prover-sp1, which must be beside holdfast or in PATH
+(` + "`make prover`" + ` builds it). With --dry-run it runs one waiting batch in SP1's executor,
+prints the batch's cost, gives the job back and ends.
+
+--exec attaches any other prover. The program is run once per job, without a shell:
   standard input   the guest's input
   standard output  the proof's bytes, selector first, and nothing else
   environment      HOLDFAST_BATCH, HOLDFAST_HEADER_HASH, HOLDFAST_SYSTEM,
@@ -50,6 +56,9 @@ event is one line of JSON.`,
 	c.Flags().Lookup("name").DefValue = "" // so that the help is the same on every host
 	c.Flags().StringVar(&f.prover, "prover", "", "built-in prover: development")
 	c.Flags().StringVar(&f.exec, "exec", "", "prover program and its arguments, separated by spaces")
+	c.Flags().BoolVar(&f.sp1, "sp1", false, "prove with SP1, by the program prover-sp1")
+	c.Flags().StringVar(&f.sp1Flags, "sp1-flags", "", "flags for prover-sp1, separated by spaces, such as --memory=16")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "with --sp1: execute one batch, and prove nothing")
 	c.Flags().IntVar(&f.parallel, "parallel", 1, "jobs at a time, 1 to 16")
 	c.Flags().IntVar(&f.jobs, "jobs", 0, "number of proofs after which to end (default: never end)")
 	return c
@@ -66,8 +75,13 @@ func proverName(host string, err error) string {
 
 func (f workerFlags) make(a *app) (prover.Prover, error) {
 	switch {
-	case (f.prover == "") == (f.exec == ""):
-		return nil, usage("give one of --prover and --exec; see `holdfast prove-worker --help`")
+	case f.sp1 && f.prover == "" && f.exec == "":
+		path, err := prover.FindSP1()
+		return prover.SP1{Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: a.err, ExecuteOnly: f.dry}, err
+	case f.sp1 || (f.prover == "") == (f.exec == ""):
+		return nil, usage("give one of --prover and --exec, or --sp1 alone; see `holdfast prove-worker --help`")
+	case f.dry || f.sp1Flags != "":
+		return nil, usage("--dry-run and --sp1-flags need --sp1")
 	case f.exec != "":
 		command := strings.Fields(f.exec)
 		if len(command) == 0 {
@@ -75,7 +89,7 @@ func (f workerFlags) make(a *app) (prover.Prover, error) {
 		}
 		return prover.Exec{Command: command, Stderr: a.err}, nil
 	case f.prover != "development":
-		return nil, usage("--prover is %q; must be development; attach other provers with --exec", f.prover)
+		return nil, usage("--prover is %q; must be development; attach other provers with --sp1 or --exec", f.prover)
 	default:
 		return prover.Development{}, nil
 	}
@@ -103,7 +117,7 @@ func (a *app) proveWorker(ctx context.Context, f workerFlags) (err error) {
 		}
 	}()
 	_, err = prover.Run(ctx, c, prover.Config{
-		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, Report: a.proverEvent,
+		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry, Report: a.proverEvent,
 	})
 	return err
 }

@@ -3,8 +3,9 @@
 //
 // # Provers
 //
-// [Development] executes the guest natively and makes a development proof of the result. [Exec] runs any program, so it
-// can attach a prover of SP1, RISC Zero or Ziren. The program has this contract:
+// [Development] executes the guest natively and makes a development proof of the result. [SP1] runs cmd/prover-sp1
+// through [Exec]. Exec runs any program, so it can attach a prover of any system. The program
+// has this contract:
 //
 //	standard input     the guest's input (package guest has its layout)
 //	environment        HOLDFAST_BATCH            number of the batch

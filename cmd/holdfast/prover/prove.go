@@ -47,7 +47,7 @@ type Development struct{}
 // Prove implements Prover.
 func (Development) Prove(ctx context.Context, job Job) ([]byte, error) {
 	if job.System != string(proof.Development) {
-		return nil, fmt.Errorf("%w: %s; attach one with --exec", ErrWrongSystem, job.System)
+		return nil, fmt.Errorf("%w: %s; attach one with --sp1 or --exec", ErrWrongSystem, job.System)
 	}
 	output, err := guest.Run(job.Input, guest.Host{Hasher: fast.Hash})
 	if err != nil {

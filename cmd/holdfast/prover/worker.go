@@ -2,6 +2,7 @@ package prover
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -55,6 +56,7 @@ type Config struct {
 	Parallel int    // jobs at a time
 	Jobs     int    // number of proofs to make; 0 for no limit
 	Prover   Prover
+	DryRun   bool        // end after one job, which is given back without a submission
 	MaxInput int         // bytes; 0 for 256 MiB
 	Report   func(Event) // may be nil; called by one goroutine at a time
 }
@@ -173,7 +175,7 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 	beside.Go(func() { w.extend(work, stop, j, held, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
 	proof, err := w.prove(work, j)
 	var submitted *pb.SubmitProofResponse
-	if err == nil {
+	if err == nil && !w.config.DryRun {
 		submitted, err = w.queue.SubmitProof(work, held.get(), proof)
 	}
 	if cause := context.Cause(work); cause != nil && err != nil {
@@ -182,6 +184,11 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 	stop(nil)
 	beside.Wait()
 
+	if w.config.DryRun {
+		w.release(ctx, held.get())
+		w.report(Event{Event: Gave, Batch: j.GetBatch(), System: j.GetSystem(), Detail: "dry run"})
+		return cmp.Or(err, errEnough)
+	}
 	if err == nil {
 		w.kept, w.pause = made{}, 0
 		took := time.Since(began).Milliseconds()
@@ -221,7 +228,7 @@ func (w *worker) failed(ctx context.Context, j *pb.ProofJob, lease *pb.ProofLeas
 		event.Event = Lost
 	}
 	w.report(event)
-	if errors.Is(err, ErrWrongSystem) {
+	if errors.Is(err, ErrWrongSystem) || errors.Is(err, ErrWrongProgram) {
 		return err
 	}
 	if event.Event == Failed || event.Event == Refused {
