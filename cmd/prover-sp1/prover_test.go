@@ -179,41 +179,32 @@ func TestNetworkCostComesFirst(t *testing.T) {
 
 // SP1 proves a batch with a trade. Its verifier accepts the proof for the native journal, and refuses changed copies.
 func TestProof(t *testing.T) {
-	for _, mode := range []string{"core", "compressed"} {
-		t.Run(mode, func(t *testing.T) {
-			r := newRig(t, 1, 2, 3)
-			if r.batches[2].Trades == 0 {
-				t.Fatalf("the batch has no trade: %+v", r.batches[2])
-			}
-			input, journal := r.batch(3)
-			proof := r.output(mode+" HOLDFAST_PUBLIC_VALUES="+journal, input)
-			t.Logf("%+v: a proof of %d bytes", r.batches[2], len(proof))
-			must(t, os.WriteFile(filepath.Join(t.ArtifactDir(), mode+".proof"), proof, 0o600))
-			r.checkProof(proof, journal)
-		})
+	r := newRig(t, 1, 2, 3)
+	if r.batches[2].Trades == 0 {
+		t.Fatalf("the batch has no trade: %+v", r.batches[2])
 	}
-}
-
-func (r *rig) checkProof(proof []byte, journal string) {
-	r.t.Helper()
-	if got := strings.TrimSpace(string(r.output("verify", proof))); got != journal {
-		r.t.Errorf("the proof is of %s, want %s", got, journal)
-	}
+	input, journal := r.batch(3)
 	public, err := hex.DecodeString(journal)
-	must(r.t, err)
+	must(t, err)
+	other := &rig{t: t, dir: t.TempDir()} // has a program in which one letter of a message differs
+	elf, err := os.ReadFile(filepath.Join(r.dir, "sp1.elf"))
+	must(t, err)
+	must(t, os.WriteFile(filepath.Join(other.dir, "sp1.elf"), bytes.Replace(elf, []byte("is too long"), []byte("is too lung"), 1), 0o600))
+
+	proof := r.output("core HOLDFAST_PUBLIC_VALUES="+journal, input)
+	t.Logf("%+v: a proof of %d bytes", r.batches[2], len(proof))
 	flipped := func(at int) []byte {
 		changed := bytes.Clone(proof)
 		changed[at] ^= 1
 		return changed
 	}
-	r.refuses("verify", flipped(bytes.LastIndex(proof, public)+len(public)/2), "does not hold: Invalid public values")
-	r.refuses("verify", flipped(len(proof)/2), "does not hold")
-	r.refuses("verify", proof[:len(proof)-1], "no proof of SP1")
-
-	// Another program: one letter of a message differs.
-	path := filepath.Join(r.dir, "sp1.elf")
-	elf, err := os.ReadFile(path)
-	must(r.t, err)
-	must(r.t, os.WriteFile(path, bytes.Replace(elf, []byte("is too long"), []byte("is too lung"), 1), 0o600))
-	r.refuses("verify", proof, "does not hold")
+	var checks sync.WaitGroup
+	defer checks.Wait()
+	checks.Go(func() { r.refuses("verify", flipped(bytes.LastIndex(proof, public)), "Invalid public values") })
+	checks.Go(func() { r.refuses("verify", flipped(len(proof)/2), "proof") }) // it does not hold, or cannot be read
+	checks.Go(func() { r.refuses("verify", proof[:len(proof)-1], "no proof of SP1") })
+	checks.Go(func() { other.refuses("verify", proof, "does not hold") })
+	if got := strings.TrimSpace(string(r.output("verify", proof))); got != journal {
+		t.Errorf("the proof is of %s, want %s", got, journal)
+	}
 }

@@ -4,11 +4,14 @@
 use sp1_core_executor::SP1CoreOpts;
 use std::{env, fs};
 
-/// The smallest limit. Below it, the tables that every shard has leave too little room for instructions.
-pub const LEAST_GIB: u64 = 2;
+/// SP1 holds the keys of its recursion from its start on, whatever it proves.
+const FIXED_GIB: u64 = 7;
 
-/// The cells of a shard's tables, for each GiB of the limit.
-const CELLS_PER_GIB: u64 = 1 << 23;
+/// The smallest limit. Below it, the tables that every shard has leave too little room for instructions.
+pub const LEAST_GIB: u64 = FIXED_GIB + 2;
+
+/// The cells of a shard's tables, for each GiB of the limit above the fixed part.
+const CELLS_PER_GIB: u64 = 10_000_000;
 
 /// The memory accesses that the executor records in one piece, for each GiB of the limit. Each takes 16 bytes.
 const ACCESSES_PER_GIB: u64 = 1 << 22;
@@ -37,14 +40,16 @@ const WORKERS: [&str; 12] = [
 pub unsafe fn options(limit: Option<u64>) -> SP1CoreOpts {
     let mut options = SP1CoreOpts::default();
     let Some(gib) = limit else { return options };
-    for name in WORKERS.map(|name| format!("SP1_WORKER_{name}")) {
+    // Without USE_FIXED_PK, SP1 derives the program's proving key again for each of the many small shards.
+    for (name, value) in WORKERS.map(|name| (name, "1")).into_iter().chain([("USE_FIXED_PK", "true")]) {
+        let name = format!("SP1_WORKER_{name}");
         if env::var_os(&name).is_none() {
             // SAFETY: the caller runs no other thread.
-            unsafe { env::set_var(name, "1") };
+            unsafe { env::set_var(name, value) };
         }
     }
     let cells = &mut options.sharding_threshold.element_threshold;
-    *cells = (gib * CELLS_PER_GIB).min(*cells);
+    *cells = ((gib - FIXED_GIB) * CELLS_PER_GIB).min(*cells);
     for accesses in [&mut options.minimal_trace_chunk_threshold, &mut options.gas_trace_chunk_threshold] {
         *accesses = (gib * ACCESSES_PER_GIB).min(*accesses);
     }
