@@ -40,12 +40,10 @@ const WORKERS: [&str; 12] = [
 pub unsafe fn options(limit: Option<u64>) -> SP1CoreOpts {
     let mut options = SP1CoreOpts::default();
     let Some(gib) = limit else { return options };
-    // Without USE_FIXED_PK, SP1 derives the program's proving key again for each of the many small shards.
-    for (name, value) in WORKERS.map(|name| (name, "1")).into_iter().chain([("USE_FIXED_PK", "true")]) {
-        let name = format!("SP1_WORKER_{name}");
+    for name in WORKERS.map(|name| format!("SP1_WORKER_{name}")) {
         if env::var_os(&name).is_none() {
             // SAFETY: the caller runs no other thread.
-            unsafe { env::set_var(name, value) };
+            unsafe { env::set_var(name, "1") };
         }
     }
     let cells = &mut options.sharding_threshold.element_threshold;
