@@ -10,8 +10,8 @@ const FIXED_GIB: u64 = 7;
 /// The smallest limit. Below it, the tables that every shard has leave too little room for instructions.
 pub const LEAST_GIB: u64 = FIXED_GIB + 2;
 
-/// The cells of a shard's tables, for each GiB of the limit above the fixed part.
-const CELLS_PER_GIB: u64 = 10_000_000;
+/// The cells of a shard's tables, for each GiB of the limit above the fixed part. A cell takes about 110 bytes.
+const CELLS_PER_GIB: u64 = 7_000_000;
 
 /// The memory accesses that the executor records in one piece, for each GiB of the limit. Each takes 16 bytes.
 const ACCESSES_PER_GIB: u64 = 1 << 22;

@@ -2,7 +2,7 @@
 // with the keys for them. They are data beside the checkout (HOLDFAST_SHARED names another place) and never copied into
 // it. A test skips where they are missing, unless CI=true.
 //
-// They are Groth16 proofs. The tests of cmd/prover-sp1 make a core proof of Holdfast's own program.
+// They are Groth16 proofs. cmd/prover-sp1 is the prover of Holdfast's own program.
 package specimen
 
 import (
