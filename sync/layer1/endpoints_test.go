@@ -144,6 +144,25 @@ func TestQuorumFinality(t *testing.T) {
 	}
 }
 
+// A quorum waits for an endpoint that limits the rate. Otherwise a poll, which has many requests, might never end.
+func TestQuorumUnderARateLimit(t *testing.T) {
+	r := newRig(t)
+	limited := quirk.Before(t, r.chain.URL())
+	var asked atomic.Int64
+	limited.With(quirk.Instead(func(quirk.Request) *quirk.Answer {
+		if asked.Add(1)%4 == 0 {
+			return quirk.Error(429, "too many requests").With(http.StatusTooManyRequests)
+		}
+		return nil
+	}))
+	r.through(2, limited.URL, r.proxy.URL)
+	r.mine(10)
+	r.poll()
+	if f, head := r.rep.cursors().Follow(), r.chain.Head().Number; f.Finalized.Number != head-finalizedDepth {
+		t.Errorf("follow point %+v at %d", f, head)
+	}
+}
+
 // tagged is this answer to whoever asks for the safe or the finalized block.
 func tagged(answer *quirk.Answer) quirk.Quirk {
 	return quirk.Instead(func(q quirk.Request) *quirk.Answer {
