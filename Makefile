@@ -5,6 +5,7 @@
 GO      ?= go
 GOFLAGS ?= -buildvcs=false
 TOOL     = $(GO) tool -modfile=.tools/go.mod
+SLOW     = $$(grep ^Test .ci/slow | paste -sd '|' -)
 FUZZTIME ?= 20s
 BENCHTIME ?= 1s
 DURATION ?= 60s
@@ -24,10 +25,10 @@ build: ## bin/holdfast, a static binary
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
-test: ## unit, property and process tests
-	$(GO) test -timeout 40m ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
+test: ## unit, property and process tests; those of .ci/slow only with CI=true
+	$(GO) test -timeout 40m $(if $(CI),,-skip "^($(SLOW))$$") ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
 
-test-full: ## everything else: race detector, generated files, alert rules, fuzzing, drills; installs what it needs
+test-full: ## everything else: slow tests, race detector, generated files, alert rules, fuzzing, drills; installs what it needs
 	.ci/test-full
 
 test-web: ## of test-full: the console in Chromium, the examples in TypeScript and Python, and their lint
