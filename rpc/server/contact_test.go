@@ -100,3 +100,28 @@ func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 		}
 	})
 }
+
+// replaying is a replica whose log takes a moment to apply.
+type replaying struct {
+	followerOnly
+	apply func()
+}
+
+func (r replaying) ReadBarrier(context.Context) (uint64, error) {
+	r.apply()
+	return 0, nil
+}
+
+// A replica that has just started reports the heads at the end of its log. It waits for that once.
+func TestLayersWaitForTheReplay(t *testing.T) {
+	barriers := 0
+	s, err := New(Config{NodeID: "n1", Cluster: replaying{apply: func() { barriers++ }}, Machine: newLedger(t).machine})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		if _, err = (&verifier{Server: s}).Layers(t.Context(), &pb.LayersRequest{}); err != nil || barriers != 1 {
+			t.Errorf("%d read barriers: %v", barriers, err)
+		}
+	}
+}

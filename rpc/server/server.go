@@ -167,6 +167,7 @@ type Server struct {
 	withdrawn *withdrawn
 
 	expiredLook atomic.Int64 // when the sessions were last searched for expired ones (once.go), in log time
+	replayed    atomic.Bool  // a read barrier has passed since the start
 }
 
 // New makes a server. Zero limits take the defaults of a single node's configuration.
@@ -330,8 +331,19 @@ func (s *Server) caughtUp(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readinessInterval)
 	defer cancel()
-	_, err := s.cfg.Cluster.ReadBarrier(ctx)
-	return err == nil
+	if _, err := s.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		return false
+	}
+	s.replayed.Store(true)
+	return true
+}
+
+// awaitReplay lets a replica that has just started apply its log, before it answers from its own state. Otherwise its heads
+// would seem to have moved back. The wait is short, and there is none without a leader: operators need the answer most then.
+func (s *Server) awaitReplay(ctx context.Context) {
+	if leader, _ := s.cfg.Cluster.Leader(); leader != "" && !s.replayed.Load() {
+		s.caughtUp(ctx)
+	}
 }
 
 func (s *Server) setReady(ready bool) {

@@ -240,7 +240,8 @@ func (v *verifier) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest
 	}, nil
 }
 
-func (v *verifier) Consistency(context.Context, *pb.ConsistencyRequest) (*pb.ConsistencyResponse, error) {
+func (v *verifier) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*pb.ConsistencyResponse, error) {
+	v.awaitReplay(ctx)
 	resp := &pb.ConsistencyResponse{
 		Consistent: true, ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
 	}
@@ -257,7 +258,8 @@ func (v *verifier) Consistency(context.Context, *pb.ConsistencyRequest) (*pb.Con
 	return resp, nil
 }
 
-func (v *verifier) Layers(context.Context, *pb.LayersRequest) (*pb.LayersResponse, error) {
+func (v *verifier) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersResponse, error) {
+	v.awaitReplay(ctx)
 	c := v.cfg.Machine.Cursor()
 	heads, follow := v.cfg.Machine.Status().Heads, c.Follow()
 	resp := &pb.LayersResponse{
