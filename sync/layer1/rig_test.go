@@ -270,6 +270,10 @@ func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d lay
 // whileMining runs send, which waits for its transactions, while blocks come.
 func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Context) error) {
 	t.Helper()
+	interval := 5 * time.Millisecond
+	if os.Getenv(profileEnv) != "" { // a node keeps 128 states, and they must outlast the pauses of a rate limit
+		interval = 100 * time.Millisecond
+	}
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -277,7 +281,7 @@ func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Co
 			select {
 			case <-stop:
 				return
-			case <-time.After(5 * time.Millisecond):
+			case <-time.After(interval):
 				if _, err := chain.Mine(1); err != nil {
 					t.Error(err)
 					return
