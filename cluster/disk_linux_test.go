@@ -51,6 +51,9 @@ func fillFileSystems(t *testing.T, store string) {
 	for _, r := range g.replicas {
 		fill(t, r, 32<<20)
 	}
+	for _, r := range g.replicas { // an entry that the leader takes before it has looked would wait for the followers' room
+		eventually(t, "the reserve to be noticed", func() bool { return r.node.disk.Refuses() != "" })
+	}
 	leader := g.leader()
 	submit := func() error {
 		_, _, err := leader.node.Submit(t.Context(), []command.Submission{submission(2, 1)}, nil)
