@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -74,11 +75,11 @@ func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	c := r.bank()
 	r.deposit(c, 5)
 	r.mine(30)
-	var late atomic.Int64
+	late := make(chan uint64, 1024) // the widths of the queries that were too much
 	r.proxy.With(func(next quirk.Ask) quirk.Ask {
 		return func(ctx context.Context, q quirk.Request) *quirk.Answer {
 			if blocks := quirk.LogBlocks(q); blocks > 20 {
-				late.Add(1)
+				late <- blocks
 				<-ctx.Done()
 				return nil
 			}
@@ -88,14 +89,18 @@ func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	client := newClientWith(t, 4*impatience, r.chain.ChainID(), r.proxy.URL)
 	c = layer1.NewContract(client, r.contract)
 	head := r.inspect(0).Block.Number
-	for range 2 {
-		before := late.Load()
+	var widths [2][]uint64
+	for scan := range widths {
 		if _, err := c.Deposits(t.Context(), 0, 1, 0, head); err != nil {
 			t.Fatal(err)
 		}
-		if n := late.Load() - before; before == 0 && n == 0 || before > 0 && n > 1 {
-			t.Errorf("%d queries were too much, after %d: what was found is not kept", n, before)
+		for len(late) > 0 {
+			widths[scan] = append(widths[scan], <-late)
 		}
+	}
+	// The second scan may go on with the search between the widths that were answered and refused.
+	if first, second := widths[0], widths[1]; len(first) == 0 || len(second) > 0 && slices.Max(second) >= slices.Min(first) {
+		t.Errorf("queries of %v blocks were too much, after %v: the client forgot the refused widths", second, first)
 	}
 }
 
