@@ -36,7 +36,7 @@ func (b Block) Ref() cursor.BlockRef {
 // [*QuorumError].
 func (c *Client) Block(ctx context.Context, at Tag) (Block, error) {
 	if c.quorum > 1 {
-		return c.agreedBlock(ctx, at)
+		return revoted(ctx, c, func() (Block, error) { return c.agreedBlock(ctx, at) })
 	}
 	b, err := readBlock(at, c.anybody(ctx))
 	if pruned(err) && at != Latest && len(c.endpoints) > 1 { // another endpoint may still have the block
@@ -98,7 +98,7 @@ type Receipt struct {
 // have it.
 func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
 	if c.quorum > 1 {
-		return agreed(c, Latest, func(e *endpoint) (Receipt, error) {
+		return agreed(ctx, c, Latest, func(e *endpoint) (Receipt, error) {
 			return readReceipt(tx, c.only(ctx, e))
 		}, func(r Receipt) string { return fmt.Sprintf("%x in block %d %x, %t", tx, r.Block, r.Hash, r.Success) })
 	}
@@ -205,7 +205,7 @@ func (c *Client) Call(ctx context.Context, to [20]byte, data []byte, at Tag) ([]
 	if c.quorum <= 1 || at == Latest || at == Safe || at == Finalized {
 		return c.callWith(ctx, args, at)
 	}
-	out, err := agreed(c, at, func(e *endpoint) (out hexutil.Bytes, err error) {
+	out, err := agreed(ctx, c, at, func(e *endpoint) (out hexutil.Bytes, err error) {
 		err = c.only(ctx, e)(&out, "eth_call", args, string(at))
 		return out, err
 	}, hexutil.Bytes.String)

@@ -267,11 +267,11 @@ func (c *Client) anybody(ctx context.Context) asking {
 	return func(result any, method string, args ...any) error { return c.call(ctx, result, method, args...) }
 }
 
-// only returns a function that asks one endpoint. It waits for that endpoint's rate limit if its answer may be needed: if there
-// is no other endpoint, or a quorum. Otherwise the answers of the others are not held up.
+// only returns a function that asks one endpoint. It waits for that endpoint's rate limit only if there is no other endpoint,
+// so that the answers of the others are not held up.
 func (c *Client) only(ctx context.Context, e *endpoint) asking {
 	return func(result any, method string, args ...any) error {
-		if len(c.endpoints) > 1 && c.quorum <= 1 {
+		if len(c.endpoints) > 1 {
 			return c.ask(ctx, e, result, method, args...)
 		}
 		return c.paced(ctx, func() error { return c.ask(ctx, e, result, method, args...) })

@@ -40,6 +40,15 @@ func (e *QuorumError) Error() string {
 // Unwrap returns the errors of the endpoints that did not answer.
 func (e *QuorumError) Unwrap() []error { return e.Causes }
 
+// revoted repeats a vote that failed for an endpoint's rate limit. A vote that has its quorum waits for no rate limit.
+func revoted[T any](ctx context.Context, c *Client, take func() (T, error)) (value T, err error) {
+	err = c.paced(ctx, func() (failed error) {
+		value, failed = take()
+		return failed
+	})
+	return value, err
+}
+
 // vote is one endpoint's answer about a block.
 type vote struct {
 	block Block
@@ -82,6 +91,7 @@ func (c *Client) agreedBlock(ctx context.Context, at Tag) (Block, error) {
 // reached returns the highest block number that a quorum has reached.
 func (c *Client) reached(at Tag, votes []vote) (uint64, error) {
 	var numbers []uint64
+	var limited []error
 	undecided := 0
 	for _, v := range votes {
 		switch {
@@ -89,6 +99,8 @@ func (c *Client) reached(at Tag, votes []vote) (uint64, error) {
 			numbers = append(numbers, v.block.Number)
 		case errors.Is(v.err, ErrNoFinality):
 			undecided++
+		case pauseAfter(v.err, firstPause) > 0:
+			limited = append(limited, v.err)
 		}
 	}
 	slices.Sort(numbers)
@@ -96,7 +108,10 @@ func (c *Client) reached(at Tag, votes []vote) (uint64, error) {
 	case n >= c.quorum:
 		return numbers[n-c.quorum], nil
 	case n+undecided >= c.quorum && undecided > 0:
-		return 0, fmt.Errorf("read block %s: %w", at, ErrNoFinality)
+		if n+len(limited) < c.quorum { // their votes would change nothing
+			limited = nil
+		}
+		return 0, fmt.Errorf("read block %s: %w", at, errors.Join(append(limited, ErrNoFinality)...))
 	}
 	return 0, c.noQuorum(at, votes)
 }
@@ -219,7 +234,11 @@ func (c *Client) broadcast(ctx context.Context, raw []byte) error {
 
 // agreed asks every endpoint and returns the value that a quorum states; key tells values apart. If too few endpoints have the
 // value and they agree on it, the answer is that it does not exist yet: ErrNotFound, or the refusal that a quorum gave.
-func agreed[T any](c *Client, at Tag, ask func(*endpoint) (T, error), key func(T) string) (T, error) {
+func agreed[T any](ctx context.Context, c *Client, at Tag, ask func(*endpoint) (T, error), key func(T) string) (T, error) {
+	return revoted(ctx, c, func() (T, error) { return agreedOnce(c, at, ask, key) })
+}
+
+func agreedOnce[T any](c *Client, at Tag, ask func(*endpoint) (T, error), key func(T) string) (T, error) {
 	values, errs := make([]T, len(c.endpoints)), make([]error, len(c.endpoints))
 	var wg sync.WaitGroup
 	for i, e := range c.endpoints {
