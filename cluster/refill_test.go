@@ -87,6 +87,9 @@ func (g *group) filled(t *testing.T, victim *replica) {
 		}
 	}()
 	eventually(t, victim.id+" to be filled", func() bool {
+		if victim.node.standsAside() { // it may not know yet that it has to be filled, and the leader may not either
+			return false
+		}
 		_, err := os.Stat(filepath.Join(victim.cfg.DataDir, refillFile))
 		m := g.leader().node.Membership()
 		voters, healthy := m.Voters()
