@@ -43,7 +43,9 @@ type Config struct {
 	L1    L1
 	DA    DA
 	// Headers gives the headers of batches that this replica does not keep any more; nil: old batches are not sampled.
-	Headers  Headers
+	Headers Headers
+	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
+	Pruned   func(context.Context) (uint64, error)
 	Replicas Replicas
 	// Barrier returns when this replica has applied all that was committed before the call. Without it, a replica that
 	// is behind would call a batch foreign that it has not applied yet.

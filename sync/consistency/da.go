@@ -187,6 +187,7 @@ func (c *Checker) readNamed(ctx context.Context, record cursor.Batch, said map[u
 type sample struct {
 	state   uint64
 	checks  uint64
+	pruned  uint64         // batches up to this one are not sampled
 	suspect cursor.Verdict // newest finding about an old batch that could not be read back; zero if there is none
 }
 
@@ -200,18 +201,26 @@ func (s *sample) next(limit uint64) uint64 {
 }
 
 // sampleOld reads back one finalized batch every few checks, from L1's own record of it. A finding stands until the same
-// batch can be read again.
+// batch can be read again, or is known to be pruned.
 func (c *Checker) sampleOld(ctx context.Context, finalized uint64) (v cursor.Verdict, ok bool) {
 	s := &c.old
 	s.checks++
-	if c.config.Headers == nil || finalized == 0 || s.checks%checksPerSample != 0 {
+	if c.config.Headers == nil || finalized <= s.pruned || s.checks%checksPerSample != 0 {
 		return s.suspect, s.suspect.Finding == 0
 	}
 	n := s.suspect.Batch
 	if n == 0 {
-		n = s.next(finalized)
+		n = s.pruned + s.next(finalized-s.pruned)
 	}
-	v = c.readOld(ctx, n)
+	if v = c.readOld(ctx, n); v.Finding != 0 && c.config.Pruned != nil {
+		pruned, err := c.config.Pruned(ctx)
+		if err != nil {
+			return unknown(cursor.L1DA, n, cursor.CauseUnreachable, err), false
+		}
+		if s.pruned = pruned; n <= pruned {
+			v = cursor.Verdict{}
+		}
+	}
 	switch v.Finding {
 	case 0:
 		s.suspect = cursor.Verdict{}

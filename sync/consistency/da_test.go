@@ -74,6 +74,44 @@ func TestWhatL1NamesIsNotThere(t *testing.T) {
 	}
 }
 
+// A finding about an old batch ends when the batch is known to be pruned. From then on only later batches are sampled.
+func TestPrunedBatchesAreNotSampled(t *testing.T) {
+	w := newWorld(0)
+	w.finalize(t, 5)
+	var pruned uint64
+	var asked []uint64
+	config := w.config()
+	config.Pruned = func(context.Context) (uint64, error) { return pruned, nil }
+	config.Headers = func(_ context.Context, hash cursor.Hash) (batch.Header, cursor.Ref, error) {
+		n := uint64(1)
+		for hash != digest("header", n) {
+			n++
+		}
+		if asked = append(asked, n); n <= 3 {
+			return batch.Header{}, cursor.Ref{}, da.ErrAbsent
+		}
+		return batch.Header{Number: n}, cursor.Ref{Provider: 1, Commitment: hash}, nil
+	}
+	checker := consistency.New(config)
+	after := func(checks int) (v cursor.Verdict) {
+		for range checks {
+			v = l1DA(t, checker)
+		}
+		return v
+	}
+	if v := after(200); v.Finding != cursor.Missing {
+		t.Fatalf("three batches are lost: %+v", v)
+	}
+	pruned = 3
+	if v := after(16); v.Finding != cursor.Consistent {
+		t.Fatalf("three batches are pruned: %+v", v)
+	}
+	asked = nil
+	if after(400); slices.Min(asked) != 4 || slices.Max(asked) != 5 {
+		t.Errorf("sampled %v, want 4 and 5", asked)
+	}
+}
+
 // DA content is sampled for old batches, all of them in time, and one that is missing stays a
 // finding until it is there again.
 func TestOldBatchesAreSampled(t *testing.T) {

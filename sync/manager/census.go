@@ -29,7 +29,11 @@ func (c *Census) censusStep(ctx context.Context) (bool, error) {
 	if committed == 0 {
 		return false, nil
 	}
-	lowest := min(committed-min(committed, censusWindow), cur.Heads().Finalized) + 1
+	pruned, err := c.pruned(ctx)
+	if err != nil { // then the archive's failure shows below, with a batch
+		pruned = 0
+	}
+	lowest := max(min(committed-min(committed, censusWindow), cur.Heads().Finalized), min(pruned, committed-1)) + 1
 	n := max(c.sampled+1, lowest)
 	if n > committed {
 		n = lowest

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // maxRefs is how many references of a batch are noted as published; the cursor has room for more.
@@ -193,6 +194,29 @@ func (p *publisher) archived(ctx context.Context, sealed *fsm.SealedBatch, refs 
 	p.log.WarnContext(ctx, "a batch that the archive lost is archived again", slog.Uint64("batch", sealed.Header.Number),
 		slog.String("from", from.Provider))
 	return nil
+}
+
+// pruned returns the batch up to which `holdfast da prune` may have removed payloads of the history that L1 holds; 0 for none.
+func (r *replica) pruned(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+	defer cancel()
+	marks, err := recovery.PruneMarks(ctx, r.parts.DA.Archive())
+	if err != nil {
+		return 0, err
+	}
+	for _, m := range slices.Backward(marks) {
+		if m.Number == 0 || m.Number > r.parts.Machine.Cursor().Heads().Committed {
+			continue
+		}
+		commit, err := r.l1.Commit(ctx, m.Number)
+		if err != nil {
+			return 0, err
+		}
+		if commit.HeaderHash == m.HeaderHash {
+			return m.Number, nil
+		}
+	}
+	return 0, nil
 }
 
 // sealTime implements layer1.SealTimes by this replica's headers, or else the archive's.

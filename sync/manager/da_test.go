@@ -2,6 +2,7 @@ package manager_test
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -125,6 +126,39 @@ func TestCensusArchivesAgain(t *testing.T) {
 		return err == nil
 	})
 	r.eventually("nothing stands alone", func() bool { return r.leader().manager.Census.Alone() == 0 })
+}
+
+// A payload that was pruned is not missing, and does not come back. The mark of another history excuses nothing.
+func TestPrunedPayloadsAreNotReported(t *testing.T) {
+	t.Parallel()
+	r := newRigOn(t, da.ProviderArchive)
+	r.submit(100)
+	r.drain()
+	r.submit(100)
+	r.drain()
+	first, err := r.leader().machine.SealedHeader(1)
+	r.check(err)
+	mark := func(hash [32]byte) {
+		r.check(r.da.Archive().Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 1, hash), []byte("\n")))
+	}
+	mark([32]byte{1})
+	object := filepath.Join(r.archiveDir, fmt.Sprintf("%x.batch", first.Hash))
+	r.check(os.Remove(object))
+	r.eventually("archived again", func() bool { _, err := os.Stat(object); return err == nil })
+
+	mark(first.Hash)
+	checker := r.leader().manager.Checker
+	checks := func(n uint64) {
+		from := checker.Checks()
+		r.eventually("checks", func() bool { return checker.Checks() >= from+n })
+	}
+	checks(4) // a census under way has ended
+	r.check(os.Remove(object))
+	checks(48)
+	r.consistent()
+	if _, err = os.Stat(object); err == nil {
+		t.Error("the pruned payload is archived again")
+	}
 }
 
 // A store that cannot be written to leaves what it lost in one place, and that is counted.

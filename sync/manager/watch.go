@@ -76,7 +76,7 @@ func (c *Checker) comparisons() consistency.Config {
 		},
 	}
 	if c.l1 != nil {
-		config.L1 = c.l1
+		config.L1, config.Pruned = c.l1, c.pruned
 	}
 	return config
 }

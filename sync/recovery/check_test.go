@@ -148,9 +148,13 @@ func TestPrunedPayloadsAreNotMissed(t *testing.T) {
 	if _, err := prune(future, false); err != nil || fmt.Sprint(there()) != "[2 4 5]" {
 		t.Fatalf("all that may go: %v, left %v", err, there())
 	}
+	marks, err := recovery.PruneMarks(t.Context(), w.set.Archive())
+	if err != nil || len(marks) != 1 || marks[0] != (recovery.PruneMark{Number: 3, HeaderHash: sealed[3].Hash}) {
+		t.Errorf("marks after batches 1 and 3 were pruned: %+v, %v", marks, err)
+	}
 	seal(command.Place)
 	w.checkpoint()
-	_, err := recovery.NewCheckpoints(w.set.Archive()).Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
+	_, err = recovery.NewCheckpoints(w.set.Archive()).Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
 	w.check(err)
 	if plan, text, failed := w.checked(filepath.Join(t.TempDir(), "data"), ""); failed != nil || plan.Report.FromBatch != 5 {
 		t.Errorf("a recovery afterwards: %v\n%s", failed, text)

@@ -70,7 +70,8 @@
 // # Retention of payloads
 //
 // Only [PrunePayloads] removes payloads: those of final batches before two intact checkpoints. It pins these checkpoints, so that
-// [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1.
+// [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a [PruneMark], by which the replicas
+// tell a pruned payload from a lost one.
 //
 // # Concurrency
 //

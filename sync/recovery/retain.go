@@ -62,6 +62,9 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 			return out, fmt.Errorf("recovery: pin checkpoint %s: %w", name, err)
 		}
 	}
+	if err = p.markPruned(ctx, out.Last); err != nil { // first, so that no replica takes a pruned payload for a lost one
+		return out, err
+	}
 	if err = archive.RemoveBatches(ctx, names...); err != nil {
 		return out, err
 	}
@@ -81,6 +84,7 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 			continue
 		}
 		if _, err = p.begin(ctx, s); err != nil {
+			p.config.Logger.WarnContext(ctx, "a checkpoint cannot stand in for payloads, the next one is tried", "checkpoint", s.name, "error", err)
 			continue
 		}
 		if found = append(found, s); len(found) == standIns {
