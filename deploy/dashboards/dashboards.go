@@ -29,8 +29,8 @@ func safety() dashboard {
 					queries: []query{{`max by (scope) (holdfast_halted{job="$job"})`, "{{scope}}"}},
 				},
 				{
-					title: "Replicas in quarantine", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "Replicas that computed another root than the majority.",
-					queries: []query{{`max(holdfast_quarantined_replicas{job="$job"})`, ""}},
+					title: "Replicas in quarantine", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "Replicas that computed another root than the majority, and are not back.",
+					queries: []query{{`max(holdfast_quarantined_members{job="$job"})`, ""}},
 				},
 				{
 					title: "Batches with one copy", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "Sampled batches that one DA provider alone still has.",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -146,7 +147,9 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 	w := writer{out}
-	w.raft(s.cluster.Status())
+	status := s.cluster.Status()
+	w.raft(status)
+	w.quarantines(s.machine.Cursor(), status.Peers)
 	w.machine(s.machine.Status(), s.machine.Stats())
 	w.layers(s.machine.Cursor(), s.machine.Status().Heads, time.Now())
 	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, time.Now())
@@ -229,6 +232,18 @@ func (w writer) raft(s cluster.Status) {
 	w.gauge("raft_failure_tolerance", "Replicas that may fail before writes stop.", float64(max(0, reachable-voters/2-1)))
 	w.gauge("raft_voters", "Replicas that vote.", float64(voters))
 	w.gauge("raft_voters_reachable", "Replicas that vote and count for a majority now, this one included.", float64(reachable))
+}
+
+func (w writer) quarantines(c *cursor.Cursor, peers []cluster.PeerStatus) {
+	records, away := c.Quarantines(), 0
+	for i := range peers {
+		p := &peers[i]
+		if p.Problem != "" && slices.ContainsFunc(records, func(q cursor.QuarantineRecord) bool { return q.Node == p.ID }) {
+			away++
+		}
+	}
+	w.gauge("quarantined_replicas", "Replicas recorded as wrong. The record stays for ever.", float64(len(records)))
+	w.gauge("quarantined_members", "Members that were recorded as wrong, and do not count for a majority now.", float64(away))
 }
 
 func (w writer) machine(s fsm.Status, t fsm.Stats) {
@@ -343,7 +358,6 @@ func (w writer) verdicts(c *cursor.Cursor) {
 			float64(v.FirstMs)/1000, "layers", v.Pair.String())
 	}
 	w.gauge("divergences", "Pairs of layers that diverge, or that have a foreign or reverted batch.", float64(divergent))
-	w.gauge("quarantined_replicas", "Replicas recorded as wrong.", float64(len(c.Quarantines())))
 	for _, s := range []command.Scope{command.ScopeIntake, command.ScopeAnchoring} {
 		w.flag("halted", "Whether a scope is halted.", c.Halted(s), "scope", scope(s))
 	}

@@ -17,16 +17,10 @@ groups:
             what ends it. Do not restart or delete anything before the evidence is copied.
           runbook_url: deploy/runbooks/HoldfastDivergence.md
       - alert: HoldfastReplicaQuarantined
-        # The cluster keeps the record for ever; it is an alert while a voter is missing.
         expr: >-
           max by (job) (holdfast_quarantined) > 0
           or
-          (
-            max by (job) (holdfast_quarantined_replicas) > 0
-            and on (job) (
-              holdfast_raft_voters_reachable < holdfast_raft_voters and on (job, instance) holdfast_raft_accepting == 1
-            )
-          )
+          max by (job) (holdfast_quarantined_members and on (job, instance) holdfast_raft_accepting == 1) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} replica(s) of {{ $labels.job }} computed another root than the majority"
@@ -58,8 +52,8 @@ groups:
         annotations:
           summary: "{{ $labels.job }} anchors nothing on L1: anchoring is halted"
           description: >-
-            The checker found something that forbids anchoring. Orders are still taken. `holdfast status` shows the
-            reason and the exit, `holdfast consistency` the verdict behind it.
+            An operator halted it, or the checker found something that forbids anchoring. Orders are still taken.
+            `holdfast status` shows the reason and the exit that ends it.
           runbook_url: deploy/runbooks/HoldfastAnchoringHalted.md
       - alert: HoldfastRollback
         expr: sum by (job, instance) (increase(holdfast_rollbacks_total[15m])) > 0

@@ -108,8 +108,9 @@ tests:
     interval: 15s
     input_series:
       - {series: 'holdfast_quarantined_replicas{job="holdfast-a",instance="n1"}', values: '0 1 1 1'}
+      - {series: 'holdfast_quarantined_members{job="holdfast-a",instance="n1"}', values: '0 1 1 0'}
       - {series: 'holdfast_raft_voters{job="holdfast-a",instance="n1"}', values: '3 3 3 3'}
-      - {series: 'holdfast_raft_voters_reachable{job="holdfast-a",instance="n1"}', values: '3 2 2 3'}
+      - {series: 'holdfast_raft_voters_reachable{job="holdfast-a",instance="n1"}', values: '3 2 2 2'} # then another one is away
       - {series: 'holdfast_raft_accepting{job="holdfast-a",instance="n1"}', values: '1 1 1 1'}
       - {series: 'holdfast_quarantined{job="holdfast-b",instance="n2"}', values: '0 1 1 0'}
       - {series: 'holdfast_quarantined_replicas{job="holdfast-b",instance="n2"}', values: '0 0 0 0'}
@@ -430,7 +431,7 @@ tests:
       - {series: 'holdfast_verdict{job="holdfast",instance="n1",layers="local_l1",finding="divergent"}', values: '0x80'}
       - {series: 'holdfast_verdict{job="holdfast",instance="n1",layers="local_l1",finding="lagging"}', values: '1x80'}
       - {series: 'holdfast_quarantined{job="holdfast",instance="n1"}', values: '0x80'}
-      - {series: 'holdfast_quarantined_replicas{job="holdfast",instance="n1"}', values: '0x80'}
+      - {series: 'holdfast_quarantined_members{job="holdfast",instance="n1"}', values: '0x80'}
       - {series: 'holdfast_intake_halted{job="holdfast",instance="n1"}', values: '0x80'}
       - {series: 'holdfast_halted{job="holdfast",instance="n1",scope="anchoring"}', values: '0x80'}
       - {series: 'holdfast_rollbacks_total{job="holdfast",instance="n1"}', values: '0x80'}
