@@ -2,8 +2,14 @@ package main
 
 import (
 	"bytes"
+	"encoding/xml"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"strings"
 	"testing"
+	"time"
 )
 
 // The files are what the code says, and no panel leaves somebody alone with a figure.
@@ -27,6 +33,32 @@ func TestDashboardsAreWritten(t *testing.T) {
 					t.Errorf("%s: panel %q of a row of %d lacks a title, words or a query, or does not fit", d.file, p.title, len(row))
 				}
 			}
+		}
+	}
+}
+
+// A picture is well-formed whatever a label holds, shows a bad value in red, and leaves out what is no number.
+func TestPicture(t *testing.T) {
+	end := time.Unix(7200, 0)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.FormValue("query"), "$job") {
+			t.Errorf("the job is not named in %s", r.FormValue("query"))
+		}
+		_, _ = io.WriteString(w, `{"status":"success","data":{"resultType":"matrix","result":[`+
+			`{"metric":{"scope":"<a>&"},"values":[[3600,"0"],[7170,"1"],[7200,"NaN"]]}]}}`)
+	}))
+	defer server.Close()
+	d := safety()
+	svg, err := d.draw(t.Context(), &prometheus{url: server.URL, job: "a", end: end})
+	if err == nil {
+		err = xml.Unmarshal(svg, new(struct{}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{`fill="red"`: true, ">yes<": true, "&lt;a&gt;&amp;": true, "NaN": false} {
+		if bytes.Contains(svg, []byte(text)) != want {
+			t.Errorf("the picture has %s: %t", text, !want)
 		}
 	}
 }

@@ -31,6 +31,13 @@ const (
 	graphHeight = 8
 )
 
+func rowHeight(row []panel) int {
+	if row[0].kind == stat {
+		return statHeight
+	}
+	return graphHeight
+}
+
 type object = map[string]any
 
 // source is the dashboard's variable for the data source.
@@ -40,11 +47,7 @@ func (d *dashboard) json() ([]byte, error) {
 	var panels []object
 	y := 0
 	for _, row := range d.rows {
-		height := graphHeight
-		if row[0].kind == stat {
-			height = statHeight
-		}
-		width := pageWidth / len(row)
+		width, height := pageWidth/len(row), rowHeight(row)
 		for i := range row {
 			m := row[i].model()
 			m["id"], m["gridPos"] = len(panels)+1, object{"x": i * width, "y": y, "w": width, "h": height}
@@ -95,14 +98,24 @@ func (p *panel) model() object {
 	}
 }
 
-func (p *panel) thresholds() object {
-	low, high, from := "green", "red", 0.0
+// colours returns the colour of values below a limit, and that of the others.
+func (p *panel) colours() (low, high string, from float64) {
 	if n, _ := fmt.Sscanf(p.bad, "<%g", &from); n == 1 {
-		low, high = "red", "green"
-	} else if n, _ = fmt.Sscanf(p.bad, ">=%g", &from); n == 0 {
-		return object{"mode": "absolute", "steps": []object{{"color": low, "value": nil}}}
+		return "red", "green", from
 	}
-	return object{"mode": "absolute", "steps": []object{{"color": low, "value": nil}, {"color": high, "value": from}}}
+	if n, _ := fmt.Sscanf(p.bad, ">=%g", &from); n == 1 {
+		return "green", "red", from
+	}
+	return "green", "green", 0
+}
+
+func (p *panel) thresholds() object {
+	low, high, from := p.colours()
+	steps := []object{{"color": low, "value": nil}}
+	if high != low {
+		steps = append(steps, object{"color": high, "value": from})
+	}
+	return object{"mode": "absolute", "steps": steps}
 }
 
 func (p *panel) mappings() []object {
