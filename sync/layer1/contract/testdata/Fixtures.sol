@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-/// What the tests put on their chains beside the contract: tokens that misbehave
-/// on demand, recipients, and a stand-in for both proof systems' verifiers.
+/// Contracts that the tests deploy beside Holdfast: a token that misbehaves on demand,
+/// a recipient of ether, and a mock of the SP1 and RISC Zero verifiers.
 
-/// An ERC-20 of which a test chooses how it deviates from the standard.
+/// An ERC-20 token. A test sets the mode to choose how it deviates from the standard.
 contract TestToken {
     enum Mode {
         Standard, // returns true
         Silent, // returns nothing, as the oldest tokens do
         Refusing, // returns false and moves nothing
         Taxing, // keeps one unit of each transfer
-        Garbled, // returns a word that is no bool
+        Garbled, // returns 2, which is not a valid bool
         Reverting
     }
 
     Mode public mode;
     mapping(address => uint256) public balanceOf;
     mapping(address => mapping(address => uint256)) public allowance;
-    /// Called in the middle of each transfer, if set.
+    /// If hookTarget is set, each transfer calls it with hookData before any balance changes.
     address public hookTarget;
     bytes public hookData;
     bool public hookOk;
@@ -37,7 +37,7 @@ contract TestToken {
         balanceOf[to] += amount;
     }
 
-    /// As some tokens do, it changes no allowance but to or from zero.
+    /// Like some real tokens, approve changes an allowance only to zero or from zero.
     function approve(address spender, uint256 amount) external returns (bool) {
         require(amount == 0 || allowance[msg.sender][spender] == 0, "approved already");
         allowance[msg.sender][spender] = amount;
@@ -69,7 +69,7 @@ contract TestToken {
     }
 }
 
-/// Takes ether as a test says: refuses it, or calls back first.
+/// A recipient of ether. A test can make it refuse a payment, or call a target while it is paid.
 contract TestRecipient {
     bool public refuses;
     address public target;
@@ -83,7 +83,7 @@ contract TestRecipient {
         data = data_;
     }
 
-    /// Calls as this account, one after the other in one transaction.
+    /// Makes the calls from this contract, in order and in one transaction. Reverts if a call fails.
     function act(address to, bytes[] calldata what) external {
         for (uint256 i = 0; i < what.length; i++) {
             (bool ok, bytes memory out) = to.call(what[i]);
@@ -101,8 +101,8 @@ contract TestRecipient {
     }
 }
 
-/// Stands where SP1's and RISC Zero's verifiers stand. A "proof" is a selector and
-/// a hash over everything that a real one binds.
+/// A mock of the SP1 and RISC Zero verifiers. Its "proof" is a selector followed by
+/// a hash of all values that a real proof commits to.
 contract TestVerifier {
     error WrongProof();
 
