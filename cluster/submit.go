@@ -22,7 +22,7 @@ import (
 // entries are in flight at once; none is handed over out of order.
 //
 // However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed since
-// the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as many calls
+// the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as many callers
 // wait as were in the largest group of late: then all callers have come back that are likely to. Thus a single caller never
 // waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at their
 // own times share the cost of an entry. (PostgreSQL's commit_delay does this above a fixed number of commit_siblings.)
@@ -51,6 +51,17 @@ type call struct {
 	done  func(Outcome)
 }
 
+// callers returns for how many callers a call stands: one for each session in it.
+func (c *call) callers() int {
+	n := 1
+	for i := 1; i < len(c.subs); i++ {
+		if c.subs[i].Session != c.subs[i-1].Session {
+			n++
+		}
+	}
+	return n
+}
+
 // claim takes a call that is still queued. If it reports true, the caller must finish the call.
 func (c *call) claim() bool { return c.state.CompareAndSwap(callQueued, callTaken) }
 
@@ -62,7 +73,8 @@ type committer struct {
 	queue    []*call
 	spare    []*call // an empty queue's memory
 	queued   int     // submissions and acks in queue
-	usual    float64 // calls of the largest group of late
+	callers  int     // of queue
+	usual    float64 // callers of the largest group of late
 	closed   bool    // nothing is queued any more
 	wake     chan struct{}
 	grown    chan struct{} // the queue has reached the usual size, or fills an entry
@@ -141,7 +153,7 @@ func (n *Node) submit(c *call) error {
 }
 
 func (cm *committer) enqueue(c *call) error {
-	size := len(c.subs) + len(c.acks)
+	size, callers := len(c.subs)+len(c.acks), c.callers()
 	cm.mu.Lock()
 	if cm.closed {
 		cm.mu.Unlock()
@@ -150,8 +162,8 @@ func (cm *committer) enqueue(c *call) error {
 	}
 	first := len(cm.queue) == 0
 	cm.queue = append(cm.queue, c)
-	cm.queued += size
-	grown := cm.queued >= cm.node.cfg.MaxEntryCount || float64(len(cm.queue)) >= cm.usual
+	cm.queued, cm.callers = cm.queued+size, cm.callers+callers
+	grown := cm.queued >= cm.node.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual
 	cm.mu.Unlock()
 	if first {
 		signal(cm.wake)
@@ -257,15 +269,15 @@ func (cm *committer) gather() bool {
 func (cm *committer) complete() bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	return cm.queued >= cm.node.cfg.MaxEntryCount || float64(len(cm.queue)) >= cm.usual && cm.pending.Load() == 0
+	return cm.queued >= cm.node.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual && cm.pending.Load() == 0
 }
 
 // take empties the queue, in groups of at most one entry's count.
 func (cm *committer) take() [][]*call {
 	cm.mu.Lock()
 	calls := cm.queue
-	cm.usual = max(float64(len(calls)), cm.usual*usualKept)
-	cm.queue, cm.spare, cm.queued = cm.spare[:0], nil, 0
+	cm.usual = max(float64(cm.callers), cm.usual*usualKept)
+	cm.queue, cm.spare, cm.queued, cm.callers = cm.spare[:0], nil, 0, 0
 	cm.mu.Unlock()
 	var groups [][]*call
 	var group []*call

@@ -47,6 +47,7 @@ type benchFlags struct {
 	markets  int
 	watchers int
 	setup    bool
+	separate bool
 	start    startFlags
 }
 
@@ -70,6 +71,7 @@ of the halt and how to end it.`,
 	f.registerLoad(c)
 	c.Flags().BoolVar(&f.setup, "setup", true, "import assets, markets and accounts first")
 	c.Flags().IntVar(&f.watchers, "watchers", 0, "clients that watch the book of market 1, at all replicas in turn; measures a change's way from acknowledgement to watcher")
+	c.Flags().BoolVar(&f.separate, "separate-calls", false, "mode unary: one gRPC call for each transition, as clients in other languages make")
 	f.start.register(c)
 	return c
 }
@@ -256,7 +258,7 @@ func (b *bench) connect(ctx context.Context) error {
 		return err
 	}
 	for range b.flags.conns {
-		c, err := client.New(client.Config{Endpoints: endpoints, DialOptions: dial})
+		c, err := client.New(client.Config{Endpoints: endpoints, DialOptions: dial, SeparateCalls: b.flags.separate})
 		if err != nil {
 			return usage("%v", err)
 		}

@@ -46,6 +46,9 @@ type Config struct {
 	// DialOptions are added to those of the client's connections. Without transport credentials among them, connections are
 	// plaintext. The default service config is always the client's own.
 	DialOptions []grpc.DialOption
+	// SeparateCalls makes each Session.Submit a gRPC call of its own, for a proxy or a stats handler that must see each.
+	// Otherwise calls that follow each other closely share a stream. Interceptors see each call either way.
+	SeparateCalls bool
 	// RefuseUsedIDs makes the client's sessions refuse client ids for this long after an accepted order has used them, at most a
 	// day. So a program that places its order again after a timeout or a restart, in whichever session, does not trade twice:
 	// the repeated order is rejected with code duplicate_client_id, and its receipt names the first one. With 0 an id is free
@@ -132,6 +135,9 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, c.cfg.DialOptions...)
 	opts = append(opts, grpc.WithDefaultServiceConfig(serviceConfig(c.cfg.TryTimeout)))
+	if !c.cfg.SeparateCalls {
+		opts = append(opts, grpc.WithChainUnaryInterceptor((&sharer{try: c.cfg.TryTimeout, codec: c.codec}).intercept))
+	}
 	conn, err := grpc.NewClient("passthrough:///"+addr, opts...)
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)

@@ -27,6 +27,9 @@
 // A [Stream] does the same for many groups in flight. [Stream.Send] blocks while the window is full: that is the backpressure.
 // Receipts come back in order, each exactly once, across failovers.
 //
+// While calls of [Session.Submit] follow each other closely, the client carries those of all its sessions on one stream, several
+// in a message. No call waits for another one. A call with metadata or a trace in its context stays a gRPC call of its own.
+//
 // Reads go to any replica. [Ask] (any replica) and [AskAt] (exactly one) call the methods that have no function here, with the
 // generated services of package holdfastv1.
 //

@@ -437,6 +437,13 @@ func TestReplays(t *testing.T) {
 	replay := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
 		return pb.NewSequencerServiceClient(conn).SubmitOne(ctx, req)
 	}
+	_ = mallory.At(t.Context(), g.leader().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		resp, failed := shared(req)(ctx, conn)
+		if failed == nil && resp.GetAnswers()[0].GetReceipt() != nil {
+			t.Errorf("another's, on a shared stream: %v", resp)
+		}
+		return failed // leadership may have moved
+	})
 	for _, at := range []string{g.leader().rpc, g.follower().rpc} {
 		again, err := once(t, alice, at, replay)
 		if err != nil || again.GetReceipt().GetStatus() != pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE || again.GetReceipt().GetIndex() != first.GetIndex() {

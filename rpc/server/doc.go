@@ -79,7 +79,7 @@
 //
 // # Submissions
 //
-// Submit and SubmitOne pass gRPC in their encoded form (wire.Raw). If they have
+// Submit, SubmitOne and SubmitShared pass gRPC in their encoded form (wire.Raw). If they have
 // the usual shape, they are decoded and encoded by hand. A follower passes the
 // requests of a Submit stream on without decoding them. If a stream meets an
 // overload, the server first waits for room, and so slows the caller down by

@@ -79,6 +79,10 @@ func limitsOf(t *testing.T) []limitRow {
 			_, err = wire.DecodeSubmit(b)
 			return reason(err)
 		}},
+		{"Calls of one request of SubmitShared", wire.MaxShared, "", "", false, "INVALID", false, func(_ *testing.T, n int) string {
+			_, err := wire.SplitShared(nil, slices.Repeat([]byte{wire.TagShared, 0}, n))
+			return reason(err)
+		}},
 		{"Text of a request", wire.MaxText, "bytes", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
 			req := &pb.HaltRequest{Reason: strings.Repeat("x", n)}

@@ -88,6 +88,7 @@ func rules() map[string]rule {
 		pb.SequencerService_CloseSession_FullMethodName:        {role: RoleSequencer},
 		pb.SequencerService_Submit_FullMethodName:              {role: RoleSequencer, large: true},
 		pb.SequencerService_SubmitOne_FullMethodName:           {role: RoleSequencer, large: true},
+		pb.SequencerService_SubmitShared_FullMethodName:        {role: RoleSequencer, large: true},
 		pb.SequencerService_SubmitOnce_FullMethodName:          {role: RoleSequencer},
 		pb.SequencerService_AcknowledgeReverted_FullMethodName: {role: RoleSequencer},
 

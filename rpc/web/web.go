@@ -170,7 +170,7 @@ func (h *Handler) prepare(r *http.Request, body []byte) error {
 			return connect.NewError(connect.CodeUnimplemented, fmt.Errorf("%s is %q; requests must not be compressed", header, e))
 		}
 	}
-	if r.URL.Path == pb.SequencerService_Submit_FullMethodName {
+	if r.URL.Path == pb.SequencerService_Submit_FullMethodName || r.URL.Path == pb.SequencerService_SubmitShared_FullMethodName {
 		return connect.NewError(connect.CodeUnimplemented, errors.New("a stream in both directions needs gRPC: over HTTP use SubmitOne instead of Submit"))
 	}
 	if r.Method == http.MethodGet && len(body) > 0 {

@@ -833,6 +833,99 @@ func (x *SubmitOneResponse) GetFinality() *Finality {
 	return nil
 }
 
+// SubmitSharedRequest is calls that are under way at the same time.
+type SubmitSharedRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At least one call, at most 1024.
+	Calls         []*SubmitOneRequest `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitSharedRequest) Reset() {
+	*x = SubmitSharedRequest{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitSharedRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitSharedRequest) ProtoMessage() {}
+
+func (x *SubmitSharedRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitSharedRequest.ProtoReflect.Descriptor instead.
+func (*SubmitSharedRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SubmitSharedRequest) GetCalls() []*SubmitOneRequest {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// SubmitSharedResponse answers one request of a shared stream.
+type SubmitSharedResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One answer for each call, in the same order. An empty answer says that the call was not taken and had no effect: it is
+	// invalid, waits for a head, or the replica cannot take it now. Repeat it as SubmitOne, which serves it or names the cause.
+	Answers       []*SubmitOneResponse `protobuf:"bytes,1,rep,name=answers,proto3" json:"answers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitSharedResponse) Reset() {
+	*x = SubmitSharedResponse{}
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitSharedResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitSharedResponse) ProtoMessage() {}
+
+func (x *SubmitSharedResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitSharedResponse.ProtoReflect.Descriptor instead.
+func (*SubmitSharedResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *SubmitSharedResponse) GetAnswers() []*SubmitOneResponse {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
 // SubmitOnceRequest is one transition.
 type SubmitOnceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -851,7 +944,7 @@ type SubmitOnceRequest struct {
 
 func (x *SubmitOnceRequest) Reset() {
 	*x = SubmitOnceRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[10]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +956,7 @@ func (x *SubmitOnceRequest) String() string {
 func (*SubmitOnceRequest) ProtoMessage() {}
 
 func (x *SubmitOnceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[10]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +969,7 @@ func (x *SubmitOnceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitOnceRequest.ProtoReflect.Descriptor instead.
 func (*SubmitOnceRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SubmitOnceRequest) GetTransition() *Transition {
@@ -924,7 +1017,7 @@ type SubmitOnceResponse struct {
 
 func (x *SubmitOnceResponse) Reset() {
 	*x = SubmitOnceResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[11]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1029,7 @@ func (x *SubmitOnceResponse) String() string {
 func (*SubmitOnceResponse) ProtoMessage() {}
 
 func (x *SubmitOnceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[11]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1042,7 @@ func (x *SubmitOnceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitOnceResponse.ProtoReflect.Descriptor instead.
 func (*SubmitOnceResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SubmitOnceResponse) GetReceipt() *Receipt {
@@ -994,7 +1087,7 @@ type WatchFillsRequest struct {
 
 func (x *WatchFillsRequest) Reset() {
 	*x = WatchFillsRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[12]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1099,7 @@ func (x *WatchFillsRequest) String() string {
 func (*WatchFillsRequest) ProtoMessage() {}
 
 func (x *WatchFillsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[12]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1112,7 @@ func (x *WatchFillsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFillsRequest.ProtoReflect.Descriptor instead.
 func (*WatchFillsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchFillsRequest) GetAccount() uint64 {
@@ -1051,7 +1144,7 @@ type FillMark struct {
 
 func (x *FillMark) Reset() {
 	*x = FillMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[13]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1063,7 +1156,7 @@ func (x *FillMark) String() string {
 func (*FillMark) ProtoMessage() {}
 
 func (x *FillMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[13]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1076,7 +1169,7 @@ func (x *FillMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FillMark.ProtoReflect.Descriptor instead.
 func (*FillMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FillMark) GetLineage() []byte {
@@ -1114,7 +1207,7 @@ type WatchFillsResponse struct {
 
 func (x *WatchFillsResponse) Reset() {
 	*x = WatchFillsResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[14]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1219,7 @@ func (x *WatchFillsResponse) String() string {
 func (*WatchFillsResponse) ProtoMessage() {}
 
 func (x *WatchFillsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[14]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1232,7 @@ func (x *WatchFillsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFillsResponse.ProtoReflect.Descriptor instead.
 func (*WatchFillsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchFillsResponse) GetMark() *FillMark {
@@ -1169,7 +1262,7 @@ type BookMark struct {
 
 func (x *BookMark) Reset() {
 	*x = BookMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[15]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1274,7 @@ func (x *BookMark) String() string {
 func (*BookMark) ProtoMessage() {}
 
 func (x *BookMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[15]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1287,7 @@ func (x *BookMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookMark.ProtoReflect.Descriptor instead.
 func (*BookMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BookMark) GetLineage() []byte {
@@ -1228,7 +1321,7 @@ type WatchBookRequest struct {
 
 func (x *WatchBookRequest) Reset() {
 	*x = WatchBookRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[16]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1333,7 @@ func (x *WatchBookRequest) String() string {
 func (*WatchBookRequest) ProtoMessage() {}
 
 func (x *WatchBookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[16]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1346,7 @@ func (x *WatchBookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBookRequest.ProtoReflect.Descriptor instead.
 func (*WatchBookRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WatchBookRequest) GetMarket() uint32 {
@@ -1292,7 +1385,7 @@ type BookOrder struct {
 
 func (x *BookOrder) Reset() {
 	*x = BookOrder{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1397,7 @@ func (x *BookOrder) String() string {
 func (*BookOrder) ProtoMessage() {}
 
 func (x *BookOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[17]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1410,7 @@ func (x *BookOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BookOrder.ProtoReflect.Descriptor instead.
 func (*BookOrder) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *BookOrder) GetId() uint64 {
@@ -1368,7 +1461,7 @@ type WatchBookResponse struct {
 
 func (x *WatchBookResponse) Reset() {
 	*x = WatchBookResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1473,7 @@ func (x *WatchBookResponse) String() string {
 func (*WatchBookResponse) ProtoMessage() {}
 
 func (x *WatchBookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[18]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1486,7 @@ func (x *WatchBookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBookResponse.ProtoReflect.Descriptor instead.
 func (*WatchBookResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WatchBookResponse) GetUpdate() BookUpdate {
@@ -1472,7 +1565,7 @@ type HeadsMark struct {
 
 func (x *HeadsMark) Reset() {
 	*x = HeadsMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1577,7 @@ func (x *HeadsMark) String() string {
 func (*HeadsMark) ProtoMessage() {}
 
 func (x *HeadsMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[19]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1590,7 @@ func (x *HeadsMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadsMark.ProtoReflect.Descriptor instead.
 func (*HeadsMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HeadsMark) GetLineage() []byte {
@@ -1527,7 +1620,7 @@ type WatchHeadsRequest struct {
 
 func (x *WatchHeadsRequest) Reset() {
 	*x = WatchHeadsRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1632,7 @@ func (x *WatchHeadsRequest) String() string {
 func (*WatchHeadsRequest) ProtoMessage() {}
 
 func (x *WatchHeadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[20]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1645,7 @@ func (x *WatchHeadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHeadsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHeadsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WatchHeadsRequest) GetAfter() *HeadsMark {
@@ -1583,7 +1676,7 @@ type WatchHeadsResponse struct {
 
 func (x *WatchHeadsResponse) Reset() {
 	*x = WatchHeadsResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1688,7 @@ func (x *WatchHeadsResponse) String() string {
 func (*WatchHeadsResponse) ProtoMessage() {}
 
 func (x *WatchHeadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[21]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1701,7 @@ func (x *WatchHeadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHeadsResponse.ProtoReflect.Descriptor instead.
 func (*WatchHeadsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WatchHeadsResponse) GetHeads() *Heads {
@@ -1668,7 +1761,7 @@ type RevertedMark struct {
 
 func (x *RevertedMark) Reset() {
 	*x = RevertedMark{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1773,7 @@ func (x *RevertedMark) String() string {
 func (*RevertedMark) ProtoMessage() {}
 
 func (x *RevertedMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[22]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1786,7 @@ func (x *RevertedMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedMark.ProtoReflect.Descriptor instead.
 func (*RevertedMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RevertedMark) GetLineage() []byte {
@@ -1729,7 +1822,7 @@ type WatchRevertedRequest struct {
 
 func (x *WatchRevertedRequest) Reset() {
 	*x = WatchRevertedRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1834,7 @@ func (x *WatchRevertedRequest) String() string {
 func (*WatchRevertedRequest) ProtoMessage() {}
 
 func (x *WatchRevertedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[23]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1847,7 @@ func (x *WatchRevertedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRevertedRequest.ProtoReflect.Descriptor instead.
 func (*WatchRevertedRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WatchRevertedRequest) GetAfter() *RevertedMark {
@@ -1784,7 +1877,7 @@ type WatchRevertedResponse struct {
 
 func (x *WatchRevertedResponse) Reset() {
 	*x = WatchRevertedResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1889,7 @@ func (x *WatchRevertedResponse) String() string {
 func (*WatchRevertedResponse) ProtoMessage() {}
 
 func (x *WatchRevertedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[24]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1902,7 @@ func (x *WatchRevertedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRevertedResponse.ProtoReflect.Descriptor instead.
 func (*WatchRevertedResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WatchRevertedResponse) GetMark() *RevertedMark {
@@ -1901,7 +1994,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2006,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[25]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2019,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Rollback) GetToBatch() uint64 {
@@ -1995,7 +2088,7 @@ type RevertedSubmissions struct {
 
 func (x *RevertedSubmissions) Reset() {
 	*x = RevertedSubmissions{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +2100,7 @@ func (x *RevertedSubmissions) String() string {
 func (*RevertedSubmissions) ProtoMessage() {}
 
 func (x *RevertedSubmissions) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[26]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +2113,7 @@ func (x *RevertedSubmissions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedSubmissions.ProtoReflect.Descriptor instead.
 func (*RevertedSubmissions) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RevertedSubmissions) GetBatch() uint64 {
@@ -2066,7 +2159,7 @@ type RevertedTransition struct {
 
 func (x *RevertedTransition) Reset() {
 	*x = RevertedTransition{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2171,7 @@ func (x *RevertedTransition) String() string {
 func (*RevertedTransition) ProtoMessage() {}
 
 func (x *RevertedTransition) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[27]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2184,7 @@ func (x *RevertedTransition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevertedTransition.ProtoReflect.Descriptor instead.
 func (*RevertedTransition) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RevertedTransition) GetBatch() uint64 {
@@ -2126,7 +2219,7 @@ type AcknowledgeRevertedRequest struct {
 
 func (x *AcknowledgeRevertedRequest) Reset() {
 	*x = AcknowledgeRevertedRequest{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2138,7 +2231,7 @@ func (x *AcknowledgeRevertedRequest) String() string {
 func (*AcknowledgeRevertedRequest) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[28]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2151,7 +2244,7 @@ func (x *AcknowledgeRevertedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedRequest.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AcknowledgeRevertedRequest) GetRollback() uint64 {
@@ -2174,7 +2267,7 @@ type AcknowledgeRevertedResponse struct {
 
 func (x *AcknowledgeRevertedResponse) Reset() {
 	*x = AcknowledgeRevertedResponse{}
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2279,7 @@ func (x *AcknowledgeRevertedResponse) String() string {
 func (*AcknowledgeRevertedResponse) ProtoMessage() {}
 
 func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_sequencer_proto_msgTypes[29]
+	mi := &file_holdfast_v1_sequencer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2292,7 @@ func (x *AcknowledgeRevertedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcknowledgeRevertedResponse.ProtoReflect.Descriptor instead.
 func (*AcknowledgeRevertedResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_sequencer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AcknowledgeRevertedResponse) GetPosition() *Position {
@@ -2267,7 +2360,11 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\areceipt\x18\x01 \x01(\v2\x14.holdfast.v1.ReceiptR\areceipt\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\tR\x06leader\x121\n" +
-	"\bfinality\x18\x04 \x01(\v2\x15.holdfast.v1.FinalityR\bfinality\"\xa5\x01\n" +
+	"\bfinality\x18\x04 \x01(\v2\x15.holdfast.v1.FinalityR\bfinality\"J\n" +
+	"\x13SubmitSharedRequest\x123\n" +
+	"\x05calls\x18\x01 \x03(\v2\x1d.holdfast.v1.SubmitOneRequestR\x05calls\"P\n" +
+	"\x14SubmitSharedResponse\x128\n" +
+	"\aanswers\x18\x01 \x03(\v2\x1e.holdfast.v1.SubmitOneResponseR\aanswers\"\xa5\x01\n" +
 	"\x11SubmitOnceRequest\x127\n" +
 	"\n" +
 	"transition\x18\x01 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
@@ -2376,13 +2473,14 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x12HEADS_MOVE_CURRENT\x10\x01\x12\x17\n" +
 	"\x13HEADS_MOVE_ADVANCED\x10\x02\x12\x1a\n" +
 	"\x16HEADS_MOVE_ROLLED_BACK\x10\x03\x12\x1a\n" +
-	"\x16HEADS_MOVE_REORGANIZED\x10\x042\xa7\a\n" +
+	"\x16HEADS_MOVE_REORGANIZED\x10\x042\x80\b\n" +
 	"\x10SequencerService\x12P\n" +
 	"\vOpenSession\x12\x1f.holdfast.v1.OpenSessionRequest\x1a .holdfast.v1.OpenSessionResponse\x12V\n" +
 	"\rResumeSession\x12!.holdfast.v1.ResumeSessionRequest\x1a\".holdfast.v1.ResumeSessionResponse\x12S\n" +
 	"\fCloseSession\x12 .holdfast.v1.CloseSessionRequest\x1a!.holdfast.v1.CloseSessionResponse\x12E\n" +
 	"\x06Submit\x12\x1a.holdfast.v1.SubmitRequest\x1a\x1b.holdfast.v1.SubmitResponse(\x010\x01\x12J\n" +
-	"\tSubmitOne\x12\x1d.holdfast.v1.SubmitOneRequest\x1a\x1e.holdfast.v1.SubmitOneResponse\x12M\n" +
+	"\tSubmitOne\x12\x1d.holdfast.v1.SubmitOneRequest\x1a\x1e.holdfast.v1.SubmitOneResponse\x12W\n" +
+	"\fSubmitShared\x12 .holdfast.v1.SubmitSharedRequest\x1a!.holdfast.v1.SubmitSharedResponse(\x010\x01\x12M\n" +
 	"\n" +
 	"SubmitOnce\x12\x1e.holdfast.v1.SubmitOnceRequest\x1a\x1f.holdfast.v1.SubmitOnceResponse\x12O\n" +
 	"\n" +
@@ -2406,7 +2504,7 @@ func file_holdfast_v1_sequencer_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_sequencer_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_holdfast_v1_sequencer_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_holdfast_v1_sequencer_proto_goTypes = []any{
 	(BookUpdate)(0),                     // 0: holdfast.v1.BookUpdate
 	(HeadsMove)(0),                      // 1: holdfast.v1.HeadsMove
@@ -2420,104 +2518,110 @@ var file_holdfast_v1_sequencer_proto_goTypes = []any{
 	(*SubmitResponse)(nil),              // 9: holdfast.v1.SubmitResponse
 	(*SubmitOneRequest)(nil),            // 10: holdfast.v1.SubmitOneRequest
 	(*SubmitOneResponse)(nil),           // 11: holdfast.v1.SubmitOneResponse
-	(*SubmitOnceRequest)(nil),           // 12: holdfast.v1.SubmitOnceRequest
-	(*SubmitOnceResponse)(nil),          // 13: holdfast.v1.SubmitOnceResponse
-	(*WatchFillsRequest)(nil),           // 14: holdfast.v1.WatchFillsRequest
-	(*FillMark)(nil),                    // 15: holdfast.v1.FillMark
-	(*WatchFillsResponse)(nil),          // 16: holdfast.v1.WatchFillsResponse
-	(*BookMark)(nil),                    // 17: holdfast.v1.BookMark
-	(*WatchBookRequest)(nil),            // 18: holdfast.v1.WatchBookRequest
-	(*BookOrder)(nil),                   // 19: holdfast.v1.BookOrder
-	(*WatchBookResponse)(nil),           // 20: holdfast.v1.WatchBookResponse
-	(*HeadsMark)(nil),                   // 21: holdfast.v1.HeadsMark
-	(*WatchHeadsRequest)(nil),           // 22: holdfast.v1.WatchHeadsRequest
-	(*WatchHeadsResponse)(nil),          // 23: holdfast.v1.WatchHeadsResponse
-	(*RevertedMark)(nil),                // 24: holdfast.v1.RevertedMark
-	(*WatchRevertedRequest)(nil),        // 25: holdfast.v1.WatchRevertedRequest
-	(*WatchRevertedResponse)(nil),       // 26: holdfast.v1.WatchRevertedResponse
-	(*Rollback)(nil),                    // 27: holdfast.v1.Rollback
-	(*RevertedSubmissions)(nil),         // 28: holdfast.v1.RevertedSubmissions
-	(*RevertedTransition)(nil),          // 29: holdfast.v1.RevertedTransition
-	(*AcknowledgeRevertedRequest)(nil),  // 30: holdfast.v1.AcknowledgeRevertedRequest
-	(*AcknowledgeRevertedResponse)(nil), // 31: holdfast.v1.AcknowledgeRevertedResponse
-	(*Position)(nil),                    // 32: holdfast.v1.Position
-	(*Submission)(nil),                  // 33: holdfast.v1.Submission
-	(Head)(0),                           // 34: holdfast.v1.Head
-	(*Receipt)(nil),                     // 35: holdfast.v1.Receipt
-	(*Finality)(nil),                    // 36: holdfast.v1.Finality
-	(*Transition)(nil),                  // 37: holdfast.v1.Transition
-	(*Fill)(nil),                        // 38: holdfast.v1.Fill
-	(*Level)(nil),                       // 39: holdfast.v1.Level
-	(*Heads)(nil),                       // 40: holdfast.v1.Heads
+	(*SubmitSharedRequest)(nil),         // 12: holdfast.v1.SubmitSharedRequest
+	(*SubmitSharedResponse)(nil),        // 13: holdfast.v1.SubmitSharedResponse
+	(*SubmitOnceRequest)(nil),           // 14: holdfast.v1.SubmitOnceRequest
+	(*SubmitOnceResponse)(nil),          // 15: holdfast.v1.SubmitOnceResponse
+	(*WatchFillsRequest)(nil),           // 16: holdfast.v1.WatchFillsRequest
+	(*FillMark)(nil),                    // 17: holdfast.v1.FillMark
+	(*WatchFillsResponse)(nil),          // 18: holdfast.v1.WatchFillsResponse
+	(*BookMark)(nil),                    // 19: holdfast.v1.BookMark
+	(*WatchBookRequest)(nil),            // 20: holdfast.v1.WatchBookRequest
+	(*BookOrder)(nil),                   // 21: holdfast.v1.BookOrder
+	(*WatchBookResponse)(nil),           // 22: holdfast.v1.WatchBookResponse
+	(*HeadsMark)(nil),                   // 23: holdfast.v1.HeadsMark
+	(*WatchHeadsRequest)(nil),           // 24: holdfast.v1.WatchHeadsRequest
+	(*WatchHeadsResponse)(nil),          // 25: holdfast.v1.WatchHeadsResponse
+	(*RevertedMark)(nil),                // 26: holdfast.v1.RevertedMark
+	(*WatchRevertedRequest)(nil),        // 27: holdfast.v1.WatchRevertedRequest
+	(*WatchRevertedResponse)(nil),       // 28: holdfast.v1.WatchRevertedResponse
+	(*Rollback)(nil),                    // 29: holdfast.v1.Rollback
+	(*RevertedSubmissions)(nil),         // 30: holdfast.v1.RevertedSubmissions
+	(*RevertedTransition)(nil),          // 31: holdfast.v1.RevertedTransition
+	(*AcknowledgeRevertedRequest)(nil),  // 32: holdfast.v1.AcknowledgeRevertedRequest
+	(*AcknowledgeRevertedResponse)(nil), // 33: holdfast.v1.AcknowledgeRevertedResponse
+	(*Position)(nil),                    // 34: holdfast.v1.Position
+	(*Submission)(nil),                  // 35: holdfast.v1.Submission
+	(Head)(0),                           // 36: holdfast.v1.Head
+	(*Receipt)(nil),                     // 37: holdfast.v1.Receipt
+	(*Finality)(nil),                    // 38: holdfast.v1.Finality
+	(*Transition)(nil),                  // 39: holdfast.v1.Transition
+	(*Fill)(nil),                        // 40: holdfast.v1.Fill
+	(*Level)(nil),                       // 41: holdfast.v1.Level
+	(*Heads)(nil),                       // 42: holdfast.v1.Heads
 }
 var file_holdfast_v1_sequencer_proto_depIdxs = []int32{
-	32, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
-	32, // 1: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
-	33, // 2: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
-	34, // 3: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
-	35, // 4: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
-	32, // 5: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
-	36, // 6: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
-	33, // 7: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
-	34, // 8: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
-	35, // 9: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
-	32, // 10: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
-	36, // 11: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
-	37, // 12: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
-	34, // 13: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
-	35, // 14: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
-	32, // 15: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
-	36, // 16: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
-	15, // 17: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
-	15, // 18: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
-	38, // 19: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
-	17, // 20: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
-	0,  // 21: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
-	39, // 22: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
-	39, // 23: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
-	32, // 24: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
-	17, // 25: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
-	19, // 26: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
-	19, // 27: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
-	21, // 28: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
-	40, // 29: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
-	32, // 30: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
-	21, // 31: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
-	1,  // 32: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
-	24, // 33: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
-	24, // 34: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
-	27, // 35: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
-	28, // 36: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
-	29, // 37: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
-	37, // 38: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
-	32, // 39: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
-	2,  // 40: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
-	4,  // 41: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
-	6,  // 42: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
-	8,  // 43: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
-	10, // 44: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
-	12, // 45: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
-	14, // 46: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
-	18, // 47: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
-	22, // 48: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
-	25, // 49: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
-	30, // 50: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
-	3,  // 51: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
-	5,  // 52: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
-	7,  // 53: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
-	9,  // 54: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
-	11, // 55: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
-	13, // 56: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
-	16, // 57: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
-	20, // 58: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
-	23, // 59: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
-	26, // 60: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
-	31, // 61: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
-	51, // [51:62] is the sub-list for method output_type
-	40, // [40:51] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	34, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
+	34, // 1: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
+	35, // 2: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
+	36, // 3: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 4: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
+	34, // 5: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
+	38, // 6: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
+	35, // 7: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
+	36, // 8: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 9: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
+	34, // 10: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
+	38, // 11: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
+	10, // 12: holdfast.v1.SubmitSharedRequest.calls:type_name -> holdfast.v1.SubmitOneRequest
+	11, // 13: holdfast.v1.SubmitSharedResponse.answers:type_name -> holdfast.v1.SubmitOneResponse
+	39, // 14: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
+	36, // 15: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 16: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
+	34, // 17: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
+	38, // 18: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
+	17, // 19: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
+	17, // 20: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
+	40, // 21: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
+	19, // 22: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
+	0,  // 23: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
+	41, // 24: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
+	41, // 25: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
+	34, // 26: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
+	19, // 27: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
+	21, // 28: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
+	21, // 29: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
+	23, // 30: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
+	42, // 31: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
+	34, // 32: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
+	23, // 33: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
+	1,  // 34: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
+	26, // 35: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
+	26, // 36: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
+	29, // 37: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
+	30, // 38: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
+	31, // 39: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
+	39, // 40: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
+	34, // 41: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
+	2,  // 42: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
+	4,  // 43: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
+	6,  // 44: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
+	8,  // 45: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
+	10, // 46: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
+	12, // 47: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
+	14, // 48: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
+	16, // 49: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
+	20, // 50: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
+	24, // 51: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
+	27, // 52: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
+	32, // 53: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
+	3,  // 54: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
+	5,  // 55: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
+	7,  // 56: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
+	9,  // 57: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
+	11, // 58: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
+	13, // 59: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
+	15, // 60: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
+	18, // 61: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
+	22, // 62: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
+	25, // 63: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
+	28, // 64: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
+	33, // 65: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
+	54, // [54:66] is the sub-list for method output_type
+	42, // [42:54] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_sequencer_proto_init() }
@@ -2528,7 +2632,7 @@ func file_holdfast_v1_sequencer_proto_init() {
 	file_holdfast_v1_finality_proto_init()
 	file_holdfast_v1_state_proto_init()
 	file_holdfast_v1_types_proto_init()
-	file_holdfast_v1_sequencer_proto_msgTypes[24].OneofWrappers = []any{
+	file_holdfast_v1_sequencer_proto_msgTypes[26].OneofWrappers = []any{
 		(*WatchRevertedResponse_Rollback)(nil),
 		(*WatchRevertedResponse_Submissions)(nil),
 		(*WatchRevertedResponse_Transition)(nil),
@@ -2539,7 +2643,7 @@ func file_holdfast_v1_sequencer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_sequencer_proto_rawDesc), len(file_holdfast_v1_sequencer_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

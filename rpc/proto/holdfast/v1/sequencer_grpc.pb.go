@@ -24,6 +24,7 @@ const (
 	SequencerService_CloseSession_FullMethodName        = "/holdfast.v1.SequencerService/CloseSession"
 	SequencerService_Submit_FullMethodName              = "/holdfast.v1.SequencerService/Submit"
 	SequencerService_SubmitOne_FullMethodName           = "/holdfast.v1.SequencerService/SubmitOne"
+	SequencerService_SubmitShared_FullMethodName        = "/holdfast.v1.SequencerService/SubmitShared"
 	SequencerService_SubmitOnce_FullMethodName          = "/holdfast.v1.SequencerService/SubmitOnce"
 	SequencerService_WatchFills_FullMethodName          = "/holdfast.v1.SequencerService/WatchFills"
 	SequencerService_WatchBook_FullMethodName           = "/holdfast.v1.SequencerService/WatchBook"
@@ -52,6 +53,10 @@ type SequencerServiceClient interface {
 	Submit(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitRequest, SubmitResponse], error)
 	// SubmitOne submits one transition and waits for its receipt.
 	SubmitOne(ctx context.Context, in *SubmitOneRequest, opts ...grpc.CallOption) (*SubmitOneResponse, error)
+	// SubmitShared carries many calls of SubmitOne, of any sessions, at a fraction of their cost. Only the leader opens the
+	// stream, and says so with its headers. Each request gets one reply, in order. If the stream ends, the outcome of every
+	// unanswered call is unknown. The Go client uses it by itself.
+	SubmitShared(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitSharedRequest, SubmitSharedResponse], error)
 	// SubmitOnce submits one transition without a session of the caller's own. It is for
 	// scripts and for trying things out, and costs several times as much as SubmitOne.
 	SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error)
@@ -131,6 +136,19 @@ func (c *sequencerServiceClient) SubmitOne(ctx context.Context, in *SubmitOneReq
 	return out, nil
 }
 
+func (c *sequencerServiceClient) SubmitShared(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitSharedRequest, SubmitSharedResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[1], SequencerService_SubmitShared_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[SubmitSharedRequest, SubmitSharedResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type SequencerService_SubmitSharedClient = grpc.BidiStreamingClient[SubmitSharedRequest, SubmitSharedResponse]
+
 func (c *sequencerServiceClient) SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SubmitOnceResponse)
@@ -143,7 +161,7 @@ func (c *sequencerServiceClient) SubmitOnce(ctx context.Context, in *SubmitOnceR
 
 func (c *sequencerServiceClient) WatchFills(ctx context.Context, in *WatchFillsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchFillsResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[1], SequencerService_WatchFills_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[2], SequencerService_WatchFills_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +180,7 @@ type SequencerService_WatchFillsClient = grpc.ServerStreamingClient[WatchFillsRe
 
 func (c *sequencerServiceClient) WatchBook(ctx context.Context, in *WatchBookRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchBookResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[2], SequencerService_WatchBook_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[3], SequencerService_WatchBook_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +199,7 @@ type SequencerService_WatchBookClient = grpc.ServerStreamingClient[WatchBookResp
 
 func (c *sequencerServiceClient) WatchHeads(ctx context.Context, in *WatchHeadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchHeadsResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[3], SequencerService_WatchHeads_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[4], SequencerService_WatchHeads_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +218,7 @@ type SequencerService_WatchHeadsClient = grpc.ServerStreamingClient[WatchHeadsRe
 
 func (c *sequencerServiceClient) WatchReverted(ctx context.Context, in *WatchRevertedRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRevertedResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[4], SequencerService_WatchReverted_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &SequencerService_ServiceDesc.Streams[5], SequencerService_WatchReverted_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -247,6 +265,10 @@ type SequencerServiceServer interface {
 	Submit(grpc.BidiStreamingServer[SubmitRequest, SubmitResponse]) error
 	// SubmitOne submits one transition and waits for its receipt.
 	SubmitOne(context.Context, *SubmitOneRequest) (*SubmitOneResponse, error)
+	// SubmitShared carries many calls of SubmitOne, of any sessions, at a fraction of their cost. Only the leader opens the
+	// stream, and says so with its headers. Each request gets one reply, in order. If the stream ends, the outcome of every
+	// unanswered call is unknown. The Go client uses it by itself.
+	SubmitShared(grpc.BidiStreamingServer[SubmitSharedRequest, SubmitSharedResponse]) error
 	// SubmitOnce submits one transition without a session of the caller's own. It is for
 	// scripts and for trying things out, and costs several times as much as SubmitOne.
 	SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error)
@@ -287,6 +309,9 @@ func (UnimplementedSequencerServiceServer) Submit(grpc.BidiStreamingServer[Submi
 }
 func (UnimplementedSequencerServiceServer) SubmitOne(context.Context, *SubmitOneRequest) (*SubmitOneResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SubmitOne not implemented")
+}
+func (UnimplementedSequencerServiceServer) SubmitShared(grpc.BidiStreamingServer[SubmitSharedRequest, SubmitSharedResponse]) error {
+	return status.Error(codes.Unimplemented, "method SubmitShared not implemented")
 }
 func (UnimplementedSequencerServiceServer) SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SubmitOnce not implemented")
@@ -406,6 +431,13 @@ func _SequencerService_SubmitOne_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequencerService_SubmitShared_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(SequencerServiceServer).SubmitShared(&grpc.GenericServerStream[SubmitSharedRequest, SubmitSharedResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type SequencerService_SubmitSharedServer = grpc.BidiStreamingServer[SubmitSharedRequest, SubmitSharedResponse]
+
 func _SequencerService_SubmitOnce_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SubmitOnceRequest)
 	if err := dec(in); err != nil {
@@ -522,6 +554,12 @@ var SequencerService_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "Submit",
 			Handler:       _SequencerService_Submit_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "SubmitShared",
+			Handler:       _SequencerService_SubmitShared_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},
