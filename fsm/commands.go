@@ -159,6 +159,8 @@ func (m *Machine) applySubmission(s *command.Submission, halted bool, receipt *s
 		receipt.Code = state.NotSubmittable
 	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
 		receipt.Code = state.InvalidAddress
+	case addsRecord(t) && r.leaves >= r.maxRecords():
+		receipt.Code = state.StateFull
 	default:
 		m.fills.lend(&receipt.Receipt)
 		r.open.transitions = state.Apply(&r.books, &s.Transition, &receipt.Receipt, r.open.transitions)

@@ -33,6 +33,8 @@ type Status struct {
 	Deposits       uint64   // entries of the L1 queue that were credited
 	Versions       []uint64 // batches whose version is kept, ascending
 	RetainedBytes  int64    // of payloads
+	Records        uint64   // at the newest seal
+	MaxRecords     uint64   // from which on transitions that add one are rejected
 }
 
 // AllSealed reports whether no batch waits to be sealed. Between its cut and its seal a batch is neither open nor sealed.
@@ -44,6 +46,7 @@ type OpenBatch struct {
 	Transitions   int
 	FirstTimeMs   int64 // log time of its first transition; 0 when empty
 	EstimateBytes int   // of its payload, at estimateBytes a transition
+	Records       int   // that it has touched
 	Cost          int   // in the units of MaxBatchCost
 }
 
@@ -70,12 +73,12 @@ func (r *replica) status() Status {
 		Heads:    r.cursor.Heads(),
 		Open: OpenBatch{
 			Number: r.openNumber(), Transitions: len(r.open.transitions), FirstTimeMs: r.open.firstTimeMs,
-			EstimateBytes: len(r.open.transitions) * estimateBytes, Cost: r.cost(),
+			EstimateBytes: len(r.open.transitions) * estimateBytes, Records: r.store.Touched(), Cost: r.cost(),
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
 		Receipts: r.sessions.Held(),
-		Versions: r.kept, RetainedBytes: r.retainedBytes,
+		Versions: r.kept, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}
 }
 

@@ -91,6 +91,7 @@ type replica struct {
 	changeBytes []byte
 	releases    []tree.Version // the next writer of the tree releases them
 	size        tree.Stats     // of the tree at the newest seal
+	leaves      uint64         // records at the newest seal
 	base        sealedState
 	newest      keptVersion      // of the newest sealed batch; always kept
 	versions    []keptVersion    // ascending, the newest last; folded ones come first
@@ -228,7 +229,7 @@ func (r *replica) readBase() error {
 	if err != nil {
 		return fmt.Errorf("read inbox: %w", err)
 	}
-	r.base = sealedState{counters: counters, inbox: inbox}
+	r.base, r.leaves = sealedState{counters: counters, inbox: inbox}, r.tree.Len()
 	return nil
 }
 

@@ -125,7 +125,7 @@ func (r *replica) settle() *SealedBatch {
 	r.forgetSealing()
 	r.takeFolds(s.folds)
 	r.folded = s.foldBelow
-	r.newest, r.base = s.version, s.after
+	r.newest, r.base, r.leaves = s.version, s.after, s.leaves
 	r.versions = append(slices.Clip(r.versions), r.newest)
 	s.sealed.Index = r.index
 	r.sealed = append(slices.Clip(r.sealed), s.sealed)

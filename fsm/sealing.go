@@ -47,6 +47,7 @@ type sealing struct {
 	sealed  *SealedBatch // complete except for the index of its seal
 	version keptVersion
 	size    tree.Stats
+	leaves  uint64
 	err     error
 }
 
@@ -146,7 +147,7 @@ func (s *sealing) seal(t *tree.Tree, encoder *batch.Encoder) error {
 	}
 	version, root := t.Seal()
 	s.version = keptVersion{batch: s.number, version: version, root: root}
-	s.size = t.Stats()
+	s.size, s.leaves = t.Stats(), t.Len()
 	s.sealed = &SealedBatch{Origins: sortedOrigins(s.open.origins), FirstWithdrawal: s.before.counters.Withdrawals}
 	if s.diffOnly {
 		if err := s.reach(t); err != nil {

@@ -16,8 +16,8 @@ import (
 func newConfigList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show the keys that can be changed while the cluster runs, and their values", Args: noArgs,
-		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis, or\n" +
-			"the replica's own file.",
+		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
+			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
 			if err != nil {

@@ -25,7 +25,13 @@ const (
 	SettingMaxBlobFee
 	SettingDailyBudget
 	SettingLogLevel // an index of LogLevels
+	SettingRecords  // no file has this key
+
+	lastSetting = SettingRecords
 )
+
+// MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
+const MaxRecords = 1_000_000_000
 
 var settingRules = [...]struct {
 	key         string
@@ -39,11 +45,12 @@ var settingRules = [...]struct {
 	SettingMaxBlobFee:      {"l1.max_blob_fee_gwei", 1, math.MaxUint64},
 	SettingDailyBudget:     {"l1.daily_budget_gwei", 0, math.MaxUint64},
 	SettingLogLevel:        {"log.level", 0, 3},
+	SettingRecords:         {"state.max_records", 1, MaxRecords},
 }
 
 // Settings returns all settings.
 func Settings() (all []Setting) {
-	for s := SettingSessionInFlight; s <= SettingLogLevel; s++ {
+	for s := SettingSessionInFlight; s <= lastSetting; s++ {
 		all = append(all, s)
 	}
 	return all
@@ -74,13 +81,13 @@ type Configured struct {
 }
 
 func (e *Configured) fields(c *codec) {
-	enum(c, &e.Setting, SettingLogLevel)
+	enum(c, &e.Setting, lastSetting)
 	c.uint(&e.Value)
 	c.flag(&e.Unset)
 }
 
 func (e Configured) valid() bool {
-	if e.Setting == 0 || e.Setting > SettingLogLevel {
+	if e.Setting == 0 || e.Setting > lastSetting {
 		return false
 	}
 	if e.Unset {
@@ -118,7 +125,7 @@ func (c *codec) settings(p *[]Configured) {
 	if c.w != nil && len(*p) == 0 || c.r != nil && (c.r.Err() != nil || c.r.Remaining() == 0) {
 		return
 	}
-	list(c, p, int(SettingLogLevel), 3, func(c *codec, e *Configured) { e.fields(c) })
+	list(c, p, int(lastSetting), 3, func(c *codec, e *Configured) { e.fields(c) })
 	if c.r == nil {
 		return
 	}

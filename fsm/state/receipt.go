@@ -44,6 +44,7 @@ const (
 	InboxGap            Code = 29 // not the next index of the L1 queue
 	ImportClosed        Code = 30 // the genesis import has ended
 	NotSubmittable      Code = 31 // a client submitted a deposit, but only the L1 queue brings them; set by package fsm
+	StateFull           Code = 32 // the state has its most records, and the transition would add one; set by package fsm
 
 	// StoreFailed marks a receipt without meaning, because the store failed
 	// (Store.Err). It is never replicated.
@@ -56,7 +57,7 @@ var codeNames = [...]string{
 	"insufficient_balance", "overflow", "duplicate_client_id", "would_cross", "unfillable", "no_liquidity",
 	"self_trade", "no_change", "nothing_to_cancel", "invalid_id", "asset_exists", "market_exists",
 	"account_exists", "invalid_decimals", "invalid_market", "invalid_address", "address_mismatch",
-	"inbox_gap", "import_closed", "not_submittable",
+	"inbox_gap", "import_closed", "not_submittable", "state_full",
 }
 
 func (c Code) String() string {

@@ -25,6 +25,8 @@ const (
 	fresh = 8
 	// tasksPerBatch is the number of parts that a batch is divided into.
 	tasksPerBatch = 16
+	// keptBatch is the largest batch whose working memory, 128 bytes a change, is kept for the next one.
+	keptBatch = 1 << 18
 )
 
 // A task is a subtree and the changes that belong to it.
@@ -73,6 +75,9 @@ func (t *Tree) applyPacked() error {
 		return nil
 	}
 	t.used = true
+	if cap(t.packed) > keptBatch {
+		defer func() { t.packed, t.sorted = nil, nil }()
+	}
 	t.settleAll()
 	tasks, later, err := t.divide(t.packed)
 	if err != nil {

@@ -2,10 +2,11 @@ package tree
 
 // What must always hold here: a slot never moves and has no pointer, so the
 // garbage collector has nothing to scan and readers need no lock. An entry of a
-// directory is written once, before any handle into its chunk is published.
+// directory is written once, and a longer directory is published, before any handle into the new chunk is.
 
 import (
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -46,27 +47,30 @@ type branch struct {
 const (
 	chunkBits = 13
 	chunkLen  = 1 << chunkBits
-	dirLen    = 1 << 12 // 33.5 million nodes of a kind
-	refill    = 512     // handles that a worker takes at a time; must divide chunkLen
+	refill    = 512 // handles that a worker takes at a time; must divide chunkLen
 )
 
 // A table is an array that grows in chunks.
 type table[T any] struct {
-	dir [dirLen]*[chunkLen]T
+	dir atomic.Pointer[[]*[chunkLen]T]
 }
 
 func (t *table[T]) at(h handle) *T {
-	return &t.dir[(h>>chunkBits)&(dirLen-1)][h&(chunkLen-1)]
+	return &(*t.dir.Load())[h.index()>>chunkBits][h&(chunkLen-1)]
 }
 
-// grow adds a chunk, in memory from m if m is set. T has no pointers.
+// grow adds a chunk unless it is there, in memory from m if m is set. Chunks are added in order, and T has no pointers.
 func (t *table[T]) grow(chunk handle, m Memory) {
+	var dir []*[chunkLen]T
+	if old := t.dir.Load(); old != nil {
+		dir = *old
+	}
 	switch {
-	case t.dir[chunk] != nil:
+	case int(chunk) < len(dir):
 	case m == nil:
-		t.dir[chunk] = new([chunkLen]T)
+		t.dir.Store(new(append(dir, new([chunkLen]T))))
 	default:
-		t.dir[chunk] = (*[chunkLen]T)(given(m, int(unsafe.Sizeof([chunkLen]T{})), unsafe.Alignof(*new(T))))
+		t.dir.Store(new(append(dir, (*[chunkLen]T)(given(m, int(unsafe.Sizeof([chunkLen]T{})), unsafe.Alignof(*new(T)))))))
 	}
 }
 
@@ -99,7 +103,7 @@ func (p *pool) take(dst []handle) ([]handle, bool) {
 		p.free = p.free[:k]
 		return dst, true
 	}
-	if p.next>>chunkBits >= dirLen {
+	if p.next == stubBit {
 		return dst, false
 	}
 	p.grow(p.next >> chunkBits)

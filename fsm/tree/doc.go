@@ -52,8 +52,8 @@
 //
 // Nodes are in chunked tables without pointers, and never move, so the garbage collector has
 // nothing to scan. A leaf takes 100 bytes and a branch 48 in each version that does not share
-// it. A tree has at most 33.5 million slots of each kind (ErrFull), and takes at least about
-// 1.7 MB. The tree uses the memory of released versions again, but does not return it.
+// it. A tree has at most 1,073 million slots of each kind (ErrFull), and takes at least about
+// 1.2 MB. The tree uses the memory of released versions again, but does not return it.
 // fast.Memory provides Options.Memory in huge pages, with which large trees change about a
 // fifth faster.
 //

@@ -61,7 +61,7 @@ func (v *View) Fork(o Options) *Tree {
 
 func (t *Tree) newStub(c Hash, s stub) (handle, error) {
 	i := handle(len(t.part.stubs))
-	if i>>chunkBits >= dirLen {
+	if i == stubBit {
 		return 0, ErrFull
 	}
 	t.commits[stubKind].grow(i>>chunkBits, t.memory)

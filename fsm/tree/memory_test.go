@@ -55,3 +55,15 @@ func TestTooLittleMemoryPanics(t *testing.T) {
 		}()
 	}
 }
+
+// One huge batch leaves no working memory behind.
+func TestAHugeBatchLeavesOnlyItsRecords(t *testing.T) {
+	l := workload.NewLeaves(11, keptBatch+1)
+	x := New(Options{Hasher: fast.Hash})
+	if err := x.ApplyAny(changesOf(l, l.Keys)); err != nil {
+		t.Fatal(err)
+	}
+	if each := x.Stats().Bytes / x.Len(); each > 160 {
+		t.Errorf("%d bytes a record", each)
+	}
+}

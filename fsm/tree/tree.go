@@ -111,7 +111,7 @@ type Tree struct {
 	limbo []limbo
 }
 
-// New makes an empty tree. It takes about 1.5 MB.
+// New makes an empty tree. It takes about 1.2 MB.
 func New(o Options) *Tree {
 	t := &Tree{hasher: o.Hasher, parallel: o.Parallel, memory: o.Memory, cur: 1}
 	if t.hasher == nil {

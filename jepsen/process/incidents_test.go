@@ -319,6 +319,12 @@ func operatorIncidents() []incident {
 			return func() { w.do("sessions end --owner leaks") }
 		},
 	}, {
+		name: "state nears its limit", fires: []string{"HoldfastStateFilling"},
+		cause: func(w *watched) func() {
+			w.do("config set state.max_records 1")
+			return func() { w.do("config unset state.max_records") }
+		},
+	}, {
 		name: "certificates are neglected", options: options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}},
 		fires: []string{"HoldfastCertificateExpiring instance=node2", "HoldfastCertificateReloadFailing instance=node3"},
 		cause: func(w *watched) func() {

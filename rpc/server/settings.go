@@ -62,7 +62,10 @@ func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest)
 func (a *admin) setting(s cursor.Setting) *pb.Setting {
 	source := "genesis"
 	value, ofGenesis := GenesisSetting(a.cfg.Machine.Status().Genesis.Limits, s)
-	if !ofGenesis {
+	switch {
+	case s == cursor.SettingRecords:
+		value, source = cursor.MaxRecords, "default"
+	case !ofGenesis:
 		value, source = a.cfg.Settings[s], "file"
 	}
 	value, given := a.cfg.Machine.Cursor().Setting(s, value)

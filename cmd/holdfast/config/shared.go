@@ -83,6 +83,9 @@ func (c *Config) Settings() map[cursor.Setting]uint64 {
 
 // PlainValue reads a setting's value in any form that a file may have, and returns it in the form that the API takes.
 func PlainValue(key, text string) (string, error) {
+	if key == cursor.SettingRecords.Key() { // which no file has
+		return text, nil
+	}
 	c := Default()
 	if faults := set(&c, key, text, "", func(Fault) {}); len(faults) > 0 {
 		return "", fmt.Errorf("%s %s", key, faults[0].Problem)

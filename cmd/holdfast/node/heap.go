@@ -20,11 +20,11 @@ func reserveHeap() []byte { return make([]byte, heapFloor) }
 // executorRoom is the memory that the executor of a bounded batch may take.
 const executorRoom = 512 << 20
 
-// LimitHeap tells the garbage collector the memory limit of the container or unit, unless GOMEMLIMIT is set. Otherwise the
-// garbage of clients' requests could double a heap that fits, and the kernel would end the replica. It is for a process
-// that runs one replica.
+// LimitHeap tells the garbage collector the memory limit of the container or unit, or else the machine's memory, unless
+// GOMEMLIMIT is set. Otherwise the garbage of clients' requests could double a heap that fits, and the kernel would end the
+// replica. It is for a process that runs one replica.
 func LimitHeap() {
-	if most, err := memlimit.FromCgroup(); err == nil && os.Getenv("GOMEMLIMIT") == "" { // an error means that no limit is known
+	if most, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)(); err == nil && os.Getenv("GOMEMLIMIT") == "" { // an error means that no limit is known
 		debug.SetMemoryLimit(int64(min(heapWithin(most), math.MaxInt64)))
 	}
 }

@@ -249,6 +249,8 @@ func (w writer) quarantines(c *cursor.Cursor, peers []cluster.PeerStatus) {
 func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("sessions", "Open sessions.", float64(s.Sessions))
 	w.gauge("sessions_limit", "Sessions that may be open at a time.", float64(s.Limits.Sessions))
+	w.gauge("records", "Records of the state at the newest seal.", float64(s.Records))
+	w.gauge("records_limit", "Records from which on transitions that add one are rejected.", float64(s.MaxRecords))
 	w.gauge("versions_kept", "Batches whose state is kept.", float64(len(s.Versions)))
 	w.gauge("retained_bytes", "Bytes of retained payloads.", float64(s.RetainedBytes))
 	w.gauge("open_batch_transitions", "Transitions in the open batch.", float64(s.Open.Transitions))

@@ -165,6 +165,16 @@ groups:
             At 100 % no client can open another session, and a new client cannot submit. Sessions end when their client
             closes them, or after the cluster's session expiry without use. Mostly a client opens one for each request.
           runbook_url: deploy/runbooks/HoldfastSessionsFull.md
+      - alert: HoldfastStateFilling
+        expr: max by (job) (holdfast_records / (holdfast_records_limit > 0)) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of its most records"
+          description: >-
+            At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals go
+            on. Raise `state.max_records` if the replicas have the memory.
+          runbook_url: deploy/runbooks/HoldfastStateFilling.md
       - alert: HoldfastIntakeSlowed
         expr: max by (job) (holdfast_intake_slowed) == 1
         for: 2m

@@ -585,6 +585,10 @@ tests:
       - {series: 'holdfast_sessions_limit{job="full",instance="n1"}', values: '65536x30'}
       - {series: 'holdfast_sessions{job="well",instance="n1"}', values: '50000x30'}
       - {series: 'holdfast_sessions_limit{job="well",instance="n1"}', values: '65536x30'}
+      - {series: 'holdfast_records{job="full",instance="n1"}', values: '801x30'}
+      - {series: 'holdfast_records_limit{job="full",instance="n1"}', values: '1000x30'}
+      - {series: 'holdfast_records{job="well",instance="n1"}', values: '800x30'}
+      - {series: 'holdfast_records_limit{job="well",instance="n1"}', values: '1000x30'}
       - {series: 'holdfast_l1_base_fee_gwei{job="dear",instance="n1"}', values: '500x30'}
       - {series: 'holdfast_l1_max_fee_gwei{job="dear",instance="n1"}', values: '500x30'}
       - {series: 'holdfast_l1_base_fee_gwei{job="well",instance="n1"}', values: '499x30'}
@@ -593,10 +597,11 @@ tests:
       - {series: 'holdfast_l1_transactions_total{job="well",instance="n1",outcome="foreign_nonce"}', values: '1x30'}
       - {series: 'holdfast_l1_transactions_total{job="well",instance="n1",outcome="sent"}', values: '0+1x30'}
     promql_expr_test:
-      - expr: ALERTS{alertname=~"HoldfastSessionsFull|HoldfastL1FeeCapReached|HoldfastL1KeyUsedElsewhere",alertstate="firing"}
+      - expr: ALERTS{alertname=~"HoldfastSessionsFull|HoldfastStateFilling|HoldfastL1FeeCapReached|HoldfastL1KeyUsedElsewhere",alertstate="firing"}
         eval_time: 20m
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastSessionsFull",alertstate="firing",job="full",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastStateFilling",alertstate="firing",job="full",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastL1FeeCapReached",alertstate="firing",job="dear",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastL1KeyUsedElsewhere",alertstate="firing",job="stolen",severity="critical"}', value: 1}
 
