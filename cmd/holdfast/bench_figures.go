@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 )
 
 // The other bench commands need no cluster. Package figures measures, and this file defines the flags.
@@ -171,6 +172,26 @@ the peak memory of a snapshot and of a restore, as a ratio to the size of the st
 	f.IntVar(&o.Transitions, "transitions", o.Transitions, "transitions in each batch, and in the log behind the snapshot")
 	f.StringVar(&o.Dir, "dir", "", "directory to write in, on the disk to measure; the files are removed (default: the directory for temporary files)")
 	f.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the flow")
+	return c
+}
+
+func newBenchScale(a *app) *cobra.Command {
+	o := figures.DefaultScale()
+	c := &cobra.Command{
+		Use: "scale", Short: "Measure what depends on the size of the state", Args: noArgs,
+		Long: `Scale imports a book of --records records into a replica in this process. A twelfth of them are
+resting orders, and there is a market for each 6,000 and a session for each 1,000. The replica
+trades, seals batches, proves records, takes a snapshot and restarts. Scale prints the time of
+each step, and the memory. It needs about 300 bytes of memory and 100 of disk for each record.`,
+		PreRun: func(*cobra.Command, []string) { node.LimitHeap() },
+		RunE:   figure(a, figures.Scale, &o),
+	}
+	f := c.Flags()
+	f.IntVar(&o.Records, "records", o.Records, "records of the state")
+	f.IntVar(&o.Batches, "batches", o.Batches, "batches that are sealed and kept")
+	f.IntVar(&o.Changes, "changes", o.Changes, "records that each batch touches")
+	f.StringVar(&o.Dir, "dir", "", "directory to write in, on the disk to measure; the files are removed (default: the directory for temporary files)")
+	f.Uint64Var(&o.Seed, "seed", o.Seed, "seed of the book and the orders")
 	return c
 }
 

@@ -42,6 +42,12 @@ func TestEndsWithContext(t *testing.T) {
 			_, err := figures.Restore(ctx, o, say)
 			return err
 		},
+		"scale": func(ctx context.Context, say figures.Progress) error {
+			o := figures.DefaultScale()
+			o.Dir = dir
+			_, err := figures.Scale(ctx, o, say)
+			return err
+		},
 		"stalls": func(ctx context.Context, say figures.Progress) error {
 			o := figures.DefaultStalls()
 			o.Dir, o.Callers = dir, 1
@@ -100,6 +106,19 @@ func TestRestore(t *testing.T) {
 	}
 	if left, err := os.ReadDir(o.Dir); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v, %v", left, err)
+	}
+}
+
+// Scale builds a state of the size that was asked for, and measures every step.
+func TestScale(t *testing.T) {
+	o := figures.DefaultScale()
+	o.Records, o.Batches, o.Changes, o.Dir = 12_000, 2, 100, t.TempDir()
+	r, err := figures.Scale(t.Context(), o, func(string, ...any) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Records < 11_800 || r.Records > 12_200 || min(r.CutMs, r.SealMs, r.ProveNanos, r.SnapshotSeconds, r.RestartSeconds, r.DiskRate) <= 0 {
+		t.Errorf("%+v", r)
 	}
 }
 

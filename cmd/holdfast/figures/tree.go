@@ -33,7 +33,7 @@ func DefaultTree() TreeOptions {
 // Validate reports every option that is out of range.
 func (o TreeOptions) Validate() error {
 	return errors.Join(
-		within("rounds", o.Rounds, 1, 1000), within("leaves", o.Leaves, 1, 30_000_000),
+		within("rounds", o.Rounds, 1, 1000), within("leaves", o.Leaves, 1, 1_000_000_000),
 		within("changes", o.Changes, 1, max(o.Leaves, 1)), within("versions", o.Versions, 2, 1000),
 	)
 }

@@ -1,0 +1,249 @@
+package figures
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+)
+
+// caller is a session with its next sequence number.
+type caller struct{ session, next uint64 }
+
+// replicas is one cluster in this process.
+type replicas struct {
+	nodes    []*cluster.Node
+	machines []*fsm.Machine // of the nodes
+	leader   *cluster.Node
+	fatal    atomic.Pointer[error]
+	wrap     func(raft.LogStore) raft.LogStore // may be nil
+
+	lastApply atomic.Int64 // nanoseconds that a machine took for its newest entries
+}
+
+// timedMachine notes how long its entries take.
+type timedMachine struct {
+	*fsm.Machine
+	took *atomic.Int64
+}
+
+func (m timedMachine) ApplyBatch(logs []*raft.Log) []any {
+	start := time.Now()
+	results := m.Machine.ApplyBatch(logs)
+	m.took.Store(int64(time.Since(start)))
+	return results
+}
+
+func (g *replicas) open(ctx context.Context, dir string, n int, logStore string) error {
+	listeners := make([]net.Listener, n)
+	peers := make([]cluster.Peer, n)
+	for i := range listeners {
+		var err error
+		if listeners[i], err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0"); err != nil {
+			closeAll(listeners)
+			return fmt.Errorf("take a free port: %w", err)
+		}
+		peers[i] = cluster.Peer{ID: fmt.Sprintf("node%d", i+1), Addr: listeners[i].Addr().String()}
+	}
+	for i := range peers {
+		if err := g.start(ctx, dir, logStore, i, peers, listeners[i]); err != nil {
+			closeAll(listeners[i:])
+			return err
+		}
+	}
+	return g.elect(ctx)
+}
+
+// start opens replica i of the peers.
+func (g *replicas) start(ctx context.Context, dir, logStore string, i int, peers []cluster.Peer, listener net.Listener) error {
+	p := peers[i]
+	broken := func(err error) { g.fatal.CompareAndSwap(nil, &err) }
+	config := machineConfig(i)
+	config.OnFatal, config.NodeID = broken, p.ID
+	machine := fsm.New(config)
+	opened, err := cluster.Open(ctx, cluster.Config{
+		NodeID: p.ID, DataDir: filepath.Join(dir, p.ID), Bind: p.Addr, Peers: peers, Listener: listener,
+		SnapshotInterval: time.Hour, // a measurement takes its snapshots itself
+		LogStore:         logStore, OnFatal: broken, Seams: cluster.Seams{WrapLogStore: g.wrap},
+		Genesis: command.Genesis{ProgramVersion: zkvm.ProgramVersion, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits()},
+	}, timedMachine{machine, &g.lastApply}, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return fmt.Errorf("open %s: %w", p.ID, err)
+	}
+	g.nodes, g.machines = append(g.nodes, opened), append(g.machines, machine)
+	return nil
+}
+
+// machineConfig returns the configuration of a replica's state machine.
+func machineConfig(i int) fsm.Config {
+	return fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take, Seed: uint64(i)}
+}
+
+func closeAll(listeners []net.Listener) {
+	for _, l := range listeners {
+		if l != nil {
+			_ = l.Close() // the replica that took it may have closed it
+		}
+	}
+}
+
+// elect waits for a leader.
+func (g *replicas) elect(outer context.Context) error {
+	ctx, cancel := context.WithTimeout(outer, 30*time.Second)
+	defer cancel()
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		for _, n := range g.nodes {
+			if n.IsLeader() {
+				g.leader = n
+				return nil
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(errors.New("no replica became the leader before the wait ended"), context.Cause(outer), g.broken())
+		case <-tick.C:
+		}
+	}
+}
+
+func (g *replicas) broken() error {
+	if err := g.fatal.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (g *replicas) close() error {
+	var errs []error
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	slices.SortStableFunc(g.nodes, func(a, b *cluster.Node) int { // the leader last, when no other replica is left to take over
+		switch {
+		case a == g.leader:
+			return 1
+		case b == g.leader:
+			return -1
+		}
+		return 0
+	})
+	for _, n := range g.nodes {
+		errs = append(errs, n.Close(ctx))
+	}
+	return errors.Join(append(errs, g.broken())...)
+}
+
+// sessions opens n sessions.
+func (g *replicas) sessions(ctx context.Context, n int) ([]*caller, error) {
+	out := make([]*caller, n)
+	eg, ctx := errgroup.WithContext(ctx)
+	eg.SetLimit(256)
+	for i := range out {
+		eg.Go(func() error {
+			open := command.SessionOpen{Owner: "holdfast bench", TimeMs: time.Now().UnixMilli()}
+			binary.BigEndian.PutUint64(open.Nonce[:], uint64(i+1))
+			result, err := g.leader.Propose(ctx, command.TypeSessionOpen, open.Append(nil))
+			if err == nil {
+				err = result.Err
+			}
+			if err != nil {
+				return fmt.Errorf("open a session: %w", err)
+			}
+			out[i] = &caller{session: result.Session, next: 1}
+			return nil
+		})
+	}
+	return out, eg.Wait()
+}
+
+// submitAll submits transitions. All must be accepted.
+func (g *replicas) submitAll(ctx context.Context, c *caller, ts []command.Transition) error {
+	for part := range slices.Chunk(ts, 1024) {
+		if err := g.submit(ctx, c, part, true); err != nil {
+			return fmt.Errorf("import accounts: %w", err)
+		}
+	}
+	return nil
+}
+
+// submit submits transitions and returns when they are executed.
+func (g *replicas) submit(ctx context.Context, c *caller, ts []command.Transition, accepted bool) error {
+	subs := make([]command.Submission, len(ts))
+	first := c.next
+	for i, t := range ts {
+		subs[i] = command.Submission{Session: c.session, Sequence: c.next, Transition: t}
+		c.next++
+	}
+	receipts, _, err := g.leader.Submit(ctx, subs, []command.Ack{{Session: c.session, Low: first}})
+	if err != nil {
+		return err
+	}
+	for _, r := range receipts {
+		if r.Status != session.Executed || accepted && r.Code != state.Accepted {
+			return fmt.Errorf("sequence %d: %s, %s", r.Sequence, r.Status, r.Code)
+		}
+	}
+	return nil
+}
+
+// sealing keeps the open batch below its limit until the caller calls end.
+func (g *replicas) sealing(ctx context.Context) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		tick := time.NewTicker(50 * time.Millisecond)
+		defer tick.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+			for i, n := range g.nodes {
+				if n.IsLeader() {
+					seal(ctx, n, g.machines[i])
+				}
+			}
+		}
+	}()
+	return func() { cancel(); <-ended }
+}
+
+// seal seals the open batch if it is large. After an error the next tick tries again, with the leader of that moment.
+func seal(ctx context.Context, n *cluster.Node, m *fsm.Machine) {
+	const large = 50_000
+	status := m.Status()
+	if status.Open.Transitions < large {
+		return
+	}
+	c := command.Cut{Number: status.Cut.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
+	if c.Number == 0 {
+		c.Number = status.Open.Number
+		if _, err := n.Propose(ctx, command.TypeCut, c.Append(nil)); err != nil {
+			return
+		}
+	}
+	if m.WaitSealing(ctx) == nil {
+		_, _ = n.Propose(ctx, command.TypeSeal, command.Seal(c).Append(nil))
+	}
+}
