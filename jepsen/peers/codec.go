@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -98,7 +97,7 @@ func packings() ([]packing, error) {
 }
 
 func measureCodecs(ctx context.Context, s settings, say progress) (*codecResults, error) {
-	r := &codecResults{most: 5, limit: s.limit}
+	r := &codecResults{most: 3, limit: s.limit}
 	large := 200_000
 	if s.short {
 		r.most, large = 1, 0
@@ -119,7 +118,7 @@ func measureCodecs(ctx context.Context, s settings, say progress) (*codecResults
 			return nil, err
 		}
 	}
-	path := filepath.Join(s.shared, "orderflow", "orders.csv.xz")
+	path := s.recording()
 	recorded, done, err := workload.OpenBitstamp(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -21,6 +21,10 @@ type holdfastLoad struct {
 		P50 float64 `json:"p50"`
 		P99 float64 `json:"p99"`
 	} `json:"latency_ms"`
+	CPU struct {
+		Leader    float64 `json:"leader"`
+		Followers float64 `json:"followers"`
+	} `json:"cpu_us_per_transition"`
 	Started struct {
 		Executor  string  `json:"executor"`
 		Fdatasync float64 `json:"fdatasync_ms"`
@@ -56,12 +60,11 @@ func runJSON(ctx context.Context, into any, program string, args ...string) erro
 }
 
 // holdfast is a contender whose command starts a cluster for each level.
-func holdfast(program, logStore string, floors *[]holdfastLoad) *contender {
+func holdfast(name, what, program string, floors *[]holdfastLoad, args ...string) *contender {
 	return &contender{
-		name: "Holdfast, " + logStore,
-		what: "three `holdfast node` processes, log store " + logStore + ", executor paused; unary gRPC by the Go client; matching, balances, receipts and sealed roots included",
+		name: "Holdfast, " + name, what: what,
 		run: func(ctx context.Context, clients int, s span) (rates, error) {
-			l, err := submit(ctx, program, clients, s, "--mode", "unary", "--log-store", logStore)
+			l, err := submit(ctx, program, clients, s, append(args, "--mode", "unary")...)
 			if clients == 1 && err == nil {
 				*floors = append(*floors, l)
 			}

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -47,6 +48,9 @@ type settings struct {
 	args   []string // for the report
 }
 
+// recording returns the path of the recorded order flow.
+func (s settings) recording() string { return filepath.Join(s.shared, "orderflow", "orders.csv.xz") }
+
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) > 0 && args[0] == "member" {
 		return runMember(ctx, args[1:])
@@ -57,7 +61,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	f.StringVar(&s.out, "o", "", "file to write (default: standard output)")
 	f.StringVar(&s.root, "root", "../..", "directory of the Holdfast checkout")
 	f.BoolVar(&s.short, "short", false, "few rounds of little: a look, no measurement")
-	f.DurationVar(&s.limit, "limit", 20*time.Minute, "about how long the run may take in all; less means fewer rounds")
+	f.DurationVar(&s.limit, "limit", 10*time.Minute, "about how long the run may take in all; less means fewer rounds")
 	only := f.String("only", strings.Join(topics(), ","), "topics to measure")
 	if err := f.Parse(args); err != nil {
 		return err

@@ -25,6 +25,7 @@ import (
 type memberFlags struct {
 	index          int
 	dir            string
+	tuned          bool
 	peers, clients []string
 }
 
@@ -36,6 +37,7 @@ func runMember(ctx context.Context, args []string) error {
 	var m memberFlags
 	f.IntVar(&m.index, "index", 0, "which of the members this is, from 0")
 	f.StringVar(&m.dir, "dir", "", "its directory")
+	f.BoolVar(&m.tuned, "tuned", false, "settings for throughput, in place of the defaults")
 	peers := f.String("peers", "", "addresses for members, with commas")
 	clients := f.String("clients", "", "addresses for clients, with commas")
 	if err := f.Parse(args[1:]); err != nil {
@@ -57,7 +59,7 @@ func runMember(ctx context.Context, args []string) error {
 	}
 }
 
-// serveEtcd runs etcd's own server with its defaults.
+// serveEtcd runs etcd's own server.
 func serveEtcd(ctx context.Context, m memberFlags) error {
 	c := embed.NewConfig()
 	name := func(i int) string { return fmt.Sprintf("member%d", i) }
@@ -70,6 +72,9 @@ func serveEtcd(ctx context.Context, m memberFlags) error {
 		all = append(all, name(i)+"=http://"+p)
 	}
 	c.InitialCluster = strings.Join(all, ",")
+	if m.tuned {
+		c.BackendBatchInterval, c.BackendBatchLimit = time.Second, 100_000
+	}
 	server, err := embed.StartEtcd(c)
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)
@@ -100,7 +105,7 @@ type raftStore struct {
 	data map[string][]byte
 }
 
-// serveRaft runs the bare store, tuned for throughput as far as Raft's own settings go.
+// serveRaft runs the bare store.
 func serveRaft(ctx context.Context, m memberFlags) error {
 	log, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(m.dir, "raft.db")})
 	if err != nil {
@@ -116,7 +121,9 @@ func serveRaft(ctx context.Context, m memberFlags) error {
 	}
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger = raft.ServerID(m.peers[m.index]), hclog.NewNullLogger()
-	c.MaxAppendEntries, c.BatchApplyCh = 1024, true
+	if m.tuned {
+		c.MaxAppendEntries, c.BatchApplyCh = 1024, true
+	}
 	s := &raftStore{data: map[string][]byte{}}
 	if s.raft, err = raft.NewRaft(c, s, log, log, snapshots, transport); err != nil {
 		return fmt.Errorf("start raft: %w", err)

@@ -79,7 +79,8 @@ type replicationResults struct {
 	unary     []*result
 	floors    map[string]*[]holdfastLoad // Holdfast at one client, by log store
 	stream    []holdfastLoad
-	sustained *sustained
+	sustained []sustained
+	alone     alone
 	missing   []string
 }
 
@@ -116,8 +117,10 @@ func contenders(ctx context.Context, s settings, dir string, floors map[string]*
 	}
 	all := []*contender{
 		peer("etcd "+version("go.etcd.io/etcd/server/v3"), "etcd's server with its defaults and etcd's client, which calls the leader by unary gRPC", self, []string{"member", "etcd"}, dialEtcd, values),
+		peer("etcd, tuned", "the same, committing its backend once a second or for 100,000 puts", self, []string{"member", "etcd", "-tuned"}, dialEtcd, values),
 		peer("hashicorp/raft + boltdb", "a map behind hashicorp/raft "+version("github.com/hashicorp/raft")+" with raft-boltdb "+version("github.com/hashicorp/raft-boltdb/v2")+
-			" (MaxAppendEntries 1024, BatchApplyCh); unary gRPC to the leader", self, []string{"member", "raft"}, dialStore, values),
+			" and their defaults; unary gRPC to the leader", self, []string{"member", "raft"}, dialStore, values),
+		peer("hashicorp/raft + boltdb, tuned", "the same with MaxAppendEntries 1024 and BatchApplyCh", self, []string{"member", "raft", "-tuned"}, dialStore, values),
 	}
 	all = append(all, peer("gRPC alone", "no store: a member answers each put at once. What the clients and the RPC cost by themselves, and so the most that any store can reach here",
 		self, []string{"member", "echo"}, dialStore, values))
@@ -132,9 +135,11 @@ func contenders(ctx context.Context, s settings, dir string, floors map[string]*
 	if err != nil {
 		return nil, "", fmt.Errorf("holdfast cannot be built: %w", err)
 	}
-	for _, logStore := range logStores() {
-		all = append(all, holdfast(program, logStore, floors[logStore]))
-	}
+	all = append(all,
+		holdfast("wal", "three `holdfast node` processes with their defaults, executor paused; `Session.Submit` of the Go client, which shares a stream; "+
+			"matching, balances, receipts, sealed roots and the archive included", program, floors["wal"]),
+		holdfast("boltdb", "the same with the other log store", program, floors["boltdb"], "--log-store", "boltdb"),
+		holdfast("separate calls", "wal, and one unary gRPC call for each order, as the peers' clients and those of other languages make", program, new([]holdfastLoad), "--separate-calls"))
 	return all, program, nil
 }
 
@@ -153,8 +158,8 @@ func build(ctx context.Context, dir, pkg, out string) (string, error) {
 
 // measureReplication runs all contenders turn by turn, then the stream and the sustained load.
 func measureReplication(ctx context.Context, s settings, say progress) (_ *replicationResults, err error) {
-	r := &replicationResults{span: span{time.Second, 3 * time.Second}, floors: map[string]*[]holdfastLoad{}}
-	most := 5
+	r := &replicationResults{span: span{500 * time.Millisecond, 1500 * time.Millisecond}, floors: map[string]*[]holdfastLoad{}}
+	most := 3
 	if s.short {
 		most, r.span = 1, span{300 * time.Millisecond, time.Second}
 	}
@@ -185,7 +190,8 @@ func measureReplication(ctx context.Context, s settings, say progress) (_ *repli
 		r.rounds++
 	}
 	r.unary = slices.DeleteFunc(r.unary, func(x *result) bool { return x.failed })
-	r.sustained = measureSustained(ctx, s, program, r, say)
+	r.measureSustained(ctx, s, program, say)
+	r.measureAlone(ctx, s, program, say)
 	return r, nil
 }
 
@@ -220,6 +226,7 @@ const streamClients = 16
 
 // sustained is the output of `holdfast devnet -o json`.
 type sustained struct {
+	flow             string
 	Seconds          float64 `json:"seconds"`
 	PerSecond        float64 `json:"transitions_per_second"`
 	Lag              uint64  `json:"executed_lag"`
@@ -234,20 +241,21 @@ type sustained struct {
 	} `json:"commit_latency_ms"`
 }
 
-// measureSustained runs the devnet with everything on; nil if that fails.
-func measureSustained(ctx context.Context, s settings, program string, r *replicationResults, say progress) *sustained {
-	length, blocks := time.Minute, time.Second
+// measureSustained runs the devnet with everything on, with the generated flow and the recorded one.
+func (r *replicationResults) measureSustained(ctx context.Context, s settings, program string, say progress) {
+	length := 20 * time.Second
 	if s.short {
-		length, blocks = 5*time.Second, 200*time.Millisecond
+		length = 5 * time.Second
 	}
-	say("sustained: devnet at full speed for %v, then until all is final", length)
-	var got sustained
-	err := runJSON(ctx, &got, program, "devnet", "--processes", "--speed", "max", "--duration", length.String(), "--drain", "3m",
-		"--block-time", blocks.String(), "--log-store", "wal", "-o", "json")
-	if err != nil {
-		say("sustained: %v", err)
-		r.missing = append(r.missing, fmt.Sprintf("sustained: %v", err))
-		return nil
+	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + s.recording()}} {
+		say("sustained: devnet at full speed, flow %s", flow[0])
+		got := sustained{flow: flow[0]}
+		err := runJSON(ctx, &got, program, "devnet", "--processes", "--flow", flow[1], "--speed", "max", "--duration", length.String(), "--drain", "3m",
+			"--block-time", "500ms", "-o", "json")
+		if err != nil {
+			r.missing = append(r.missing, fmt.Sprintf("sustained, %s: %v", flow[0], err))
+			continue
+		}
+		r.sustained = append(r.sustained, got)
 	}
-	return &got
 }

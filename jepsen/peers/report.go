@@ -70,7 +70,7 @@ func (r *report) write(w io.Writer) error {
 	if r.codecs != nil {
 		r.codecs.write(line)
 	}
-	r.wanted(line)
+	r.goals(line)
 	if len(r.missing) > 0 {
 		line("\n## Left out\n")
 		for _, what := range r.missing {
@@ -79,41 +79,6 @@ func (r *report) write(w io.Writer) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
-}
-
-// wanted compares this run with its targets.
-func (r *report) wanted(line func(string, ...any)) {
-	line("\n## Targets\n")
-	line("| figure | target | this run |\n| --- | --: | --: |")
-	if x := r.replication; x != nil {
-		most := levels()[len(levels())-1]
-		etcd := x.named("etcd").at(most)
-		ours := x.named("Holdfast, wal").at(most)
-		line("| unary at %d clients, x etcd | 5 | %s |", most, ratio(ours.perSecond, etcd.perSecond))
-		line("| the same with no store behind the RPC, x etcd | | %s |", ratio(x.named("gRPC alone").at(most).perSecond, etcd.perSecond))
-		line("| p99 there / etcd's, at most | 1 | %s |", ratio(ours.p99, etcd.p99))
-		line("| streams, transitions/s | 150000 | %.0f |", median(x.stream, func(l holdfastLoad) float64 { return l.PerSecond }))
-		if x.sustained != nil {
-			line("| sustained, x etcd | 1.5 | %s |", ratio(x.sustained.PerSecond, etcd.perSecond))
-		}
-	}
-	if r.trees != nil {
-		for _, t := range r.trees.trees {
-			switch {
-			case strings.HasSuffix(t.name, "the same keys"):
-				line("| root updates, x geth's trie on the same keys | 10 | %s |", ratio(r.trees.trees[0].perSecond, t.perSecond))
-			case strings.HasSuffix(t.name, "hashed keys"):
-				line("| root updates, x geth's trie on hashed keys | 6 | %s |", ratio(r.trees.trees[0].perSecond, t.perSecond))
-			}
-		}
-	}
-	if r.replication == nil {
-		return
-	}
-	line("\nUnary calls: clients, the RPC and three replicas share the machine's cores, and the RPC alone takes about half")
-	line("of what they need. Measures that reduce this: requests and answers encoded by hand, handlers whose stacks grow once, fixed HTTP/2 windows, which")
-	line("spare a ping beside each call, one deadline in place of two, a garbage collector that runs less often, entries committed in")
-	line("groups. `jepsen/FIGURES.md` says where the rest goes. A stream carries many transitions in a message, and has no such limit.")
 }
 
 // named returns the contender whose name begins with prefix; an empty one if there is none.
@@ -136,7 +101,7 @@ func ratio(a, b float64) string {
 
 func (r *replicationResults) write(line func(string, ...any)) {
 	line("\n## Replication\n")
-	line("Three members on this machine, fsync on, one put or transition outstanding for each client, all clients by unary gRPC over")
+	line("Three members on this machine, fsync on, one put or transition outstanding for each client, all clients over")
 	line("min(clients, 16) connections to the leader; medians of %d rounds of %v after %v. Holdfast's executor is **paused** in this", r.rounds, r.span.measured, r.span.warmup)
 	line("table and the next.\n")
 	line("| | clients | per second | x etcd | p50 ms | p99 ms | p99 / etcd's |\n| --- | --: | --: | --: | --: | --: | --: |")
@@ -159,10 +124,12 @@ func (r *replicationResults) write(line func(string, ...any)) {
 		line("%.0f transitions/s acknowledged, %s x etcd's puts at %d clients; p50 %.2f ms, p99 %.2f ms of a request.", per, ratio(per, most), levels()[len(levels())-1],
 			median(r.stream, func(l holdfastLoad) float64 { return l.Latency.P50 }), median(r.stream, func(l holdfastLoad) float64 { return l.Latency.P99 }))
 	}
-	if s := r.sustained; s != nil {
-		line("\n**Sustained**: `devnet --processes --speed max` for %.0f s, log store wal, everything on (L1, archive, executor): %.0f transitions/s,", s.Seconds, s.PerSecond)
-		line("%s x etcd's puts at %d clients; p50 %.1f ms, p99 %.1f ms. Executed lag %d batches at half time and %d at the end;", ratio(s.PerSecond, most), levels()[len(levels())-1], s.Latency.P50, s.Latency.P99, s.LagHalfway, s.Lag)
-		line("%d of %d batches final after the drain; %d acknowledged transitions lost.", s.Finalized, s.Sealed, s.AcknowledgedLost)
+	line("\n**Sustained**: `devnet --processes --speed max`, everything on (L1, archive, executor), and then until all is final:\n")
+	line("| flow | seconds | transitions/s | x etcd at %d clients | p50 ms | p99 ms | batches not executed, at half time / at the end | final | lost |", levels()[len(levels())-1])
+	line("| --- | --: | --: | --: | --: | --: | --: | --: | --: |")
+	for _, s := range r.sustained {
+		line("| %s | %.0f | %.0f | %s | %.1f | %.1f | %d / %d | %d of %d | %d |", s.flow, s.Seconds, s.PerSecond, ratio(s.PerSecond, most), s.Latency.P50, s.Latency.P99,
+			s.LagHalfway, s.Lag, s.Finalized, s.Sealed, s.AcknowledgedLost)
 	}
 	line("\n**Commit latency at one client**, beside the floor 2 x fdatasync + round trip that the same run measured:\n")
 	line("| log store | p50 ms | floor ms | p50 / floor |\n| --- | --: | --: | --: |")
