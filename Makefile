@@ -81,6 +81,7 @@ bench: build ## every figure of this tree, as ratios within one run where there 
 	./bin/holdfast bench state
 	./bin/holdfast bench tree
 	./bin/holdfast bench tree --leaves 10000000 --rounds 5
+	./bin/holdfast bench scale --records 10000000
 	./bin/holdfast bench codec
 	./bin/holdfast bench replicate
 	./bin/holdfast bench submit --replicas 3 --mode unary --clients 1 --warmup 2s

@@ -182,7 +182,7 @@ func newBenchScale(a *app) *cobra.Command {
 		Long: `Scale imports a book of --records records into a replica in this process. A twelfth of them are
 resting orders, and there is a market for each 6,000 and a session for each 1,000. The replica
 trades, seals batches, proves records, takes a snapshot and restarts. Scale prints the time of
-each step, and the memory. It needs about 300 bytes of memory and 100 of disk for each record.`,
+each step, and the memory. It needs about 300 bytes of memory and 70 of disk for each record.`,
 		PreRun: func(*cobra.Command, []string) { node.LimitHeap() },
 		RunE:   figure(a, figures.Scale, &o),
 	}

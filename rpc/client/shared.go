@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A unary call costs gRPC a stream, headers and a goroutine: ten times what the replica needs for the order in it. So while
+// A unary call costs gRPC a stream, headers and a goroutine: several times what the order in it costs. So while
 // calls of SubmitOne follow each other closely, those of one connection share a stream, and those that wait at the same
 // time share a message. No call waits for another one, or for the stream.
 //

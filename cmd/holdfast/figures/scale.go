@@ -166,6 +166,7 @@ func (r *scaleRun) seed(ctx context.Context) error {
 		Lineage: [16]byte{1}, MinVersion: fsm.Version, ProgramVersion: zkvm.ProgramVersion, PayloadKind: uint8(batch.PayloadTransitions),
 		Limits: command.DefaultLimits(), TimeMs: start.UnixMilli(),
 	}
+	genesis.Limits.Sessions = 1 << 16
 	seed := storage.SeedConfig{Cluster: "holdfast", Lineage: genesis.Lineage, Peers: []cluster.Peer{{ID: "node1", Addr: r.addr}}, Index: 1, Term: 1}
 	return storage.Seed(filepath.Join(r.dir, "node1"), seed, func(w io.Writer) error { return imported.WriteGenesis(w, genesis) })
 }
