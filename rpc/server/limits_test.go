@@ -440,7 +440,7 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 		for left := n; left > 0; left -= wire.MaxGroup {
 			f.sizes = append(f.sizes, min(left, wire.MaxGroup))
 		}
-		go func() { _ = (&sequencer{Server: s}).serveStream(f) }()
+		go func() { _ = (&sequencer{Server: s}).serveStream(f, &sessionStream{sequencer: &sequencer{Server: s}}) }()
 		synctest.Wait()
 		if taken < n {
 			answer = "waits"

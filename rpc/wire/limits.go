@@ -45,6 +45,7 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 	limits := map[protoreflect.FullName]FieldLimit{}
 	for name, l := range map[protoreflect.FullName]FieldLimit{
 		"SubmitRequest.submissions": {Count: MaxGroup},
+		"SubmitSharedRequest.calls": {Count: MaxShared},
 
 		"OpenSessionRequest.nonce": one(idBytes),
 		"FillMark.lineage":         one(idBytes),
