@@ -28,6 +28,9 @@ type testimony struct {
 const (
 	// proveLimit is how long a starting replica waits for another one that neither answers nor refuses the connection.
 	proveLimit = 500 * time.Millisecond
+	// copyLimit is how long a directory that may be a copy waits for the first answer at its own address. A busy original
+	// must not be taken for none.
+	copyLimit = 5 * time.Second
 	// doublePause is the time between two looks at a process that runs under this replica's name.
 	doublePause = time.Second
 )
@@ -89,7 +92,11 @@ func (ty *testimony) awaitAlone() {
 // that has answered before counts until its host refuses connections: a silent one may be busy or cut off, and still votes.
 func (ty *testimony) answersElsewhere() string {
 	n := ty.node
-	ctx, cancel := context.WithTimeout(n.life, proveLimit)
+	limit := proveLimit
+	if ty.double.Load() == nil && ty.mayBeCopy() {
+		limit = copyLimit
+	}
+	ctx, cancel := context.WithTimeout(n.life, limit)
 	defer cancel()
 	self, _ := n.book.peer(n.cfg.NodeID)
 	client, err := n.peers.client(n.cfg.NodeID)
@@ -177,10 +184,10 @@ func (ty *testimony) forgotten(p *peerv1.Promise) string {
 func (ty *testimony) problem() string {
 	r, kept, double, awaited := ty.node.entrance.refill.Load(), ty.kept.Load(), ty.double.Load(), ty.awaited.Load()
 	switch {
+	case double != nil: // first: a copy also lacks what its original has promised since
+		return "takes no part: another process runs under its name at " + *double
 	case r != nil && r.Forgot:
 		return "forgot what it promised: " + r.Reason
-	case double != nil:
-		return "takes no part: another process runs under its name at " + *double
 	case awaited != nil:
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited
 	case kept != nil:
