@@ -5,7 +5,8 @@
 GO      ?= go
 GOFLAGS ?= -buildvcs=false
 TOOL     = $(GO) tool -modfile=.tools/go.mod
-SLOW     = $$(grep ^Test .ci/slow | paste -sd '|' -)
+# Without CI: no slow tests, no vet, which lint has, and two packages for each core, because the tests of clusters mostly wait.
+QUICK    = -skip "^($$(grep ^Test .ci/slow | paste -sd '|' -))$$" -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
 FUZZTIME ?= 20s
 BENCHTIME ?= 1s
 DURATION ?= 60s
@@ -26,7 +27,7 @@ devnet: build ## three replicas, an in-process L1 and an order flow, with a live
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
 test: ## unit, property and process tests; those of .ci/slow only with CI=true
-	$(GO) test -timeout 40m $(if $(CI),,-skip "^($(SLOW))$$") ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
+	$(GO) test -timeout 40m $(if $(CI),,$(QUICK)) ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
 
 test-full: ## everything else: slow tests, race detector, generated files, alert rules, fuzzing, drills; installs what it needs
 	.ci/test-full
