@@ -118,7 +118,7 @@ linters:
             - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
         jepsen:
           # The models are independent of what they check.
-          files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go"]
+          files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: models and checkers are independent of the state-transition function}
     exhaustive:

@@ -73,7 +73,7 @@ func TestSharedCallsSurviveTheirLeader(t *testing.T) {
 	var placed atomic.Int64
 	var all errgroup.Group
 	for range sessions {
-		all.Go(func() error {
+		all.Go(func() (err error) {
 			s, err := c.OpenSession(ctx, "trader")
 			for left := after; err == nil && left > 0; placed.Add(1) {
 				var r *pb.Receipt

@@ -144,7 +144,7 @@ func TestPrunedPayloadsAreNotReported(t *testing.T) {
 	mark([32]byte{1})
 	object := filepath.Join(r.archiveDir, fmt.Sprintf("%x.batch", first.Hash))
 	r.check(os.Remove(object))
-	r.eventually("archived again", func() bool { _, err := os.Stat(object); return err == nil })
+	r.eventually("archived again", func() bool { _, err = os.Stat(object); return err == nil })
 
 	mark(first.Hash)
 	checker := r.leader().manager.Checker

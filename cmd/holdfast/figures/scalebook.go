@@ -32,7 +32,9 @@ func exchangeOf(records int) exchange {
 func (x exchange) writeBook(out io.Writer, random *rand.Rand) (err error) {
 	buffered := bufio.NewWriterSize(out, 1<<16)
 	w := booktext.NewWriter(buffered)
-	add := func(t command.Transition, supply uint64) { err = w.Write(booktext.Record{Transition: t, Supply: supply}) } // the first error stays
+	add := func(t command.Transition, supply uint64) {
+		err = w.Write(booktext.Record{Transition: t, Supply: supply}) // the first error stays
+	}
 	for a := range uint32(exchangeAssets) {
 		add(command.Transition{Kind: command.RegisterAsset, Asset: a + 1, Address: command.Address{byte(a + 1)}}, uint64(x.accounts)*exchangeFunds)
 	}
