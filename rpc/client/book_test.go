@@ -73,6 +73,7 @@ func ExampleClient_WatchBookByOrder() {
 
 // book.go: the copy goes on at another replica behind its last update.
 func TestWatchBookGoesOnAtAnotherReplica(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	ctx := within(t, time.Minute)
 	session, err := g.client(nil).OpenSession(ctx, "test")

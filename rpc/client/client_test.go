@@ -76,6 +76,7 @@ func on[R any](tb testing.TB, c *client.Client, addr string, fn func(ctx context
 
 // Any replica takes any call, and the reply names the leader.
 func TestWritesOnAFollowerAreForwarded(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	f, l := g.follower(), g.leader()
 	c := g.client(nil, f.rpc)
@@ -110,6 +111,7 @@ func TestWritesOnAFollowerAreForwarded(t *testing.T) {
 
 // A stream through a follower is joined with one to the leader, in order, with every receipt once.
 func TestStreamThroughAFollower(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil, g.follower().rpc)
 	s := openWith(t, c, setup()...)
@@ -155,6 +157,7 @@ func checkStream(t *testing.T, s *client.Session, groups, size int, during func(
 // README "a failover": clients retry with the same session and sequence and get the same receipt;
 // nothing acknowledged is lost and nothing runs twice.
 func TestStreamSurvivesTheLeader(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
@@ -184,6 +187,7 @@ func TestStreamSurvivesTheLeader(t *testing.T) {
 
 // Transfer of leadership under a session: the next submit goes on at the new leader.
 func TestTransferLeadership(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	old := g.leader()
 	c := g.client(nil, g.follower().rpc, old.rpc)
@@ -206,6 +210,7 @@ func TestTransferLeadership(t *testing.T) {
 // Invariant 8: a sequence takes effect at most once and a retry gets the first receipt;
 // gaps and unknown sessions are refused without effect.
 func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
@@ -273,6 +278,7 @@ func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
 
 // issue "bad input": what depends on the state is a receipt with a code, and changes nothing.
 func TestBusinessRejectionsAreReceipts(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	s := openWith(t, g.client(nil), setup()...)
 	const huge = ^uint64(0)
@@ -300,6 +306,7 @@ func TestBusinessRejectionsAreReceipts(t *testing.T) {
 
 // issue "bad input": malformed and oversized requests are refused with a clear error before they reach the log.
 func TestBadRequests(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	s := openWith(t, c)
@@ -351,6 +358,7 @@ func TestBadRequests(t *testing.T) {
 
 // Every halt has an exit, on any replica; repeating it is harmless.
 func TestResumeEndsAHalt(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	halt := command.Halt{Scope: command.ScopeAnchoring, Reason: "a test", Exit: "resume", TimeMs: 1}
@@ -392,6 +400,7 @@ func TestResumeEndsAHalt(t *testing.T) {
 // A halt that somebody asked for stops that scope on whichever replica it is asked, once, names its exit, and is
 // none that a reconciliation ends.
 func TestHaltStopsUntilItIsResumed(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	halt := func(addr string, scope pb.HaltScope, reason string) (*pb.HaltResponse, error) {
@@ -513,6 +522,7 @@ func TestFateIsUnknownUntilItIsTold(t *testing.T) {
 }
 
 func TestOversizedMessage(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c, err := client.New(client.Config{Endpoints: g.endpoints(), MaxMessageBytes: 64 << 20})
 	if err != nil {
@@ -530,6 +540,7 @@ func TestOversizedMessage(t *testing.T) {
 
 // The window of a session: a stream that is faster than its acknowledgements is slowed down, not broken.
 func TestStreamKeepsWithinTheSessionsWindow(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1, limits: limits(32, 4, 60_000)})
 	s := openWith(t, g.client(nil), setup()...)
 	if st := checkStream(t, s, 50, 8, nil); st.Reconnects() > 0 {
@@ -539,6 +550,7 @@ func TestStreamKeepsWithinTheSessionsWindow(t *testing.T) {
 
 // Sessions are bounded, and an unknown one is refused for good.
 func TestSessionsAreBoundedAndLost(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1, limits: limits(32, 2, 3_600_000)})
 	c := g.client(nil)
 	a := openWith(t, c, setup()...)
@@ -556,6 +568,7 @@ func TestSessionsAreBoundedAndLost(t *testing.T) {
 
 // A watcher sees every fill once and in order, also across the loss of the replica that it watches.
 func TestWatchFillsResumes(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	writer := g.client(nil)
 	s := openWith(t, writer, setup()...)
@@ -596,6 +609,7 @@ func TestWatchFillsResumes(t *testing.T) {
 
 // The heads now, then each change.
 func TestWatchHeads(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	openWith(t, c, setup()...)
@@ -618,6 +632,7 @@ func TestWatchHeads(t *testing.T) {
 
 // Proofs are given at sealed batches; with linearizable they are an error that names the newest.
 func TestProofsNeedABatch(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	openWith(t, c, setup()...)
@@ -669,6 +684,7 @@ func TestProofsNeedABatch(t *testing.T) {
 
 // The client trusts no node: whatever a replica changes in a proof, the client notices.
 func TestClientVerifiesAgainstItsOwnL1(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	l1 := &scriptedL1{}
 	c := g.client(l1)
@@ -744,6 +760,7 @@ func (v *staleVerifier) Prove(context.Context, *pb.ProveRequest) (*pb.ProveRespo
 
 // A replica that answers for an older batch than the one that was asked for is caught, though its proof holds.
 func TestProofOfAnotherBatchIsCaught(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	l1 := &scriptedL1{}
 	c := g.client(l1)
@@ -788,6 +805,7 @@ func TestProofOfAnotherBatchIsCaught(t *testing.T) {
 
 // Every read of the state and the batches, once.
 func TestReads(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)

@@ -40,6 +40,7 @@ func (s *site) events(path, lastID string) func() map[string]string {
 
 // A watch as server-sent events resumes behind an event's id, and names what is wrong with its request.
 func TestHTTPServerSentEvents(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	s := serveHTTP(t, g.leader(), web.Options{})
 	session, err := g.client(nil).OpenSession(t.Context(), "")

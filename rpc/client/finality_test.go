@@ -55,6 +55,7 @@ func (g *group) settled(of <-chan waited, head pb.Head, batch uint64) {
 
 // Issue, finality: per transition and per batch, on any replica, waiting until the head is there.
 func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	s := openWith(t, g.client(nil), setup()...)
 	r := mustAccept(t, s, bid(5, 1, 1))
@@ -92,6 +93,7 @@ func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
 // Invariant 6: a rollback that removes the transition ends every wait for it with
 // REVERTED, on every replica, and so does each later question, also when its numbers are in use again.
 func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	s := openWith(t, g.client(nil), setup()...)
 	g.seal()
@@ -142,6 +144,7 @@ func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
 // A submission can itself wait: for a head, or until its deadline, and the receipt comes in any case. What would wait for
 // ever is refused before anything happens.
 func TestSubmissionsWaitForAHead(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
@@ -186,6 +189,7 @@ func TestSubmissionsWaitForAHead(t *testing.T) {
 // WatchHeads resumes behind its mark on any replica, without a change missed or repeated, and says why heads moved; a
 // rollback is one of its changes.
 func TestWatchHeadsResumesAnywhere(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	s := openWith(t, g.client(nil), setup()...)
 	watch := func(addr string, after *pb.HeadsMark, n int) (out []*pb.WatchHeadsResponse) {
@@ -244,6 +248,7 @@ func TestWatchHeadsResumesAnywhere(t *testing.T) {
 // Issue, reads at a head: the state as of the newest batch at that head that is kept, with a proof, on every replica, also
 // where its version is folded.
 func TestReadsAtAHead(t *testing.T) {
+	t.Parallel()
 	few := limits(64, 8, 1_000_000)
 	few.RecentVersions = 2
 	g := startGroup(t, options{replicas: 3, limits: few})

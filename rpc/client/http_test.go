@@ -120,6 +120,7 @@ func (s *site) show(v *vault, units ...string) {
 
 // A script trades through any replica: it opens a session, submits, and reads what it did, amounts as strings.
 func TestHTTPTrades(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	s := serveHTTP(t, g.follower(), web.Options{})
 	opened := &pb.OpenSessionResponse{}
@@ -221,6 +222,7 @@ func (s *site) stream(method string, request proto.Message) func(into proto.Mess
 
 // Watches go over HTTP as over gRPC. One that is resumed says that it has begun, although there is no news.
 func TestHTTPWatches(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	s := serveHTTP(t, g.leader(), web.Options{})
 	heads, next := &pb.WatchHeadsResponse{}, s.stream(pb.SequencerService_WatchHeads_FullMethodName, &pb.WatchHeadsRequest{})
@@ -255,6 +257,7 @@ func TestHTTPWatches(t *testing.T) {
 
 // The roles of a certificate are the same as over gRPC.
 func TestHTTPAsksForRoles(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 1, nil)
 	own := g.vault.of(mtls.Node, "n1", time.Hour)
 	s := serveHTTP(t, g.leader(), web.Options{Credentials: own})
@@ -318,6 +321,7 @@ func (s *site) read(path string) string {
 
 // What a trading front end begins with: markets, assets, accounts by address and their orders, by plain paths.
 func TestHTTPReads(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	session, err := g.client(nil).OpenSession(t.Context(), "")
 	if err != nil {
@@ -378,6 +382,7 @@ func TestHTTPReads(t *testing.T) {
 
 // One request places an order. With a key it is placed once, through whichever replica it is repeated.
 func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3, minVersion: fsm.SessionOwners})
 	session, err := g.client(nil).OpenSession(t.Context(), "")
 	if err != nil {

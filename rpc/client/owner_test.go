@@ -60,6 +60,7 @@ func (g *group) refusing(refuse time.Duration) *client.Client {
 
 // An order that is placed again after a timeout buys once, in the same session, after a restart and in a new session.
 func TestUsedClientIDIsRefused(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
 	plain := openWith(t, g.client(nil), setup()...)
 	c := g.refusing(time.Hour)
@@ -89,6 +90,7 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 
 // Where the cluster cannot refuse used ids, no session says that it does.
 func TestRefusalNeedsItsVersion(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.refusing(time.Nanosecond)
 	if _, err := c.OpenSession(within(t, time.Minute), "test"); err == nil {

@@ -272,6 +272,7 @@ func TestInputFromAnyReplica(t *testing.T) {
 
 // Where no proofs are wanted, nobody gets a job, and the queue says what finality rests on.
 func TestNoProofsAreWanted(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	if _, err := c.LeaseJob(t.Context(), &pb.LeaseJobRequest{Prover: "a", Worker: make([]byte, 16)}); wire.ErrorDetails(err).Reason != wire.ReasonRefused {
@@ -284,6 +285,7 @@ func TestNoProofsAreWanted(t *testing.T) {
 
 // A recorded proof is shown with its batch, as what it is.
 func TestBatchShowsItsProof(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	session, err := c.OpenSession(t.Context(), "test")

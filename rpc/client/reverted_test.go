@@ -46,6 +46,7 @@ func entries(tb testing.TB, c *client.Client, after *pb.RevertedMark, n int) (ou
 // The Reverted stream is rebuilt from replicated rollback records and retained payloads, resumes by (rollback
 // id, offset) on any replica, and is kept until the sequencer acknowledges it.
 func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
@@ -134,6 +135,7 @@ func (s shelf) Anchored(_ context.Context, n uint64) (server.Anchored, error) {
 // Every withdrawal of a batch can be proved under its header, of an old batch too, and the
 // client checks it.
 func TestWithdrawalsAreProved(t *testing.T) {
+	t.Parallel()
 	old := shelf{}
 	g := startGroup(t, options{replicas: 1, server: func(c *server.Config) { c.Archive, c.L1 = old, old }})
 	c := g.client(nil)

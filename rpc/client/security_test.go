@@ -157,6 +157,7 @@ func erase[Resp any](call func(context.Context, grpc.ClientConnInterface) (Resp,
 
 // Each role may what it is for and nothing else, at the leader and through a follower alike.
 func TestRolesAreEnforced(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 3, func(c *server.Config) {
 		c.Roles = map[string][]server.Role{"client/table": {server.RoleOperator}, "client/out": {}}
 	})
@@ -196,6 +197,7 @@ func TestRolesAreEnforced(t *testing.T) {
 
 // A replica reads the others' configurations in its own name, and does nothing else that takes an operator.
 func TestReplicasReadConfigurations(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 3, nil)
 	own := g.vault.of(mtls.Node, g.follower().id, time.Hour)
 	for _, at := range []*replica{g.leader(), g.follower()} {
@@ -266,6 +268,7 @@ func TestClientRefusesAServerThatIsNoNode(t *testing.T) {
 
 // The headers of a call that is passed on are a replica's alone, in its own name, for a client.
 func TestForwardedIdentityCannotBeForged(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 3, nil)
 	l, f := g.leader(), g.follower()
 	var third *replica
@@ -308,6 +311,7 @@ func TestForwardedIdentityCannotBeForged(t *testing.T) {
 // Every administrative call is in the trail of every replica before it runs, in
 // its caller's name, wherever it was made; what is refused is not.
 func TestAdministrativeCallsAreRecorded(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 3, nil)
 	alice := g.vault.of(mtls.Client, "alice", time.Hour, "operator")
 	eve := g.vault.of(mtls.Client, "eve", time.Hour, "reader")
@@ -352,6 +356,7 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 
 // Without TLS the trail says so, and calls are recorded all the same.
 func TestPlaintextCallsAreRecorded(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
 	if _, err := once(t, c, g.leader().rpc, resumeCall); err != nil {
@@ -370,6 +375,7 @@ func TestPlaintextCallsAreRecorded(t *testing.T) {
 // Below its minimum version a cluster refuses a setting, and records no outcome: an older replica would stop at either. From
 // then on a follower passes a change on, and has its outcome recorded.
 func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3, minVersion: 1})
 	c := g.client(nil)
 	change := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
@@ -418,6 +424,7 @@ func trail(r *replica) string {
 // A sequence that was used gets its first receipt, from its own identity; from
 // another it gets nothing, and neither does a new one.
 func TestReplays(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 3, nil)
 	alice := g.as(g.vault.of(mtls.Client, "alice", time.Hour, "sequencer"))
 	mallory := g.as(g.vault.of(mtls.Client, "mallory", time.Hour, "sequencer"))
@@ -478,6 +485,7 @@ func TestReplays(t *testing.T) {
 
 // An identity that takes more than its share waits or is told to; others do not.
 func TestRateAndSizeLimits(t *testing.T) {
+	t.Parallel()
 	g := startGuarded(t, 1, func(c *server.Config) { c.Rate = server.Rate{Messages: 20, Bytes: 1 << 20} })
 	at := g.leader().rpc
 	greedy := g.as(g.vault.of(mtls.Client, "greedy", time.Hour, "reader"), at)

@@ -106,6 +106,7 @@ func TestSharedCallsSurviveTheirLeader(t *testing.T) {
 
 // The leader takes the valid calls of a request, and leaves the others to SubmitOne. A follower opens no stream.
 func TestSharedStreamTakesWhatSucceeds(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s, err := c.OpenSession(within(t, time.Minute), "a")

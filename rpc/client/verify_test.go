@@ -92,6 +92,7 @@ func TestClientWithoutL1LinksNoEthereum(t *testing.T) {
 
 // A replica cannot hide the best order behind a true proof of another range.
 func TestProofOfTheBestPrice(t *testing.T) {
+	t.Parallel()
 	g, l1 := startGroup(t, options{replicas: 1}), &scriptedL1{}
 	c := g.client(l1)
 	s := openWith(t, c, append(setup(), bid(90, 5, 1), bid(80, 5, 2), ask(99, 1, 3))...)
