@@ -34,7 +34,7 @@ type Status struct {
 	Versions       []uint64 // batches whose version is kept, ascending
 	RetainedBytes  int64    // of payloads
 	Records        uint64   // at the newest seal
-	MaxRecords     uint64   // from which on transitions that add one are rejected
+	MaxRecords     uint64   // at this number, transitions that add a record are rejected
 }
 
 // AllSealed reports whether no batch waits to be sealed. Between its cut and its seal a batch is neither open nor sealed.

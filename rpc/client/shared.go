@@ -128,6 +128,7 @@ func (s *sharer) add(conn *grpc.ClientConn, request []byte) (b *bundle, place in
 	return b, b.calls - 1
 }
 
+// nudge wakes the receiver of a channel with one place, unless it has been woken already.
 func nudge(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -117,7 +117,7 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 		wait := st.enqueue(g)
 		if wait == nil {
 			st.session.advance(g.subs, g.count)
-			st.nudge()
+			nudge(st.more)
 			return nil
 		}
 		select {
@@ -146,20 +146,13 @@ func (st *Stream) enqueue(g *queued) (wait <-chan struct{}) {
 	return nil
 }
 
-func (st *Stream) nudge() {
-	select {
-	case st.more <- struct{}{}:
-	default:
-	}
-}
-
 // Close waits until every group has its receipts, and ends the stream. If ctx ends first, the groups in the queue have an unknown
 // outcome, and must be submitted again before any other transition.
 func (st *Stream) Close(ctx context.Context) error {
 	st.mu.Lock()
 	st.closed = true
 	st.mu.Unlock()
-	st.nudge()
+	nudge(st.more)
 	select {
 	case <-st.done:
 	case <-ctx.Done():

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"math/big"
-	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -235,14 +234,13 @@ func (w writer) raft(s cluster.Status) {
 }
 
 func (w writer) quarantines(c *cursor.Cursor, peers []cluster.PeerStatus) {
-	records, away := c.Quarantines(), 0
+	away := 0
 	for i := range peers {
-		p := &peers[i]
-		if p.Problem != "" && slices.ContainsFunc(records, func(q cursor.QuarantineRecord) bool { return q.Node == p.ID }) {
+		if peers[i].Problem != "" && c.Quarantined(peers[i].ID) {
 			away++
 		}
 	}
-	w.gauge("quarantined_replicas", "Replicas recorded as wrong. The record stays for ever.", float64(len(records)))
+	w.gauge("quarantined_replicas", "Replicas recorded as wrong. The record stays for ever.", float64(len(c.Quarantines())))
 	w.gauge("quarantined_members", "Members that were recorded as wrong, and do not count for a majority now.", float64(away))
 }
 
@@ -250,7 +248,7 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("sessions", "Open sessions.", float64(s.Sessions))
 	w.gauge("sessions_limit", "Sessions that may be open at a time.", float64(s.Limits.Sessions))
 	w.gauge("records", "Records of the state at the newest seal.", float64(s.Records))
-	w.gauge("records_limit", "Records from which on transitions that add one are rejected.", float64(s.MaxRecords))
+	w.gauge("records_limit", "Most records of the state. At this number, transitions that add one are rejected.", float64(s.MaxRecords))
 	w.gauge("versions_kept", "Batches whose state is kept.", float64(len(s.Versions)))
 	w.gauge("retained_bytes", "Bytes of retained payloads.", float64(s.RetainedBytes))
 	w.gauge("open_batch_transitions", "Transitions in the open batch.", float64(s.Open.Transitions))
