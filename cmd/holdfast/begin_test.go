@@ -43,9 +43,7 @@ func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 
 	stop = runNode(t, file, filepath.Join(t.TempDir(), "third"), "recovery.automatic=true")
 	defer stop()
-	finalized := before["layers"].(map[string]any)["heads"].(map[string]any)["finalized"].(float64)
-	after := reachFinalized(t, endpoint, finalized)
-	if after["layers"].(map[string]any)["heads"].(map[string]any)["sealed"].(float64) < finalized {
-		t.Errorf("recovered %v", after)
+	if after := reachFinalized(t, endpoint, before.finalized); after.sealed < before.finalized {
+		t.Errorf("recovered %+v, was %+v", after, before)
 	}
 }

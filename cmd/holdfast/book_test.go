@@ -98,13 +98,8 @@ func TestBeginWithABook(t *testing.T) {
 	}
 	stop = runNode(t, file, filepath.Join(t.TempDir(), "again"), "recovery.automatic=true")
 	defer stop()
-	after := reachFinalized(t, endpoint, 1)
-	if rootAt(after) != rootAt(before) {
-		t.Errorf("root %s after the recovery, was %s", rootAt(after), rootAt(before))
+	if after := reachFinalized(t, endpoint, before.finalized); after != before {
+		t.Errorf("%+v after the recovery, was %+v", after, before)
 	}
 	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
-}
-
-func rootAt(status map[string]any) string {
-	return status["replicas"].([]any)[0].(map[string]any)["status"].(map[string]any)["position"].(map[string]any)["root"].(string)
 }

@@ -48,21 +48,31 @@ func runNode(t *testing.T, file, dataDir string, set ...string) (stop func()) {
 	return stop
 }
 
-// reachFinalized waits for a finalized head, and gives the status that shows it.
-func reachFinalized(t *testing.T, endpoint string, atLeast float64) map[string]any {
+// replicaState is a replica's heads and the root of its newest sealed batch, at one moment.
+type replicaState struct {
+	sealed, finalized float64
+	root              string
+}
+
+// reachFinalized waits for a finalized head. It reads only the replica's part of the report: "layers" is a second answer,
+// from a later moment.
+func reachFinalized(t *testing.T, endpoint string, atLeast float64) replicaState {
 	t.Helper()
-	var status map[string]any
+	var report map[string]any
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // real blocks
 		var code int
-		if status, code, _ = runJSON(t, "status", "--endpoints", endpoint); code != exitOK {
+		if report, code, _ = runJSON(t, "status", "--endpoints", endpoint); code != exitOK {
 			continue
 		}
-		if status["layers"].(map[string]any)["heads"].(map[string]any)["finalized"].(float64) >= atLeast {
-			return status
+		status := report["replicas"].([]any)[0].(map[string]any)["status"].(map[string]any)
+		heads, position := status["heads"].(map[string]any), status["position"].(map[string]any)
+		now := replicaState{sealed: heads["sealed"].(float64), finalized: heads["finalized"].(float64), root: position["root"].(string)}
+		if now.finalized >= atLeast {
+			return now
 		}
 	}
-	t.Fatalf("batch %v does not become final: %v", atLeast, status)
-	return nil
+	t.Fatalf("batch %v does not become final: %v", atLeast, report)
+	return replicaState{}
 }
 
 // openSession opens a session for a test.
