@@ -66,7 +66,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 
 runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; two builds in a rolling upgrade
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
-		-run 'Bootstrap|Lost|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
+		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
 
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'

@@ -283,7 +283,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 			h := command.Halt{
 				Scope:  command.ScopeIntake | command.ScopeAnchoring,
 				Reason: fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
-				Exit:   "find the correct replica, recover the cluster from it (deploy/runbooks/HoldfastIntakeHalted.md), then resume",
+				Exit:   "find the correct replica, recover the cluster from it (deploy/runbooks/disputed-roots.md), then resume",
 				TimeMs: n.TimeMs(),
 			}
 			ctx, cancel := context.WithTimeout(n.life, n.cfg.EnqueueTimeout)

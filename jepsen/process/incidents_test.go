@@ -73,7 +73,7 @@ func replicaIncidents() []incident {
 	}, {
 		name: "bit flips in memory", fires: []string{"HoldfastReplicaQuarantined"},
 		cause: func(w *watched) func() {
-			w.flipMarkedBalance(w.node3)
+			w.node3.flipInMemory(w.t, markedBalance, 2)
 			w.submit("marked", smallOrder(markedAccount))
 			return func() { w.lose(w.node3); w.start(w.node3) }
 		},

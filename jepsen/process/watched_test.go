@@ -7,7 +7,6 @@ package process_test
 import (
 	"bytes"
 	"context"
-	endian "encoding/binary"
 	"fmt"
 	"io"
 	"math/big"
@@ -18,7 +17,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -327,31 +325,4 @@ func (w *watched) fill(dir string, leave int64) (heal func()) {
 	})
 	must(w.t, file.Close())
 	return func() { must(w.t, os.Remove(file.Name())) }
-}
-
-// flipMarkedBalance changes a bit of the marked balance, wherever a replica has that number in its memory.
-func (w *watched) flipMarkedBalance(r *replica) {
-	w.t.Helper()
-	proc := fmt.Sprintf("/proc/%d/", r.process.cmd.Process.Pid)
-	regions, err := os.ReadFile(proc + "maps")
-	must(w.t, err)
-	memory, err := os.OpenFile(proc+"mem", os.O_RDWR, 0)
-	must(w.t, err)
-	defer memory.Close() //nolint:errcheck // a view of memory
-	marked, chunk := endian.NativeEndian.AppendUint64(nil, markedBalance), make([]byte, 1<<20)
-	for line := range strings.Lines(string(regions)) {
-		var from, to int64
-		if _, err = fmt.Sscanf(line, "%x-%x rw-p 00000000 00:00", &from, &to); err != nil {
-			continue // not the heap
-		}
-		for ; from < to; from += int64(len(chunk)) {
-			n, _ := memory.ReadAt(chunk[:min(int64(len(chunk)), to-from)], from) // the region may be gone
-			for i := 0; i+len(marked) <= n; i += len(marked) {
-				if bytes.Equal(chunk[i:i+len(marked)], marked) {
-					_, err = memory.WriteAt(endian.NativeEndian.AppendUint64(nil, markedBalance^2), from+int64(i))
-					must(w.t, err)
-				}
-			}
-		}
-	}
 }

@@ -1,0 +1,89 @@
+//go:build linux
+
+package process_test
+
+import (
+	"bytes"
+	"context"
+	endian "encoding/binary"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"google.golang.org/grpc"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// Invariant 1. The memory of the leader and of one follower goes wrong, each in its own way, so no root has a majority and the
+// cluster halts. By deploy/runbooks/disputed-roots.md it goes on from the third replica, with every acknowledged transition.
+func TestDisputedRoots(t *testing.T) {
+	booksDrill(t)
+	page := pageOf(t, "disputed-roots.md", 4)
+	c, l := filled(t)
+	w := newWriter(c, l)
+	w.write(t) // the balance is now a number that nothing else has
+	c.awaitDrained()
+	if c.awaitLeader() == c.replicas[0] {
+		c.follow([]string{"holdfast leader transfer --to node2 --endpoints 127.0.0.1:7101"})
+	}
+	for i, r := range c.replicas[1:] {
+		r.flipInMemory(t, c.probeBalance(r), 2<<i)
+	}
+	w.write(t)
+	await(t, "the halt", func(ctx context.Context) error {
+		s, err := c.status(ctx, c.replicas[0])
+		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !strings.Contains(halts, "disputed-roots.md") {
+			err = fmt.Errorf("the halts are %q", halts)
+		}
+		return err
+	})
+	c.follow(page[0])
+	for _, r := range c.replicas {
+		r.process.signal(t, syscall.SIGTERM)
+		<-r.process.ended
+	}
+	for _, commands := range page[1:] {
+		c.follow(commands)
+	}
+	c.goesOn(l)
+}
+
+// probeBalance returns how much of the quote asset the probe's account has available at a replica.
+func (c *cluster) probeBalance(r *replica) uint64 {
+	got, _ := insist(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
+		return pb.NewStateServiceClient(conn).ListBalances(ctx, &pb.ListBalancesRequest{
+			Account: probeAccount, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE},
+		})
+	})
+	return got.GetBalances()[0].GetAvailable()
+}
+
+// flipInMemory changes bits of a number, wherever the replica has that number in its memory.
+func (r *replica) flipInMemory(t *testing.T, number, bits uint64) {
+	t.Helper()
+	proc := fmt.Sprintf("/proc/%d/", r.process.cmd.Process.Pid)
+	regions, err := os.ReadFile(proc + "maps")
+	must(t, err)
+	memory, err := os.OpenFile(proc+"mem", os.O_RDWR, 0)
+	must(t, err)
+	defer memory.Close() //nolint:errcheck // a view of memory
+	marked, chunk := endian.NativeEndian.AppendUint64(nil, number), make([]byte, 1<<20)
+	for line := range strings.Lines(string(regions)) {
+		var from, to int64
+		if _, err = fmt.Sscanf(line, "%x-%x rw-p 00000000 00:00", &from, &to); err != nil {
+			continue // not the heap
+		}
+		for ; from < to; from += int64(len(chunk)) {
+			n, _ := memory.ReadAt(chunk[:min(int64(len(chunk)), to-from)], from) // the region may be gone
+			for i := 0; i+len(marked) <= n; i += len(marked) {
+				if bytes.Equal(chunk[i:i+len(marked)], marked) {
+					_, err = memory.WriteAt(endian.NativeEndian.AppendUint64(nil, number^bits), from+int64(i))
+					must(t, err)
+				}
+			}
+		}
+	}
+}
