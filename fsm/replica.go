@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"runtime"
@@ -200,16 +201,7 @@ func (r *replica) findSealed(n uint64) (*SealedBatch, error) {
 
 // findVersion returns the newest kept version at or below a batch.
 func (r *replica) findVersion(n uint64) (keptVersion, bool) {
-	i, exact := slices.BinarySearchFunc(r.versions, n, func(v keptVersion, n uint64) int {
-		switch {
-		case v.batch < n:
-			return -1
-		case v.batch > n:
-			return 1
-		default:
-			return 0
-		}
-	})
+	i, exact := slices.BinarySearchFunc(r.versions, n, func(v keptVersion, n uint64) int { return cmp.Compare(v.batch, n) })
 	if exact {
 		return r.versions[i], true
 	}
