@@ -64,7 +64,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak bin/holdfast bin/soak 7260
 	.ci/deploy/soak-report bin/soak
 
-runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; two builds in a rolling upgrade
+runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
 

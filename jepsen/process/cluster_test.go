@@ -6,6 +6,7 @@ package process_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -174,6 +175,8 @@ type cluster struct {
 	client   *client.Client
 	dial     []grpc.DialOption // of every client; empty for plaintext
 	replicas []*replica
+	// program is that of the options.
+	program string
 	// recovered says that the history goes on under another lineage than it began with.
 	recovered bool
 }
@@ -189,6 +192,8 @@ type options struct {
 	l1    string
 	// shipped leaves every setting as it is shipped; otherwise L1 is polled and batches are sealed more often.
 	shipped bool
+	// program is the build that initializes the cluster and first runs it; empty for the one under test.
+	program string
 	// env is added to every replica's environment.
 	env []string
 	// init are further arguments of `holdfast init`.
@@ -238,7 +243,7 @@ func initCluster(t *testing.T, o options) *cluster {
 	if o.chain == nil {
 		o.chain = startL1(t)
 	}
-	c := &cluster{t: t, dir: workDir(t), l1: o.chain}
+	c := &cluster{t: t, dir: workDir(t), l1: o.chain, program: o.program}
 	more := slices.Clone(o.init)
 	if o.tls {
 		more = append(more, "--tls")
@@ -306,7 +311,7 @@ func (c *cluster) init(dir string, base int, more ...string) initReport {
 		must(c.t, layer1.WriteRawKey(path, embedded.DevKey(i)))
 		args = append(args, "--"+name+"-key", path)
 	}
-	cmd := exec.CommandContext(c.t.Context(), binary, args...)
+	cmd := exec.CommandContext(c.t.Context(), cmp.Or(c.program, binary), args...)
 	cmd.Env = environment()
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -335,7 +340,7 @@ func (c *cluster) take(report initReport, o options) {
 	c.t.Helper()
 	for i, config := range report.Configs {
 		dir := filepath.Dir(config)
-		r := &replica{id: filepath.Base(dir), config: config, dir: dir, rpc: report.Endpoints[i], program: binary}
+		r := &replica{id: filepath.Base(dir), config: config, dir: dir, rpc: report.Endpoints[i], program: cmp.Or(c.program, binary)}
 		if !o.shipped {
 			r.env = []string{"HOLDFAST_L1_POLL_INTERVAL=200ms", "HOLDFAST_BATCHES_MAX_AGE=300ms"}
 		}
