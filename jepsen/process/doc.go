@@ -23,8 +23,8 @@
 // With HOLDFAST_RUNBOOKS=1 the commands of the pages under deploy/runbooks are run as they stand there: keys are rotated
 // while orders flow and a new file is broken; a replica that lost its disk is replaced, and all are restarted one after
 // the other; a cluster begins, loses its majority or every disk, has a damaged node, or goes over to another endpoint of
-// L1 or another contract; and two builds whose versions differ by one take turns until the newer one's version comes
-// into use.
+// L1 or another contract; its replicas dispute a root; and it is upgraded under load, from the release's own binary to this
+// build and from this build to the next version.
 //
 // # The alerts
 //
