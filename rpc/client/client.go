@@ -300,10 +300,9 @@ func (c *Client) wait(ctx context.Context, n int, err error) error {
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-		return context.Cause(ctx)
 	case <-timer.C:
-		return nil
 	}
+	return context.Cause(ctx) // also if both are ready: a try with an ended context would count as an unknown outcome
 }
 
 // FindLeader asks the replicas for the leader, and remembers it for writes.
