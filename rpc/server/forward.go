@@ -63,7 +63,7 @@ func (f *forwarder) conn(at route) (*grpc.ClientConn, error) {
 		grpc.WithInitialWindowSize(receiveWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 10 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
-			MinConnectTimeout: time.Second,
+			MinConnectTimeout: handshakeLimit, // as long as the leader itself allows
 		}))
 	if err != nil {
 		return nil, err
