@@ -305,7 +305,11 @@ func (q *sequencer) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStream
 	if after == nil && q.contact.isCutOff() {
 		return errCutOff // the present state is at other replicas
 	}
+	applied := q.cfg.Machine.Position().Index
 	b, err := q.joinBook(stream.Context(), bookKey{req.GetMarket(), req.GetByOrder()})
+	if after != nil && *after > applied && reasonOf(err) == wire.ReasonNotFound {
+		return fail(wire.ReasonStale, "this replica has applied index %d and lacks the market; the mark is of index %d", applied, *after)
+	}
 	if err != nil {
 		return err
 	}

@@ -426,6 +426,23 @@ func TestAnEmptyBookHasAMark(t *testing.T) {
 	})
 }
 
+// book.go: a replica that has not applied the genesis or the market yet sends a watcher with a mark to another replica.
+func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
+	req := &pb.WatchBookRequest{Market: 1, After: &pb.BookMark{Lineage: (&[16]byte{1})[:], Index: 9}}
+	for want, m := range map[wire.Reason]*fsm.Machine{
+		wire.ReasonNotApplied: fsm.New(fsm.Config{NodeID: "n1"}),
+		wire.ReasonStale:      newLedger(t).machine,
+	} {
+		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: m})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err = (&sequencer{Server: s}).WatchBook(req, &bookStream{ctx: t.Context()}); reasonOf(err) != want {
+			t.Errorf("at index %d: %v, want %s", m.Position().Index, err, want)
+		}
+	}
+}
+
 // bookencode.go: a large book comes in several messages, of which the last says where it stands.
 func TestALargeBookComesInParts(t *testing.T) {
 	levels := wire.NewBook()

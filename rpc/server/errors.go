@@ -145,6 +145,9 @@ func statusError(err error) error {
 	return status.Error(codes.Internal, err.Error())
 }
 
+// reasonOf returns the reason that a caller would read in err; empty if it has none.
+func reasonOf(err error) wire.Reason { return wire.ErrorDetails(statusError(err)).Reason }
+
 func leaderMeta(e *cluster.NotLeaderError) map[string]string {
 	if e.LeaderID == "" {
 		return nil

@@ -49,8 +49,6 @@ func sizes(t *testing.T, l *fillLog, after *mark) []uint64 {
 	return out
 }
 
-func reasonOf(err error) wire.Reason { return wire.ErrorDetails(statusError(err)).Reason }
-
 // history.go: everything after the floor is held without a hole, and a mark before it is refused.
 func TestFillLogResumes(t *testing.T) {
 	l := newFillLog(8)

@@ -157,8 +157,12 @@ func (s *Server) sameLineage(lineage []byte) error {
 	if len(lineage) != len(here) {
 		return &wire.FieldError{Field: "after.lineage", Problem: "must have 16 bytes"}
 	}
-	if [16]byte(lineage) != here {
+	switch here {
+	case [16]byte(lineage):
+		return nil
+	case [16]byte{}: // this replica has not applied the genesis yet, and another one may serve the mark
+		return fsm.ErrNoLineage
+	default:
 		return fail(wire.ReasonLineageChanged, "the mark is of lineage %x; this cluster's is %x", lineage, here)
 	}
-	return nil
 }
