@@ -88,6 +88,7 @@ func TestWatchBookGoesOnAtAnotherReplica(t *testing.T) {
 		}
 	}
 	submit(append(setup(), bid(90, 5, 1))...)
+	g.catchUp() // a follower without the market would refuse the watch
 	first := g.follower()
 	want := []state.Level{{Price: 91, Size: 4, Orders: 1}, {Price: 90, Size: 5, Orders: 1}}
 	watcher := g.client(nil, append([]string{first.rpc}, g.endpoints()...)...)

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -188,7 +189,9 @@ func TestStreamSurvivesTheLeader(t *testing.T) {
 // Transfer of leadership under a session: the next submit goes on at the new leader.
 func TestTransferLeadership(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, options{replicas: 3})
+	g := startGroup(t, options{replicas: 3, cluster: func(c *cluster.Config) {
+		c.ElectionTimeout = 10 * time.Second // it also bounds the transfer
+	}})
 	old := g.leader()
 	c := g.client(nil, g.follower().rpc, old.rpc)
 	s := openWith(t, c, setup()...)
@@ -915,6 +918,7 @@ func TestWithoutAMajority(t *testing.T) {
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
+	g.catchUp() // for the local read
 	left := g.follower()
 	for _, r := range slices.Clone(g.replicas) {
 		if r != left {

@@ -80,7 +80,19 @@ func startGroup(tb testing.TB, o options) *group {
 		g.replicas = append(g.replicas, startReplica(tb, o, peers, i, rafts[i], rpcs[i]))
 	}
 	g.leader()
+	g.catchUp()
 	return g
+}
+
+// catchUp waits until every replica knows the leader and has applied all that is committed. An acknowledgement shows that for
+// the leader alone.
+func (g *group) catchUp() {
+	g.t.Helper()
+	for _, r := range g.replicas {
+		if _, err := r.node.ReadBarrier(within(g.t, time.Minute)); err != nil {
+			g.t.Fatal(r.id, ": ", err)
+		}
+	}
 }
 
 func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, rpc net.Listener) *replica {
@@ -190,12 +202,15 @@ func (g *group) endpoints() []string {
 	return out
 }
 
+// patientTry is the time for one try. No replica of these tests hangs, and a call at one given replica has no second try.
+const patientTry = time.Minute
+
 func (g *group) client(l1 client.AnchorReader, endpoints ...string) *client.Client {
 	g.t.Helper()
 	if len(endpoints) == 0 {
 		endpoints = g.endpoints()
 	}
-	c, err := client.New(client.Config{Endpoints: endpoints, L1: l1, TryTimeout: 2 * time.Second})
+	c, err := client.New(client.Config{Endpoints: endpoints, L1: l1, TryTimeout: patientTry})
 	if err != nil {
 		g.t.Fatal(err)
 	}

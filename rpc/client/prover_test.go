@@ -39,7 +39,8 @@ func newProvers(batches ...uint64) *provers {
 	for _, n := range batches {
 		p.jobs = append(p.jobs, queue.Job{Batch: n, HeaderHash: [32]byte{byte(n)}, Ready: true})
 	}
-	p.Queue = queue.New(queue.Config{Waiting: func() []queue.Job {
+	// A backoff outlasts the test, which looks at it several calls later.
+	p.Queue = queue.New(queue.Config{FirstBackoff: queue.DefaultMaxBackoff, Waiting: func() []queue.Job {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		return p.jobs

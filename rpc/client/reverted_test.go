@@ -98,6 +98,7 @@ func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 	if first := entries(t, g.client(nil, g.leader().rpc), nil, 1)[0]; first.GetMark().GetRollback() != 2 {
 		t.Errorf("an acknowledged rollback comes again: %v", first)
 	}
+	g.catchUp()
 	for _, r := range g.replicas {
 		if _, err := r.machine.Reverted(1); !errors.Is(err, fsm.ErrRevertedReleased) {
 			t.Errorf("%s keeps what was acknowledged: %v", r.id, err)

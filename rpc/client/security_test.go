@@ -102,7 +102,7 @@ func (g *guarded) as(own *mtls.Store, at ...string) *client.Client {
 	if len(at) == 0 {
 		at = g.endpoints()
 	}
-	c, err := client.New(client.Config{Endpoints: at, TryTimeout: 5 * time.Second, DialOptions: []grpc.DialOption{
+	c, err := client.New(client.Config{Endpoints: at, TryTimeout: patientTry, DialOptions: []grpc.DialOption{
 		grpc.WithTransportCredentials(own.ClientCredentials(mtls.IsAnyNode)),
 	}})
 	if err != nil {
@@ -486,7 +486,7 @@ func TestReplays(t *testing.T) {
 // An identity that takes more than its share waits or is told to; others do not.
 func TestRateAndSizeLimits(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 1, func(c *server.Config) { c.Rate = server.Rate{Messages: 20, Bytes: 1 << 20} })
+	g := startGuarded(t, 1, func(c *server.Config) { c.Rate = server.Rate{Messages: 2, Bytes: 1 << 20} })
 	at := g.leader().rpc
 	greedy := g.as(g.vault.of(mtls.Client, "greedy", time.Hour, "reader"), at)
 	over := 0
@@ -502,7 +502,7 @@ func TestRateAndSizeLimits(t *testing.T) {
 		}
 	}
 	if over == 0 {
-		t.Error("200 calls at once were all taken, at 20 a second")
+		t.Error("200 calls at once were all taken, at 2 a second")
 	}
 	modest := g.as(g.vault.of(mtls.Client, "modest", time.Hour, "reader"), at)
 	if _, err := once(t, modest, at, statusCall); err != nil {

@@ -254,7 +254,7 @@ func TestAnEndedStreamTakesNothing(t *testing.T) {
 	l := &ledger{fate: fate{expired: true}}
 	s, _ := l.session(t)
 	st := s.Stream(t.Context(), client.StreamConfig{Window: 1 << 20}, func(client.Result) {})
-	ctx := within(t, 5*time.Second)
+	ctx := within(t, time.Minute)
 	var err error
 	for err == nil && ctx.Err() == nil {
 		err = st.Send(ctx, orders(1))

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
@@ -47,24 +48,30 @@ func tryBodies(t *testing.T, s *Server, n int) string {
 	return ""
 }
 
-func tryHTTPHeaders(t *testing.T, n int) string {
+// tryHTTPHeaders sends headers of n bytes. It reads the answer while it writes, because the server may close before their end.
+func tryHTTPHeaders(t *testing.T, n int) (answer string) {
 	t.Helper()
-	const rest = 100 // of the headers that the client adds
-	site := httptest.NewUnstartedServer(nil)
-	site.Config = HTTPServer(http.NotFoundHandler())
-	site.Start()
-	defer site.Close()
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site.URL, http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.Header.Set("Long", strings.Repeat("x", n-rest))
-	resp, err := site.Client().Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = resp.Body.Close()
-	return inWords("status 431", errorIf(resp.StatusCode == http.StatusRequestHeaderFieldsTooLarge))
+	const rest = 100 // of the request beside its long header
+	synctest.Test(t, func(t *testing.T) {
+		site, l := HTTPServer(http.NotFoundHandler()), make(pipes, 1)
+		go func() { _ = site.Serve(l) }()
+		client, conn := net.Pipe()
+		l <- conn
+		go func() {
+			_, _ = io.WriteString(client, "GET / HTTP/1.1\r\nHost: a\r\nLong: "+strings.Repeat("x", n-rest)+"\r\n\r\n")
+		}()
+		if resp, err := http.ReadResponse(bufio.NewReader(client), nil); err != nil {
+			t.Error(err)
+		} else {
+			answer = inWords("status 431", errorIf(resp.StatusCode == http.StatusRequestHeaderFieldsTooLarge))
+			_ = resp.Body.Close()
+		}
+		_ = client.Close()
+		close(l)
+		_ = site.Close()
+		time.Sleep(time.Second) // the server lingers after a refusal
+	})
+	return answer
 }
 
 // pipes is a listener of connections in memory, where a test's clock runs.

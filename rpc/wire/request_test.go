@@ -8,7 +8,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -19,7 +22,7 @@ import (
 // twinSubmit decodes with the generated code alone.
 func twinSubmit(b []byte) (wire.Request, bool) {
 	m := &pb.SubmitRequest{}
-	if proto.Unmarshal(b, m) != nil {
+	if proto.Unmarshal(b, m) != nil || hasGroup(m) {
 		return wire.Request{}, false
 	}
 	return twinRequest(m.GetSession(), m.GetSubmissions(), m.GetAcknowledged(), m.GetWaitFor(), m.GetWaitMs())
@@ -27,10 +30,25 @@ func twinSubmit(b []byte) (wire.Request, bool) {
 
 func twinSubmitOne(b []byte) (wire.Request, bool) {
 	m := &pb.SubmitOneRequest{}
-	if proto.Unmarshal(b, m) != nil {
+	if proto.Unmarshal(b, m) != nil || hasGroup(m) {
 		return wire.Request{}, false
 	}
 	return twinRequest(m.GetSession(), []*pb.Submission{m.GetSubmission()}, m.GetAcknowledged(), m.GetWaitFor(), m.GetWaitMs())
+}
+
+// hasGroup reports whether m came with a group. The generated code keeps a group as an unknown field, and wire.Unmarshal
+// refuses it.
+func hasGroup(m proto.Message) (found bool) {
+	_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error {
+		if last := path.Index(-1); last.Step.Kind() == protopath.UnknownAccessStep {
+			for b := last.Value.Bytes(); len(b) > 0; {
+				_, kind, n := protowire.ConsumeField(b)
+				found, b = found || kind == protowire.StartGroupType, b[n:]
+			}
+		}
+		return nil
+	})
+	return found
 }
 
 func twinRequest(session uint64, subs []*pb.Submission, acknowledged uint64, head pb.Head, waitMs int64) (wire.Request, bool) {
@@ -122,6 +140,11 @@ func TestRequestAgainstGeneratedCode(t *testing.T) {
 			compareDecoders(t, append(broken, got[min(len(got), i+rapid.IntRange(0, 2).Draw(t, "dropped")):]...))
 		}
 	})
+}
+
+// Two random bytes may be the start and the end of a group.
+func TestDecodersAgreeOnGroups(t *testing.T) {
+	compareDecoders(t, []byte{1<<3 | 3, 1<<3 | 4})
 }
 
 // AppendSubmission refuses what the server would refuse, and says the same.
