@@ -61,6 +61,8 @@
 //
 // Each identity has a limit of messages and of bytes per second. Beyond it,
 // unary calls are refused as OVERLOADED, and streams are read more slowly.
+// Each call in a message of SubmitShared counts as a message. Those beyond the
+// limit are not taken, and the client repeats them as SubmitOne.
 //
 // # Limits
 //

@@ -33,10 +33,16 @@ func (s *Server) enter(ctx context.Context, method string) (entry, error) {
 		s.log.WarnContext(ctx, "call refused", "method", method, "who", e.caller.who, "error", err)
 		return entry{}, err
 	}
-	if e.caller.proven && !e.caller.node() {
-		e.share = s.shares.share(e.caller.who, s.cfg.Now())
-	}
+	e.share = s.shareOf(e.caller)
 	return e, nil
+}
+
+// shareOf returns a caller's rate limits; nil for a replica, and without TLS.
+func (s *Server) shareOf(c caller) *share {
+	if !c.proven || c.node() {
+		return nil
+	}
+	return s.shares.share(c.who, s.cfg.Now())
 }
 
 // context carries the caller's identity, for a call that is passed on.

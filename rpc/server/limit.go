@@ -18,7 +18,8 @@ import (
 
 // Rate limits each identity.
 type Rate struct {
-	// Messages per second, calls and messages of streams alike; 0 for no limit.
+	// Messages per second, calls and messages of streams alike; 0 for no limit. A message of SubmitShared counts once for
+	// each of its calls.
 	Messages int
 	// Bytes per second; 0 for no limit. A single message may always have the
 	// largest size that the server accepts.
@@ -99,6 +100,18 @@ func (b *share) wait(ctx context.Context, who string, bytes int) error {
 		return tooMuch(who, "bytes", time.Second)
 	}
 	return nil
+}
+
+// takeUpTo accepts as many of n messages as the limit allows now, and returns their number. A nil share has no limit.
+func (b *share) takeUpTo(n int) int {
+	if b == nil || n == 0 {
+		return n
+	}
+	now := time.Now()
+	for n > 0 && !b.messages.AllowN(now, n) {
+		n = min(n-1, int(b.messages.TokensAt(now))) // another call may take some of these first
+	}
+	return max(n, 0)
 }
 
 func tooMuch(who, units string, retry time.Duration) error {

@@ -106,7 +106,7 @@ func limitsOf(t *testing.T) []limitRow {
 			return reason(err)
 		}},
 		{"Proofs and ranges that wait for the processor", MaxWaitingReads, "", "", false, "OVERLOADED", false, tryReads},
-		{"Messages of one identity in a second", maxRate, "", "rpc.max_rate", false, "OVERLOADED", false, func(t *testing.T, n int) string {
+		{"Messages of one identity in a second; each call in SubmitShared counts as one", maxRate, "", "rpc.max_rate", false, "OVERLOADED", false, func(t *testing.T, n int) string {
 			t.Helper()
 			var err error
 			synctest.Test(t, func(t *testing.T) { // where no time passes

@@ -3,8 +3,10 @@ package server
 import (
 	"context"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -15,10 +17,14 @@ import (
 
 // SubmitShared does only what succeeds. A call that is refused for any reason gets an empty answer and has no effect; the
 // client repeats it as SubmitOne, which names the reason or passes it on to the leader. So errors have one source.
+//
+// Each call counts as SubmitOne would: as one message in its identity's rate, and as one call of SubmitOne in the metrics.
+// A call beyond the rate counts in neither here, because the SubmitOne that repeats it does.
 
 // sharedStream is the protocol of SubmitShared: each request is one group, of many sessions.
 type sharedStream struct {
 	*sequencer
+	share *share   // nil if no rate limit applies
 	calls [][]byte // working memory of read
 }
 
@@ -30,7 +36,7 @@ func (q *sequencer) submitShared(stream grpc.ServerStream) error {
 	if err := stream.SendHeader(nil); err != nil { // the client sends nothing before it has them
 		return err
 	}
-	return q.serveStream(stream, &sharedStream{sequencer: q})
+	return q.serveStream(stream, &sharedStream{sequencer: q, share: q.shareOf(callerOf(stream.Context()))})
 }
 
 func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err error) {
@@ -43,7 +49,8 @@ func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err er
 		subs: make([]command.Submission, 0, n), acks: make([]command.Ack, 0, n), sessions: make([]uint64, n),
 		outcome: make(chan cluster.Outcome, 1),
 	}
-	for i, call := range s.calls {
+	allowed := 1 + s.share.takeUpTo(n-1) // the message itself has counted for its first call
+	for i, call := range s.calls[:allowed] {
 		req, err := wire.DecodeSubmitOne(call)
 		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil || s.mine(ctx, req.Session) != nil {
 			continue
@@ -72,6 +79,7 @@ func (s *sharedStream) reply(ctx context.Context, g *group) (*wire.Raw, error) {
 		return new(wire.Raw(slices.Repeat([]byte{wire.TagShared, 0}, len(g.sessions)))), nil
 	}
 	if err := s.observe(ctx, g, o); err != nil {
+		s.observeCalls(ctx, g, codeOf(wire.ReasonUnknownOutcome))
 		return nil, &cluster.UnknownOutcomeError{Cause: err} // of later groups, if not of this one
 	}
 	const position = 72 // bytes, about
@@ -87,5 +95,17 @@ func (s *sharedStream) reply(ctx context.Context, g *group) (*wire.Raw, error) {
 		}
 		raw = wire.Close(raw, at)
 	}
+	s.observeCalls(ctx, g, codes.OK)
 	return new(wire.Raw(raw)), nil
+}
+
+// observeCalls measures each call that the cluster took as a call of SubmitOne.
+func (s *sharedStream) observeCalls(ctx context.Context, g *group, code codes.Code) {
+	if s.cfg.Observe == nil {
+		return
+	}
+	name, took := code.String(), time.Since(g.started)
+	for range g.count {
+		s.cfg.Observe.Call(ctx, pb.SequencerService_SubmitOne_FullMethodName, name, took)
+	}
 }
