@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
@@ -81,23 +83,15 @@ func New(cfg Config) (*Client, error) {
 	if len(cfg.Endpoints) == 0 {
 		return nil, errors.New("make client: no endpoints given")
 	}
-	cfg.TryTimeout = orDefault(cfg.TryTimeout, 5*time.Second)
-	cfg.MinBackoff = orDefault(cfg.MinBackoff, 5*time.Millisecond)
-	cfg.MaxBackoff = orDefault(cfg.MaxBackoff, 500*time.Millisecond)
-	cfg.MaxMessageBytes = orDefault(cfg.MaxMessageBytes, 4<<20)
+	cfg.TryTimeout = cmp.Or(cfg.TryTimeout, 5*time.Second)
+	cfg.MinBackoff = cmp.Or(cfg.MinBackoff, 5*time.Millisecond)
+	cfg.MaxBackoff = cmp.Or(cfg.MaxBackoff, 500*time.Millisecond)
+	cfg.MaxMessageBytes = cmp.Or(cfg.MaxMessageBytes, 4<<20)
 	log := cfg.Logger
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
 	return &Client{cfg: cfg, log: log, codec: grpc.ForceCodecV2(wire.NewCodec()), conns: map[string]*grpc.ClientConn{}, order: slices.Clone(cfg.Endpoints)}, nil
-}
-
-func orDefault[T comparable](v, d T) T {
-	var zero T
-	if v == zero {
-		return d
-	}
-	return v
 }
 
 // Close ends all connections. Calls under way fail.
@@ -130,7 +124,9 @@ func (c *Client) conn(addr string) (*grpc.ClientConn, error) {
 		grpc.WithDefaultCallOptions(
 			grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(c.cfg.MaxMessageBytes)),
 		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff: grpcBackoff(c.cfg), MinConnectTimeout: min(c.cfg.TryTimeout, maxConnect),
+			// With gRPC's default delay of a second, the time to reconnect would decide how long a failover takes.
+			Backoff:           backoff.Config{BaseDelay: c.cfg.MinBackoff, Multiplier: 1.6, Jitter: 0.2, MaxDelay: c.cfg.MaxBackoff},
+			MinConnectTimeout: min(c.cfg.TryTimeout, maxConnect),
 		}),
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, c.cfg.DialOptions...)
@@ -296,11 +292,9 @@ func (c *Client) wait(ctx context.Context, n int, err error) error {
 		d = min(c.cfg.MinBackoff<<min(n, 16), c.cfg.MaxBackoff)
 		d = d/2 + time.Duration(rand.Int64N(int64(d/2)+1))
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-	case <-timer.C:
+	case <-time.After(d):
 	}
 	return context.Cause(ctx) // also if both are ready: a try with an ended context would count as an unknown outcome
 }

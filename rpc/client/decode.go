@@ -5,6 +5,7 @@ package client
 
 import (
 	"fmt"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -95,7 +96,7 @@ func scanReceipt(b []byte, r *pb.Receipt, name *string) bool {
 			r.Code = uint32(s.Uvarint())
 		case 5<<3 | wireBytes:
 			if text := s.Bytes(); string(text) != *name {
-				if !ascii(text) {
+				if !utf8.Valid(text) {
 					return false
 				}
 				*name = string(text)
@@ -159,13 +160,4 @@ func scanFill(b []byte, f *pb.Fill) bool {
 		}
 	}
 	return s.Done()
-}
-
-func ascii(b []byte) bool {
-	for _, c := range b {
-		if c >= 0x80 {
-			return false
-		}
-	}
-	return true
 }

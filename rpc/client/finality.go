@@ -49,10 +49,7 @@ func OfBatch(n uint64) *pb.FinalityRequest {
 // Finality asks some replica how far a submission, transition or batch has come. With wait_ms 0 it answers at once.
 func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	resp, err := Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, req)
-	if err != nil {
-		return nil, fmt.Errorf("ask for finality: %w", err)
-	}
-	return resp, nil
+	return resp, about("ask for finality", err)
 }
 
 // WaitFor waits until the subject of a request has reached the head, at any replica and across failovers. The error is a

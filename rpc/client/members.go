@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -12,14 +10,10 @@ import (
 
 // PromoteMember promotes a member, and calls fn for each message until the member votes.
 func (c *Client) PromoteMember(ctx context.Context, req *pb.PromoteMemberRequest, fn func(*pb.PromoteMemberResponse) error) error {
-	return stream(ctx, c, true, fn, func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[pb.PromoteMemberResponse], error) {
-		return pb.NewMembersServiceClient(conn).PromoteMember(ctx, req)
-	})
+	return stream(ctx, c, true, pb.NewMembersServiceClient, pb.MembersServiceClient.PromoteMember, req, fn)
 }
 
 // ReplaceMember replaces a member, and calls fn for each message until the new member votes.
 func (c *Client) ReplaceMember(ctx context.Context, req *pb.ReplaceMemberRequest, fn func(*pb.ReplaceMemberResponse) error) error {
-	return stream(ctx, c, true, fn, func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[pb.ReplaceMemberResponse], error) {
-		return pb.NewMembersServiceClient(conn).ReplaceMember(ctx, req)
-	})
+	return stream(ctx, c, true, pb.NewMembersServiceClient, pb.MembersServiceClient.ReplaceMember, req, fn)
 }

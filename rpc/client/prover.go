@@ -49,10 +49,7 @@ var ErrInputDamaged = errors.New("the input is damaged")
 
 // FetchInput reads the guest's input of a batch, at most limit bytes, from the first replica that has it.
 func (c *Client) FetchInput(ctx context.Context, batch uint64, headerHash []byte, limit int) ([]byte, error) {
-	addrs := c.Endpoints()
-	if leader := c.target(true); leader != "" {
-		addrs = append([]string{leader}, addrs...)
-	}
+	addrs := append([]string{c.target(true)}, c.cfg.Endpoints...)
 	var errs []error
 	for i, addr := range addrs {
 		if i > 0 && addr == addrs[0] {

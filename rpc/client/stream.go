@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,8 +75,8 @@ type queued struct {
 // Stream starts a stream. One goroutine calls results for each group, in order; results must not call the Stream. Until Close has
 // returned, use the session only through the Stream.
 func (s *Session) Stream(ctx context.Context, cfg StreamConfig, results func(Result)) *Stream {
-	cfg.Window = orDefault(cfg.Window, 32)
-	cfg.StallTimeout = orDefault(cfg.StallTimeout, s.client.cfg.TryTimeout)
+	cfg.Window = cmp.Or(cfg.Window, 32)
+	cfg.StallTimeout = cmp.Or(cfg.StallTimeout, s.client.cfg.TryTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	st := &Stream{
 		session: s, cfg: cfg, results: results, ctx: ctx, cancel: cancel,
@@ -185,7 +186,7 @@ func (st *Stream) Reconnects() int {
 func (st *Stream) failure() error {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	return fmt.Errorf("the stream ended: %w", orDefault(st.err, errors.New("it was closed")))
+	return fmt.Errorf("the stream ended: %w", cmp.Or(st.err, errors.New("it was closed")))
 }
 
 // run keeps a connection open until all groups are answered or a retry cannot help.
@@ -229,13 +230,6 @@ func (st *Stream) end(err error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.err = err
-}
-
-// clientStream is gRPC's client stream, for encoded messages.
-type clientStream interface {
-	SendMsg(m any) error
-	RecvMsg(m any) error
-	CloseSend() error
 }
 
 // connect runs one connection. It returns nil when the stream was closed and all groups are answered.
@@ -302,7 +296,7 @@ func (st *Stream) watchStall(ctx context.Context, cancel context.CancelCauseFunc
 }
 
 // sendAll sends the queue from its head, and each group that is added to it, until ctx ends.
-func (st *Stream) sendAll(ctx context.Context, up clientStream) {
+func (st *Stream) sendAll(ctx context.Context, up grpc.ClientStream) {
 	for {
 		req, closing := st.next()
 		switch {
@@ -336,7 +330,7 @@ func (st *Stream) next() (req *wire.Raw, closing bool) {
 	return &raw, false
 }
 
-func (st *Stream) receiveAll(up clientStream, heard *atomic.Int64) error {
+func (st *Stream) receiveAll(up grpc.ClientStream, heard *atomic.Int64) error {
 	for {
 		var raw wire.Raw
 		err := up.RecvMsg(&raw)

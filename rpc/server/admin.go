@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -44,6 +42,15 @@ func (a *admin) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResp
 		resp.Failing = failingProto(a.cfg.Operations.Status())
 	}
 	return resp, nil
+}
+
+// diskProto describes a replica's disk. On a leader, Refuses is also set when other replicas have no room.
+func diskProto(s *cluster.Status) *pb.Disk {
+	d := &s.Disk
+	return &pb.Disk{
+		Path: d.Path, FreeBytes: d.Free, TotalBytes: d.Total, ReserveBytes: d.Reserve, UsedBytes: d.Used, BudgetBytes: d.Budget,
+		LogBytes: d.Log, LogBudgetBytes: d.LogBudget, Refuses: s.NoRoom, SlowestWriteUs: uint64(max(d.SlowestWrite.Microseconds(), 0)),
+	}
 }
 
 func failingProto(duties []manager.DutyStatus) (out []*pb.FailingDuty) {
@@ -91,19 +98,14 @@ func (a *admin) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.HaltResponse, error) {
-			return pb.NewAdminServiceClient(c).Halt(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
 	}
 	halt := command.Halt{
 		Scope: scope, Reason: operatorReason + req.GetReason(), Exit: "`holdfast resume --scope " + scopeName(scope) + " --reason WHY`", TimeMs: a.cfg.Cluster.TimeMs(),
 	}
-	r, err := a.cfg.Cluster.Propose(ctx, command.TypeHalt, halt.Append(nil))
+	r, err := a.propose(ctx, command.TypeHalt, halt.Append(nil))
 	if err != nil {
 		return nil, err
-	}
-	if r.Err != nil {
-		return nil, refused(r.Err)
 	}
 	made := func(h cursor.HaltRecord) bool { return h.Scope == scope && h.Index == r.Index }
 	return &pb.HaltResponse{
@@ -117,9 +119,7 @@ func (a *admin) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeRe
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ResumeResponse, error) {
-			return pb.NewAdminServiceClient(c).Resume(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
 	}
 	resume := command.Resume{Scope: scope, Reason: req.GetReason(), TimeMs: a.cfg.Cluster.TimeMs()}
 	r, err := a.cfg.Cluster.Propose(ctx, command.TypeResume, resume.Append(nil))
@@ -144,10 +144,7 @@ func scopeIn(s pb.HaltScope, reason string, most int) (scope command.Scope, err 
 	default:
 		return 0, &wire.FieldError{Field: "scope", Problem: "is unknown"}
 	}
-	if n := len(reason); n == 0 || n > most {
-		return 0, &wire.FieldError{Field: "reason", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d", n, most)}
-	}
-	return scope, nil
+	return scope, checkLength("reason", reason, 1, most)
 }
 
 func scopeName(s command.Scope) string {
@@ -174,9 +171,7 @@ func (a *admin) TransferLeadership(ctx context.Context, req *pb.TransferLeadersh
 		return nil, &wire.FieldError{Field: "to", Problem: "no replica has this name"}
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.TransferLeadershipResponse, error) {
-			return pb.NewAdminServiceClient(c).TransferLeadership(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
 	}
 	if err := a.cfg.Cluster.TransferLeadership(ctx, req.GetTo()); err != nil {
 		if _, ok := errors.AsType[*cluster.TransferError](err); ok {
@@ -204,4 +199,16 @@ func (a *admin) SetLogLevel(ctx context.Context, req *pb.SetLogLevelRequest) (*p
 	a.log.InfoContext(ctx, "log level changed", "from", before, "to", req.GetLevel())
 	a.cfg.LogLevel.Set(level)
 	return &pb.SetLogLevelResponse{Before: before}, nil
+}
+
+// SubmitLatency implements pb.AdminServiceServer. Only the leader measures submissions, so a follower asks it.
+func (a *admin) SubmitLatency(ctx context.Context, req *pb.SubmitLatencyRequest) (*pb.SubmitLatencyResponse, error) {
+	if !a.cfg.Cluster.IsLeader() {
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.SubmitLatency, req)
+	}
+	resp := &pb.SubmitLatencyResponse{Leader: a.cfg.NodeID}
+	if a.cfg.SubmitLatency != nil {
+		resp.Count, resp.Buckets = a.cfg.SubmitLatency()
+	}
+	return resp, nil
 }

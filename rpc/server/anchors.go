@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -31,9 +29,7 @@ func (a *admin) RetryAnchor(ctx context.Context, req *pb.RetryAnchorRequest) (*p
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.RetryAnchorResponse, error) {
-			return pb.NewAdminServiceClient(c).RetryAnchor(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.RetryAnchor, req)
 	}
 	if err := a.orderable(kind, req.GetNonce()); err != nil {
 		return nil, err
@@ -50,9 +46,7 @@ func (a *admin) CancelAnchor(ctx context.Context, req *pb.CancelAnchorRequest) (
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.CancelAnchorResponse, error) {
-			return pb.NewAdminServiceClient(c).CancelAnchor(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.CancelAnchor, req)
 	}
 	if err := a.orderable(kind, req.GetNonce()); err != nil {
 		return nil, err

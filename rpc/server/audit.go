@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -120,13 +121,12 @@ func (s *Server) recordHere(ctx context.Context, ev cursor.Event) (uint64, error
 
 // RecordAction records a call that another replica received.
 func (a *audit) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (*pb.RecordActionResponse, error) {
-	for _, f := range []struct {
-		name, value string
-		low, high   int
-	}{{"who", req.GetWho(), 1, cursor.MaxWho}, {"method", req.GetMethod(), 1, cursor.MaxMethod}, {"subject", req.GetSubject(), 0, cursor.MaxSubject}} {
-		if n := len(f.value); n < f.low || n > f.high {
-			return nil, &wire.FieldError{Field: f.name, Problem: fmt.Sprintf("has %d bytes; must have %d to %d", n, f.low, f.high)}
-		}
+	if err := cmp.Or(
+		checkLength("who", req.GetWho(), 1, cursor.MaxWho),
+		checkLength("method", req.GetMethod(), 1, cursor.MaxMethod),
+		checkLength("subject", req.GetSubject(), 0, cursor.MaxSubject),
+	); err != nil {
+		return nil, err
 	}
 	index, err := a.recordHere(ctx, cursor.OperatorAction{Who: req.GetWho(), Method: req.GetMethod(), Subject: req.GetSubject()})
 	if err != nil {
@@ -137,8 +137,8 @@ func (a *audit) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (
 
 // RecordOutcome records how a call ended.
 func (a *audit) RecordOutcome(ctx context.Context, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
-	if n := len(req.GetOutcome()); n == 0 || n > cursor.MaxSubject {
-		return nil, &wire.FieldError{Field: "outcome", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d", n, cursor.MaxSubject)}
+	if err := checkLength("outcome", req.GetOutcome(), 1, cursor.MaxSubject); err != nil {
+		return nil, err
 	}
 	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
 		return nil, fail(wire.ReasonRefused, "outcomes are recorded from the minimum version %d on, and the cluster's is %d", fsm.Settings, v)

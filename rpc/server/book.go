@@ -308,7 +308,7 @@ func (q *sequencer) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStream
 	applied := q.cfg.Machine.Position().Index
 	b, err := q.joinBook(stream.Context(), bookKey{req.GetMarket(), req.GetByOrder()})
 	if after != nil && *after > applied && reasonOf(err) == wire.ReasonNotFound {
-		return fail(wire.ReasonStale, "this replica has applied index %d and lacks the market; the mark is of index %d", applied, *after)
+		return fail(wire.ReasonStale, "this replica lacks the market at index %d; the mark is of index %d", applied, *after)
 	}
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -116,15 +117,8 @@ func (s *Server) known(id mtls.Identity, units []string) caller {
 
 // knows reports whether a replica of this id is a member.
 func (s *Server) knows(id string) bool {
-	if id == s.cfg.NodeID {
-		return true
-	}
-	for _, p := range s.cfg.Cluster.Status().Peers {
-		if p.ID == id {
-			return true
-		}
-	}
-	return false
+	named := func(p cluster.PeerStatus) bool { return p.ID == id }
+	return id == s.cfg.NodeID || slices.ContainsFunc(s.cfg.Cluster.Status().Peers, named)
 }
 
 // Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.

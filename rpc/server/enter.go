@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 )
@@ -42,7 +43,7 @@ func (s *Server) shareOf(c caller) *share {
 	if !c.proven || c.node() {
 		return nil
 	}
-	return s.shares.share(c.who, s.cfg.Now())
+	return s.shares.share(c.who, time.Now())
 }
 
 // context carries the caller's identity, for a call that is passed on.

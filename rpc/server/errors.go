@@ -33,6 +33,14 @@ func fail(reason wire.Reason, format string, args ...any) error {
 	return &failure{reason: reason, message: fmt.Sprintf(format, args...)}
 }
 
+// checkLength refuses a text whose number of bytes is out of bounds.
+func checkLength(field, text string, least, most int) error {
+	if n := len(text); n < least || n > most {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("has %d bytes; must have %d to %d", n, least, most)}
+	}
+	return nil
+}
+
 // needsBatch refuses a proof of the open state. The error names the newest
 // batch, for which a proof exists.
 func needsBatch(at fsm.Position) error {

@@ -4,6 +4,7 @@ package server
 // a rollback removed is reported as reverted, to waiting callers and to later ones, even if its number is in use again.
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -191,9 +192,8 @@ func submitted(r *fsm.Reader, what *subject) *pb.Finality {
 
 // placed describes a transition or batch n that is part of the history, sealed or not.
 func placed(r *fsm.Reader, n, accepted uint64) *pb.Finality {
-	return &pb.Finality{
-		Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: furthestHead(r.Cursor().Heads(), n), Batch: n, AcceptedSequence: accepted,
-	}
+	head := cmp.Or(furthestHead(r.Cursor().Heads(), n), pb.Head_HEAD_APPLIED)
+	return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: head, Batch: n, AcceptedSequence: accepted}
 }
 
 // numbered looks an accepted transition up by its number.
@@ -252,21 +252,14 @@ func count(c *cursor.Cursor, hit func(*cursor.RollbackRecord) bool) (n uint32) {
 	return n
 }
 
-// batchHeads are the heads that batches reach, the furthest last.
-func batchHeads() []pb.Head {
-	return []pb.Head{
-		pb.Head_HEAD_SEALED, pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
-	}
-}
-
-// furthestHead is the furthest head that has reached batch n, APPLIED if none has.
+// furthestHead is the furthest head that has reached batch n, UNSPECIFIED if none has.
 func furthestHead(h cursor.Heads, n uint64) pb.Head {
-	for _, head := range slices.Backward(batchHeads()) {
+	for head := pb.Head_HEAD_FINALIZED; head >= pb.Head_HEAD_SEALED; head-- {
 		if at, _ := headBatch(h, head); at >= n {
 			return head
 		}
 	}
-	return pb.Head_HEAD_APPLIED
+	return pb.Head_HEAD_UNSPECIFIED
 }
 
 // reached reports whether the subject of f has reached a head. A transition in a finalized batch of unknown number has
@@ -288,28 +281,13 @@ func (s *Server) waitForGroup(ctx context.Context, g *group, receipts []session.
 		if (r.Status != session.Executed && r.Status != session.Duplicate) || r.Code != state.Accepted {
 			continue
 		}
-		limit := duration(g.waitMs)
-		if limit == 0 {
-			limit = forEver
-		}
 		what := &subject{session: r.Session, sequence: r.Sequence}
-		if err := s.await(ctx, what, g.waitFor, limit, answer); err != nil {
+		if err := s.await(ctx, what, g.waitFor, cmp.Or(duration(g.waitMs), forEver), answer); err != nil {
 			return nil, err
 		}
 		break
 	}
 	return proto.Marshal(answer.GetFinality())
-}
-
-// waits reports whether g must wait for a head. It refuses a wait without any limit.
-func (g *group) waits(ctx context.Context) (bool, error) {
-	if g.waitFor == pb.Head_HEAD_UNSPECIFIED {
-		return false, nil
-	}
-	if _, ok := ctx.Deadline(); !ok && g.waitMs == 0 {
-		return true, &wire.FieldError{Field: "wait_ms", Problem: "must be above 0 where the call has no deadline"}
-	}
-	return true, nil
 }
 
 // forEver is longer than any call.

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"io"
 	"math"
 	"sync"
 	"time"
@@ -109,6 +110,43 @@ func (s *Server) leaderConn(who string) (*grpc.ClientConn, error) {
 		return nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
 	}
 	return s.peers.conn(route{id, addr, who})
+}
+
+// clientMethod is a method of a service, as the expression pb.AdminServiceClient.Halt gives it.
+type clientMethod[S, Q, A any] = func(service S, ctx context.Context, req Q, opts ...grpc.CallOption) (A, error)
+
+// forward passes a call on to the leader.
+func forward[S, Q, A any](
+	ctx context.Context, s *Server, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, *A], req Q,
+) (*A, error) {
+	ctx, conn, err := s.passOn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := call(service(conn), ctx, req)
+	return resp, forwardError(err)
+}
+
+// relay passes an operation on to the leader, and its messages back to the caller.
+func relay[S, Q, A any](
+	s *Server, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, grpc.ServerStreamingClient[A]],
+	req Q, out grpc.ServerStreamingServer[A],
+) error {
+	ctx, conn, err := s.passOn(out.Context())
+	if err != nil {
+		return err
+	}
+	stream, err := call(service(conn), ctx, req)
+	for err == nil {
+		var m *A
+		if m, err = stream.Recv(); err == nil {
+			err = out.Send(m)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return forwardError(err)
 }
 
 // forwardError translates the error of a forwarded call. Unless the leader itself gave

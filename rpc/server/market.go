@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -144,7 +145,7 @@ func selectTrades(runs []feed.Run, lineage [16]byte, market uint32, account uint
 }
 
 func (s *marketData) ListCandles(ctx context.Context, req *pb.ListCandlesRequest) (*pb.ListCandlesResponse, error) {
-	intervalMs, beforeMs := orDefault(req.GetIntervalMs(), feed.MinuteMs), orDefault(req.GetBeforeMs(), math.MaxInt64)
+	intervalMs, beforeMs := cmp.Or(req.GetIntervalMs(), feed.MinuteMs), cmp.Or(req.GetBeforeMs(), math.MaxInt64)
 	if intervalMs < 0 || intervalMs > maxIntervalMs || intervalMs%feed.SecondMs != 0 {
 		return nil, &wire.FieldError{Field: "interval_ms", Problem: fmt.Sprintf("is %d; must be whole seconds, from 1000 to %d (a day)", intervalMs, maxIntervalMs)}
 	}

@@ -44,9 +44,7 @@ func memberError(err error) error {
 // ListMembers implements pb.MembersServiceServer.
 func (m *members) ListMembers(ctx context.Context, req *pb.ListMembersRequest) (*pb.ListMembersResponse, error) {
 	if leader, _ := m.cfg.Cluster.Leader(); !m.cfg.Cluster.IsLeader() && leader != "" && leader != m.cfg.NodeID {
-		return forward(ctx, m.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ListMembersResponse, error) {
-			return pb.NewMembersServiceClient(c).ListMembers(ctx, req)
-		})
+		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, req)
 	}
 	seen := m.cfg.Cluster.Membership()
 	for i := range seen.Members { // the others may have a leader that cannot reach this replica
@@ -81,12 +79,7 @@ func memberProto(s *cluster.Member) *pb.Member {
 // for, in bytes.
 const maxMemberName = 255
 
-func memberName(id string) error {
-	if n := len(id); n == 0 || n > maxMemberName {
-		return &wire.FieldError{Field: "id", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d", n, maxMemberName)}
-	}
-	return nil
-}
+func memberName(id string) error { return checkLength("id", id, 1, maxMemberName) }
 
 // newName is the form that a replica's configuration demands of node.id.
 var newName = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
@@ -114,9 +107,7 @@ func (m *members) AddMember(ctx context.Context, req *pb.AddMemberRequest) (*pb.
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.AddMemberResponse, error) {
-			return pb.NewMembersServiceClient(c).AddMember(ctx, req)
-		})
+		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.AddMember, req)
 	}
 	index, err := m.cfg.Cluster.AddNonvoter(ctx, req.GetId(), req.GetAddress(), req.GetConfigurationIndex())
 	if err != nil {
@@ -131,9 +122,7 @@ func (m *members) DemoteMember(ctx context.Context, req *pb.DemoteMemberRequest)
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.DemoteMemberResponse, error) {
-			return pb.NewMembersServiceClient(c).DemoteMember(ctx, req)
-		})
+		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.DemoteMember, req)
 	}
 	index, err := m.cfg.Cluster.Demote(ctx, req.GetId(), req.GetConfigurationIndex(), req.GetForce())
 	if err != nil {
@@ -148,9 +137,7 @@ func (m *members) RemoveMember(ctx context.Context, req *pb.RemoveMemberRequest)
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.RemoveMemberResponse, error) {
-			return pb.NewMembersServiceClient(c).RemoveMember(ctx, req)
-		})
+		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.RemoveMember, req)
 	}
 	index, err := m.cfg.Cluster.Remove(ctx, req.GetId(), req.GetConfigurationIndex(), req.GetForce())
 	if err != nil {
@@ -165,9 +152,7 @@ func (m *members) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStr
 		return err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return relay(out.Context(), m.Server, func(ctx context.Context, c *grpc.ClientConn) (grpc.ServerStreamingClient[pb.PromoteMemberResponse], error) {
-			return pb.NewMembersServiceClient(c).PromoteMember(ctx, req)
-		}, out.Send)
+		return relay(m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.PromoteMember, req, out)
 	}
 	index, err := m.cfg.Cluster.Promote(out.Context(), req.GetId(), req.GetConfigurationIndex(), req.GetForce(), catchingUp(req.GetId(), func(c *pb.CatchUp) error {
 		return out.Send(&pb.PromoteMemberResponse{Progress: c})
@@ -196,9 +181,7 @@ func (m *members) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStr
 		}
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return relay(out.Context(), m.Server, func(ctx context.Context, c *grpc.ClientConn) (grpc.ServerStreamingClient[pb.ReplaceMemberResponse], error) {
-			return pb.NewMembersServiceClient(c).ReplaceMember(ctx, req)
-		}, out.Send)
+		return relay(m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.ReplaceMember, req, out)
 	}
 	index, err := m.cfg.Cluster.Replace(out.Context(), cluster.Replacement{
 		ID: req.GetId(), NewID: req.GetNewId(), NewAddr: req.GetNewAddress(), Seen: req.GetConfigurationIndex(), Force: req.GetForce(),

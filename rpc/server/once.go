@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -23,20 +22,15 @@ import (
 const maxKey = 64
 
 func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
-	if len(req.GetKey()) > maxKey {
-		return nil, &wire.FieldError{Field: "key", Problem: fmt.Sprintf("has %d bytes; at most %d", len(req.GetKey()), maxKey)}
-	}
-	if !isText(req.GetKey()) {
-		return nil, &wire.FieldError{Field: "key", Problem: fmt.Sprintf("is %q; must be one line of printable text", req.GetKey())}
+	if err := checkName("key", req.GetKey(), maxKey); err != nil {
+		return nil, err
 	}
 	t, err := wire.Transition(req.GetTransition())
 	if err != nil {
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.SubmitOnceResponse, error) {
-			return pb.NewSequencerServiceClient(c).SubmitOnce(ctx, req)
-		})
+		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
 	reference, err := q.openForOne(ctx, req.GetKey())
 	if err != nil {

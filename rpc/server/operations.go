@@ -1,10 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"google.golang.org/grpc"
 
@@ -51,25 +51,6 @@ func telling(send func(*pb.Progress) error) manager.Progress {
 	}
 }
 
-// relay passes an operation on to the leader, and its messages back to the caller.
-func relay[T any](ctx context.Context, s *Server, call func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error), send func(*T) error) error {
-	ctx, conn, err := s.passOn(ctx)
-	if err != nil {
-		return err
-	}
-	stream, err := call(ctx, conn)
-	for err == nil {
-		var m *T
-		if m, err = stream.Recv(); err == nil {
-			err = send(m)
-		}
-	}
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return forwardError(err)
-}
-
 func (o *operations) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStreamingServer[pb.SynchronizeResponse]) error {
 	until, err := layerOf(req.GetUntil())
 	if err != nil {
@@ -80,9 +61,7 @@ func (o *operations) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStre
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
-		return relay(out.Context(), o.Server, func(ctx context.Context, c *grpc.ClientConn) (grpc.ServerStreamingClient[pb.SynchronizeResponse], error) {
-			return pb.NewOperationsServiceClient(c).Synchronize(ctx, req)
-		}, out.Send)
+		return relay(o.Server, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, out)
 	}
 	heads, err := op.Synchronize(out.Context(), until, telling(func(p *pb.Progress) error {
 		return out.Send(&pb.SynchronizeResponse{Progress: p})
@@ -159,9 +138,7 @@ func (o *operations) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamin
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
-		return relay(out.Context(), o.Server, func(ctx context.Context, c *grpc.ClientConn) (grpc.ServerStreamingClient[pb.ReconcileResponse], error) {
-			return pb.NewOperationsServiceClient(c).Reconcile(ctx, req)
-		}, out.Send)
+		return relay(o.Server, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, out)
 	}
 	done, err := op.Reconcile(out.Context(), order, req.GetDryRun(), telling(func(p *pb.Progress) error {
 		return out.Send(&pb.ReconcileResponse{Progress: p})
@@ -174,10 +151,7 @@ func (o *operations) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamin
 
 // orderIn reads and checks an operator's order to reconcile.
 func orderIn(ctx context.Context, req *pb.ReconcileRequest) (reconcile.Order, error) {
-	who := callerOf(ctx).who
-	if who == "" {
-		who = "operator"
-	}
+	who := cmp.Or(callerOf(ctx).who, "operator")
 	order := reconcile.Order{
 		Who: who, Reason: req.GetReason(), AcceptForeign: req.GetAcceptForeign(), Reanchor: req.GetReanchor(), To: req.To,
 	}
@@ -230,10 +204,7 @@ func (o *operations) RecoverStatus(_ *pb.RecoverStatusRequest, out grpc.ServerSt
 		Finalized: found.Finalized, Committed: found.Committed, Checked: found.Checked, Missing: found.Missing, Alone: found.Alone,
 	}
 	if r := found.Reconciliation; r != nil {
-		result.Reconciliation, result.Outcome, result.Detail = r.Number, r.Outcome.String(), r.Step
-		if r.Detail != "" {
-			result.Detail = r.Detail
-		}
+		result.Reconciliation, result.Outcome, result.Detail = r.Number, r.Outcome.String(), cmp.Or(r.Detail, r.Step)
 	}
 	return out.Send(&pb.RecoverStatusResponse{Result: result})
 }

@@ -95,9 +95,7 @@ func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Lea
 		return nil, err
 	}
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.LeaseJobResponse, error) {
-			return pb.NewProverServiceClient(c).LeaseJob(ctx, req)
-		})
+		return forward(ctx, p.Server, pb.NewProverServiceClient, pb.ProverServiceClient.LeaseJob, req)
 	}
 	name := req.GetProver()
 	if c := callerOf(ctx); c.proven {
@@ -115,7 +113,7 @@ func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Lea
 			Batch: a.Job.Batch, HeaderHash: hashBytes(a.Job.HeaderHash), System: a.System.String(), Program: hashBytes(a.Program),
 			ProgramVersion: a.ProgramVersion, PublicValues: a.Public, MaxProofBytes: cursor.MaxProof,
 		},
-		Lease: leaseProto(a.ID), ExpiresMs: ms(a.Expires.Sub(p.cfg.Now())),
+		Lease: leaseProto(a.ID), ExpiresMs: ms(time.Until(a.Expires)),
 	}, nil
 }
 
@@ -136,7 +134,7 @@ func leaseOf(l *pb.ProofLease) (queue.ID, error) {
 // leased runs a call about a lease on the leader, which keeps the queue.
 func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 	ctx context.Context, p *prover, req Req,
-	there func(pb.ProverServiceClient, context.Context, Req, ...grpc.CallOption) (*Resp, error),
+	there clientMethod[pb.ProverServiceClient, Req, *Resp],
 	here func(Prover, queue.ID) (*Resp, error),
 ) (*Resp, error) {
 	id, err := leaseOf(req.GetLease())
@@ -148,9 +146,7 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 		return nil, err
 	}
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*Resp, error) {
-			return there(pb.NewProverServiceClient(c), ctx, req)
-		})
+		return forward(ctx, p.Server, pb.NewProverServiceClient, there, req)
 	}
 	resp, err := here(provers, id)
 	if err != nil {
@@ -162,7 +158,7 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 func (p *prover) ExtendLease(ctx context.Context, req *pb.ExtendLeaseRequest) (*pb.ExtendLeaseResponse, error) {
 	return leased(ctx, p, req, pb.ProverServiceClient.ExtendLease, func(provers Prover, id queue.ID) (*pb.ExtendLeaseResponse, error) {
 		lease, err := provers.ExtendProofLease(id)
-		return &pb.ExtendLeaseResponse{ExpiresMs: ms(lease.Expires.Sub(p.cfg.Now()))}, err
+		return &pb.ExtendLeaseResponse{ExpiresMs: ms(time.Until(lease.Expires))}, err
 	})
 }
 
@@ -217,9 +213,7 @@ func (p *prover) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreami
 
 func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb.ProofQueueResponse, error) {
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ProofQueueResponse, error) {
-			return pb.NewProverServiceClient(c).ProofQueue(ctx, req)
-		})
+		return forward(ctx, p.Server, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, req)
 	}
 	resp := &pb.ProofQueueResponse{ProofPolicy: p.cfg.ProofPolicy, Leader: p.cfg.NodeID, Term: p.cfg.Cluster.Status().Term}
 	if p.cfg.Prover == nil {
@@ -229,7 +223,7 @@ func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb
 	if !proofs {
 		return resp, nil
 	}
-	now := p.cfg.Now()
+	now := time.Now()
 	resp.WaitingTotal = uint64(len(s.Waiting))
 	for _, w := range s.Waiting[:min(len(s.Waiting), maxShownQueue)] {
 		m := &pb.QueuedProof{

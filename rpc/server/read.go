@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -155,7 +154,7 @@ const maxCommitLag = 16
 // readError translates the error of a read barrier. An unknown outcome has no meaning for a read, so the read is refused
 // as stale.
 func readError(err error) error {
-	if st := statusError(err); wire.ErrorDetails(st).Reason == wire.ReasonUnknownOutcome {
+	if reasonOf(err) == wire.ReasonUnknownOutcome {
 		return fail(wire.ReasonStale, "this replica could not confirm that its state is current: %v", err)
 	}
 	return err
@@ -256,14 +255,3 @@ func (src source) rangeProof(prefix []byte) (*pb.Proof, error) {
 func proofProto(kind pb.ProofKind, at fsm.Position, p tree.Proof, keys ...[]byte) *pb.Proof {
 	return &pb.Proof{Version: wire.ProofVersion, Kind: kind, Batch: at.Batch, Root: hashBytes(at.Root), Keys: keys, Encoding: p.Marshal()}
 }
-
-// missing returns NOT_FOUND for a record that is absent. A read with a proof returns no error, because the proof shows
-// the absence.
-func (src source) missing(what string, args ...any) error {
-	if src.prove {
-		return nil
-	}
-	return fail(wire.ReasonNotFound, what, args...)
-}
-
-var _ Cluster = (*cluster.Node)(nil)

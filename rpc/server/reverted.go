@@ -149,9 +149,7 @@ func (q *sequencer) AcknowledgeReverted(ctx context.Context, req *pb.Acknowledge
 		return nil, &wire.FieldError{Field: "rollback", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.AcknowledgeRevertedResponse, error) {
-			return pb.NewSequencerServiceClient(c).AcknowledgeReverted(ctx, req)
-		})
+		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
 	}
 	r, err := q.propose(ctx, command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: req.GetRollback()}))
 	if err != nil {

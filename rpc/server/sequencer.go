@@ -1,10 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -20,40 +19,32 @@ const maxOwner = 64
 // isText reports whether a name fits into one line of a log or a table.
 func isText(name string) bool { return textfile.Printable(name) == name }
 
+// checkName refuses a name that is too long, or is not text.
+func checkName(field, name string, most int) error {
+	if len(name) > most {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("has %d bytes; at most %d", len(name), most)}
+	}
+	if !isText(name) {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("is %q; must be one line of printable text", name)}
+	}
+	return nil
+}
+
 // sequencer has no methods for Submit and SubmitOne: serviceDesc handles these two.
 type sequencer struct {
 	pb.UnimplementedSequencerServiceServer
 	*Server
 }
 
-// forward runs call at the leader.
-func forward[Resp any](ctx context.Context, s *Server, call func(context.Context, grpc.ClientConnInterface) (Resp, error)) (Resp, error) {
-	fctx, conn, err := s.passOn(ctx)
-	if err != nil {
-		var none Resp
-		return none, err
-	}
-	resp, err := call(fctx, conn)
-	return resp, forwardError(err)
-}
-
 func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
 	if len(req.GetNonce()) != 16 {
 		return nil, &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(req.GetNonce()))}
 	}
-	if len(req.GetOwner()) > maxOwner {
-		return nil, &wire.FieldError{Field: "owner", Problem: fmt.Sprintf("has %d bytes; at most %d", len(req.GetOwner()), maxOwner)}
-	}
-	if !isText(req.GetOwner()) {
-		return nil, &wire.FieldError{Field: "owner", Problem: fmt.Sprintf("is %q; must be one line of printable text", req.GetOwner())}
-	}
-	if err := checkRefusal(req.GetRefuseUsedIdsMs()); err != nil {
+	if err := cmp.Or(checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs())); err != nil {
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.OpenSessionResponse, error) {
-			return pb.NewSequencerServiceClient(c).OpenSession(ctx, req)
-		})
+		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
 	}
 	owner := req.GetOwner()
 	if c := callerOf(ctx); c.proven {
@@ -104,9 +95,7 @@ func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequ
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ResumeSessionResponse, error) {
-			return pb.NewSequencerServiceClient(c).ResumeSession(ctx, req)
-		})
+		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
 	}
 	if err := q.mine(ctx, req.GetSession()); err != nil {
 		return nil, err
@@ -132,9 +121,7 @@ func (q *sequencer) CloseSession(ctx context.Context, req *pb.CloseSessionReques
 		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.CloseSessionResponse, error) {
-			return pb.NewSequencerServiceClient(c).CloseSession(ctx, req)
-		})
+		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession, req)
 	}
 	if err := q.mine(ctx, req.GetSession()); err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -132,9 +133,6 @@ type Config struct {
 	CallTimeout       time.Duration
 	KeepaliveInterval time.Duration
 	KeepaliveTimeout  time.Duration
-
-	// Now is the clock; nil for time.Now.
-	Now func() time.Time
 }
 
 // Server adapts one replica to the protocol.
@@ -175,16 +173,13 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Cluster == nil || cfg.Machine == nil || cfg.NodeID == "" {
 		return nil, errors.New("make server: node id, cluster and machine must be given")
 	}
-	cfg.MaxMessageBytes = orDefault(cfg.MaxMessageBytes, 4<<20)
-	cfg.MaxStreams = orDefault(cfg.MaxStreams, 1024)
-	cfg.StreamWindow = orDefault(cfg.StreamWindow, 64)
-	cfg.FillHistory = orDefault(cfg.FillHistory, 65536)
-	cfg.CallTimeout = orDefault(cfg.CallTimeout, 30*time.Second)
-	cfg.KeepaliveInterval = orDefault(cfg.KeepaliveInterval, 20*time.Second)
-	cfg.KeepaliveTimeout = orDefault(cfg.KeepaliveTimeout, 10*time.Second)
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
+	cfg.MaxMessageBytes = cmp.Or(cfg.MaxMessageBytes, 4<<20)
+	cfg.MaxStreams = cmp.Or(cfg.MaxStreams, 1024)
+	cfg.StreamWindow = cmp.Or(cfg.StreamWindow, 64)
+	cfg.FillHistory = cmp.Or(cfg.FillHistory, 65536)
+	cfg.CallTimeout = cmp.Or(cfg.CallTimeout, 30*time.Second)
+	cfg.KeepaliveInterval = cmp.Or(cfg.KeepaliveInterval, 20*time.Second)
+	cfg.KeepaliveTimeout = cmp.Or(cfg.KeepaliveTimeout, 10*time.Second)
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -211,18 +206,10 @@ func New(cfg Config) (*Server, error) {
 		watchers: newPace(1, watchShare*float64(aside.Processors())),
 		scrapes:  newPace(1, 1),
 		bulk:     newPace(1, bulkShare),
-		inFlight: newInFlight(orDefault(cfg.MaxInFlight, 65536)),
+		inFlight: newInFlight(cmp.Or(cfg.MaxInFlight, 65536)),
 	}
 	s.prover = newProver(s)
 	return s, nil
-}
-
-func orDefault[T comparable](v, d T) T {
-	var zero T
-	if v == zero {
-		return d
-	}
-	return v
 }
 
 // streamWorkers is how many goroutines wait for calls. They are reused, so that their stacks need not grow anew in each

@@ -1,13 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -60,7 +60,7 @@ func (a *admin) ListSessions(_ context.Context, req *pb.ListSessionsRequest) (*p
 	if req.GetLimit() > maxSessions {
 		return nil, &wire.FieldError{Field: "limit", Problem: fmt.Sprintf("is %d; at most %d", req.GetLimit(), maxSessions)}
 	}
-	limit := int(orDefault(req.GetLimit(), defaultSessions))
+	limit := int(cmp.Or(req.GetLimit(), defaultSessions))
 	st := a.cfg.Machine.Status()
 	resp := &pb.ListSessionsResponse{Open: uint64(max(st.Sessions, 0)), Most: uint64(st.Limits.Sessions)}
 	err := a.eachSession(req.GetFilter(), req.GetFirst(), func(s *pb.OpenSession) bool {
@@ -79,9 +79,7 @@ func (a *admin) EndSessions(ctx context.Context, req *pb.EndSessionsRequest) (*p
 		return nil, &wire.FieldError{Field: "filter", Problem: "must name a session, an owner or an idle time"}
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.EndSessionsResponse, error) {
-			return pb.NewAdminServiceClient(c).EndSessions(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, req)
 	}
 	var meant []uint64
 	if err := a.eachSession(f, 0, func(s *pb.OpenSession) bool {

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -23,9 +21,7 @@ import (
 // ListSettings implements pb.AdminServiceServer.
 func (a *admin) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ListSettingsResponse, error) {
-			return pb.NewAdminServiceClient(c).ListSettings(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, req)
 	}
 	if _, err := a.cfg.Cluster.ReadBarrier(ctx); err != nil {
 		return nil, err
@@ -44,9 +40,7 @@ func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest)
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
-			return pb.NewAdminServiceClient(c).ChangeSetting(ctx, req)
-		})
+		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
 	}
 	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
 		return nil, fail(wire.ReasonRefused, "settings can be changed from the minimum version %d on, and the cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`", fsm.Settings, v)

@@ -73,7 +73,7 @@ func (s *sharedStream) begin(ctx context.Context, g *group) {
 // errNotTaken is the outcome of a shared group that the cluster refused at once.
 var errNotTaken = &RefusedError{Err: cluster.ErrNotApplied}
 
-func (s *sharedStream) reply(ctx context.Context, g *group) (*wire.Raw, error) {
+func (s *sharedStream) answer(ctx context.Context, g *group) (*wire.Raw, error) {
 	o := g.await(ctx)
 	if o.Err == error(errNotTaken) { //nolint:errorlint // never wrapped
 		return new(wire.Raw(slices.Repeat([]byte{wire.TagShared, 0}, len(g.sessions)))), nil

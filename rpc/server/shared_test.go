@@ -62,7 +62,8 @@ func (s *sharing) RecvMsg(into any) (err error) {
 func (s *sharing) SendMsg(raw any) error {
 	resp := &pb.SubmitSharedResponse{}
 	err := proto.Unmarshal(*raw.(*wire.Raw), resp)
-	s.taken = append(s.taken, len(slices.DeleteFunc(resp.GetAnswers(), func(a *pb.SubmitOneResponse) bool { return a.GetReceipt() == nil })))
+	empty := func(a *pb.SubmitOneResponse) bool { return a.GetReceipt() == nil }
+	s.taken = append(s.taken, len(slices.DeleteFunc(resp.GetAnswers(), empty)))
 	return err
 }
 

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 
@@ -32,10 +33,7 @@ func limit(field string, n uint32) (int, error) {
 	if n > maxList {
 		return 0, &wire.FieldError{Field: field, Problem: "must be at most 1000"}
 	}
-	if n == 0 {
-		return defaultList, nil
-	}
-	return int(n), nil
+	return int(cmp.Or(n, defaultList)), nil
 }
 
 func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb.GetAssetResponse, error) {
@@ -45,13 +43,10 @@ func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb
 		if err != nil {
 			return err
 		}
-		if !ok {
-			err = src.missing("there is no asset %d", req.GetAsset())
-		} else {
+		if ok {
 			resp.Asset = assetProto(req.GetAsset(), a)
-		}
-		if err != nil {
-			return err
+		} else if !src.prove { // a proof shows the absence
+			return fail(wire.ReasonNotFound, "there is no asset %d", req.GetAsset())
 		}
 		resp.Position = positionProto(src.position)
 		resp.Proof, err = src.proof(state.AppendAssetKey(nil, req.GetAsset()))
@@ -67,13 +62,10 @@ func (s *stateReads) GetMarket(ctx context.Context, req *pb.GetMarketRequest) (*
 		if err != nil {
 			return err
 		}
-		if !ok {
-			err = src.missing("there is no market %d", req.GetMarket())
-		} else {
+		if ok {
 			resp.Market = marketProto(req.GetMarket(), m)
-		}
-		if err != nil {
-			return err
+		} else if !src.prove { // a proof shows the absence
+			return fail(wire.ReasonNotFound, "there is no market %d", req.GetMarket())
 		}
 		resp.Position = positionProto(src.position)
 		resp.Proof, err = src.proof(state.AppendMarketKey(nil, req.GetMarket()))
@@ -93,13 +85,10 @@ func (s *stateReads) GetAccount(ctx context.Context, req *pb.GetAccountRequest) 
 		if err != nil {
 			return err
 		}
-		if !ok {
-			err = src.missing("there is no account %d", id)
-		} else {
+		if ok {
 			resp.Account = &pb.Account{Id: id, Address: bytes.Clone(a.Address[:])}
-		}
-		if err != nil {
-			return err
+		} else if !src.prove { // a proof shows the absence
+			return fail(wire.ReasonNotFound, "there is no account %d", id)
 		}
 		resp.Position = positionProto(src.position)
 		resp.Proof, err = src.proof(state.AppendAccountKey(nil, id))
@@ -195,13 +184,10 @@ func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb
 		if err != nil {
 			return err
 		}
-		if !ok {
-			err = src.missing("order %d does not rest in this state", key.ID)
-		} else {
+		if ok {
 			resp.Order = orderProto(key, order)
-		}
-		if err != nil {
-			return err
+		} else if !src.prove { // a proof shows the absence
+			return fail(wire.ReasonNotFound, "order %d does not rest in this state", key.ID)
 		}
 		resp.Position = positionProto(src.position)
 		resp.Proof, err = src.proof(state.AppendOrderKey(nil, key))
@@ -281,14 +267,7 @@ func (s *Server) batch(n uint64) (*pb.Batch, error) {
 	}
 	b := wire.BatchProto(&sealed.Header, sealed.Hash)
 	c := s.cfg.Machine.Cursor()
-	b.Head = furthest(c.Heads().Sealed, n)
-	for _, head := range []pb.Head{
-		pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
-	} {
-		if at, ok := headBatch(c.Heads(), head); ok && at >= n {
-			b.Head = head
-		}
-	}
+	b.Head = furthestHead(c.Heads(), n)
 	if rec, ok := c.Batch(n); ok {
 		for _, r := range rec.Refs {
 			b.Da = append(b.Da, &pb.DaReference{
@@ -315,13 +294,6 @@ func (s *Server) batch(n uint64) (*pb.Batch, error) {
 	return b, nil
 }
 
-func furthest(sealed, n uint64) pb.Head {
-	if sealed >= n {
-		return pb.Head_HEAD_SEALED
-	}
-	return pb.Head_HEAD_UNSPECIFIED
-}
-
 func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest) (*pb.ListBatchesResponse, error) {
 	count, err := limit("limit", req.GetLimit())
 	if err != nil {
@@ -329,8 +301,7 @@ func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest
 	}
 	resp := &pb.ListBatchesResponse{}
 	newest, err := s.newest(ctx, req.GetRead(), req.GetNewest(), &resp.Position)
-	var none *failure
-	if errors.As(err, &none) && none.reason == wire.ReasonNotSealed {
+	if reasonOf(err) == wire.ReasonNotSealed {
 		return resp, nil
 	}
 	if err != nil {

@@ -25,12 +25,12 @@ const (
 	streamPoll     = 20 * time.Millisecond
 )
 
-// protocol is what differs between Submit and SubmitShared. The receiving goroutine calls read and begin, the handler reply.
+// protocol is what differs between Submit and SubmitShared. The receiving goroutine calls read and begin, the handler answer.
 type protocol interface {
 	read(ctx context.Context, request wire.Raw) (*group, error)
 	// begin hands a group to the cluster. An outcome follows.
 	begin(ctx context.Context, g *group)
-	reply(ctx context.Context, g *group) (*wire.Raw, error)
+	answer(ctx context.Context, g *group) (*wire.Raw, error)
 }
 
 // sessionStream is the protocol of Submit: each request is one group, and all are of one session.
@@ -57,18 +57,18 @@ func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) 
 	if req.Session != s.session {
 		return nil, &wire.FieldError{Field: "session", Problem: "must be the same in all requests of a stream"}
 	}
-	_, err = g.waits(ctx)
-	return g, err
+	if g.waitFor != pb.Head_HEAD_UNSPECIFIED && g.waitMs == 0 {
+		if _, limited := ctx.Deadline(); !limited {
+			return nil, &wire.FieldError{Field: "wait_ms", Problem: "must be above 0 where the call has no deadline"}
+		}
+	}
+	return g, nil
 }
 
 func (s *sessionStream) begin(ctx context.Context, g *group) {
 	if err := s.submitPatiently(ctx, g); err != nil {
 		g.outcome <- cluster.Outcome{Err: err}
 	}
-}
-
-func (s *sessionStream) reply(ctx context.Context, g *group) (*wire.Raw, error) {
-	return s.answer(ctx, g)
 }
 
 // submitPatiently submits g. While the cluster is overloaded it tries again, for up to streamPatience.
@@ -80,11 +80,9 @@ func (q *sequencer) submitPatiently(ctx context.Context, g *group) error {
 		if !ok || left <= 0 {
 			return err
 		}
-		timer := time.NewTimer(min(full.RetryAfter, left, streamPoll))
 		select {
-		case <-timer.C:
+		case <-time.After(min(full.RetryAfter, left, streamPoll)):
 		case <-ctx.Done():
-			timer.Stop()
 			return err
 		}
 	}
@@ -110,7 +108,7 @@ func (q *sequencer) serveStream(stream grpc.ServerStream, p protocol) error {
 		ended <- receiveGroups(ctx, stream, p, window, room)
 	}()
 	for g := range window {
-		resp, err := p.reply(ctx, g)
+		resp, err := p.answer(ctx, g)
 		if err != nil {
 			return err
 		}

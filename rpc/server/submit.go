@@ -57,15 +57,23 @@ func (q *sequencer) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, er
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*wire.Raw, error) {
-			reply := new(wire.Raw)
-			return reply, c.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, raw, reply, grpc.ForceCodecV2(q.codec))
-		})
+		return q.passOne(ctx, raw)
 	}
 	if err := q.mine(ctx, req.Session); err != nil {
 		return nil, err
 	}
 	return q.submitGroup(ctx, g)
+}
+
+// passOne passes a SubmitOne on to the leader, in its encoded form.
+func (q *sequencer) passOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
+	ctx, conn, err := q.passOn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	reply := new(wire.Raw)
+	err = conn.Invoke(ctx, pb.SequencerService_SubmitOne_FullMethodName, raw, reply, grpc.ForceCodecV2(q.codec))
+	return reply, forwardError(err)
 }
 
 // submitGroup hands g to the cluster and returns its answer.
@@ -183,7 +191,7 @@ func (q *sequencer) answer(ctx context.Context, g *group) (*wire.Raw, error) {
 		conflictsExpired(o.Receipts)
 	}
 	raw := wire.Raw(appendResponse(make([]byte, 0, responseSize(o.Receipts)), o.Receipts, o.Position, q.cfg.NodeID))
-	if waits, _ := g.waits(ctx); waits {
+	if g.waitFor != pb.Head_HEAD_UNSPECIFIED {
 		reached, err := q.waitForGroup(ctx, g, o.Receipts)
 		if err != nil {
 			return nil, err

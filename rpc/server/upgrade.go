@@ -1,11 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
-
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -43,21 +42,16 @@ func activationProto(a command.Activate) *pb.Activation {
 // Activate implements pb.UpgradeServiceServer.
 func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.ActivateResponse, error) {
 	if !u.cfg.Cluster.IsLeader() {
-		return forward(ctx, u.Server, func(ctx context.Context, c grpc.ClientConnInterface) (*pb.ActivateResponse, error) {
-			return pb.NewUpgradeServiceClient(c).Activate(ctx, req)
-		})
+		return forward(ctx, u.Server, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, req)
 	}
 	s := u.cfg.Machine.Status()
 	last := command.Activate{ProgramVersion: s.Genesis.ProgramVersion}
 	if n := len(s.Activations); n > 0 {
 		last = s.Activations[n-1]
 	}
-	a := command.Activate{MinVersion: req.GetMinimumVersion(), ProgramVersion: req.GetProgramVersion(), AtBatch: req.GetAtBatch(), TimeMs: u.cfg.Cluster.TimeMs()}
-	if a.MinVersion == 0 {
-		a.MinVersion = fsm.Version
-	}
-	if a.AtBatch == 0 {
-		a.AtBatch = s.Open.Number + 1
+	a := command.Activate{
+		MinVersion: cmp.Or(req.GetMinimumVersion(), fsm.Version), ProgramVersion: req.GetProgramVersion(),
+		AtBatch: cmp.Or(req.GetAtBatch(), s.Open.Number+1), TimeMs: u.cfg.Cluster.TimeMs(),
 	}
 	if a.ProgramVersion == 0 { // the scheduled program version stays
 		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
@@ -70,12 +64,8 @@ func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.A
 			return nil, err
 		}
 	}
-	r, err := u.cfg.Cluster.Propose(ctx, command.TypeActivate, a.Append(nil))
-	if err != nil {
+	if _, err := u.propose(ctx, command.TypeActivate, a.Append(nil)); err != nil {
 		return nil, err
-	}
-	if r.Err != nil {
-		return nil, refused(r.Err)
 	}
 	return &pb.ActivateResponse{Activation: activationProto(a)}, nil
 }

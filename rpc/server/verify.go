@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -23,8 +24,8 @@ type verifier struct {
 	*Server
 }
 
-// RecordKey returns the raw key of the record that k names.
-func RecordKey(k *pb.RecordKey) ([]byte, error) {
+// recordKey returns the raw key of the record that k names.
+func recordKey(k *pb.RecordKey) ([]byte, error) {
 	switch r := k.GetRecord().(type) {
 	case *pb.RecordKey_Raw:
 		if len(r.Raw) == 0 || len(r.Raw) > tree.MaxKey {
@@ -64,7 +65,7 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 	keys := make([][]byte, len(req.GetKeys()))
 	for i, k := range req.GetKeys() {
 		var err error
-		if keys[i], err = RecordKey(k); err != nil {
+		if keys[i], err = recordKey(k); err != nil {
 			return nil, fmt.Errorf("keys[%d]: %w", i, err)
 		}
 	}
@@ -270,7 +271,7 @@ func (v *verifier) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersR
 		at, _ := headBatch(heads, h)
 		l := &pb.Lag{Head: h, Batches: heads.Sealed - min(heads.Sealed, at)}
 		if rec, ok := c.Batch(at + 1); ok && l.GetBatches() > 0 {
-			l.AgeMs = max(0, v.cfg.Now().UnixMilli()-rec.SealedMs)
+			l.AgeMs = max(0, time.Now().UnixMilli()-rec.SealedMs)
 		}
 		resp.Lags = append(resp.Lags, l)
 	}

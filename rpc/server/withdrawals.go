@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,7 @@ func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsR
 	if req.GetLimit() > maxWithdrawals {
 		return nil, &wire.FieldError{Field: "limit", Problem: fmt.Sprintf("is %d; at most %d", req.GetLimit(), maxWithdrawals)}
 	}
-	limit := int(orDefault(req.GetLimit(), defaultWithdrawals))
+	limit := int(cmp.Or(req.GetLimit(), defaultWithdrawals))
 	n, err := v.batchOf(pb.Head_HEAD_SEALED, 0)
 	if err != nil {
 		return nil, err
@@ -65,13 +66,7 @@ func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsR
 
 // headOf returns the furthest head that has reached a batch.
 func (v *verifier) headOf(n uint64) pb.Head {
-	heads := v.cfg.Machine.Status().Heads
-	for h := pb.Head_HEAD_FINALIZED; h > pb.Head_HEAD_SEALED; h-- {
-		if at, ok := headBatch(heads, h); ok && at >= n {
-			return h
-		}
-	}
-	return pb.Head_HEAD_SEALED
+	return cmp.Or(furthestHead(v.cfg.Machine.Status().Heads, n), pb.Head_HEAD_SEALED)
 }
 
 // holding returns the batch that holds a withdrawal, 0 if this replica does not know it, and the newest one that may hold it,

@@ -31,21 +31,8 @@ func bytesOf(a command.Address) []byte { return bytes.Clone(a[:]) }
 
 // TransitionProto is the message of t; a kind that does not exist is an error.
 func TransitionProto(t *command.Transition) (*pb.Transition, error) {
-	switch t.Kind {
-	case command.Place, command.Cancel, command.CancelAll, command.Amend, command.ImportOrder:
-		return orderProto(t), nil
-	case command.Deposit, command.Withdraw, command.ImportAccount, command.ImportBalance, command.EndImport:
-		return accountProto(t), nil
-	case command.RegisterAsset, command.CreateMarket, command.UpdateMarket:
-		return marketProto(t), nil
-	default:
-		return nil, fmt.Errorf("encode transition: unknown kind %d", t.Kind)
-	}
-}
-
-func orderProto(t *command.Transition) *pb.Transition {
 	m := &pb.Transition{}
-	switch t.Kind { //nolint:exhaustive // the kinds that TransitionProto sends here
+	switch t.Kind {
 	case command.Place:
 		m.Kind = &pb.Transition_Place{Place: &pb.Place{
 			Market: t.Market, Account: t.Account, Side: SideProto(t.Side), Type: pb.OrderType(int32(t.Type) + 1),
@@ -65,13 +52,6 @@ func orderProto(t *command.Transition) *pb.Transition {
 		m.Kind = &pb.Transition_ImportOrder{ImportOrder: &pb.ImportOrder{
 			Market: t.Market, Account: t.Account, Side: SideProto(t.Side), Price: t.Price, Size: t.Size, ClientOrderId: t.ClientID,
 		}}
-	}
-	return m
-}
-
-func accountProto(t *command.Transition) *pb.Transition {
-	m := &pb.Transition{}
-	switch t.Kind { //nolint:exhaustive // the kinds that TransitionProto sends here
 	case command.Deposit:
 		m.Kind = &pb.Transition_Deposit{Deposit: &pb.Deposit{
 			Account: t.Account, Address: bytesOf(t.Address), Asset: t.Asset, Amount: t.Amount, Inbox: t.Inbox,
@@ -86,13 +66,6 @@ func accountProto(t *command.Transition) *pb.Transition {
 		m.Kind = &pb.Transition_ImportBalance{ImportBalance: &pb.ImportBalance{Account: t.Account, Asset: t.Asset, Amount: t.Amount}}
 	case command.EndImport:
 		m.Kind = &pb.Transition_EndImport{EndImport: &pb.EndImport{}}
-	}
-	return m
-}
-
-func marketProto(t *command.Transition) *pb.Transition {
-	m := &pb.Transition{}
-	switch t.Kind { //nolint:exhaustive // the kinds that TransitionProto sends here
 	case command.RegisterAsset:
 		m.Kind = &pb.Transition_RegisterAsset{RegisterAsset: &pb.RegisterAsset{
 			Asset: t.Asset, Decimals: uint32(t.Decimals), Token: bytesOf(t.Address),
@@ -106,8 +79,10 @@ func marketProto(t *command.Transition) *pb.Transition {
 		m.Kind = &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{
 			Market: t.Market, MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee), Status: StatusProto(t.Status),
 		}}
+	default:
+		return nil, fmt.Errorf("encode transition: unknown kind %d", t.Kind)
 	}
-	return m
+	return m, nil
 }
 
 // SubmissionProto is the message of s, without its session.
