@@ -30,17 +30,17 @@ import (
 
 // audited is the result of the audit of L1 and the DA providers.
 type audited struct {
-	committed, verified uint64
-	duplicated          uint64 // commit events that repeat or skip a batch
-	transitions         uint64
-	envelopeBytes       uint64
-	payloadBytes        uint64
-	lost                uint64 // acknowledged transitions that are missing
-	pending             uint64 // acknowledged transitions behind the last one on L1 that the replicas have
-	last                uint64 // the newest accepted sequence on L1
-	root                [32]byte
-	genesis             [32]byte          // the root before batch 1
-	byProvider          map[string]uint64 // number of batches by the provider that returned the payload, which is the one that L1 names
+	committed     uint64
+	duplicated    uint64 // commit events that repeat or skip a batch
+	transitions   uint64
+	envelopeBytes uint64
+	payloadBytes  uint64
+	lost          uint64 // acknowledged transitions that are missing
+	pending       uint64 // acknowledged transitions behind the last one on L1 that the replicas have
+	last          uint64 // the newest accepted sequence on L1
+	root          [32]byte
+	genesis       [32]byte          // the root before batch 1
+	byProvider    map[string]uint64 // number of batches by the provider that returned the payload, which is the one that L1 names
 }
 
 // audit looks for every acknowledged transition. applied is the newest accepted sequence that the replicas have.
@@ -51,7 +51,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 	if err != nil {
 		return a, err
 	}
-	a.committed, a.verified = head.State.LastCommitted, head.State.LastVerified
+	a.committed = head.State.LastCommitted
 	if a.genesis, err = contract.GenesisRoot(ctx, head.Block); err != nil {
 		return a, err
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -31,6 +32,7 @@ const (
 
 // l1 is the chain that a run anchors on.
 type l1 struct {
+	closers
 	embedded  *embedded.Chain // nil for a chain that is given by its URL
 	client    *layer1.Client
 	url       string
@@ -38,7 +40,6 @@ type l1 struct {
 	contract  [20]byte
 	deployed  uint64 // block of the deployment
 	beacon    string // URL of the Beacon API that serves the chain's blobs
-	alt       *altDA // nil unless the primary is a server in this process
 	altURL    string
 	submitter string // key files
 	prover    string
@@ -70,14 +71,14 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 		}
 	}
 	if o.DA == da.ProviderAltDA.String() && x.altURL == "" {
-		if x.alt, err = startAltDA(ctx); err != nil {
+		if err = x.startAltDA(ctx); err != nil {
 			return nil, err
 		}
-		x.altURL = x.alt.url
 	}
 	if x.client, err = layer1.NewClient(layer1.ClientConfig{Endpoints: []string{x.url}, ChainID: x.chainID, Logger: log}); err != nil {
 		return nil, err
 	}
+	x.atClose(func() error { x.client.Close(); return nil })
 	if err = x.client.CheckChain(ctx); err != nil {
 		return nil, fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
@@ -135,6 +136,7 @@ func (x *l1) startEmbedded(ctx context.Context, o Options, dir string, log *slog
 	if err != nil {
 		return fmt.Errorf("start the embedded L1: %w", err)
 	}
+	x.atClose(chain.Close)
 	x.embedded, x.url, x.chainID, x.beacon = chain, chain.URL(), chain.ChainID(), chain.BeaconURL()
 	for i, path := range []*string{&x.submitter, &x.prover} {
 		*path = filepath.Join(dir, []string{"submitter.key", "prover.key"}[i])
@@ -153,49 +155,23 @@ func (x *l1) expired(block, head uint64) bool {
 	return x.embedded != nil && block+blobRetention <= head
 }
 
-func (x *l1) close() error {
-	if x.client != nil {
-		x.client.Close()
-	}
-	var errs []error
-	if x.alt != nil {
-		errs = append(errs, x.alt.close())
-	}
-	if x.embedded != nil {
-		errs = append(errs, x.embedded.Close())
-	}
-	return errors.Join(errs...)
-}
-
-// altDA is an alt-DA server in this process.
-type altDA struct {
-	url    string
-	server *http.Server
-	ended  chan struct{}
-}
-
 // altBytes bounds the envelopes that the server in this process keeps. A run needs less.
 const altBytes = 1 << 30
 
-func startAltDA(ctx context.Context) (*altDA, error) {
-	var lc net.ListenConfig
-	listener, err := lc.Listen(ctx, "tcp", "127.0.0.1:0")
+// startAltDA starts an alt-DA server in this process.
+func (x *l1) startAltDA(ctx context.Context) error {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("start an alt-DA server: %w", err)
+		return fmt.Errorf("start an alt-DA server: %w", err)
 	}
-	a := &altDA{
-		url: "http://" + listener.Addr().String(), ended: make(chan struct{}),
-		server: &http.Server{Handler: altserver.New(altserver.Options{MaxInputs: 1 << 20, MaxBytes: altBytes}), ReadHeaderTimeout: 10 * time.Second},
-	}
-	go func() {
-		defer close(a.ended)
-		_ = a.server.Serve(listener) // Serve returns only after close
-	}()
-	return a, nil
-}
-
-func (a *altDA) close() error {
-	err := a.server.Close()
-	<-a.ended
-	return err
+	x.altURL = "http://" + listener.Addr().String()
+	handler := altserver.New(altserver.Options{MaxInputs: 1 << 20, MaxBytes: altBytes})
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(listener) }) // Serve returns only after Close
+	x.atClose(func() error {
+		defer serving.Wait()
+		return server.Close()
+	})
+	return nil
 }

@@ -21,9 +21,8 @@ type ClusterOptions struct {
 
 // Cluster is a set of new replicas, each in its own process, for a load that the caller submits.
 type Cluster struct {
-	chain    *l1 // nil without an L1
+	closers
 	replicas *replicas
-	remove   func() error
 }
 
 // StartCluster starts the replicas. It does not wait for a leader. The caller must close the Cluster.
@@ -32,7 +31,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{remove: remove}
+	c := &Cluster{closers: closers{remove}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
@@ -43,12 +42,16 @@ func StartCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error)
 		Executor: o.Executor, BlockTime: o.BlockTime, Profiles: o.Profiles, TLS: o.TLS,
 	}
 	log := slog.New(slog.DiscardHandler)
+	var chain *l1
 	if o.BlockTime > 0 {
-		if c.chain, err = startL1(context.WithoutCancel(ctx), options, dir, log); err != nil { // the L1 lives until Close
+		if chain, err = startL1(context.WithoutCancel(ctx), options, dir, log); err != nil { // the L1 lives until Close
 			return nil, err
 		}
+		c.atClose(chain.close)
 	}
-	if c.replicas, err = newReplicas(ctx, options, dir, c.chain, log); err != nil {
+	c.replicas, err = newReplicas(ctx, options, dir, chain, log)
+	c.atClose(c.replicas.close)
+	if err != nil {
 		return nil, err
 	}
 	return c, c.replicas.startAll()
@@ -73,23 +76,7 @@ func (c *Cluster) Replicas() []Endpoint {
 }
 
 // Failure returns the error of a replica that ended by itself, or nil.
-func (c *Cluster) Failure() error {
-	select {
-	case err := <-c.replicas.failed:
-		return err
-	default:
-		return nil
-	}
-}
+func (c *Cluster) Failure() error { return c.replicas.failure() }
 
 // Close stops the replicas and waits for them. Then it stops their L1.
-func (c *Cluster) Close() error {
-	var errs []error
-	if c.replicas != nil {
-		errs = append(errs, c.replicas.close())
-	}
-	if c.chain != nil {
-		errs = append(errs, c.chain.close())
-	}
-	return errors.Join(append(errs, c.remove())...)
-}
+func (c *Cluster) Close() error { return c.close() }

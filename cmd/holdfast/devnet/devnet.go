@@ -205,7 +205,11 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 			s.Logs = logs
 		}
 	}()
-	r := newRun(o)
+	return newRun(o).conduct(ctx, dir)
+}
+
+// conduct takes a run through all its steps, and closes it.
+func (r *run) conduct(ctx context.Context, dir string) (_ *Summary, err error) {
 	defer func() { err = errors.Join(err, r.close()) }()
 	if err = r.start(ctx, dir); err != nil {
 		return nil, interrupted(ctx, err)
@@ -213,7 +217,7 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 	if err = r.submit(ctx); err != nil {
 		return nil, err
 	}
-	if o.Stay {
+	if r.o.Stay {
 		r.watch(ctx, nil)
 	}
 	life := context.WithoutCancel(ctx) // for the drain and the audit
@@ -226,18 +230,16 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 
 // run holds the parts of one run, in the order in which they start.
 type run struct {
-	o         Options
-	log       *slog.Logger
-	chain     *l1
-	replicas  *replicas
-	anchors   *anchor.Reader
-	client    *client.Client
-	flow      workload.Flow
-	closeFlow func() error
-	load      *load
-	killer    *killer
-	prover    *worker // nil under the execution policy
-	drill     *drill  // causes the faults, and ends the flow; nil without a drill
+	closers
+	o        Options
+	log      *slog.Logger
+	flow     workload.Flow
+	chain    *l1
+	replicas *replicas
+	client   *client.Client
+	load     *load
+	killer   *killer
+	drill    *drill // causes the faults, and ends the flow; nil without a drill
 
 	diverged     map[divergence]string // every divergence that a checker found during the run
 	began, ended time.Time             // of the flow
@@ -247,25 +249,16 @@ type run struct {
 
 func newRun(o Options) *run { return &run{o: o, log: o.Logger, diverged: map[divergence]string{}} }
 
-func (r *run) close() error {
+// closers end the parts that have started.
+type closers []func() error
+
+func (c *closers) atClose(end func() error) { *c = append(*c, end) }
+
+// close ends the parts, the newest first.
+func (c *closers) close() error {
 	var errs []error
-	if r.prover != nil {
-		errs = append(errs, r.prover.close())
-	}
-	if r.client != nil {
-		errs = append(errs, r.client.Close())
-	}
-	if r.anchors != nil {
-		r.anchors.Close()
-	}
-	if r.replicas != nil {
-		errs = append(errs, r.replicas.close())
-	}
-	if r.chain != nil {
-		errs = append(errs, r.chain.close())
-	}
-	if r.closeFlow != nil {
-		errs = append(errs, r.closeFlow())
+	for _, end := range slices.Backward(*c) {
+		errs = append(errs, end())
 	}
 	return errors.Join(errs...)
 }
@@ -274,14 +267,20 @@ func (r *run) close() error {
 const startLimit = 2 * time.Minute
 
 // start starts all parts. ctx bounds the start alone.
-func (r *run) start(ctx context.Context, dir string) (err error) {
-	if r.flow, r.closeFlow, err = workload.Open(r.o.Flow, r.o.Seed, workload.Options{Accounts: r.o.Accounts, Markets: r.o.Markets}); err != nil {
+func (r *run) start(ctx context.Context, dir string) error {
+	flow, closeFlow, err := workload.Open(r.o.Flow, r.o.Seed, workload.Options{Accounts: r.o.Accounts, Markets: r.o.Markets})
+	if err != nil {
 		return err
 	}
+	r.flow = flow
+	r.atClose(closeFlow)
 	if r.chain, err = startL1(ctx, r.o, dir, r.log); err != nil {
 		return err
 	}
-	if r.replicas, err = newReplicas(ctx, r.o, dir, r.chain, r.log); err != nil {
+	r.atClose(r.chain.close)
+	r.replicas, err = newReplicas(ctx, r.o, dir, r.chain, r.log)
+	r.atClose(r.replicas.close)
+	if err != nil {
 		return err
 	}
 	if err = r.replicas.begin(ctx); err != nil {
@@ -290,63 +289,57 @@ func (r *run) start(ctx context.Context, dir string) (err error) {
 	if err = r.replicas.startAll(); err != nil {
 		return err
 	}
-	r.anchors, err = anchor.Open(anchor.Config{Endpoints: []string{r.chain.url}, ChainID: r.chain.chainID, Contract: r.chain.contract})
+	anchors, err := anchor.Open(anchor.Config{
+		Endpoints: []string{r.chain.url}, ChainID: r.chain.chainID, Contract: r.chain.contract,
+	})
 	if err != nil {
 		return err
 	}
-	if r.client, err = client.New(client.Config{Endpoints: r.replicas.endpoints(), L1: r.anchors, Logger: r.log}); err != nil {
+	r.atClose(func() error { anchors.Close(); return nil })
+	if r.client, err = client.New(client.Config{Endpoints: r.replicas.endpoints(), L1: anchors, Logger: r.log}); err != nil {
 		return err
 	}
+	r.atClose(r.client.Close)
 	if r.o.Proofs == config.ProofsDevelopment {
-		r.prover = startWorker(context.WithoutCancel(ctx), r.client, r.log)
+		r.atClose(startProver(context.WithoutCancel(ctx), r.client, r.log))
 	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	if _, _, err = r.client.FindLeader(ctx); err != nil {
-		return errors.Join(fmt.Errorf("no leader after %v: %w", startLimit, err), r.failure())
+		return errors.Join(fmt.Errorf("no leader after %v: %w", startLimit, err), r.replicas.failure())
 	}
 	return nil
-}
-
-// failure returns the error of a replica that ended by itself, or nil.
-func (r *run) failure() error {
-	select {
-	case err := <-r.replicas.failed:
-		return err
-	default:
-		return nil
-	}
 }
 
 // submit submits the setup and then the flow. Beside the flow it runs the killer of leaders and the view.
 func (r *run) submit(ctx context.Context) error {
 	session, err := r.client.OpenSession(ctx, "devnet")
 	if err != nil {
-		return errors.Join(interrupted(ctx, err), r.failure())
+		return errors.Join(interrupted(ctx, err), r.replicas.failure())
 	}
 	r.load = newLoad(r.flow)
 	life := context.WithoutCancel(ctx) // the receipts of sent transitions still arrive after ctx has ended
 	if r.o.Beginning == nil {
 		r.load.open(life, session)
 		if err = errors.Join(r.load.setup(ctx), r.closeStream(life)); err != nil {
-			return errors.Join(interrupted(ctx, err), r.failure())
+			return errors.Join(interrupted(ctx, err), r.replicas.failure())
 		}
 	}
 	if r.o.Ready != nil {
 		opening, openErr := r.opening(ctx)
 		if openErr != nil {
-			return errors.Join(interrupted(ctx, openErr), r.failure())
+			return errors.Join(interrupted(ctx, openErr), r.replicas.failure())
 		}
 		r.o.Ready(opening)
 	}
 	r.load.open(life, session)
 	r.began = time.Now()
-	flowErr := r.runFlow(ctx)
-	heads, err := patiently(life, r.heads)
-	if err == nil {
+	if err = r.runFlow(ctx); err == nil {
+		var heads *pb.Heads
+		heads, err = patiently(life, r.heads)
 		r.atEnd = heads.GetSealed() - heads.GetExecuted()
 	}
-	err = errors.Join(flowErr, err, r.closeStream(life), r.failure())
+	err = errors.Join(err, r.closeStream(life), r.replicas.failure())
 	r.ended = time.Now()
 	return err
 }
@@ -439,7 +432,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 		}
 	}
 	if r.killer != nil {
-		s.LeaderKills, s.TimeToFirstWriteMs = len(r.killer.times), r.killer.failovers()
+		s.LeaderKills, s.TimeToFirstWriteMs = len(r.killer.times), failovers(r.killer.times)
 	}
 	status, err := patiently(ctx, r.statuses)
 	if err != nil {
@@ -453,7 +446,10 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
-	if s.RootsEqual, err = rootsEqual(ctx, r.client, found.committed, found.root); err != nil {
+	s.RootsEqual, err = patiently(ctx, func(ctx context.Context) (bool, error) {
+		return rootsEqual(ctx, r.client, found.committed, found.root)
+	})
+	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	if drained {
@@ -470,7 +466,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 		s.BytesPerTransition = float64(found.envelopeBytes) / float64(found.transitions)
 		s.PayloadBytesTransition = float64(found.payloadBytes) / float64(found.transitions)
 	}
-	if _, err := patiently(ctx, r.consistency); err != nil {
+	if err := r.lastVerdicts(ctx); err != nil {
 		return nil, fmt.Errorf("ask for the verdicts: %w", err)
 	}
 	s.Divergences = len(r.diverged)
@@ -508,11 +504,16 @@ func broken(s *Summary, refused uint64, halts []string) []string {
 	return out
 }
 
-// WriteTable prints the summary for people.
-func (s *Summary) WriteTable(w io.Writer) {
-	row := func(name, format string, args ...any) {
+// rows returns a function that writes one row of a table for a tabwriter.
+func rows(w io.Writer) func(name, format string, args ...any) {
+	return func(name, format string, args ...any) {
 		_, _ = fmt.Fprintf(w, "%s\t%s\n", name, fmt.Sprintf(format, args...))
 	}
+}
+
+// WriteTable prints the summary for people.
+func (s *Summary) WriteTable(w io.Writer) {
+	row := rows(w)
 	row("replicas", "%d, lineage %s", s.Replicas, s.Lineage)
 	row("flow", "%s, %.1f s", s.Flow, s.Seconds)
 	row("transitions", "%d acknowledged, %d accepted, %d rejected", s.TransitionsAcked, s.TransitionsAccepted, s.TransitionsRejected)

@@ -148,29 +148,35 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, equal := range []bool{true, false} {
-		if got, err := rootsEqual(ctx, r.client, s.BatchesSealed, [32]byte(root)); err != nil || got != equal {
+		compare := func(ctx context.Context) (bool, error) {
+			return rootsEqual(ctx, r.client, s.BatchesSealed, [32]byte(root))
+		}
+		if got, err := patiently(ctx, compare); err != nil || got != equal {
 			t.Errorf("roots equal %v, want %v: %v", got, equal, err)
 		}
 		root[7] ^= 1
 	}
-	takeArchive(t, dir)
-	if _, err := r.summarize(ctx, drained); err == nil {
-		t.Error("a summary was made without the archive's payloads")
+	takeArchive(t, r.replicas.members[0])
+	if _, err := r.summarize(ctx, drained); err == nil || !strings.Contains(err.Error(), "batch 1 of L1") {
+		t.Errorf("a summary without the archive's payloads: %v", err)
 	}
 }
 
-// takeArchive empties every object of the archive.
-func takeArchive(t *testing.T, dir string) {
+// takeArchive gives the audit an archive whose objects are all empty. The leader would repair those of the real one.
+func takeArchive(t *testing.T, m *member) {
 	t.Helper()
-	err := filepath.WalkDir(filepath.Join(dir, "archive"), func(path string, d os.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		return os.Truncate(path, 0)
-	})
-	if err != nil {
-		t.Fatal(err)
+	objects, err := filepath.Glob(filepath.Join(m.config.DA.Archive, "*.batch"))
+	if err != nil || len(objects) == 0 {
+		t.Fatalf("the archive has %v: %v", objects, err)
 	}
+	taken := *m.config
+	taken.DA.Archive = t.TempDir()
+	for _, object := range objects {
+		if err = os.WriteFile(filepath.Join(taken.DA.Archive, filepath.Base(object)), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m.config = &taken
 }
 
 // Every event beyond the row 1, 2, 3 is counted.

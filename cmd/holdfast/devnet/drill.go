@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -108,23 +109,11 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	})
 	d := &drill{run: r, kind: kind, o: o}
 	r.drill = d
-	defer func() { err = errors.Join(err, r.close()) }()
-	if err = r.start(ctx, dir); err != nil {
-		return nil, interrupted(ctx, err)
-	}
-	if err = r.submit(ctx); err != nil {
-		return nil, err
-	}
-	life := context.WithoutCancel(ctx)
-	drained, err := r.drain(life)
+	s, err := r.conduct(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
-	s, err := r.summarize(life, drained)
-	if err != nil {
-		return nil, err
-	}
-	if !drained { // a drill is about recovering in time
+	if !s.Drained { // a drill is about recovering in time
 		s.Broken = append(s.Broken, "not everything sealed became final in time")
 	}
 	return d.report(s), nil
@@ -257,17 +246,6 @@ func (d *drill) written(ctx context.Context, first <-chan time.Time) error {
 	}
 }
 
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
 // steady waits until the layers agree, and returns the leader.
 func (d *drill) steady(ctx context.Context) (*member, error) {
 	limit, cancel := context.WithTimeout(ctx, d.o.Settle)
@@ -284,23 +262,12 @@ func (d *drill) steady(ctx context.Context) (*member, error) {
 
 // settle waits until all verdicts are consistent and every batch that was sealed at its start is final on every replica.
 func (d *drill) settle(ctx context.Context) error {
-	tick := time.NewTicker(settleEvery)
-	defer tick.Stop()
 	var goal uint64
-	for {
-		err := d.settled(ctx, &goal)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not consistent within %v: %w", d.o.Settle, err)
-		case <-tick.C:
-		}
+	if err := until(ctx, d.o.Settle, func(ctx context.Context) error { return d.settled(ctx, &goal) }); err != nil {
+		return fmt.Errorf("not consistent within %v: %w", d.o.Settle, err)
 	}
+	return nil
 }
-
-const settleEvery = 20 * time.Millisecond
 
 func (d *drill) settled(ctx context.Context, goal *uint64) error {
 	status, err := d.statuses(ctx)
@@ -321,7 +288,12 @@ func (d *drill) settled(ctx context.Context, goal *uint64) error {
 	if err != nil {
 		return err
 	}
-	for _, v := range resp.GetVerdicts() {
+	return difference(resp.GetVerdicts())
+}
+
+// difference returns the first verdict that finds more than lag, or nil.
+func difference(verdicts []*pb.Verdict) error {
+	for _, v := range verdicts {
 		if k := v.GetKind(); k != pb.VerdictKind_VERDICT_KIND_CONSISTENT && k != pb.VerdictKind_VERDICT_KIND_LAGGING {
 			return fmt.Errorf("%s: %s at batch %d: %s", v.GetLayers(), k, v.GetBatch(), v.GetDetail())
 		}
@@ -331,9 +303,7 @@ func (d *drill) settled(ctx context.Context, goal *uint64) error {
 
 // WriteTable prints the report for people.
 func (r *DrillReport) WriteTable(w io.Writer) {
-	row := func(name, format string, args ...any) {
-		_, _ = fmt.Fprintf(w, "%s\t%s\n", name, fmt.Sprintf(format, args...))
-	}
+	row := rows(w)
 	times := func(name string, f *Failovers) {
 		row(name, "median %.0f ms, p90 %.0f ms, maximum %.0f ms", f.MedianMs, f.P90Ms, f.MaximumMs)
 	}
@@ -370,8 +340,18 @@ func drillNamed(name string) (drillKind, bool) {
 	return kinds[i], true
 }
 
-// transfer asks the leader to hand over leadership.
+// transferLimit is how long a drill asks for a transfer that the leader refuses.
+const transferLimit = 10 * time.Second
+
+// transfer asks the leader to hand over leadership. The leader refuses while no follower answers promptly, so transfer
+// asks again.
 func transfer(ctx context.Context, c *client.Client) error {
-	_, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, &pb.TransferLeadershipRequest{})
-	return err
+	req := &pb.TransferLeadershipRequest{}
+	for began := time.Now(); ; {
+		_, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
+		refused := wire.ErrorDetails(err).Reason == wire.ReasonRefused
+		if !refused || time.Since(began) > transferLimit || sleep(ctx, time.Second) != nil {
+			return err
+		}
+	}
 }

@@ -97,7 +97,7 @@ func TestDrillOnANamedCluster(t *testing.T) {
 	if len(rep.Broken) != 0 || rep.AcknowledgedLost != 0 || rep.TimeToFirstWriteMs.Rounds != 2 || rep.Replicas != 3 || events != 6 || len(rep.Timeline) != events {
 		t.Errorf("%+v", rep)
 	}
-	heads, err := r.heads(t.Context())
+	heads, err := patiently(t.Context(), r.heads)
 	if err != nil {
 		t.Fatal(err)
 	}

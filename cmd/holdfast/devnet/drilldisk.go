@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,24 +36,20 @@ func diskFull(ctx context.Context, d *drill, leader *member) (heal func() error,
 		}
 		return d.hasRoom(ctx, leader, true)
 	})
-	for _, m := range d.replicas.members {
+	followers := slices.DeleteFunc(slices.Clone(d.replicas.members), func(m *member) bool { return m == leader })
+	for _, m := range append(followers, leader) { // the leader last, or it would hand over to a follower that still has room
 		if err = d.fillDisk(ctx, m); err != nil {
-			return heal, "", err
+			return heal, "", fmt.Errorf("fill the disk of %s: %w", m.config.Node.ID, err)
 		}
-	}
-	if err = d.hasRoom(ctx, leader, false); err != nil {
-		return heal, "", err
 	}
 	said, err := d.refusedSession(ctx, leader)
 	if err != nil {
 		return heal, "", err
 	}
 	d.event("no replica has room: %s", said)
-	for _, m := range d.replicas.members {
-		if m != leader {
-			if err = emptyDisk(m); err != nil {
-				return heal, "", err
-			}
+	for _, m := range followers {
+		if err = emptyDisk(m); err != nil {
+			return heal, "", err
 		}
 	}
 	d.faulted = time.Now()
@@ -62,22 +59,19 @@ func diskFull(ctx context.Context, d *drill, leader *member) (heal func() error,
 // ballast returns the path of the ballast. The budget counts it like a snapshot that was set aside.
 func ballast(m *member) string { return filepath.Join(m.config.Node.DataDir, "damaged", "drill") }
 
-// fillDisk leaves half of the reserve free.
+// fillDisk leaves half of the reserve free, and waits until the replica has noticed that.
 func (d *drill) fillDisk(ctx context.Context, m *member) error {
-	st, err := d.status(ctx, m.config.RPC.Bind)
+	st, err := patiently(ctx, func(ctx context.Context) (*pb.StatusResponse, error) { return d.status(ctx, m.config.RPC.Bind) })
 	if err != nil {
 		return err
 	}
-	if err = os.MkdirAll(filepath.Dir(ballast(m)), 0o750); err != nil {
-		return fmt.Errorf("fill the disk of %s: %w", m.config.Node.ID, err)
+	if err = errors.Join(os.MkdirAll(filepath.Dir(ballast(m)), 0o750), os.WriteFile(ballast(m), nil, 0o600)); err != nil {
+		return err
 	}
-	if err = os.WriteFile(ballast(m), nil, 0o600); err == nil {
-		err = os.Truncate(ballast(m), int64(st.GetDisk().GetFreeBytes())-drillReserve/2)
+	if err = os.Truncate(ballast(m), int64(st.GetDisk().GetFreeBytes())-drillReserve/2); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("fill the disk of %s: %w", m.config.Node.ID, err)
-	}
-	return nil
+	return d.hasRoom(ctx, m, false)
 }
 
 func emptyDisk(m *member) error {
@@ -89,23 +83,28 @@ func emptyDisk(m *member) error {
 
 // hasRoom waits until a replica reports that it has room, or that it has none.
 func (d *drill) hasRoom(ctx context.Context, m *member, room bool) error {
-	limit, cancel := context.WithTimeout(ctx, d.o.Settle)
-	defer cancel()
-	for {
-		st, err := d.status(limit, m.config.RPC.Bind)
-		if err == nil && (st.GetDisk().GetRefuses() == "") == room {
-			return nil
+	return until(ctx, d.o.Settle, func(ctx context.Context) error {
+		st, err := d.status(ctx, m.config.RPC.Bind)
+		disk := st.GetDisk() // a leader also refuses for the disks of others, so its own free space counts too
+		if err == nil && ((disk.GetRefuses() == "") != room || (disk.GetFreeBytes() >= drillReserve) != room) {
+			return fmt.Errorf("%s does not report whether it has room (want %v)", m.config.Node.ID, room)
 		}
-		if serr := sleep(limit, settleEvery); serr != nil {
-			return fmt.Errorf("%s does not report whether it has room (want %v): %w", m.config.Node.ID, room, errors.Join(err, serr))
-		}
-	}
+		return err
+	})
 }
 
-// refusedSession tries to open a session, which needs a write, and returns the text of the refusal.
+// refusedSession tries to open a session, which needs a write, and returns the text of the refusal. It tries again after any
+// other error, such as that of an election.
 func (d *drill) refusedSession(ctx context.Context, m *member) (string, error) {
-	req := &pb.OpenSessionRequest{Nonce: make([]byte, 16), Owner: "drill"}
-	_, err := client.AskAt(ctx, d.client, m.config.RPC.Bind, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+	addr, req := m.config.RPC.Bind, &pb.OpenSessionRequest{Nonce: make([]byte, 16), Owner: "drill"}
+	var err error
+	_ = until(ctx, d.o.Settle, func(ctx context.Context) error { // err has the last answer
+		_, err = client.AskAt(ctx, d.client, addr, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+		if wire.ErrorDetails(err).Reason == wire.ReasonDiskFull {
+			return nil
+		}
+		return err
+	})
 	if wire.ErrorDetails(err).Reason != wire.ReasonDiskFull {
 		return "", fmt.Errorf("%s has no room, but does not refuse a write for that reason: %w", m.config.Node.ID, errors.Join(errNotRefused, err))
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -115,15 +116,9 @@ func lastLine(text []byte) []byte {
 func (l *load) forget(sequence uint64) (lost uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	kept := l.accepted[:0]
-	for _, a := range l.accepted {
-		if a.sequence <= sequence {
-			kept = append(kept, a)
-		}
-	}
-	lost = uint64(len(l.accepted) - len(kept))
-	l.accepted = kept
-	return lost
+	before := len(l.accepted)
+	l.accepted = slices.DeleteFunc(l.accepted, func(a acknowledged) bool { return a.sequence > sequence })
+	return uint64(before - len(l.accepted))
 }
 
 // again continues the load in a new session after the cluster has lost the old one. Pending transitions of the old
@@ -144,7 +139,7 @@ func (l *load) again(ctx context.Context) error {
 // outlives prepares the load for the loss of all sessions, and notes the newest final batch.
 func (d *drill) outlives(ctx context.Context) error {
 	d.load.renew = func(ctx context.Context) (*client.Session, error) { return d.client.OpenSession(ctx, "drill") }
-	heads, err := d.heads(ctx)
+	heads, err := patiently(ctx, d.heads)
 	d.anchored = heads.GetFinalized()
 	return err
 }

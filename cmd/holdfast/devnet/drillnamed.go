@@ -93,8 +93,8 @@ func (d *named) once(ctx context.Context, round int) (first, settled time.Durati
 	}
 	first = time.Since(began)
 	d.event(round, "first write acknowledged after %v", first.Round(time.Millisecond))
-	if err = d.agree(ctx); err != nil {
-		return 0, 0, err
+	if err = until(ctx, d.o.Settle, d.agreed); err != nil {
+		return 0, 0, fmt.Errorf("not consistent within %v: %w", d.o.Settle, err)
 	}
 	settled = time.Since(began)
 	d.event(round, "consistent after %v", settled.Round(time.Millisecond))
@@ -118,23 +118,7 @@ func noOrder() command.Transition {
 	return command.Transition{Kind: command.Cancel, Account: math.MaxInt64, Order: math.MaxInt64}
 }
 
-// agree waits until every replica answers and knows the same leader, and no checker finds a difference.
-func (d *named) agree(ctx context.Context) error {
-	tick := time.NewTicker(settleEvery)
-	defer tick.Stop()
-	for {
-		err := d.agreed(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("not consistent within %v: %w", d.o.Settle, err)
-		case <-tick.C:
-		}
-	}
-}
-
+// agreed returns nil if every replica answers and knows the same leader, and no checker finds a difference.
 func (d *named) agreed(ctx context.Context) error {
 	leader := ""
 	for _, addr := range d.client.Endpoints() {
@@ -150,10 +134,8 @@ func (d *named) agreed(ctx context.Context) error {
 			return fmt.Errorf("%s: ready %v, leader %q, others say %q", st.GetId(), st.GetReady(), st.GetLeader(), leader)
 		}
 		leader = st.GetLeader()
-		for _, v := range found.GetVerdicts() {
-			if k := v.GetKind(); k != pb.VerdictKind_VERDICT_KIND_CONSISTENT && k != pb.VerdictKind_VERDICT_KIND_LAGGING {
-				return fmt.Errorf("%s: %s is %s at batch %d", st.GetId(), v.GetLayers(), k, v.GetBatch())
-			}
+		if err = difference(found.GetVerdicts()); err != nil {
+			return fmt.Errorf("%s: %w", st.GetId(), err)
 		}
 	}
 	return nil
@@ -164,8 +146,7 @@ func (d *named) auditProbes(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	for i, first := range d.probes {
-		t := noOrder()
-		s := command.Submission{Session: first.GetSession(), Sequence: first.GetSequence(), Transition: t}
+		s := command.Submission{Session: first.GetSession(), Sequence: first.GetSequence(), Transition: noOrder()}
 		m, err := wire.SubmissionProto(&s)
 		if err != nil {
 			return err

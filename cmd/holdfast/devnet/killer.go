@@ -69,16 +69,9 @@ func (k *killer) round(ctx context.Context) error {
 		k.times = append(k.times, at.Sub(killed))
 	case <-ctx.Done(): // the flow has ended, so there are no more writes
 	}
-	wait := time.NewTimer(down)
-	defer wait.Stop()
-	select {
-	case <-wait.C:
-	case <-ctx.Done():
-	}
+	_ = sleep(ctx, down) // the drain needs the replica too
 	return k.replicas.start(victim)
 }
-
-func (k *killer) failovers() *Failovers { return failovers(k.times) }
 
 func failovers(times []time.Duration) *Failovers {
 	var h latency.Histogram

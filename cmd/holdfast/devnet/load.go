@@ -49,9 +49,8 @@ type load struct {
 	rejected  uint64
 	refused   uint64 // receipts without an execution, which are a defect of this run
 	latencies latency.Histogram
-	measure   bool   // whether results count in the measurements; false during the setup
-	within    uint64 // transitions acknowledged while measuring
-	leader    string
+	measure   bool                // whether results count in the measurements; false during the setup
+	within    uint64              // transitions acknowledged while measuring
 	waiting   func(client.Result) // called with each result until it is reset
 }
 
@@ -80,7 +79,6 @@ func (l *load) result(r client.Result) {
 		l.within += uint64(len(r.Receipts))
 		l.latencies.Add(r.Latency)
 	}
-	l.leader = r.Leader
 	if l.waiting != nil {
 		l.waiting(r)
 	}

@@ -1,8 +1,10 @@
 package devnet
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -84,7 +86,6 @@ func (e exports) missing(expr string) (out []string) {
 // metrics are there.
 func checkWatchedMetrics(t *testing.T, r *replicas) {
 	t.Helper()
-	exported := readExports(t, r)
 	deploy := filepath.Join("..", "..", "..", "deploy")
 	rules, err := os.ReadFile(filepath.Join(deploy, "prometheus", "rules", "holdfast.yml"))
 	if err != nil {
@@ -102,9 +103,19 @@ func checkWatchedMetrics(t *testing.T, r *replicas) {
 		if n := len(metricName.FindAllString(text, -1)); n < 9 {
 			t.Errorf("%s: only %d metrics", where, n)
 		}
-		for _, what := range exported.missing(text) {
-			t.Errorf("%s: no replica exports %s", where, what)
+	}
+	var exported exports // a new leader has some metrics only after it has read L1
+	if err = until(t.Context(), startLimit, func(context.Context) error {
+		exported = readExports(t, r)
+		var errs []error
+		for where, text := range texts {
+			for _, what := range exported.missing(text) {
+				errs = append(errs, fmt.Errorf("%s: no replica exports %s", where, what))
+			}
 		}
+		return errors.Join(errs...)
+	}); err != nil {
+		t.Error(err)
 	}
 	for _, wrong := range []string{"holdfast_nonsense", `holdfast_halted{scope="nonsense"}`, `holdfast_halted{nonsense="x"}`, "sum by (nonsense) (x)", "{{nonsense}}"} {
 		if exported.missing(wrong) == nil {

@@ -95,6 +95,7 @@ func TestProcessesDieInTheMiddleOfDuties(t *testing.T) {
 	if err = r.start(ctx, dir); err != nil {
 		t.Fatal(err)
 	}
+	r.replicas.mayEnd.Store(true)
 	supervised := make(chan error, 1)
 	life, stop := context.WithCancel(ctx)
 	go func() { supervised <- supervise(life, r.replicas, end) }()
@@ -120,9 +121,6 @@ func TestProcessesDieInTheMiddleOfDuties(t *testing.T) {
 
 // supervise starts replicas again that died, and calls end once somebody has died at each place.
 func supervise(ctx context.Context, r *replicas, end func()) error {
-	for _, m := range r.members {
-		m.killed.Store(true) // its end is no failure
-	}
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -132,7 +130,6 @@ func supervise(ctx context.Context, r *replicas, end func()) error {
 				if err := r.start(m); err != nil {
 					return err
 				}
-				m.killed.Store(true)
 			default:
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -29,8 +28,10 @@ type Opening struct {
 	Funded    []Funded // accounts on L1 that the run does not use
 	Markets   []*pb.Market
 	Assets    []*pb.Asset
-	account   uint64 // an account with a balance
 }
+
+// exampleAccount is an account with a balance.
+const exampleAccount = 1
 
 // Funded is an account with funds on the L1 in this process.
 type Funded struct {
@@ -44,7 +45,7 @@ const usedKeys = 2
 // opening collects the facts after the flow's setup.
 func (r *run) opening(ctx context.Context) (*Opening, error) {
 	o := &Opening{
-		RPC: r.replicas.endpoints(), Config: r.replicas.members[0].path, account: 1,
+		RPC: r.replicas.endpoints(), Config: r.replicas.members[0].path,
 		L1: r.chain.url, ChainID: r.chain.chainID, Contract: r.chain.contract,
 	}
 	for _, m := range r.replicas.members {
@@ -72,11 +73,10 @@ func (r *run) opening(ctx context.Context) (*Opening, error) {
 // Write prints the opening, the console's address first.
 func (o *Opening) Write(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	row := func(name, format string, args ...any) {
-		_, _ = fmt.Fprintf(t, "%s\t%s\n", name, fmt.Sprintf(format, args...)) // into memory until Flush
-	}
+	row := rows(t) // into memory until Flush
+	endpoint := strings.NewReplacer("%3A", ":", "%2F", "/").Replace(url.QueryEscape(o.L1))
 	row("console", "http://%s", o.HTTP[0])
-	row("check a balance", "http://%s/#/account/%d?l1=%s&contract=0x%x", o.HTTP[0], o.account, strings.NewReplacer("%3A", ":", "%2F", "/").Replace(url.QueryEscape(o.L1)), o.Contract)
+	row("check a balance", "http://%s/#/account/%d?l1=%s&contract=0x%x", o.HTTP[0], exampleAccount, endpoint, o.Contract)
 	row("API", "gRPC at %s; JSON at http://%s", strings.Join(o.RPC, ", "), strings.Join(o.HTTP, ", http://"))
 	row("L1", "%s, chain id %d, contract 0x%x", o.L1, o.ChainID, o.Contract)
 	for i, f := range o.Funded {
@@ -114,7 +114,7 @@ func (o *Opening) lines() string {
 	return fmt.Sprintf(`curl --json '{"transition":{"place":{"market":%d,"account":"%d","side":"SIDE_BID","type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"%d","size":"%d"}}}' http://%s/v1/transitions
 %[7]s order place buy %[4]d --price %[3]d --market %[1]d --account %[2]d --endpoints %[6]s
 curl -N http://%[5]s/v1/watch/fills`,
-		m.GetId(), o.account, m.GetTick(), m.GetLot(), o.HTTP[0], o.RPC[0], os.Args[0])
+		m.GetId(), exampleAccount, m.GetTick(), m.GetLot(), o.HTTP[0], o.RPC[0], os.Args[0])
 }
 
 // usualHTTP is the HTTP port of the first replica if it is free, so that an open page works again in the next run.
@@ -124,12 +124,12 @@ const usualHTTP = 7201
 const httpSocket = 2
 
 // listen opens a port for a socket of a replica. If users watch the run, HTTP gets its usual port if that is free. All
-// other sockets get any free port.
-func (o *Options) listen(socket, replica int) (net.Listener, error) {
+// other sockets get their port in the block at base (loopback.Block).
+func (o *Options) listen(base, socket, replica int) (net.Listener, error) {
 	if socket == httpSocket && o.Ready != nil {
 		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", usualHTTP+replica)); err == nil {
 			return l, nil
 		}
 	}
-	return loopback.Listen()
+	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", base+100*socket+replica+1))
 }

@@ -14,36 +14,26 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// worker is the prover of a run with development proofs.
-type worker struct {
-	cancel context.CancelFunc
-	done   chan struct{}
-	err    error // read after done
-}
-
-// startWorker starts a prover, which runs until close.
-func startWorker(ctx context.Context, c *client.Client, log *slog.Logger) *worker {
+// startProver starts the prover of a run with development proofs. It runs until the caller calls stop.
+func startProver(ctx context.Context, c *client.Client, log *slog.Logger) (stop func() error) {
 	ctx, cancel := context.WithCancel(ctx)
-	w := &worker{cancel: cancel, done: make(chan struct{})}
+	ended := make(chan error, 1)
 	go func() {
-		defer close(w.done)
-		_, w.err = prover.Run(ctx, c, prover.Config{
+		_, err := prover.Run(ctx, c, prover.Config{
 			Name: "devnet", Parallel: 2, Prover: prover.Development{},
 			Report: func(e prover.Event) {
 				log.Debug("prover", slog.String("event", e.Event), slog.Uint64("batch", e.Batch), slog.String("detail", e.Detail))
 			},
 		})
+		ended <- err
 	}()
-	return w
-}
-
-func (w *worker) close() error {
-	w.cancel()
-	<-w.done
-	if w.err != nil {
-		return fmt.Errorf("the prover ended: %w", w.err)
+	return func() error {
+		cancel()
+		if err := <-ended; err != nil {
+			return fmt.Errorf("the prover ended: %w", err)
+		}
+		return nil
 	}
-	return nil
 }
 
 // developmentVerifier deploys the L1 verifier of development proofs for the guest, and returns its address.

@@ -15,12 +15,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -43,15 +43,15 @@ type member struct {
 
 // replicas are all replicas of the run.
 type replicas struct {
+	held    closers // ports and relays, which outlive the replicas
 	options Options
 	log     *slog.Logger
 	members []*member
 	failed  chan error // the first replica that ended by itself
 	// credentials is the directory of a client's credentials. It is empty for plaintext.
 	credentials string
-
-	mu      sync.Mutex // guards closing
-	closing bool
+	// mayEnd says that the end of a replica is no failure.
+	mayEnd atomic.Bool
 }
 
 // newReplicas takes free ports and writes the configurations. Without a chain the replicas anchor nothing. The caller
@@ -65,23 +65,26 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 	if r.credentials, err = issuer.client(); err != nil {
 		return r, err
 	}
+	base, release, err := loopback.Block() // a replica's ports stay reserved while its process is down
+	if err != nil {
+		return r, err
+	}
+	r.held.atClose(release)
 	var peers []config.Peer
 	for i := range o.Replicas {
 		m := &member{}
 		r.members = append(r.members, m)
 		for s := range m.sockets {
-			l, err := o.listen(s, i)
-			if err != nil {
+			if m.sockets[s], err = o.listen(base, s, i); err != nil {
 				return r, err
 			}
-			m.sockets[s] = l
 		}
 		address := m.sockets[0].Addr().String()
 		if o.relays {
-			var err error
 			if m.relay, err = relay.Listen(context.WithoutCancel(ctx), "127.0.0.1:0", address, relay.Hello); err != nil {
 				return r, err
 			}
+			r.held.atClose(m.relay.Close)
 			address = m.relay.Addr()
 		}
 		peers = append(peers, config.Peer{ID: "node" + strconv.Itoa(i+1), Address: address, RPCAddress: m.sockets[1].Addr().String()})
@@ -105,29 +108,34 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		}
 		c.ZKVM.Proofs = cmp.Or(o.Proofs, c.ZKVM.Proofs)
 		if chain != nil {
-			c.DA.Primary = cmp.Or(o.DA, c.DA.Primary)
-			switch c.DA.Primary {
-			case da.ProviderBlob.String():
-				c.DA.Beacon, c.DA.BeaconSlotIsBlock = []config.Endpoint{config.Endpoint(chain.beacon)}, chain.slotIsBlock
-			case da.ProviderAltDA.String():
-				c.DA.AltDA = config.Endpoint(chain.altURL)
-			}
-			c.L1.Endpoints = []config.Endpoint{config.Endpoint(chain.url)}
-			c.L1.ChainID, c.L1.Contract = chain.chainID, "0x"+hex.EncodeToString(chain.contract[:])
-			c.L1.SubmitterKey.File, c.L1.ProverKey.File = chain.submitter, chain.prover
+			chain.configure(&c, o.DA)
 		}
 		if err := errors.Join(issuer.guard(&c), c.Validate()); err != nil {
 			return r, err
 		}
 		m.config, m.path = &c, filepath.Join(dir, c.Node.ID, "holdfast.yaml")
-		if err := r.write(m); err != nil {
+		if err := m.write(); err != nil {
 			return r, err
 		}
 	}
 	return r, nil
 }
 
-func (r *replicas) write(m *member) error {
+// configure makes a replica anchor on the chain, with payloads at the primary provider.
+func (x *l1) configure(c *config.Config, primary string) {
+	c.DA.Primary = cmp.Or(primary, c.DA.Primary)
+	switch c.DA.Primary {
+	case da.ProviderBlob.String():
+		c.DA.Beacon, c.DA.BeaconSlotIsBlock = []config.Endpoint{config.Endpoint(x.beacon)}, x.slotIsBlock
+	case da.ProviderAltDA.String():
+		c.DA.AltDA = config.Endpoint(x.altURL)
+	}
+	c.L1.Endpoints = []config.Endpoint{config.Endpoint(x.url)}
+	c.L1.ChainID, c.L1.Contract = x.chainID, "0x"+hex.EncodeToString(x.contract[:])
+	c.L1.SubmitterKey.File, c.L1.ProverKey.File = x.submitter, x.prover
+}
+
+func (m *member) write() error {
 	if err := os.MkdirAll(m.config.Node.DataDir, 0o750); err != nil {
 		return fmt.Errorf("make a data directory: %w", err)
 	}
@@ -207,16 +215,23 @@ func (r *replicas) startProcess(m *member, out *os.File) error {
 
 // ended reports a replica that ended by itself.
 func (r *replicas) ended(m *member) {
-	close(m.done)
-	r.mu.Lock()
-	told := r.closing
-	r.mu.Unlock()
-	if told || m.killed.Load() {
+	defer close(m.done) // last, because a restart resets killed
+	if r.mayEnd.Load() || m.killed.Load() {
 		return
 	}
 	select {
 	case r.failed <- fmt.Errorf("%s ended: %w", m.config.Node.ID, m.err):
 	default:
+	}
+}
+
+// failure returns the error of a replica that ended by itself, or nil.
+func (r *replicas) failure() error {
+	select {
+	case err := <-r.failed:
+		return err
+	default:
+		return nil
 	}
 }
 
@@ -231,9 +246,7 @@ func (r *replicas) kill(m *member) error {
 }
 
 func (r *replicas) close() error {
-	r.mu.Lock()
-	r.closing = true
-	r.mu.Unlock()
+	r.mayEnd.Store(true)
 	var errs []error
 	for _, m := range r.members {
 		switch {
@@ -258,12 +271,7 @@ func (r *replicas) close() error {
 			errs = append(errs, m.err)
 		}
 	}
-	for _, m := range r.members {
-		if m.relay != nil {
-			errs = append(errs, m.relay.Close())
-		}
-	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, r.held.close())...)
 }
 
 func (r *replicas) endpoints() []string {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -40,6 +41,8 @@ const (
 	viewEvery  = 500 * time.Millisecond
 	drainEvery = 200 * time.Millisecond
 	askLimit   = 2 * time.Second
+	// disputeLimit is how long a disagreement of the audit may last after the drain.
+	disputeLimit = 30 * time.Second
 )
 
 // watch shows the run until ctx ends. At half time it records the executed lag.
@@ -79,17 +82,6 @@ func (r *run) show(ctx context.Context, draining bool) {
 	}
 	if r.o.View != nil {
 		r.o.View(s)
-	}
-}
-
-// patiently repeats a question that ran out of time, because a slow replica must not fail the audit.
-func patiently[T any](ctx context.Context, ask func(context.Context) (T, error)) (T, error) {
-	for began := time.Now(); ; {
-		asked := time.Now()
-		answer, err := ask(ctx)
-		if err == nil || time.Since(asked) < askLimit || time.Since(began) > startLimit {
-			return answer, err
-		}
 	}
 }
 
@@ -143,8 +135,20 @@ func (r *run) note(verdicts []*pb.Verdict) {
 		switch found := (divergence{v.GetLayers(), v.GetBatch()}); {
 		case cursor.Finding(v.GetKind()).Stops():
 			r.diverged[found] = fmt.Sprintf("%s at batch %d: %s", found.layers, found.batch, v.GetDetail())
-		case found.layers == cursor.Audit.String() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT:
-			maps.DeleteFunc(r.diverged, func(d divergence, _ string) bool { return d.layers == found.layers })
+		case found.ofAudit() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT:
+			maps.DeleteFunc(r.diverged, func(d divergence, _ string) bool { return d.ofAudit() })
+		}
+	}
+}
+
+// lastVerdicts notes the verdicts at the end of a run. A follower takes a disagreement back only with its next audit, so one
+// that stands gets time to end.
+func (r *run) lastVerdicts(ctx context.Context) error {
+	for began := time.Now(); ; time.Sleep(drainEvery) {
+		_, err := patiently(ctx, r.consistency)
+		disputed := slices.ContainsFunc(slices.Collect(maps.Keys(r.diverged)), divergence.ofAudit)
+		if err != nil || !disputed || time.Since(began) > disputeLimit {
+			return err
 		}
 	}
 }
@@ -155,12 +159,12 @@ type divergence struct {
 	batch  uint64
 }
 
+func (d divergence) ofAudit() bool { return d.layers == cursor.Audit.String() }
+
 // drain waits until all acknowledged transitions are sealed and final on every replica.
 func (r *run) drain(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.o.Drain)
 	defer cancel()
-	tick := time.NewTicker(drainEvery)
-	defer tick.Stop()
 	shown := time.Now()
 	for {
 		if done, err := r.final(ctx); done || err != nil {
@@ -170,16 +174,14 @@ func (r *run) drain(ctx context.Context) (bool, error) {
 			r.show(ctx, true)
 			shown = time.Now()
 		}
-		select {
-		case <-ctx.Done():
-			return false, nil
-		case <-tick.C:
+		if sleep(ctx, drainEvery) != nil {
+			return false, nil //nolint:nilerr // the time of the drain is over
 		}
 	}
 }
 
 func (r *run) final(ctx context.Context) (bool, error) {
-	if err := r.failure(); err != nil {
+	if err := r.replicas.failure(); err != nil {
 		return false, err
 	}
 	status, err := r.statuses(ctx)
