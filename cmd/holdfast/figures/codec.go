@@ -33,14 +33,10 @@ func DefaultCodec() CodecOptions {
 
 // Validate reports every option that is out of range.
 func (o CodecOptions) Validate() error {
-	errs := []error{
+	return errors.Join(
 		within("rounds", o.Rounds, 1, 1000), within("batch", o.Batch, 1, 1_000_000),
-		within("accounts", o.Accounts, 1, 1_000_000), within("markets", o.Markets, 1, 1000),
-	}
-	if workload.ValidFlow(o.Flow) != nil {
-		errs = append(errs, &OptionError{"flow", o.Flow, "market or bitstamp:FILE"})
-	}
-	return errors.Join(errs...)
+		within("accounts", o.Accounts, 1, 1_000_000), within("markets", o.Markets, 1, 1000), validFlow(o.Flow),
+	)
 }
 
 // CodecReport has the size of a batch and the time to encode and decode it.
@@ -53,7 +49,6 @@ type CodecReport struct {
 	EncodeNanos float64      `json:"encode_ns_per_transition"`     // into columns
 	DecodeNanos float64      `json:"decode_ns_per_transition"`     // from columns
 	Codecs      []PackReport `json:"codecs"`
-	packs       []*packResult
 }
 
 // PackReport has the figures of one codec, which packs the columns.
@@ -63,13 +58,9 @@ type PackReport struct {
 	SmallerThan float64 `json:"smaller_than_rows"` // ratio of the sizes
 	PackNanos   float64 `json:"pack_ns_per_transition"`
 	UnpackNanos float64 `json:"unpack_ns_per_transition"`
-}
 
-// packResult has the results of all rounds for one codec.
-type packResult struct {
 	codec        da.Codec
-	bytes        int
-	pack, unpack []float64
+	pack, unpack []float64 // of each round
 }
 
 // Codec measures the payload's columns and each envelope codec on one batch of accepted transitions.
@@ -99,7 +90,7 @@ func Codec(ctx context.Context, o CodecOptions, say Progress) (_ *CodecReport, e
 func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Progress) (*CodecReport, error) {
 	r := &CodecReport{Rounds: o.Rounds, Flow: o.Flow, Transitions: len(ts), RowBytes: batch.RowWidth}
 	for _, c := range da.Codecs() {
-		r.packs = append(r.packs, &packResult{codec: c})
+		r.Codecs = append(r.Codecs, PackReport{Codec: c.String(), codec: c})
 	}
 	var encode, decode []float64
 	var encoder batch.Encoder
@@ -120,9 +111,9 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Pr
 			return errors.New("the decoded payload has other transitions than the original")
 		}
 		encode, decode = append(encode, took), append(decode, read)
-		for _, p := range r.packs {
-			if err := p.round(len(ts), payload); err != nil {
-				return fmt.Errorf("codec %s: %w", p.codec, err)
+		for i := range r.Codecs {
+			if err := r.Codecs[i].round(len(ts), payload); err != nil {
+				return fmt.Errorf("codec %s: %w", r.Codecs[i].Codec, err)
 			}
 		}
 		return nil
@@ -130,18 +121,12 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Pr
 	if err != nil {
 		return nil, err
 	}
-	n := float64(len(ts))
-	r.Bytes, r.EncodeNanos, r.DecodeNanos = float64(len(payload))/n, Median(encode), Median(decode)
-	for _, p := range r.packs {
-		size := float64(p.bytes) / n
-		r.Codecs = append(r.Codecs, PackReport{
-			Codec: p.codec.String(), Bytes: size, SmallerThan: batch.RowWidth / size, PackNanos: Median(p.pack), UnpackNanos: Median(p.unpack),
-		})
-	}
+	r.Bytes, r.EncodeNanos, r.DecodeNanos = float64(len(payload))/float64(len(ts)), Median(encode), Median(decode)
 	return r, nil
 }
 
-func (p *packResult) round(n int, payload []byte) error {
+// round packs and unpacks a payload of n transitions, and updates the figures.
+func (p *PackReport) round(n int, payload []byte) error {
 	var e da.Envelope
 	pack, err := each(n, func() (err error) { e, err = da.Pack(p.codec, payload); return err })
 	if err != nil {
@@ -155,7 +140,9 @@ func (p *packResult) round(n int, payload []byte) error {
 	if !bytes.Equal(back, payload) {
 		return errors.New("the unpacked envelope has another payload than the original")
 	}
-	p.bytes, p.pack, p.unpack = da.EnvelopeHeaderSize+len(e.Data), append(p.pack, pack), append(p.unpack, unpack)
+	p.pack, p.unpack = append(p.pack, pack), append(p.unpack, unpack)
+	p.Bytes = float64(da.EnvelopeHeaderSize+len(e.Data)) / float64(n)
+	p.SmallerThan, p.PackNanos, p.UnpackNanos = batch.RowWidth/p.Bytes, Median(p.pack), Median(p.unpack)
 	return nil
 }
 

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
 // Progress is called with the progress of a measurement, in lines for people. It must not block.
@@ -36,6 +38,14 @@ func (e *OptionError) Error() string {
 func within(option string, v, least, most int) error {
 	if v < least || v > most {
 		return &OptionError{Option: option, Value: v, Want: fmt.Sprintf("%d to %d", least, most)}
+	}
+	return nil
+}
+
+// validFlow checks the name of a flow.
+func validFlow(name string) error {
+	if workload.ValidFlow(name) != nil {
+		return &OptionError{Option: "flow", Value: name, Want: "market or bitstamp:FILE"}
 	}
 	return nil
 }

@@ -58,10 +58,7 @@ func (o ProveOptions) Validate() error {
 	if math.IsNaN(o.Price) || o.Price < 0 || o.Price > 1e9 {
 		errs = append(errs, &OptionError{"price", o.Price, "0 to 1e9"})
 	}
-	if workload.ValidFlow(o.Flow) != nil {
-		errs = append(errs, &OptionError{"flow", o.Flow, "market or bitstamp:FILE"})
-	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, validFlow(o.Flow))...)
 }
 
 // ProveReport has the cost of proofs for a flow, by the size of batches. It is computed without making a proof.
@@ -107,11 +104,10 @@ func Prove(ctx context.Context, o ProveOptions, say Progress) (_ *ProveReport, e
 	defer func() { err = errors.Join(err, done()) }()
 	say("filling the book with %d transitions of flow %s", o.Before, o.Flow)
 	b := newBook("tree", o.Seed)
-	if err = fill(ctx, b, flow.Setup(), 20_000); err != nil {
-		return nil, err
-	}
-	if err = fill(ctx, b, take(flow, o.Before), 20_000); err != nil {
-		return nil, err
+	for _, ts := range [][]command.Transition{flow.Setup(), take(flow, o.Before)} {
+		if err = inBatches(ctx, []*book{b}, ts, 20_000, (*book).apply); err != nil {
+			return nil, err
+		}
 	}
 	r := &ProveReport{Flow: o.Flow, Rate: o.Rate, Price: o.Price}
 	for _, n := range o.Batches {
@@ -154,18 +150,14 @@ func take(flow workload.Flow, n int) []command.Transition {
 
 // prove executes transitions as a batch and runs the program over it. It returns the counts and the program's input.
 func (b *book) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (row ProveBatch, input []byte, err error) {
-	versions := b.tree.Versions()
-	pre, err := b.tree.View(versions[len(versions)-1].Version)
+	pre, err := b.tree.View(newest(b.tree).Version)
 	if err != nil {
 		return row, nil, err
 	}
 	defer pre.Close()
-	var accepted []command.Transition
-	for i := range ts {
-		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
-		row.Trades += len(b.receipt.Fills)
-	}
-	if err = b.store.Err(); err != nil {
+	before := b.fills
+	accepted, err := b.accept(ts)
+	if err != nil {
 		return row, nil, err
 	}
 	if len(accepted) == 0 {
@@ -194,7 +186,7 @@ func (b *book) prove(ctx context.Context, program *rv64im.Program, ts []command.
 	if journal.PostRoot != root {
 		return row, nil, fmt.Errorf("the program ended in root %x, this process in %x", journal.PostRoot, root)
 	}
-	row.Transitions, row.Instructions = uint32(len(accepted)), run.Cycles
+	row.Transitions, row.Trades, row.Instructions = uint32(len(accepted)), b.fills-before, run.Cycles
 	row.Hashes, row.Cycles = run.Extends+run.Compresses, run.ProvenCycles()
 	return row, input, nil
 }

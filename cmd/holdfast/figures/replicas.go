@@ -16,12 +16,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -137,19 +139,36 @@ func (g *replicas) close() error {
 	var errs []error
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
-	slices.SortStableFunc(g.nodes, func(a, b *cluster.Node) int { // the leader last, when no other replica is left to take over
-		switch {
-		case a == g.leader:
-			return 1
-		case b == g.leader:
-			return -1
-		}
-		return 0
-	})
 	for _, n := range g.nodes {
-		errs = append(errs, n.Close(ctx))
+		if n != g.leader {
+			errs = append(errs, n.Close(ctx))
+		}
+	}
+	if g.leader != nil { // last, when no other replica is left to take over
+		errs = append(errs, g.leader.Close(ctx))
 	}
 	return errors.Join(append(errs, g.broken())...)
+}
+
+// propose commits a command. A refusal by the state machine is an error.
+func propose(ctx context.Context, leader *cluster.Node, t command.Type, body []byte) (*fsm.Result, error) {
+	result, err := leader.Propose(ctx, t, body)
+	if err != nil {
+		return nil, err
+	}
+	return result, result.Err
+}
+
+// openSession opens the session of a nonce, or finds it.
+func openSession(ctx context.Context, leader *cluster.Node, number, attempt uint64) (*caller, error) {
+	open := command.SessionOpen{Owner: "holdfast bench", TimeMs: time.Now().UnixMilli()}
+	binary.BigEndian.PutUint64(open.Nonce[:], number)
+	binary.BigEndian.PutUint64(open.Nonce[8:], attempt)
+	result, err := propose(ctx, leader, command.TypeSessionOpen, open.Append(nil))
+	if err != nil {
+		return nil, fmt.Errorf("open a session: %w", err)
+	}
+	return &caller{session: result.Session, next: 1}, nil
 }
 
 // sessions opens n sessions.
@@ -158,49 +177,100 @@ func (g *replicas) sessions(ctx context.Context, n int) ([]*caller, error) {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(256)
 	for i := range out {
-		eg.Go(func() error {
-			open := command.SessionOpen{Owner: "holdfast bench", TimeMs: time.Now().UnixMilli()}
-			binary.BigEndian.PutUint64(open.Nonce[:], uint64(i+1))
-			result, err := g.leader.Propose(ctx, command.TypeSessionOpen, open.Append(nil))
-			if err == nil {
-				err = result.Err
-			}
-			if err != nil {
-				return fmt.Errorf("open a session: %w", err)
-			}
-			out[i] = &caller{session: result.Session, next: 1}
-			return nil
+		eg.Go(func() (err error) {
+			out[i], err = openSession(ctx, g.leader, uint64(i), 0)
+			return err
 		})
 	}
 	return out, eg.Wait()
 }
 
-// submitAll submits transitions. All must be accepted.
-func (g *replicas) submitAll(ctx context.Context, c *caller, ts []command.Transition) error {
-	for part := range slices.Chunk(ts, 1024) {
-		if err := g.submit(ctx, c, part, true); err != nil {
-			return fmt.Errorf("import accounts: %w", err)
+// setUp opens n sessions, splits the flow of a seed into parts, and imports their accounts.
+func (g *replicas) setUp(ctx context.Context, seed uint64, n, parts int) ([]*caller, []*workload.Market, error) {
+	setup, flows, err := workload.Split(seed, workload.Options{Accounts: parts, Markets: 4}, parts)
+	if err != nil {
+		return nil, nil, err
+	}
+	var sessions []*caller
+	if err = g.insist(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n); return failed }); err != nil {
+		return nil, nil, err
+	}
+	for part := range slices.Chunk(setup, 1024) {
+		if err = g.insist(ctx, func() error { return sessions[0].submit(ctx, g.leader, part, true) }); err != nil {
+			return nil, nil, fmt.Errorf("import accounts: %w", err)
 		}
 	}
-	return nil
+	return sessions, flows, nil
 }
 
-// submit submits transitions and returns when they are executed.
-func (g *replicas) submit(ctx context.Context, c *caller, ts []command.Transition, accepted bool) error {
-	subs := make([]command.Submission, len(ts))
-	first := c.next
-	for i, t := range ts {
-		subs[i] = command.Submission{Session: c.session, Sequence: c.next, Transition: t}
-		c.next++
+// insist repeats a step under the next leader if the leader lost its term meanwhile, as it may on a busy machine.
+func (g *replicas) insist(ctx context.Context, step func() error) error {
+	for {
+		term := g.leader.Term()
+		err := step()
+		if err == nil || ctx.Err() != nil || g.leader.IsLeader() && g.leader.Term() == term {
+			return err
+		}
+		if err = g.elect(ctx); err != nil {
+			return err
+		}
 	}
-	receipts, _, err := g.leader.Submit(ctx, subs, []command.Ack{{Session: c.session, Low: first}})
+}
+
+// submit submits transitions and returns when they are executed. Those of a setup must be accepted, and may be submitted
+// again after an error.
+func (c *caller) submit(ctx context.Context, leader *cluster.Node, ts []command.Transition, setup bool) error {
+	subs := make([]command.Submission, len(ts))
+	for i, t := range ts {
+		subs[i] = command.Submission{Session: c.session, Sequence: c.next + uint64(i), Transition: t}
+	}
+	receipts, _, err := leader.Submit(ctx, subs, []command.Ack{{Session: c.session, Low: c.next}})
 	if err != nil {
 		return err
 	}
 	for _, r := range receipts {
-		if r.Status != session.Executed || accepted && r.Code != state.Accepted {
+		executed := r.Status == session.Executed || setup && r.Status == session.Duplicate
+		if !executed || setup && r.Code != state.Accepted {
 			return fmt.Errorf("sequence %d: %s, %s", r.Sequence, r.Status, r.Code)
 		}
+	}
+	c.next += uint64(len(ts))
+	return nil
+}
+
+// calls is the work of caller i, which adds its latencies to took.
+type calls func(ctx context.Context, i int, took *latency.Histogram) error
+
+// drive runs n callers side by side, and seals batches meanwhile. It returns their latencies, and the seconds that they took.
+func (g *replicas) drive(ctx context.Context, n int, call calls) (*latency.Histogram, float64, error) {
+	latencies := make([]latency.Histogram, n)
+	defer g.sealing(ctx)()
+	start := time.Now()
+	eg, running := errgroup.WithContext(ctx)
+	for i := range n {
+		eg.Go(func() error { return call(running, i, &latencies[i]) })
+	}
+	if err := eg.Wait(); err != nil {
+		return nil, 0, errors.Join(err, g.broken())
+	}
+	took := time.Since(start)
+	all := new(latency.Histogram)
+	for i := range latencies {
+		all.Merge(&latencies[i])
+	}
+	return all, took.Seconds(), nil
+}
+
+// trade submits one transition of a flow after the other until the time is up.
+func (c *caller) trade(ctx context.Context, at *cluster.Node, flow workload.Flow, took *latency.Histogram, end time.Time) error {
+	one := make([]command.Transition, 1)
+	for began := time.Now(); began.Before(end) && flow.Next(&one[0]); {
+		if err := c.submit(ctx, at, one, false); err != nil {
+			return err
+		}
+		now := time.Now()
+		took.Add(now.Sub(began))
+		began = now
 	}
 	return nil
 }

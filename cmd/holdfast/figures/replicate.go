@@ -9,12 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
@@ -141,15 +138,8 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 		return err
 	}
 	most := slices.Max(o.Callers)
-	setup, flows, err := workload.Split(o.Seed, workload.Options{Accounts: most, Markets: 4}, most)
+	sessions, flows, err := g.setUp(ctx, o.Seed, most, most)
 	if err != nil {
-		return err
-	}
-	sessions, err := g.sessions(ctx, most)
-	if err != nil {
-		return err
-	}
-	if err := g.submitAll(ctx, sessions[0], setup); err != nil {
 		return err
 	}
 	for i := range loads {
@@ -162,40 +152,14 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 
 // load makes l.Callers callers submit transitions, one at a time.
 func (g *replicas) load(ctx context.Context, l *CommitReport, d time.Duration, callers []*caller, flows []*workload.Market) error {
-	latencies := make([]latency.Histogram, l.Callers)
-	counts := make([]int, l.Callers)
-	defer g.sealing(ctx)()
-	start := time.Now()
-	eg, loadCtx := errgroup.WithContext(ctx)
-	for i := range l.Callers {
-		eg.Go(func() error {
-			one := make([]command.Transition, 1)
-			for began := start; began.Sub(start) < d; {
-				if !flows[i].Next(&one[0]) {
-					return nil
-				}
-				if err := g.submit(loadCtx, callers[i], one, false); err != nil {
-					return err
-				}
-				now := time.Now()
-				latencies[i].Add(now.Sub(began))
-				counts[i]++
-				began = now
-			}
-			return nil
-		})
+	until := time.Now().Add(d)
+	all, seconds, err := g.drive(ctx, l.Callers, func(ctx context.Context, i int, took *latency.Histogram) error {
+		return callers[i].trade(ctx, g.leader, flows[i], took, until)
+	})
+	if err != nil {
+		return err
 	}
-	if err := eg.Wait(); err != nil {
-		return errors.Join(err, g.broken())
-	}
-	took := time.Since(start)
-	var all latency.Histogram
-	total := 0
-	for i := range latencies {
-		all.Merge(&latencies[i])
-		total += counts[i]
-	}
-	l.perSecond = append(l.perSecond, float64(total)/took.Seconds())
+	l.perSecond = append(l.perSecond, float64(all.Count())/seconds)
 	l.p50, l.p99 = append(l.p50, all.Percentile(50)), append(l.p99, all.Percentile(99))
 	return nil
 }

@@ -1,7 +1,6 @@
 package figures
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,7 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"strconv"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
@@ -79,17 +79,45 @@ func (r *RestoreReport) WriteTable(w io.Writer) {
 	line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "beside the state that it replaces")
 }
 
-// restoreRun is one run of Restore, on a cluster with one replica.
-type restoreRun struct {
-	o    RestoreOptions
-	dir  string
-	addr string // empty before the first start
-	g    *replicas
-	flow *workload.Market
+// single is a cluster of one replica, which may restart.
+type single struct {
+	dir     string
+	addr    string // of Raft; its port stays reserved while the replica is down
+	release func() error
+	g       *replicas
+	base    uint64 // memory without a state
+}
 
+// prepare takes a directory in parent and a port. Unless it fails, the caller must call close.
+func (r *single) prepare(parent string) error {
+	port, release, err := loopback.Block()
+	if err != nil {
+		return err
+	}
+	if r.dir, err = os.MkdirTemp(parent, "holdfast-bench-"); err != nil {
+		return errors.Join(fmt.Errorf("make a directory for the replica: %w", err), release())
+	}
+	debug.FreeOSMemory()
+	r.addr, r.release, r.g, r.base = fmt.Sprintf("127.0.0.1:%d", port+1), release, &replicas{}, resident("VmRSS")
+	return nil
+}
+
+// stop ends the replica, and lets go of its state.
+func (r *single) stop() error {
+	g := r.g
+	r.g = &replicas{}
+	return g.close()
+}
+
+func (r *single) close() error { return errors.Join(r.stop(), os.RemoveAll(r.dir), r.release()) }
+
+// restoreRun is one run of Restore.
+type restoreRun struct {
+	single
+	o      RestoreOptions
+	flow   *workload.Market
 	caller *caller
 
-	base                                             uint64 // memory without a state
 	disk, write, restore, restart, writeAt, restored []float64
 	report                                           RestoreReport
 }
@@ -100,15 +128,11 @@ func Restore(ctx context.Context, o RestoreOptions, say Progress) (report *Resto
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp(o.Dir, "holdfast-bench-")
-	if err != nil {
-		return nil, fmt.Errorf("make a directory for the replica: %w", err)
+	r := &restoreRun{o: o, report: RestoreReport{Rounds: o.Rounds, Replayed: o.Transitions}}
+	if err = r.prepare(o.Dir); err != nil {
+		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	r := &restoreRun{o: o, dir: dir, g: &replicas{}, report: RestoreReport{Rounds: o.Rounds, Replayed: o.Transitions}}
-	defer func() { err = errors.Join(err, r.g.close()) }()
-	debug.FreeOSMemory()
-	r.base = resident("VmRSS")
+	defer func() { err = errors.Join(err, r.close()) }()
 	say("filling a state with %d accounts", o.Accounts)
 	if err = r.fill(ctx); err != nil {
 		return nil, err
@@ -123,24 +147,13 @@ func Restore(ctx context.Context, o RestoreOptions, say Progress) (report *Resto
 	return out, nil
 }
 
-// listen opens the replica's previous port. At the first start it takes a port that no outgoing connection uses while the
-// replica is down.
-func (r *restoreRun) listen(ctx context.Context) (net.Listener, error) {
-	if r.addr == "" {
-		return loopback.Listen()
-	}
-	return new(net.ListenConfig).Listen(ctx, "tcp", r.addr)
-}
-
 // open starts the replica in its directory.
-func (r *restoreRun) open(ctx context.Context) error {
-	listener, err := r.listen(ctx)
+func (r *single) open(ctx context.Context) error {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.addr)
 	if err != nil {
 		return fmt.Errorf("take a port: %w", err)
 	}
-	r.addr = listener.Addr().String()
 	peer := cluster.Peer{ID: "node1", Addr: r.addr}
-	r.g = &replicas{}
 	if err = r.g.start(ctx, r.dir, storage.StoreWAL, 0, []cluster.Peer{peer}, listener); err != nil {
 		return err
 	}
@@ -158,11 +171,14 @@ func (r *restoreRun) fill(ctx context.Context) (err error) {
 	if r.flow, err = workload.Generator(r.o.Seed, workload.Options{Accounts: r.o.Accounts, Markets: 4}); err != nil {
 		return err
 	}
+	if r.caller, err = openSession(ctx, r.g.leader, 0, 0); err != nil {
+		return err
+	}
 	if err = r.submit(ctx, r.flow.Setup()); err != nil {
 		return err
 	}
 	for range r.o.Batches {
-		if err = r.trade(ctx, r.o.Transitions); err != nil {
+		if err = r.submit(ctx, take(r.flow, r.o.Transitions)); err != nil {
 			return err
 		}
 		if err = r.seal(ctx); err != nil {
@@ -174,17 +190,8 @@ func (r *restoreRun) fill(ctx context.Context) (err error) {
 
 // submit submits transitions in one session, and seals a batch when it gets long.
 func (r *restoreRun) submit(ctx context.Context, ts []command.Transition) error {
-	if r.caller == nil {
-		sessions, err := r.g.sessions(ctx, 1)
-		if err != nil {
-			return err
-		}
-		r.caller = sessions[0]
-	}
-	for len(ts) > 0 {
-		part := ts[:min(1024, len(ts))]
-		ts = ts[len(part):]
-		if err := r.g.submit(ctx, r.caller, part, false); err != nil {
+	for part := range slices.Chunk(ts, 1024) {
+		if err := r.caller.submit(ctx, r.g.leader, part, false); err != nil {
 			return err
 		}
 		if r.machine().Status().Open.Transitions > 100_000 {
@@ -196,24 +203,13 @@ func (r *restoreRun) submit(ctx context.Context, ts []command.Transition) error 
 	return nil
 }
 
-func (r *restoreRun) trade(ctx context.Context, n int) error {
-	ts := make([]command.Transition, n)
-	for i := range ts {
-		r.flow.Next(&ts[i])
-	}
-	return r.submit(ctx, ts)
-}
-
 func (r *restoreRun) seal(ctx context.Context) error {
 	c := command.Seal{Number: r.machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
-	result, err := r.g.leader.Propose(ctx, command.TypeSeal, c.Append(nil))
-	if err == nil {
-		err = result.Err
-	}
+	_, err := propose(ctx, r.g.leader, command.TypeSeal, c.Append(nil))
 	return err
 }
 
-func (r *restoreRun) machine() *fsm.Machine { return r.g.machines[0] }
+func (r *single) machine() *fsm.Machine { return r.g.machines[0] }
 
 // round takes each measurement once. In each round the state grows by the transitions of one batch.
 func (r *restoreRun) round(ctx context.Context) error {
@@ -226,13 +222,12 @@ func (r *restoreRun) round(ctx context.Context) error {
 		return err
 	}
 	want := r.machine().Position()
-	if err := r.trade(ctx, r.o.Transitions); err != nil {
+	if err := r.submit(ctx, take(r.flow, r.o.Transitions)); err != nil {
 		return err
 	}
-	if err := r.g.close(); err != nil {
+	if err := r.stop(); err != nil {
 		return err
 	}
-	r.g = &replicas{}
 	if err := r.measureRestore(content, want); err != nil {
 		return err
 	}
@@ -242,7 +237,9 @@ func (r *restoreRun) round(ctx context.Context) error {
 	}
 	r.disk = append(r.disk, rate)
 	debug.FreeOSMemory()
-	return r.measureRestart(ctx)
+	took, err := each(1, func() error { return r.open(ctx) })
+	r.restart = append(r.restart, took/1e6)
+	return err
 }
 
 // measureWrite makes the replica take a snapshot, and copies it to a file.
@@ -292,15 +289,6 @@ func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
 	return nil
 }
 
-func (r *restoreRun) measureRestart(ctx context.Context) error {
-	start := time.Now()
-	if err := r.open(ctx); err != nil {
-		return err
-	}
-	r.restart = append(r.restart, float64(time.Since(start).Microseconds())/1e3)
-	return nil
-}
-
 // peak returns the peak memory since forgetPeak, as a ratio to the size of the state.
 func (r *restoreRun) peak() float64 {
 	if most := resident("VmHWM"); most > r.base && r.report.StateBytes > 0 {
@@ -311,20 +299,11 @@ func (r *restoreRun) peak() float64 {
 
 // resident returns a memory figure of this process from the system, or 0 if the system has none.
 func resident(what string) uint64 {
-	status, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		return 0
-	}
-	for l := range bytes.Lines(status) {
-		fields := bytes.Fields(l)
-		if len(fields) == 3 && string(fields[0]) == what+":" {
-			kib, err := strconv.ParseUint(string(fields[1]), 10, 64)
-			if err == nil {
-				return kib << 10
-			}
-		}
-	}
-	return 0
+	status, _ := os.ReadFile("/proc/self/status")
+	_, rest, _ := strings.Cut(string(status), "\n"+what+":")
+	var kib uint64
+	_, _ = fmt.Sscan(rest, &kib)
+	return kib << 10
 }
 
 // forgetPeak resets VmHWM if the system allows that.

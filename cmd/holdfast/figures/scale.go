@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
@@ -20,7 +19,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -96,7 +94,7 @@ func (r *ScaleReport) WriteTable(w io.Writer) {
 // scaleRun is one run of Scale.
 type scaleRun struct {
 	ScaleReport
-	restoreRun
+	single
 	options  ScaleOptions
 	exchange exchange
 	random   *rand.Rand
@@ -113,14 +111,11 @@ func Scale(ctx context.Context, o ScaleOptions, say Progress) (report *ScaleRepo
 		ScaleReport: ScaleReport{Accounts: x.accounts, Orders: x.orders, Markets: x.markets, Sessions: x.sessions, Batches: o.Batches},
 		options:     o, exchange: x, random: rand.New(rand.NewPCG(o.Seed, 0)), //nolint:gosec // a seeded load
 	}
-	if r.dir, err = os.MkdirTemp(o.Dir, "holdfast-bench-"); err != nil {
-		return nil, fmt.Errorf("make a directory for the replica: %w", err)
+	if err = r.prepare(o.Dir); err != nil {
+		return nil, err
 	}
-	r.g = &replicas{}
-	defer func() { err = errors.Join(err, r.g.close(), os.RemoveAll(r.dir)) }()
-	debug.FreeOSMemory()
+	defer func() { err = errors.Join(err, r.close()) }()
 	forgetPeak()
-	r.base = resident("VmRSS")
 	for _, step := range []struct {
 		what string
 		do   func(context.Context) error
@@ -146,12 +141,6 @@ func Scale(ctx context.Context, o ScaleOptions, say Progress) (report *ScaleRepo
 
 // seed imports the exchange, and makes the directory that the replica begins with.
 func (r *scaleRun) seed(ctx context.Context) error {
-	listener, err := loopback.Listen()
-	if err != nil {
-		return err
-	}
-	r.addr = listener.Addr().String()
-	defer listener.Close() //nolint:errcheck // it only keeps the port
 	text, writer := io.Pipe()
 	defer text.Close() //nolint:errcheck // it never fails
 	defer context.AfterFunc(ctx, func() { _ = writer.CloseWithError(ctx.Err()) })()
@@ -187,7 +176,8 @@ func (r *scaleRun) batches(ctx context.Context) error {
 			for i := range group {
 				group[i] = r.exchange.next(r.random)
 			}
-			took, err := each(len(group), func() error { return r.g.submit(ctx, r.callers[r.random.IntN(min(16, len(r.callers)))], group, false) })
+			c := r.callers[r.random.IntN(min(16, len(r.callers)))]
+			took, err := each(len(group), func() error { return c.submit(ctx, r.g.leader, group, false) })
 			if err != nil {
 				return err
 			}
@@ -216,11 +206,8 @@ func (r *scaleRun) batches(ctx context.Context) error {
 
 // applied commits a command, and returns the milliseconds for which the machine applied it.
 func (r *scaleRun) applied(ctx context.Context, t command.Type, body []byte) (float64, error) {
-	result, err := r.g.leader.Propose(ctx, t, body)
-	if err != nil {
-		return 0, err
-	}
-	return float64(r.g.lastApply.Load()) / 1e6, result.Err
+	_, err := propose(ctx, r.g.leader, t, body)
+	return float64(r.g.lastApply.Load()) / 1e6, err
 }
 
 func (r *scaleRun) proofs(context.Context) error {
@@ -259,13 +246,12 @@ func (r *scaleRun) snapshot(ctx context.Context) error {
 // again restarts the replica from its snapshot.
 func (r *scaleRun) again(ctx context.Context) error {
 	want := r.machine().Position()
-	err := r.g.close()
-	if r.g = new(replicas); err != nil {
+	if err := r.stop(); err != nil {
 		return err
 	}
 	debug.FreeOSMemory()
 	start := time.Now()
-	if err = r.open(ctx); err != nil {
+	if err := r.open(ctx); err != nil {
 		return err
 	}
 	r.RestartSeconds = time.Since(start).Seconds()

@@ -2,7 +2,6 @@ package figures
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -12,12 +11,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"golang.org/x/sync/errgroup"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
@@ -94,14 +90,7 @@ func Stalls(ctx context.Context, o StallsOptions, say Progress) (report *StallsR
 	if err = s.g.open(ctx, dir, o.Replicas, o.LogStore); err != nil {
 		return nil, err
 	}
-	setup, flows, err := workload.Split(o.Seed, workload.Options{Accounts: o.Callers, Markets: 4}, o.Callers)
-	if err != nil {
-		return nil, err
-	}
-	sessions, err := s.g.sessions(ctx, 1)
-	if err == nil {
-		err = s.g.submitAll(ctx, sessions[0], setup)
-	}
+	_, flows, err := s.g.setUp(ctx, o.Seed, 1, o.Callers)
 	if err != nil {
 		return nil, err
 	}
@@ -121,75 +110,38 @@ func (s *stallRun) load(ctx context.Context, flows []*workload.Market) (*StallsR
 	before := s.term()
 	s.on.Store(true)
 	defer s.on.Store(false)
-	start := time.Now()
-	latencies, counts := make([]latency.Histogram, s.o.Callers), make([]int, s.o.Callers)
-	defer s.g.sealing(ctx)()
-	eg, callers := errgroup.WithContext(ctx)
-	for i := range s.o.Callers {
-		eg.Go(func() (err error) {
-			counts[i], err = s.call(callers, i, flows[i], &latencies[i], start.Add(s.o.Duration))
-			return err
-		})
-	}
-	if err := eg.Wait(); err != nil {
-		return nil, errors.Join(err, s.g.broken())
-	}
-	took := time.Since(start)
-	var all latency.Histogram
-	total := 0
-	for i := range latencies {
-		all.Merge(&latencies[i])
-		total += counts[i]
+	until := time.Now().Add(s.o.Duration)
+	all, seconds, err := s.g.drive(ctx, s.o.Callers, func(ctx context.Context, i int, took *latency.Histogram) error {
+		return s.call(ctx, i, flows[i], took, until)
+	})
+	if err != nil {
+		return nil, err
 	}
 	return &StallsReport{
-		Seconds: took.Seconds(), Stalls: s.stalls.Load(), StallMs: float64(s.o.Stall.Milliseconds()), Elections: s.term() - before,
-		PerSecond: float64(total) / took.Seconds(), Unknown: s.unknown.Load(),
+		Seconds: seconds, Stalls: s.stalls.Load(), StallMs: float64(s.o.Stall.Milliseconds()), Elections: s.term() - before,
+		PerSecond: float64(all.Count()) / seconds, Unknown: s.unknown.Load(),
 		P50Ms: all.Percentile(50), P99Ms: all.Percentile(99), MaximumMs: all.Percentile(100),
 	}, nil
 }
 
 // call submits one transition after the other until the time is up. After an error it continues with the current leader, in
 // a new session.
-func (s *stallRun) call(ctx context.Context, i int, flow *workload.Market, took *latency.Histogram, until time.Time) (n int, err error) {
-	one := make([]command.Transition, 1)
-	for attempt := uint64(0); ; attempt++ {
-		node, c, failed := s.session(ctx, uint64(i)<<32|attempt)
-		for began := time.Now(); failed == nil; began = time.Now() {
-			if !began.Before(until) || !flow.Next(&one[0]) {
-				return n, nil
-			}
-			g := replicas{leader: node}
-			if failed = g.submit(ctx, c, one, false); failed == nil {
-				took.Add(time.Since(began))
-				n++
-			}
+func (s *stallRun) call(ctx context.Context, i int, flow *workload.Market, took *latency.Histogram, until time.Time) error {
+	for attempt := uint64(1); ; attempt++ {
+		g := replicas{nodes: s.g.nodes} // each caller finds the leader by itself
+		var c *caller
+		err := g.elect(ctx)
+		if err == nil {
+			c, err = openSession(ctx, g.leader, uint64(i), attempt)
 		}
-		if ctx.Err() != nil {
-			return n, context.Cause(ctx)
+		if err == nil {
+			err = c.trade(ctx, g.leader, flow, took, until)
 		}
-		if !time.Now().Before(until) {
-			return n, nil
+		if err == nil || ctx.Err() != nil || !time.Now().Before(until) {
+			return context.Cause(ctx)
 		}
 		s.unknown.Add(1)
 	}
-}
-
-// session opens a session with the current leader.
-func (s *stallRun) session(ctx context.Context, nonce uint64) (*cluster.Node, *caller, error) {
-	g := replicas{nodes: s.g.nodes}
-	if err := g.elect(ctx); err != nil {
-		return nil, nil, err
-	}
-	open := command.SessionOpen{Owner: "holdfast bench", TimeMs: time.Now().UnixMilli()}
-	binary.BigEndian.PutUint64(open.Nonce[8:], nonce)
-	result, err := g.leader.Propose(ctx, command.TypeSessionOpen, open.Append(nil))
-	if err == nil {
-		err = result.Err
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	return g.leader, &caller{session: result.Session, next: 1}, nil
 }
 
 // term returns the highest term that a replica knows.

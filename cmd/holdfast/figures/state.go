@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"runtime"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -95,13 +94,19 @@ func (b *book) apply(ts []command.Transition) error {
 	return b.store.Err()
 }
 
+// flush brings the changes of the native store into the tree.
+func (b *book) flush() error {
+	if b.net == nil {
+		return nil
+	}
+	b.changes, b.buf = b.net.Changes(b.changes[:0], b.buf[:0])
+	return b.tree.ApplyAny(b.changes)
+}
+
 // seal ends a batch, and keeps only its version.
 func (b *book) seal() (tree.Hash, error) {
-	if b.net != nil {
-		b.changes, b.buf = b.net.Changes(b.changes[:0], b.buf[:0])
-		if err := b.tree.ApplyAny(b.changes); err != nil {
-			return tree.Hash{}, err
-		}
+	if err := b.flush(); err != nil {
+		return tree.Hash{}, err
 	}
 	v, root := b.tree.Seal()
 	for _, kept := range b.tree.Versions() {
@@ -126,7 +131,7 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 	}
 	books := []*book{newBook("native", o.Seed), newBook("tree", o.Seed)}
 	say("importing %d markets and %d accounts", o.Markets, o.Accounts)
-	if err = inBatches(ctx, books, flow.Setup(), o.Batch, nil); err != nil {
+	if err = inBatches(ctx, books, flow.Setup(), o.Batch, (*book).apply); err != nil {
 		return nil, err
 	}
 	ts := make([]command.Transition, o.Transitions)
@@ -136,7 +141,7 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 		}
 	}
 	next() // the first transitions fill the book
-	if err = inBatches(ctx, books, ts, o.Batch, nil); err != nil {
+	if err = inBatches(ctx, books, ts, o.Batch, (*book).apply); err != nil {
 		return nil, err
 	}
 	for _, b := range books {
@@ -161,20 +166,15 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 func (b *book) measured(ts []command.Transition) error {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	start := time.Now()
-	err := b.apply(ts)
-	took := time.Since(start)
+	took, err := each(len(ts), func() error { return b.apply(ts) })
 	runtime.ReadMemStats(&after)
-	b.nanos = append(b.nanos, float64(took.Nanoseconds())/float64(len(ts)))
+	b.nanos = append(b.nanos, took)
 	b.allocs = append(b.allocs, float64(after.Mallocs-before.Mallocs)/float64(len(ts)))
 	return err
 }
 
-// inBatches executes transitions in batches. The books take turns at each batch. by is apply if it is nil.
+// inBatches executes transitions in batches. The books take turns at each batch, and must reach the same root.
 func inBatches(ctx context.Context, books []*book, ts []command.Transition, size int, by func(*book, []command.Transition) error) error {
-	if by == nil {
-		by = (*book).apply
-	}
 	for n := 0; len(ts) > 0; n++ {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -192,8 +192,8 @@ func inBatches(ctx context.Context, books []*book, ts []command.Transition, size
 				return fmt.Errorf("%s store: %w", books[at].name, err)
 			}
 		}
-		if roots[0] != roots[1] {
-			return fmt.Errorf("the stores reached different roots, %x and %x", roots[0], roots[1])
+		if last := roots[len(roots)-1]; roots[0] != last {
+			return fmt.Errorf("the stores reached different roots, %x and %x", roots[0], last)
 		}
 	}
 	return nil

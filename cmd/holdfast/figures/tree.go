@@ -9,7 +9,6 @@ import (
 	"io"
 	"runtime"
 	"runtime/debug"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
@@ -98,11 +97,9 @@ func Tree(ctx context.Context, o TreeOptions, say Progress) (*TreeReport, error)
 		UndoMs: Median(r.undo) / 1e6, ProveNanos: Median(r.prove), VerifyNanos: Median(r.verify), ProofBytes: Median(r.size),
 		BytesPerLeaf: float64(r.tree.Stats().Bytes+uint64(r.memory.Spare())) / float64(o.Leaves), Collections: after.NumGC - before.NumGC,
 	}
-	var worst time.Duration
 	for _, pause := range after.Pause[:min(int64(len(after.Pause)), report.Collections)] {
-		worst = max(worst, pause)
+		report.GCPauseMaxMs = max(report.GCPauseMaxMs, float64(pause.Nanoseconds())/1e6)
 	}
-	report.GCPauseMaxMs = float64(worst.Nanoseconds()) / 1e6
 	return report, nil
 }
 
@@ -159,8 +156,7 @@ func (r *treeRun) round(int) error {
 	if err := r.proofs(keys[:min(len(keys), 256)]); err != nil {
 		return err
 	}
-	kept := r.tree.Versions()
-	last := kept[len(kept)-1]
+	last := newest(r.tree)
 	if err := r.tree.ApplyAny(r.changes(r.leaves.Pick(r.options.Changes))); err != nil {
 		return err
 	}
@@ -173,10 +169,15 @@ func (r *treeRun) round(int) error {
 	return err
 }
 
+// newest returns the last sealed version.
+func newest(t *tree.Tree) tree.VersionInfo {
+	kept := t.Versions()
+	return kept[len(kept)-1]
+}
+
 // proofs proves keys under the newest version, and verifies each proof.
 func (r *treeRun) proofs(keys [][]byte) error {
-	kept := r.tree.Versions()
-	view, err := r.tree.View(kept[len(kept)-1].Version)
+	view, err := r.tree.View(newest(r.tree).Version)
 	if err != nil {
 		return err
 	}

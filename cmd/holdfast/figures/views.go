@@ -101,21 +101,17 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 		return err
 	}
 	b := newBook("native", o.Seed)
-	if err := fill(ctx, b, flow.Setup(), o.Transitions); err != nil {
+	if err := inBatches(ctx, []*book{b}, flow.Setup(), o.Transitions, (*book).apply); err != nil {
 		return err
 	}
-	ts := make([]command.Transition, o.Transitions)
-	kept := &versions{tree: b.tree, recent: o.Recent, live: []tree.Version{b.tree.Versions()[len(b.tree.Versions())-1].Version}}
+	kept := &versions{tree: b.tree, recent: o.Recent, live: []tree.Version{newest(b.tree).Version}}
 	var views []view
 	var encoder batch.Encoder
 	for n := uint64(1); n <= uint64(o.Batches); n++ {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		for i := range ts {
-			flow.Next(&ts[i])
-		}
-		accepted, err := b.accept(ts)
+		accepted, err := b.accept(take(flow, o.Transitions))
 		if err != nil {
 			return err
 		}
@@ -125,8 +121,7 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 			}
 			continue
 		}
-		b.changes, b.buf = b.net.Changes(b.changes[:0], b.buf[:0])
-		if err := b.tree.ApplyAny(b.changes); err != nil {
+		if err := b.flush(); err != nil {
 			return err
 		}
 		version, root := b.tree.Seal()
@@ -137,7 +132,7 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 		r.Payloads += uint64(len(v.payload))
 		views = append(views, v)
 	}
-	flow, ts = nil, nil
+	flow = nil
 	took := held() - before
 	if all {
 		r.AllViews, r.Versions = took, len(kept.live)+len(kept.kept)
@@ -201,26 +196,9 @@ func (b *book) accept(ts []command.Transition) ([]command.Transition, error) {
 	var accepted []command.Transition
 	for i := range ts {
 		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
+		b.fills += len(b.receipt.Fills)
 	}
 	return accepted, b.store.Err()
-}
-
-// fill executes transitions and keeps only one version.
-func fill(ctx context.Context, b *book, ts []command.Transition, size int) error {
-	for len(ts) > 0 {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		part := ts[:min(size, len(ts))]
-		ts = ts[len(part):]
-		if err := b.apply(part); err != nil {
-			return err
-		}
-		if _, err := b.seal(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // held returns the size of the heap after a collection. The tree's tables are part of it.

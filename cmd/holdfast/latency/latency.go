@@ -45,6 +45,9 @@ func (h *Histogram) Merge(other *Histogram) {
 	h.max = max(h.max, other.max)
 }
 
+// Count returns the number of latencies.
+func (h *Histogram) Count() uint64 { return h.total }
+
 // Percentile returns the p-th percentile in milliseconds, for 0 <= p <= 100. It returns 0 if the histogram is empty.
 func (h *Histogram) Percentile(p int) float64 {
 	if h.total == 0 {

@@ -24,6 +24,9 @@ func TestPercentilesAgainstSorting(t *testing.T) {
 			}
 		}
 		h.Merge(&other)
+		if h.Count() != uint64(len(us)) {
+			t.Fatalf("%d of %d were counted", h.Count(), len(us))
+		}
 		slices.Sort(us)
 		p := rapid.IntRange(0, 100).Draw(t, "p")
 		want := float64(us[(len(us)-1)*p/100]) / 1000
