@@ -42,7 +42,6 @@ func newCluster(o *options, logStore string) (*cluster, error) {
 	}
 	c := &cluster{net: net}
 	env := append([]string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(context.Background())}, settings...)
-	var endpoints []string
 	for i := range o.replicas + 1 {
 		id := fmt.Sprintf("node%d", i+1)
 		h := &host{
@@ -53,14 +52,21 @@ func newCluster(o *options, logStore string) (*cluster, error) {
 			return nil, fmt.Errorf("make the disk of %s: %w", id, err)
 		}
 		c.hosts = append(c.hosts, h)
-		endpoints = append(endpoints, h.rpc())
 	}
 	c.members, c.spare = slices.Clone(c.hosts[:o.replicas]), c.hosts[o.replicas]
 	if err = c.configure(c.members); err != nil {
 		return nil, err
 	}
-	c.client, err = client.New(client.Config{Endpoints: endpoints, TryTimeout: tryTimeout})
+	c.client, err = newClient(c.hosts)
 	return c, err
+}
+
+func newClient(hosts []*host) (*client.Client, error) {
+	var endpoints []string
+	for _, h := range hosts {
+		endpoints = append(endpoints, h.rpc())
+	}
+	return client.New(client.Config{Endpoints: endpoints, TryTimeout: tryTimeout})
 }
 
 // configure writes the configuration of every host, with these members as its peers.
@@ -88,10 +94,9 @@ func await(ctx context.Context, limit time.Duration, ok func(ctx context.Context
 		if last == nil || ctx.Err() == nil { // the end of the wait explains nothing
 			last = err
 		}
-		select {
-		case <-ctx.Done():
+		rest(ctx, 100*time.Millisecond)
+		if ctx.Err() != nil {
 			return fmt.Errorf("after %v: %w", limit, last)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -249,15 +249,29 @@ func partitionRing(r *run, leader *host) (string, func(context.Context) error) {
 	return names(ring), nil
 }
 
-// oneWay cuts the way from the leader to one member, or the way back.
+// oneWay cuts the way from the leader to one member, or the way back. No replica misses a way between two followers. So if
+// another replica is elected before the fault is reported, the cut moves to that leader.
 func oneWay(r *run, leader *host) (string, func(context.Context) error) {
-	from, to := leader, r.follower()
-	said := r.saidUnhealthy(to)
-	if r.random.IntN(2) == 0 {
-		from, to = to, from
+	follower, back := r.follower(), r.random.IntN(2) == 0
+	cut := func() string {
+		from, to := leader, follower
+		if back {
+			from, to = to, from
+		}
+		r.cluster.net.set(from.number, to.number, way{cut: true})
+		return from.id + " to " + to.id
 	}
-	r.cluster.net.set(from.number, to.number, way{cut: true})
-	return from.id + " to " + to.id, said
+	return cut(), func(ctx context.Context) error {
+		if now, err := r.cluster.leader(ctx); err == nil && now != leader {
+			r.cluster.net.between(leader.number, follower.number, way{})
+			if now == follower {
+				follower = leader
+			}
+			leader = now
+			r.timeline.add("one-way: %s leads now, so %s", leader.id, cut())
+		}
+		return r.saidUnhealthy(follower)(ctx)
+	}
 }
 
 func everyWay(name string, rule way) fault {

@@ -81,12 +81,8 @@ type load struct {
 
 func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*load, error) {
 	l := &load{began: began, pause: o.pause, hosts: hosts}
-	var endpoints []string
-	for _, h := range hosts {
-		endpoints = append(endpoints, h.rpc())
-	}
 	var err error
-	if l.client, err = client.New(client.Config{Endpoints: endpoints, TryTimeout: tryTimeout}); err != nil {
+	if l.client, err = newClient(hosts); err != nil {
 		return nil, err
 	}
 	generators := make([]*workload.Market, flows)

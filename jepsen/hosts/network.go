@@ -136,9 +136,7 @@ func (w *network) forward(from, to int, frame []byte) {
 
 func (w *network) deliver(queue <-chan packet, tap *os.File) {
 	for p := range queue {
-		if wait := time.Until(p.due); wait > 0 {
-			time.Sleep(wait)
-		}
+		time.Sleep(time.Until(p.due))
 		_, _ = tap.Write(p.frame) // an interface that is down loses it
 	}
 }
