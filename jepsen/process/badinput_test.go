@@ -139,7 +139,7 @@ func TestBadStarts(t *testing.T) {
 		path := filepath.Join(victim.dir, "data", "raft.db")
 		info, err := os.Stat(path)
 		must(t, err)
-		must(t, os.Truncate(path, info.Size()/2))
+		must(t, os.Truncate(path, info.Size()/4)) // bbolt doubles its file, so the second half may hold nothing
 		c.refilled(t, victim, "log is damaged", path, "truncated")
 	})
 	t.Run("every snapshot with a flipped bit", func(t *testing.T) {
@@ -234,9 +234,11 @@ func (c *cluster) otherLineage(t *testing.T, victim *replica) {
 		t.Fatalf("holdfast init: %v\n%s", err, out)
 	}
 	var others []*process
+	env := []string{"HOLDFAST_ZKVM_CACHE_DIR=" + compiled} // or executors, which outlive a killed replica, would write to dir
 	for i := range 3 {
 		home := filepath.Join(dir, fmt.Sprintf("node%d", i+1))
-		others = append(others, run(t, binary, filepath.Join(home, "log.txt"), nil, "node", "--config", filepath.Join(home, "holdfast.yaml")))
+		config := filepath.Join(home, "holdfast.yaml")
+		others = append(others, run(t, binary, filepath.Join(home, "log.txt"), env, "node", "--config", config))
 	}
 	data := filepath.Join(dir, victim.id, "data")
 	await(t, "the other cluster's lineage", func(context.Context) error {

@@ -31,7 +31,8 @@ import (
 func (c *cluster) awaitDrained() {
 	c.t.Helper()
 	await(c.t, "everything to be finalized", func(ctx context.Context) error {
-		for _, r := range c.replicas {
+		var sealed uint64
+		for i, r := range c.replicas {
 			s, err := c.status(ctx, r)
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.id, err)
@@ -40,6 +41,10 @@ func (c *cluster) awaitDrained() {
 			if open := s.GetOpenBatch(); open.GetTransitions() > 0 || open.GetNumber() != h.GetSealed()+1 || h.GetSealed() == 0 || h.GetFinalized() != h.GetSealed() {
 				return fmt.Errorf("%s has open batch %v and heads %v", r.id, open, h)
 			}
+			if i > 0 && h.GetSealed() != sealed { // a replica that is behind may show an earlier moment at which all was final
+				return fmt.Errorf("%s has sealed %d batches, %s has %d", r.id, h.GetSealed(), c.replicas[0].id, sealed)
+			}
+			sealed = h.GetSealed()
 		}
 		return nil
 	})

@@ -33,13 +33,11 @@ const (
 	groupInterval  = 50 * time.Millisecond
 	probeInterval  = 50 * time.Millisecond
 
-	accountStride = 1000
-	idStride      = 10 // of markets, and of assets other than the quote asset
-	quoteAsset    = 1
-	probeMarket   = 900
-	probeAccount  = 900_000
-	probeTick     = 10_000 // a tick times a lot must be a whole amount
-	funds         = 1_000_000_000_000
+	quoteAsset   = 1
+	probeMarket  = 900
+	probeAccount = 900_000
+	probeTick    = 10_000 // a tick times a lot must be a whole amount
+	funds        = 1_000_000_000_000
 )
 
 // history is what one session submitted, by sequence from 1, and its receipts.
@@ -87,7 +85,7 @@ type load struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards what follows, and a change of c.replicas
 	errs  []error
 	reads map[string]int // checked reads by replica
 }
@@ -134,35 +132,11 @@ func (l *load) report(err error) {
 	l.errs = append(l.errs, err)
 }
 
-// own makes a transition of flow i one of its own markets, assets and accounts.
-func own(i int, t command.Transition) command.Transition {
-	if t.Market > 0 {
-		t.Market += uint32(i * idStride)
-	}
-	if t.Asset > quoteAsset {
-		t.Asset += uint32(i * idStride)
-	}
-	if t.Account > 0 {
-		t.Account += uint64(i * accountStride)
-	}
-	return t
-}
-
 func (l *load) setUp(generators []*workload.Market) {
 	t := l.c.t
 	t.Helper()
-	var all []command.Transition
-	for i, g := range generators {
-		var mine []command.Transition
-		for _, tr := range g.Setup() {
-			again := i > 0 && tr.Kind == command.RegisterAsset && tr.Asset == quoteAsset
-			if tr.Kind != command.EndImport && !again {
-				mine = append(mine, own(i, tr))
-			}
-		}
-		l.setups = append(l.setups, mine)
-		all = append(all, mine...)
-	}
+	l.setups = workload.SetupsBeside(generators)
+	all := slices.Concat(l.setups...)
 	all = append(all,
 		command.Transition{Kind: command.CreateMarket, Market: probeMarket, Asset: quoteAsset + 1, Quote: quoteAsset, Tick: probeTick, Lot: probeTick},
 		command.Transition{Kind: command.ImportAccount, Account: probeAccount, Address: command.Address{0xee}},
@@ -211,7 +185,7 @@ func (l *load) flow(ctx context.Context, s *client.Session, h *history, i int, g
 		group := make([]command.Transition, groupSize)
 		for k := range group {
 			g.Next(&group[k])
-			group[k] = own(i, group[k])
+			group[k] = workload.Beside(i, group[k])
 		}
 		err := stream.Send(ctx, group)
 		if ctx.Err() != nil && err != nil {
@@ -269,8 +243,11 @@ func (l *load) submit(ctx context.Context, s *client.Session, t command.Transiti
 // readEverywhere demands that every replica that answers shows the order with
 // this remaining size, or none for 0.
 func (l *load) readEverywhere(ctx context.Context, order, want uint64) {
+	l.mu.Lock()
+	replicas := l.c.replicas
+	l.mu.Unlock()
 	var all sync.WaitGroup
-	for _, r := range l.c.replicas {
+	for _, r := range replicas {
 		all.Go(func() {
 			got, err := ask(ctx, l.c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetOrderResponse, error) {
 				return pb.NewStateServiceClient(conn).GetOrder(ctx, &pb.GetOrderRequest{
@@ -317,6 +294,16 @@ func (l *load) awaitProgress() {
 func (l *load) finish() {
 	t := l.c.t
 	t.Helper()
+	await(t, "a checked linearizable read at each replica", func(context.Context) error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		for _, r := range l.c.replicas {
+			if l.reads[r.id] == 0 && len(l.errs) == 0 {
+				return fmt.Errorf("none at %s", r.id)
+			}
+		}
+		return nil
+	})
 	l.stop()
 	l.running.Wait()
 	for _, err := range l.errs {
@@ -325,11 +312,6 @@ func (l *load) finish() {
 	for _, h := range l.histories() {
 		if len(h.sent) != len(h.receipts) {
 			t.Errorf("session %d: %d submitted, %d receipts", h.session, len(h.sent), len(h.receipts))
-		}
-	}
-	for _, r := range l.c.replicas {
-		if l.reads[r.id] == 0 {
-			t.Errorf("no linearizable read at %s was checked", r.id)
 		}
 	}
 	if t.Failed() {

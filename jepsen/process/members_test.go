@@ -66,7 +66,9 @@ func TestReplaceByAnother(t *testing.T) {
 	c.follow([]string{"holdfast members replace " + victim.id + " --with node4 --address " + address + " --endpoints " + other.rpc + " --wait 5m"})
 	victim.process.signal(t, syscall.SIGTERM)
 	<-victim.process.ended
-	c.replicas = append(slices.DeleteFunc(c.replicas, func(r *replica) bool { return r == victim }), heir)
+	l.mu.Lock()
+	c.replicas = append(c.followersOf(victim), heir) // all but the victim
+	l.mu.Unlock()
 	l.awaitProgress()
 	c.follow([]string{"holdfast members list --wait 5m --endpoints " + other.rpc})
 	killed(c, l, other, 0) // the load goes on with the new one's vote

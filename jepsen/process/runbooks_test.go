@@ -82,7 +82,9 @@ func from(r *replica, commands []string, names ...string) []string {
 func (c *cluster) follow(commands []string) {
 	c.t.Helper()
 	for _, command := range commands {
-		if out, err := c.typed(command); err != nil {
+		if strings.HasPrefix(command, "holdfast leader transfer ") { // the leader refuses it while the successor is busy
+			c.repeat(command)
+		} else if out, err := c.typed(command); err != nil {
 			c.t.Fatalf("%s: %v\n%s", command, err, out)
 		}
 	}

@@ -121,6 +121,12 @@ func (c *cluster) operate(command string) (output string) {
 	if len(c.dial) > 0 {
 		line += " --credentials cluster/clients/operator"
 	}
+	return c.repeat(line)
+}
+
+// repeat runs a line until it succeeds.
+func (c *cluster) repeat(line string) (output string) {
+	c.t.Helper()
 	await(c.t, line, func(context.Context) (err error) {
 		if output, err = c.typed(line); err != nil {
 			sleep(c.t, time.Second)
