@@ -171,14 +171,14 @@ func openSession(ctx context.Context, leader *cluster.Node, number, attempt uint
 	return &caller{session: result.Session, next: 1}, nil
 }
 
-// sessions opens n sessions.
-func (g *replicas) sessions(ctx context.Context, n int) ([]*caller, error) {
+// sessions opens n sessions. Another attempt gives other ones.
+func (g *replicas) sessions(ctx context.Context, n int, attempt uint64) ([]*caller, error) {
 	out := make([]*caller, n)
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(256)
 	for i := range out {
 		eg.Go(func() (err error) {
-			out[i], err = openSession(ctx, g.leader, uint64(i), 0)
+			out[i], err = openSession(ctx, g.leader, uint64(i), attempt)
 			return err
 		})
 	}
@@ -192,7 +192,7 @@ func (g *replicas) setUp(ctx context.Context, seed uint64, n, parts int) ([]*cal
 		return nil, nil, err
 	}
 	var sessions []*caller
-	if err = g.insist(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n); return failed }); err != nil {
+	if err = g.insist(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n, 0); return failed }); err != nil {
 		return nil, nil, err
 	}
 	for part := range slices.Chunk(setup, 1024) {
@@ -203,12 +203,15 @@ func (g *replicas) setUp(ctx context.Context, seed uint64, n, parts int) ([]*cal
 	return sessions, flows, nil
 }
 
+// tenures is under how many leaders insist tries a step.
+const tenures = 5
+
 // insist repeats a step under the next leader if the leader lost its term meanwhile, as it may on a busy machine.
 func (g *replicas) insist(ctx context.Context, step func() error) error {
-	for {
+	for try := 1; ; try++ {
 		term := g.leader.Term()
 		err := step()
-		if err == nil || ctx.Err() != nil || g.leader.IsLeader() && g.leader.Term() == term {
+		if err == nil || ctx.Err() != nil || try == tenures || g.leader.IsLeader() && g.leader.Term() == term {
 			return err
 		}
 		if err = g.elect(ctx); err != nil {

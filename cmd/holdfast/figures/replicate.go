@@ -125,7 +125,7 @@ func Replicate(ctx context.Context, o ReplicateOptions, say Progress) (*Replicat
 	return r, nil
 }
 
-// replicateRound runs all loads on one new cluster.
+// replicateRound runs all loads on one new cluster. A load that an election interrupts begins again.
 func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, loads []CommitReport) (err error) {
 	dir, err := os.MkdirTemp(o.Dir, "holdfast-bench-")
 	if err != nil {
@@ -142,8 +142,21 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 	if err != nil {
 		return err
 	}
+	var attempt uint64
 	for i := range loads {
-		if err := g.load(ctx, &loads[i], o.Duration, sessions, flows); err != nil {
+		if err = g.insist(ctx, func() (failed error) {
+			if sessions == nil {
+				attempt++
+				sessions, failed = g.sessions(ctx, most, attempt)
+			}
+			if failed == nil {
+				failed = g.load(ctx, &loads[i], o.Duration, sessions, flows)
+			}
+			if failed != nil {
+				sessions = nil // their last transitions have no known outcome
+			}
+			return failed
+		}); err != nil {
 			return fmt.Errorf("%d callers: %w", loads[i].Callers, err)
 		}
 	}

@@ -162,7 +162,7 @@ func (r *scaleRun) seed(ctx context.Context) error {
 
 func (r *scaleRun) start(ctx context.Context) (err error) {
 	if err = r.open(ctx); err == nil {
-		r.callers, err = r.g.sessions(ctx, r.exchange.sessions)
+		r.callers, err = r.g.sessions(ctx, r.exchange.sessions, 0)
 	}
 	return err
 }
