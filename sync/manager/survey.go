@@ -92,11 +92,13 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 	if err != nil {
 		return reconcile.L1{}, err
 	}
+	// Before the read: a block that the checker sees meanwhile does not show that the endpoint is behind.
+	highest := max(s.l1.highest.Load(), cur.Follow().Latest.Number)
 	newest, err := s.l1.newest(ctx)
 	if err != nil {
 		return reconcile.L1{}, err
 	}
-	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < max(s.l1.highest.Load(), cur.Follow().Latest.Number) {
+	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < highest {
 		return reconcile.L1{}, fmt.Errorf("blocks %d and %d: %w", deep.Block.Number, newest.Block.Number, errNotFollowed)
 	}
 	own := s.parts.Machine.Status().Lineage
