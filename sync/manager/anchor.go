@@ -80,7 +80,7 @@ func newAnchorer(r *replica, payloads *publisher, prover *Prover) (*Anchorer, er
 	a.follower, err = layer1.NewFollower(layer1.FollowerConfig{
 		Contract: config.Contract, Depth: config.Depth,
 		Readable: payloads.readable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
-	}, config.Client, r.parts.Machine.Cursor, r.record)
+	}, config.Client, r.parts.Machine.Cursor, a.recordFollowed)
 	if err != nil {
 		return nil, err
 	}

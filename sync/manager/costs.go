@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -66,9 +67,10 @@ type Cost struct {
 
 // costs are the sums of the measurements; the zero value is ready.
 type costs struct {
-	mu       sync.Mutex // guards the fields below
-	sums     [2]Cost    // commits, verifications
-	measured map[[32]byte]struct{}
+	landed []cursor.Anchor // of the follow duty alone: not measured yet
+
+	mu   sync.Mutex // guards sums
+	sums [2]Cost    // commits, verifications
 }
 
 func (c *costs) waits(waiting bool) {
@@ -80,31 +82,9 @@ func (c *costs) waits(waiting bool) {
 	}
 }
 
-// begin forgets the measured anchors that are no longer in flight, and returns the landed ones that are not measured
-// yet.
-func (c *costs) begin(inFlight []cursor.Anchor) []cursor.Anchor {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	kept := map[[32]byte]struct{}{}
-	var fresh []cursor.Anchor
-	for _, a := range inFlight {
-		if a.First == 0 || a.Status != cursor.StatusIncluded && a.Status != cursor.StatusAtDepth {
-			continue
-		}
-		if _, done := c.measured[a.TxHash]; done {
-			kept[a.TxHash] = struct{}{}
-		} else {
-			fresh = append(fresh, a)
-		}
-	}
-	c.measured = kept
-	return fresh
-}
-
 func (c *costs) add(a cursor.Anchor, estimate cost.Estimate, receipt layer1.Receipt) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.measured[a.TxHash] = struct{}{}
 	s := &c.sums[0]
 	if a.Kind == cursor.Verify {
 		s = &c.sums[1]
@@ -116,17 +96,29 @@ func (c *costs) add(a cursor.Anchor, estimate cost.Estimate, receipt layer1.Rece
 	s.LastPerMille = cost.PerMille(estimate.Gas, receipt.GasUsed)
 }
 
-// measure compares the estimates of anchors that landed with their receipts. It leaves out an anchor whose receipt no
-// endpoint has.
-func (a *Anchorer) measure(ctx context.Context) error {
-	for _, landed := range a.costs.begin(a.parts.Machine.Cursor().InFlight()) {
-		var raw []byte
-		for _, at := range landed.Attempts {
-			if at.TxHash == landed.TxHash {
-				raw = at.RawTx
+// recordFollowed records an event of the follower, and notes an anchor that landed for measure. After the poll the cursor may
+// not have it any more: one poll may find both the anchor's block and its finality.
+func (a *Anchorer) recordFollowed(ctx context.Context, event cursor.Event) error {
+	if err := a.record(ctx, event); err != nil {
+		return err
+	}
+	if e, ok := event.(cursor.Included); ok {
+		for _, anchor := range a.parts.Machine.Cursor().Anchors(e.Kind) {
+			if anchor.TxHash == e.TxHash && anchor.Status == cursor.StatusIncluded {
+				a.costs.landed = append(a.costs.landed, *anchor)
 			}
 		}
-		estimate, err := layer1.EstimateAnchor(landed.Kind, landed.First, int(landed.Last-landed.First+1), raw)
+	}
+	return nil
+}
+
+// measure compares the estimates of anchors that landed with their receipts. It leaves out an anchor whose receipt it cannot get.
+func (a *Anchorer) measure(ctx context.Context) error {
+	for len(a.costs.landed) > 0 {
+		landed := a.costs.landed[0]
+		a.costs.landed = a.costs.landed[1:]
+		at := slices.IndexFunc(landed.Attempts, func(at cursor.Attempt) bool { return at.TxHash == landed.TxHash })
+		estimate, err := layer1.EstimateAnchor(landed.Kind, landed.First, int(landed.Last-landed.First+1), landed.Attempts[at].RawTx)
 		if err != nil {
 			return err
 		}

@@ -613,16 +613,19 @@ func (r *rig) consistent() {
 func (r *rig) estimatedWell() {
 	r.t.Helper()
 	sums := map[cursor.Kind]manager.Cost{}
-	for _, x := range r.replicas { // each measures what landed while it led
-		for _, c := range x.manager.Anchorer.Costs() {
-			sum := sums[c.Kind]
-			sum.Receipts, sum.EstimatedGas, sum.Gas = sum.Receipts+c.Receipts, sum.EstimatedGas+c.EstimatedGas, sum.Gas+c.Gas
-			sums[c.Kind] = sum
+	r.eventually("a receipt of each kind is measured", func() bool {
+		clear(sums)
+		for _, x := range r.replicas { // each measures what landed while it led
+			for _, c := range x.manager.Anchorer.Costs() {
+				sum := sums[c.Kind]
+				sum.Receipts, sum.EstimatedGas, sum.Gas = sum.Receipts+c.Receipts, sum.EstimatedGas+c.EstimatedGas, sum.Gas+c.Gas
+				sums[c.Kind] = sum
+			}
 		}
-	}
-	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
-		c := sums[kind]
-		if c.Receipts == 0 || c.EstimatedGas*10 < c.Gas*9 || c.EstimatedGas*10 > c.Gas*11 {
+		return sums[cursor.Commit].Receipts > 0 && sums[cursor.Verify].Receipts > 0
+	})
+	for kind, c := range sums {
+		if c.EstimatedGas*10 < c.Gas*9 || c.EstimatedGas*10 > c.Gas*11 {
 			r.t.Errorf("%s: estimated %d gas, used %d in %d receipts", kind, c.EstimatedGas, c.Gas, c.Receipts)
 		}
 	}
