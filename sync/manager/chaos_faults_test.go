@@ -255,20 +255,27 @@ func (c *chaos) loseObject() (func(), string) {
 	objects, err := filepath.Glob(filepath.Join(c.archiveDir, hex.EncodeToString(b.Hash[:])+"*"))
 	c.check(err)
 	for _, path := range objects {
-		c.check(os.Remove(path))
+		c.check(os.RemoveAll(path)) // a writer's temporary file may be gone by now
 	}
 	return nil, fmt.Sprintf("batch %d, %d objects", n, len(objects))
 }
 
 // archiveAway puts a file where the archive's directory is: something is there, and cannot be used.
 func (c *chaos) archiveAway() (func(), string) {
-	away := c.archiveDir + ".away"
-	c.check(os.Rename(c.archiveDir, away))
-	c.check(os.WriteFile(c.archiveDir, nil, 0o600))
-	return func() {
-		c.check(os.Remove(c.archiveDir))
-		c.check(os.Rename(away, c.archiveDir))
-	}, "its directory"
+	whole, err := os.Readlink(filepath.Dir(c.archiveDir))
+	c.check(err)
+	broken := c.t.TempDir()
+	c.check(os.WriteFile(filepath.Join(broken, filepath.Base(c.archiveDir)), nil, 0o600))
+	c.mount(broken)
+	return func() { c.mount(whole) }, "its directory"
+}
+
+// mount links a directory as the archive's parent, in one step: a writer that finds no archive makes a new one.
+func (r *rig) mount(dir string) {
+	r.t.Helper()
+	link := filepath.Dir(r.archiveDir)
+	r.check(os.Symlink(dir, link+".new"))
+	r.check(os.Rename(link+".new", link))
 }
 
 func (c *chaos) primaryAway() (func(), string) {

@@ -18,6 +18,7 @@ package manager_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -92,7 +93,9 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	r := &rig{
 		t: t, primary: da.ProviderArchive + da.ProviderID(seed%4), finalized: 4 + 4*c.lot.Uint64N(3),
 		strategy: consistency.L1Wins, death: &death{seen: map[string]bool{}},
+		archiveDir: filepath.Join(t.TempDir(), "mounted", "archive"),
 	}
+	r.mount(t.TempDir())
 	switch c.lot.IntN(4) {
 	case 0:
 		r.depth, r.finalized = 1, 12

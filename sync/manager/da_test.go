@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -99,10 +101,7 @@ func TestNothingIsCommittedWhileTheAltDAServerIsDown(t *testing.T) {
 	r.consistent()
 	r.chain.Stall(true)
 	r.submit(100)
-	r.eventually("published", func() bool {
-		h := r.leader().machine.Cursor().Heads()
-		return h.Published == h.Sealed && h.Sealed > h.Committed && r.leader().machine.Status().AllSealed()
-	})
+	r.published()
 	r.alt.forget() // after that, and before the commit counts
 	r.chain.Stall(false)
 	r.drain()
@@ -147,14 +146,15 @@ func TestPrunedPayloadsAreNotReported(t *testing.T) {
 	r.eventually("archived again", func() bool { _, err = os.Stat(object); return err == nil })
 
 	mark(first.Hash)
-	checker := r.leader().manager.Checker
-	checks := func(n uint64) {
-		from := checker.Checks()
-		r.eventually("checks", func() bool { return checker.Checks() >= from+n })
-	}
-	checks(4) // a census under way has ended
+	marked, leader := time.Now(), r.leader().manager
+	r.eventually("the end of a census that began before the mark", func() bool {
+		return slices.ContainsFunc(leader.Status(), func(d manager.DutyStatus) bool {
+			return d.Name == "census" && (d.Step.IsZero() || d.Step.After(marked))
+		})
+	})
 	r.check(os.Remove(object))
-	checks(48)
+	from := leader.Checker.Checks()
+	r.eventually("checks", func() bool { return leader.Checker.Checks() >= from+48 })
 	r.consistent()
 	if _, err = os.Stat(object); err == nil {
 		t.Error("the pruned payload is archived again")
@@ -235,10 +235,7 @@ func TestNothingCountsAsCommittedWithoutTheArchive(t *testing.T) {
 	r.drain()
 	r.chain.Stall(true)
 	r.submit(300)
-	r.eventually("published", func() bool {
-		h := r.leader().machine.Cursor().Heads()
-		return h.Published == h.Sealed && h.Sealed > h.Committed && r.leader().machine.Status().AllSealed()
-	})
+	r.published()
 	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*.batch"))
 	r.check(err)
 	for _, path := range objects {
@@ -275,8 +272,9 @@ func TestWhatIsNotRetainedGoesOutAgain(t *testing.T) {
 	}
 	first, err := layer1.NewContract(r.client, r.contract).CommitOf(t.Context(), r.onL1(1))
 	r.check(err)
-	r.replaced(first.Block)
+	r.branch(first.Block)
 	r.chain.DropPending()
+	r.chain.Stall(false)
 	r.settled()
 
 	parent, err := machine.SealedHeader(1)

@@ -53,7 +53,7 @@ func Example() {
 	node.ServeExecutions(m.Executions.Execute)
 	node.RunDuties(m.Duties, patience) // whenever this node leads
 
-	for !node.IsLeader() {
+	for len(m.Status()) == 0 { // until they run
 		time.Sleep(time.Millisecond)
 	}
 	opened, err := node.Propose(ctx, command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "sequencer", TimeMs: node.TimeMs()}.Append(nil))
@@ -62,7 +62,9 @@ func Example() {
 		{Session: opened.Session, Sequence: 1, Transition: command.Transition{Kind: command.RegisterAsset, Asset: 1, Decimals: 6}},
 	}, nil)
 	check(err)
-	heads, err := m.Synchronize(ctx, manager.HeadExecuted, func(string, uint64, uint64, string) {})
+	_, err = m.Synchronize(ctx, manager.HeadPublished, nil) // the two duties run side by side
+	check(err)
+	heads, err := m.Synchronize(ctx, manager.HeadExecuted, nil)
 	check(err)
 	fmt.Println("sealed", heads.Sealed, "published", heads.Published, "executed", heads.Executed, "committed", heads.Committed)
 	// Output:

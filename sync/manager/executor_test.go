@@ -57,6 +57,22 @@ func newFaulty(t *testing.T, answer func(*zkvm.Result) (*zkvm.Result, error)) (*
 	return r, f
 }
 
+// givenUp waits until every batch was executed twice with another result. Before that a wrong statement may be on its way, and
+// would halt anchoring again after a resume.
+func (r *rig) givenUp() {
+	r.t.Helper()
+	r.eventually("two mismatches of every batch", func() bool {
+		m := r.leader().machine
+		status, cur := m.Status(), m.Cursor()
+		for n := uint64(1); n <= status.Heads.Sealed; n++ {
+			if record, _ := cur.Batch(n); len(record.Mismatches) < 2 {
+				return false
+			}
+		}
+		return status.AllSealed()
+	})
+}
+
 // A zkVM mismatch is never anchored; the batch is executed once more, and if it stays, anchoring halts with
 // a named exit. A refusal is the same. The halt ends the executions, and what ends the halt begins them again.
 func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
@@ -87,6 +103,7 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 				blocked, ok := errors.AsType[*manager.BlockedError](err)
 				return ok && len(blocked.Halts) > 0
 			})
+			r.givenUp()
 			before := r.leader().manager.Checker.Checks()
 			r.eventually("some checks later", func() bool { return r.leader().manager.Checker.Checks() > before+5 })
 			most := 2 * int(r.leader().node.Term()) // two per leadership, of which a slow machine has more than one

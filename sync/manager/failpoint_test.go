@@ -418,16 +418,8 @@ func (r *rig) standing(key int, send func() error) {
 	r.chain.Stall(true)
 	done := make(chan error, 1)
 	go func() { done <- send() }()
-	next := func(at layer1.Tag) uint64 {
-		n, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(key), at)
-		r.check(err)
-		return n
-	}
 	r.eventually("a transaction in a block", func() bool {
-		if next("pending") > next(layer1.Latest) {
-			_, err := r.chain.Mine(1)
-			r.check(err)
-		}
+		r.mineFor(key)
 		select {
 		case err := <-done:
 			r.check(err)
@@ -441,11 +433,17 @@ func (r *rig) standing(key int, send func() error) {
 // replaced has L1 take another branch from a block on, on which nothing stands yet.
 func (r *rig) replaced(block uint64) {
 	r.t.Helper()
+	r.branch(block)
+	r.chain.Stall(false)
+}
+
+// branch is replaced, but leaves the chain stalled.
+func (r *rig) branch(block uint64) {
+	r.t.Helper()
 	r.chain.Stall(true) // no block comes between the look and the deed
 	deep := r.chain.Head().Number - block + 1
 	_, err := r.chain.Reorg(deep, int(deep)+1)
 	r.check(err)
-	r.chain.Stall(false)
 }
 
 // cancelAt has an operator cancel a commit, and the leader die at a place of that.

@@ -151,12 +151,12 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 	m.log.InfoContext(ctx, "duties begin", slog.Uint64("term", term))
 	defer m.log.InfoContext(ctx, "duties have ended", slog.Uint64("term", term))
 	m.term.Store(term)
-	m.leading.Store(&ctx)
-	defer m.leading.Store(nil)
 	if m.Prover != nil {
 		m.Prover.queue.Begin(term)
 		defer m.Prover.queue.End()
 	}
+	m.leading.Store(&ctx)
+	defer m.leading.Store(nil)
 	var group sync.WaitGroup
 	for _, d := range m.duties() {
 		group.Go(func() { m.board.run(ctx, d) })

@@ -35,11 +35,11 @@ func TestBatchesReachFinality(t *testing.T) {
 func TestAnchoringGoesOnUnderTheNextLeader(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.submit(600)
-	r.eventually("a commit on L1", func() bool { return len(r.leader().machine.Cursor().InFlight()) > 0 })
+	r.included(600)
 	epoch := r.leader().machine.Cursor().Epoch().Counter
 	old := r.leader()
 	r.close(old)
+	r.chain.Stall(false)
 	r.submit(600)
 	r.open(old, nil)
 	r.drain()
@@ -153,18 +153,11 @@ func TestReorgOfUnfinalizedAnchors(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	for range 3 {
-		r.submit(300)
-		r.eventually("an anchor in a block", func() bool {
-			for _, a := range r.leader().machine.Cursor().InFlight() {
-				if a.Status == cursor.StatusIncluded || a.Status == cursor.StatusAtDepth {
-					return true
-				}
-			}
-			return false
-		})
+		r.included(300)
 		if _, err := r.chain.Reorg(2, 3); err != nil {
 			t.Fatal(err)
 		}
+		r.chain.Stall(false)
 	}
 	r.drain()
 	r.consistent()

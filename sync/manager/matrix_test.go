@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,12 +93,12 @@ func (w *world) halted() {
 	}
 }
 
-// found waits until the leader's cursor holds this verdict.
-func (w *world) found(pair cursor.Pair, finding cursor.Finding) {
+// found waits until the leader's cursor holds a verdict with one of these findings.
+func (w *world) found(pair cursor.Pair, findings ...cursor.Finding) {
 	w.t.Helper()
-	w.eventually("the verdict "+finding.String()+" of "+pair.String(), func() bool {
+	w.eventually(fmt.Sprintf("the verdict %s of %s", findings, pair), func() bool {
 		v, ok := w.leader().machine.Cursor().LastVerdict(pair)
-		return ok && v.Finding == finding
+		return ok && slices.Contains(findings, v.Finding)
 	})
 }
 
@@ -214,6 +215,7 @@ var rows = []row{
 		w.failover()
 		w.found(cursor.LocalZKVM, cursor.Divergent)
 		w.goesOn()
+		w.givenUp()
 		if h := w.leader().machine.Cursor().Heads(); h.Executed != 0 || h.Committed != 0 {
 			w.t.Errorf("heads moved: %+v", h)
 		}
@@ -239,21 +241,14 @@ var rows = []row{
 		parent, err := leader.machine.SealedHeader(last)
 		w.check(err)
 		w.guardianReverts(last+1, &parent.Header)
-		w.found(cursor.LocalL1, cursor.Consistent)
+		w.found(cursor.LocalL1, cursor.Consistent, cursor.Stalled) // stalled if the halt has lasted for many blocks
 		w.resume(command.ScopeAnchoring)
 	}},
 	{"L1 reorganization", nil, nil, func(w *world) {
-		w.submit(100)
-		w.eventually("an anchor in a block", func() bool {
-			for _, a := range w.leader().machine.Cursor().InFlight() {
-				if a.Status == cursor.StatusIncluded || a.Status == cursor.StatusAtDepth {
-					return true
-				}
-			}
-			return false
-		})
+		w.included(100)
 		_, err := w.chain.Reorg(3, 4)
 		w.check(err)
+		w.chain.Stall(false)
 		w.failover()
 	}},
 	{"L1 unreachable", nil, nil, func(w *world) {
@@ -331,10 +326,7 @@ func (w *world) withoutFinality(do func()) {
 	w.drain()
 	w.chain.Stall(true)
 	w.submit(50)
-	w.eventually("published", func() bool {
-		h := w.leader().machine.Cursor().Heads()
-		return h.Published == h.Sealed && h.Sealed > h.Finalized && w.leader().machine.Status().AllSealed()
-	})
+	w.published()
 	do()
 	w.found(cursor.LocalDA, cursor.Consistent)
 	w.chain.Stall(false)

@@ -168,6 +168,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	other[0] ^= 1
 	wrong, err := develop.Prove(proof.Statement{Program: a.Program, Public: other})
 	r.check(err)
+	lied := time.Now()
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), a.ID, wrong)
 	refusedAs(t, err, queue.Invalid)
 	// The lease is lost with it, and the prover waits, while another one gets the batch at once.
@@ -175,9 +176,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	if lost, ok := errors.AsType[*queue.LeaseError](err); !ok || lost.End != queue.Refused {
 		t.Errorf("a second try on the lost lease: %v", err)
 	}
-	if _, err = x.manager.Prover.LeaseProof("liar", queue.Worker{1}, 0); !isWait(err) {
-		t.Errorf("the liar got another job: %v", err)
-	}
+	r.backsOff(x, "liar", 1, lied)
 	for i, junk := range [][]byte{nil, {1, 2, 3}, bytes.Repeat([]byte{0xff}, 260), make([]byte, cursor.MaxProof+1), append(slices.Clone(good), 0)} {
 		x, a = r.lease("junk"+string(rune('0'+i)), byte(2+i))
 		if a.Job.Batch != 1 {
@@ -193,8 +192,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	// The queue is the leader's; the input is the same on every replica.
 	x, a = r.lease("honest", 1)
 	k := inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash}
-	want, _, err := x.manager.Prover.ProofInput(k)
-	r.check(err)
+	want, _ := r.input(a) // the leader may not have it yet
 	for _, y := range r.replicas {
 		var got []byte
 		r.eventually("the input on "+y.id, func() bool {
@@ -235,9 +233,15 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 	}
 }
 
-func isWait(err error) bool {
-	_, ok := errors.AsType[*queue.WaitError](err)
-	return ok
+// backsOff checks that a prover gets no job within the first backoff after a proof that it submitted at a time.
+func (r *rig) backsOff(x *replica, name string, worker byte, submitted time.Time) {
+	r.t.Helper()
+	a, err := x.manager.Prover.LeaseProof(name, queue.Worker{worker}, 0)
+	if err == nil && time.Since(submitted) >= queue.DefaultFirstBackoff { // a busy machine made it wait
+		r.check(x.manager.Prover.ReleaseProofLease(a.ID))
+	} else if _, waits := errors.AsType[*queue.WaitError](err); !waits {
+		r.t.Errorf("%s gets the next job at once: %v", name, err)
+	}
 }
 
 // Issue 5, proofs: a proof that was recorded and not verified on L1 survives its leader: the next one needs no prover. A

@@ -124,11 +124,10 @@ func TestAMaliciousProverCostsNothing(t *testing.T) {
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), forged, good)
 	ended(t, err, queue.Unknown)
 	// What somebody else proved, under its own lease.
+	stolen := time.Now()
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), held.ID, good)
 	refusedAs(t, err, queue.Invalid)
-	if _, err = x.manager.Prover.LeaseProof("thief", queue.Worker{9}, 0); !isWait(err) {
-		t.Errorf("it gets the next batch at once: %v", err)
-	}
+	r.backsOff(x, "thief", 9, stolen)
 	// An input that was never sealed is nobody's.
 	if _, _, err = x.manager.Prover.ProofInput(inputs.Key{Batch: 1, HeaderHash: [32]byte{1}}); !errors.Is(err, inputs.ErrAbsent) {
 		t.Errorf("an input under another header: %v", err)

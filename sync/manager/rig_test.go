@@ -152,7 +152,7 @@ func newRigOn(t *testing.T, primary da.ProviderID) *rig {
 func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	t := r.t
 	t.Helper()
-	r.archiveDir, r.primary = t.TempDir(), cmp.Or(r.primary, da.ProviderArchive)
+	r.archiveDir, r.primary = cmp.Or(r.archiveDir, t.TempDir()), cmp.Or(r.primary, da.ProviderArchive)
 	r.submitter = &moody{Signer: r.signer(1)}
 	if r.depth > 0 { // deposits are credited long before they are final
 		r.finalized = cmp.Or(r.finalized, 24)
@@ -319,7 +319,8 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	config := cluster.Config{
 		NodeID: x.id, DataDir: x.dir, Bind: r.peer(x.id).Addr, Peers: r.peers, Seals: seals, OnFatal: fatal, Listener: listener,
 		HeartbeatTimeout: slow * slow * time.Second, // no elections because a machine is busy; a replica that is closed hands over
-		DiskHangLimit:    patience,                  // nor is a disk that is hung
+		// Nor does a leader end, or hand over, because the disk is busy.
+		DiskHangLimit: patience, DiskSlowLimit: patience, StallLimit: patience,
 		Genesis: command.Genesis{
 			ChainID: r.chain.ChainID(), Contract: r.contract, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
 			DepositDepth: r.depth,
@@ -454,10 +455,10 @@ func (r *rig) leader() *replica {
 	return found
 }
 
-// leading is whoever leads now; nil if nobody does.
+// leading returns the replica that leads and runs the duties; nil if none does.
 func (r *rig) leading() *replica {
 	for _, x := range r.replicas {
-		if x.node != nil && x.node.IsLeader() {
+		if x.node != nil && x.node.IsLeader() && x.manager.Leads() {
 			return x
 		}
 	}
@@ -586,6 +587,49 @@ func (r *rig) drain() {
 	}
 	if reverted := r.reverted(); heads.Applied+reverted < r.accepted {
 		r.t.Fatalf("%d transitions accepted, %d applied, %d reported reverted", r.accepted, heads.Applied, reverted)
+	}
+}
+
+// published waits until everything is sealed and published, and some of it is not committed.
+func (r *rig) published() {
+	r.t.Helper()
+	r.eventually("published", func() bool {
+		s := r.leader().machine.Status()
+		return s.AllSealed() && s.Heads.Published == s.Heads.Sealed && s.Heads.Sealed > s.Heads.Committed
+	})
+}
+
+// included submits, and leaves the chain stalled with an anchor in a block that is not final. On a chain that runs, a late
+// poll would find the block and its finality at once.
+func (r *rig) included(n int) {
+	r.t.Helper()
+	r.eventually("the contract is final", func() bool { // no reorganization takes it back
+		_, err := layer1.NewContract(r.client, r.contract).Inspect(r.t.Context(), 0, layer1.Finalized)
+		return err == nil
+	})
+	r.chain.Stall(true)
+	before := r.chain.Head().Number
+	r.submit(n)
+	r.eventually("an anchor in a block", func() bool {
+		r.mineFor(1)
+		r.mineFor(2)
+		return slices.ContainsFunc(r.leader().machine.Cursor().InFlight(), func(a cursor.Anchor) bool {
+			return (a.Status == cursor.StatusIncluded || a.Status == cursor.StatusAtDepth) && a.Block.Number > before
+		})
+	})
+}
+
+// mineFor mines a block if a transaction of an account waits for one.
+func (r *rig) mineFor(key int) {
+	r.t.Helper()
+	next := func(at layer1.Tag) uint64 {
+		n, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(key), at)
+		r.check(err)
+		return n
+	}
+	if next("pending") > next(layer1.Latest) {
+		_, err := r.chain.Mine(1)
+		r.check(err)
 	}
 }
 
