@@ -120,7 +120,15 @@ func (m *model) accept(ev cursor.Event) {
 	}
 }
 
-func (m *model) rollBack(n uint64) {
+// rollBack removes the batches above n. Those that stay lose their depth if they share an anchor with removed ones,
+// unless they are committed.
+func (m *model) rollBack(n uint64, inFlight []cursor.Anchor) {
+	committed := m.heads().Committed
+	for _, a := range inFlight {
+		for k := max(a.First, committed+1); k <= n && n < a.Last; k++ {
+			delete(m.depth[a.Kind], k)
+		}
+	}
 	m.sealed = n
 	for _, set := range []map[uint64]bool{m.executed, m.published} {
 		for k := range set {
@@ -257,7 +265,7 @@ func TestCursorAgainstModel(t *testing.T) {
 					if _, err := w.c.RollbackTo(n, n, "r", nil, w.at); err != nil {
 						rt.Fatal(err)
 					}
-					m.rollBack(n)
+					m.rollBack(n, frozen.InFlight())
 					for k, a := range m.anchors {
 						if a.last > n { // stale: it covers nothing any more
 							m.anchors[k] = anchorModel{first: 1}
