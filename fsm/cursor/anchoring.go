@@ -142,9 +142,7 @@ type Replaced struct {
 }
 
 func (e *Replaced) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
+	c.slot(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.bytes(&e.RawTx, MaxRawTx)
 	c.flag(&e.Cancel)
@@ -186,9 +184,7 @@ type Filler struct {
 }
 
 func (e *Filler) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
+	c.slot(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.bytes(&e.RawTx, MaxRawTx)
 }
@@ -229,9 +225,7 @@ type Included struct {
 }
 
 func (e *Included) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
+	c.slot(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.block(&e.Block)
 }
@@ -293,9 +287,7 @@ type Failed struct {
 }
 
 func (e *Failed) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
+	c.slot(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.block(&e.Block)
 	c.text(&e.Reason)
@@ -339,11 +331,7 @@ type AtDepth struct {
 	Nonce   uint64
 }
 
-func (e *AtDepth) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
-}
+func (e *AtDepth) fields(c *codec) { c.slot(&e.Kind, &e.Account, &e.Nonce) }
 
 func (e AtDepth) apply(c *Cursor, _ Context) error {
 	i, a, err := c.anchor(e.Kind, e.Account, e.Nonce)

@@ -139,14 +139,11 @@ func (l *batchList) settleKept(a *Anchor, to uint64) {
 	}
 }
 
-// takeBack removes every inclusion above a block, whichever anchor it came
-// from.
-func (l *batchList) takeBack(above uint64) {
-	for _, b := range slices.Clone(l.batches) {
-		for _, kind := range []Kind{Commit, Verify} {
-			if in := *b.inclusion(kind); in != nil && in.Block.Number > above {
-				l.editBatch(b.Number, func(b *Batch) { *b.inclusion(kind) = nil })
-			}
+// dropInclusions removes those inclusions of an existing record that are gone, whichever anchor they came from.
+func (l *batchList) dropInclusions(n uint64, gone func(*Inclusion) bool) {
+	for _, kind := range []Kind{Commit, Verify} {
+		if gone(*l.record(n).inclusion(kind)) {
+			l.editBatch(n, func(b *Batch) { *b.inclusion(kind) = nil })
 		}
 	}
 }

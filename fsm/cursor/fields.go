@@ -87,11 +87,14 @@ func (a *Anchor) fields(c *codec) {
 	c.ms(&a.IntentMs)
 }
 
-func (c *codec) nonceMark(m *NonceMark) {
-	enum(c, &m.Kind, Verify)
-	c.fixed(m.Account[:])
-	c.uint(&m.Next)
+// slot walks the three fields that name an anchor.
+func (c *codec) slot(kind *Kind, account *Account, nonce *uint64) {
+	enum(c, kind, Verify)
+	c.fixed(account[:])
+	c.uint(nonce)
 }
+
+func (c *codec) nonceMark(m *NonceMark) { c.slot(&m.Kind, &m.Account, &m.Next) }
 
 func (c *codec) haltRecord(h *HaltRecord) {
 	enum(c, &h.Scope, ScopeAnchoring)

@@ -159,7 +159,9 @@ func (e L1Reorg) apply(c *Cursor, at Context) error {
 		}
 		c.editAnchor(i, func(a *Anchor) { a.Status, a.TxHash, a.Block, a.Reason = StatusPending, Hash{}, BlockRef{}, "" })
 	}
-	c.takeBack(e.Ancestor.Number)
+	for _, b := range c.batches {
+		c.dropInclusions(b.Number, func(in *Inclusion) bool { return in != nil && in.Block.Number > e.Ancestor.Number })
+	}
 	orphaned := c.orphanDeposits(e.Ancestor.Number)
 	for len(c.ring) > 0 && c.ring[len(c.ring)-1].Number > e.Ancestor.Number {
 		c.ring = c.ring[:len(c.ring)-1]

@@ -82,9 +82,7 @@ type Ordered struct {
 }
 
 func (e *Ordered) fields(c *codec) {
-	enum(c, &e.Kind, Verify)
-	c.fixed(e.Account[:])
-	c.uint(&e.Nonce)
+	c.slot(&e.Kind, &e.Account, &e.Nonce)
 	c.flag(&e.Cancel)
 	c.text(&e.Reason)
 }

@@ -105,13 +105,7 @@ func (e TakenBack) apply(c *Cursor, at Context) error {
 		c.editAnchor(i, func(a *Anchor) { a.Status, a.Reason = StatusFailed, ReasonTakenBack }) // its transaction stays in its block
 	}
 	for n := e.To + 1; n <= c.heads.Sealed; n++ {
-		c.editBatch(n, func(b *Batch) {
-			for _, kind := range []Kind{Commit, Verify} {
-				if in := b.inclusion(kind); gone(*in) {
-					*in = nil
-				}
-			}
-		})
+		c.dropInclusions(n, gone)
 	}
 	before := c.heads
 	c.heads.Committed, c.heads.Proven = min(c.heads.Committed, e.To), min(c.heads.Proven, e.To)
