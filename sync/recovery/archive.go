@@ -24,10 +24,8 @@ var ErrNoRoot = errors.New("recovery: the archive holds no batch that ends at th
 // PlanDA plans the recovery of the state with a root from the archive alone.
 func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, error) {
 	c.Contract, c.Client, c.TakeOver = nil, nil, nil
-	p := &Plan{config: c.withDefaults()}
+	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
 	r := &p.Report
-	r.Way, r.Target, r.Directory = "da", Target{Kind: ToRoot, Root: root}.String(), c.Directory
-	r.Refused, r.Sources, r.Next = []Refusal{}, []string{}, []string{}
 	p.config.Progress(Progress{Stage: StageAnchors})
 	all, err := headers(ctx, c.Set.Archive())
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
@@ -28,11 +29,10 @@ func (p *Plan) Check(ctx context.Context) error {
 	return fmt.Errorf("recovery: %s: %w", lacking(gaps), gaps[0].err)
 }
 
-// withWaysBack adds the ways back to the error of a replay that could not fetch the batch after the given one.
-func (p *Plan) withWaysBack(ctx context.Context, failed error, after uint64) error {
-	if !errors.Is(failed, errUnfetched) {
-		return failed
-	}
+// withWaysBack returns the error of a replay that could not fetch its next batch, with the ways back.
+func (p *Plan) withWaysBack(ctx context.Context, cause error, state *fsm.Replayer) error {
+	failed := fmt.Errorf("%w: %w", errUnfetched, cause)
+	after, _ := state.Newest()
 	gaps, err := p.gaps(ctx, after)
 	if err != nil || len(gaps) == 0 {
 		return failed
@@ -61,7 +61,7 @@ func unanswered(err error) bool {
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: func(string, error) {}}
 	n := after
-	err = f.try(ctx, p.after(after), func(got Fetched) error {
+	err = f.each(ctx, p.after(after), func(got Fetched) error {
 		n++
 		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.last() - after, Bytes: f.reads.Load()})
 		switch k := len(gaps) - 1; {

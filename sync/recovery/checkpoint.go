@@ -186,35 +186,30 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	defer func() { err = errors.Join(err, release()) }()
 	m := &Manifest{Format: manifestFormat, Term: s.Term, Node: s.Node, MadeMs: s.NowMs}
 	pr, pw := io.Pipe()
-	type skimmed struct {
-		summary fsm.SnapshotSummary
-		err     error
-	}
-	skim := make(chan skimmed, 1)
+	var summary fsm.SnapshotSummary
+	skimmed := make(chan error, 1)
 	go func() {
-		var summary fsm.SnapshotSummary
-		serr := aside.Run(func() (failed error) {
+		skimmed <- aside.Run(func() (failed error) {
 			summary, failed = fsm.InspectSnapshot(pr)
 			return failed
 		})
-		_ = pr.CloseWithError(errors.Join(serr, errSkimmed))
-		skim <- skimmed{summary, serr}
+		_, _ = io.Copy(io.Discard, pr) // the writer must not block behind damage
 	}()
 	err = aside.Run(func() (failed error) {
-		t, failed = c.store(ctx, m, s, io.TeeReader(s.Snapshot, &lenient{pw}))
+		t, failed = c.store(ctx, m, s, io.TeeReader(s.Snapshot, pw))
 		return failed
 	})
-	_ = pw.CloseWithError(errors.Join(err, io.EOF))
-	seen := <-skim
+	_ = pw.CloseWithError(err)
+	damage := <-skimmed
 	if err != nil {
 		return nil, t, err
 	}
-	if seen.err != nil {
-		return nil, t, fmt.Errorf("%w: snapshot: %w", ErrDamaged, seen.err)
+	if damage != nil {
+		return nil, t, fmt.Errorf("%w: snapshot: %w", ErrDamaged, damage)
 	}
-	p := seen.summary.Position
+	p := summary.Position
 	m.Lineage, m.Batch, m.Root, m.Index = hex.EncodeToString(p.Lineage[:]), p.Batch, p.Root, p.Index
-	m.HeaderHash, m.Sequence = seen.summary.HeaderHash, seen.summary.Heads.Applied
+	m.HeaderHash, m.Sequence = summary.HeaderHash, summary.Heads.Applied
 	if s.Anchor != nil {
 		m.L1 = s.Anchor(m.Batch, m.HeaderHash)
 	}
@@ -245,16 +240,6 @@ func (c *Checkpoints) settled(ctx context.Context, m *Manifest) error {
 }
 
 var errPruned = errors.New("it was pruned meanwhile; make the checkpoint again")
-
-var errSkimmed = errors.New("recovery: the snapshot was read")
-
-// lenient drops what it cannot write, so that the end of the reader does not end the copy.
-type lenient struct{ w *io.PipeWriter }
-
-func (l *lenient) Write(p []byte) (int, error) {
-	_, _ = l.w.Write(p) // fails once the reader has ended, and the reader reports its own error
-	return len(p), nil
-}
 
 // store writes the chunks that the archive lacks, or has damaged.
 func (c *Checkpoints) store(ctx context.Context, m *Manifest, s Source, in io.Reader) (t Transfer, err error) {

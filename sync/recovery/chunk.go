@@ -4,6 +4,7 @@ package recovery
 // these. A transfer then moves only the chunks that changed, and an interrupted one goes on where it was.
 
 import (
+	"bufio"
 	"errors"
 	"io"
 	"math/bits"
@@ -19,15 +20,12 @@ const (
 // chunker cuts a stream by a rolling hash over its last 64 bytes (the gear hash of Xia et al., "Ddelta", 2014; cutting
 // by content is from Muthitacharoen et al., "LBFS", 2001).
 type chunker struct {
-	in   io.Reader
+	in   *bufio.Reader
 	gear [256]uint64
-	buf  []byte
-	have int // bytes of buf that are read
-	done bool
 }
 
 func newChunker(in io.Reader) *chunker {
-	c := &chunker{in: in, buf: make([]byte, maxChunk)}
+	c := &chunker{in: bufio.NewReaderSize(in, maxChunk)}
 	seed := uint64(0x486f6c6466617374) // "Holdfast"; fixed, because every writer must cut at the same places
 	for i := range c.gear {
 		seed += 0x9e3779b97f4a7c15 // splitmix64
@@ -41,22 +39,13 @@ func newChunker(in io.Reader) *chunker {
 
 // next returns the next chunk; io.EOF after the last.
 func (c *chunker) next() ([]byte, error) {
-	for !c.done && c.have < maxChunk {
-		n, err := c.in.Read(c.buf[c.have:])
-		c.have += n
-		if errors.Is(err, io.EOF) {
-			c.done = true
-		} else if err != nil {
-			return nil, err
-		}
+	b, err := c.in.Peek(maxChunk)
+	if len(b) == 0 || err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
 	}
-	if c.have == 0 {
-		return nil, io.EOF
-	}
-	cut := c.boundary(c.buf[:c.have])
-	chunk := append([]byte(nil), c.buf[:cut]...)
-	c.have = copy(c.buf, c.buf[cut:c.have])
-	return chunk, nil
+	chunk := make([]byte, c.boundary(b))
+	_, err = io.ReadFull(c.in, chunk)
+	return chunk, err
 }
 
 func (c *chunker) boundary(b []byte) int {

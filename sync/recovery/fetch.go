@@ -28,8 +28,7 @@ type Fetched struct {
 	Header  batch.Header
 	Content []byte
 	Source  string // provider that served it
-	Bytes   int64  // read for it
-	err     error
+	err     error  // why no source gave it
 }
 
 // fetcher gets batches from the archive, and those that the archive lacks from the provider that L1 names.
@@ -44,9 +43,8 @@ type fetcher struct {
 func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 	object, err := f.set.Archive().Load(ctx, w.HeaderHash)
 	if err == nil {
-		n := int64(da.ObjectHead + da.EnvelopeHeaderSize + len(object.Envelope.Data) + 32)
-		f.reads.Add(n)
-		return Fetched{Header: object.Header, Content: object.Payload, Source: "archive", Bytes: n}, nil
+		f.reads.Add(int64(da.ObjectHead + da.EnvelopeHeaderSize + len(object.Envelope.Data) + 32))
+		return Fetched{Header: object.Header, Content: object.Payload, Source: "archive"}, nil
 	}
 	if ctx.Err() != nil {
 		return Fetched{}, ctx.Err()
@@ -63,9 +61,8 @@ func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 	if err != nil {
 		return Fetched{}, fmt.Errorf("batch %d, header %x: %w", w.Number, w.HeaderHash, err)
 	}
-	n := int64(da.EnvelopeHeaderSize) + int64(w.Ref.Bytes)
-	f.reads.Add(n)
-	return Fetched{Header: header, Content: got.Payload, Source: got.Provider, Bytes: n}, nil
+	f.reads.Add(int64(da.EnvelopeHeaderSize) + int64(w.Ref.Bytes))
+	return Fetched{Header: header, Content: got.Payload, Source: got.Provider}, nil
 }
 
 // header reads a header from its commit transaction.
@@ -88,18 +85,8 @@ const ahead = 8
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
 
-// each fetches the wanted batches and calls fn in their order. It ends at the first batch that it cannot fetch.
+// each fetches the wanted batches and calls fn in their order, also for one that it cannot fetch, until fn fails.
 func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) error) error {
-	return f.try(ctx, wanted, func(got Fetched) error {
-		if got.err != nil {
-			return fmt.Errorf("%w: %w", errUnfetched, got.err)
-		}
-		return fn(got)
-	})
-}
-
-// try is each, but calls fn for a batch that it cannot fetch too.
-func (f *fetcher) try(ctx context.Context, wanted []Wanted, fn func(Fetched) error) error {
 	outer := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

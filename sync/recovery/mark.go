@@ -96,7 +96,6 @@ func WriteMark(ctx context.Context, archive *da.Archive, signer layer1.Signer, b
 type Marks struct {
 	Newest Mark // of the highest sequence; zero if there is none
 	By     [20]byte
-	Found  int
 	// Refused has the reason for each mark, by name, that is damaged or not signed by the submitter.
 	Refused map[string]string
 }
@@ -109,7 +108,6 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 		if strings.Contains(e.Name, ".") { // a temporary file of a crash
 			return nil
 		}
-		out.Found++
 		m, who, err := readMark(ctx, archive, e.Name, by)
 		switch {
 		case err == nil && m.Lineage != lineage:

@@ -62,27 +62,18 @@ type Config struct {
 	Poll     time.Duration
 	Progress func(Progress)
 	Logger   *slog.Logger
-	Now      func() time.Time // nil: the clock
 }
 
 func (c Config) withDefaults() Config {
 	if c.Work == "" {
 		c.Work = filepath.Clean(c.Directory) + ".recovery"
 	}
-	if c.SaveEvery == 0 {
-		c.SaveEvery = 30 * time.Second
-	}
-	if c.Poll == 0 {
-		c.Poll = 2 * time.Second
-	}
+	c.SaveEvery, c.Poll = cmp.Or(c.SaveEvery, 30*time.Second), cmp.Or(c.Poll, 2*time.Second)
 	if c.Progress == nil {
 		c.Progress = func(Progress) {}
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.Now == nil {
-		c.Now = time.Now
 	}
 	return c
 }
@@ -100,6 +91,22 @@ type Plan struct {
 	keep    uint64         // from this batch on, the state keeps every batch's version
 	lineage [16]byte       // lineage that wrote the newest batch
 	warned  sync.Once
+}
+
+// newPlan returns a plan whose report has only its way and its target. Its lists are empty and not nil, as JSON shows them.
+func newPlan(c Config, way, target string) *Plan {
+	return &Plan{config: c.withDefaults(), Report: Report{
+		Way: way, Target: target, Directory: c.Directory, Sources: []string{}, Refused: []Refusal{}, Next: []string{},
+	}}
+}
+
+// want makes L1's batch n the target.
+func (p *Plan) want(n uint64) {
+	e := layer1.CommitEvent{PostRoot: p.genesis} // batch 0 has no commit
+	for _, e = range p.history.Commits[:n] {
+		p.wanted = append(p.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
+	}
+	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
 }
 
 // last returns the number of the target's batch.
@@ -122,38 +129,28 @@ type start struct {
 // PlanL1 plans the recovery of a state that L1 anchors. from is "" for the nearest start, "genesis" for the state at
 // batch 0 (empty, or a book's in the archive), or the name of the only checkpoint to use.
 func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, error) {
-	p := &Plan{config: c.withDefaults()}
-	r := &p.Report
-	r.Way, r.Target, r.Directory, r.Refused, r.Sources, r.Next = "l1", target.String(), c.Directory, []Refusal{}, []string{}, []string{}
+	p := newPlan(c, "l1", target.String())
 	if from != "" && from != "genesis" {
-		r.Way = "checkpoint"
+		p.Report.Way = "checkpoint"
 	}
 	p.config.Progress(Progress{Stage: StageAnchors})
-	var final, verified uint64
-	var err error
-	if p.history, final, verified, err = anchors(ctx, c.Contract, r); err != nil {
+	final, err := p.readAnchors(ctx)
+	if err != nil {
 		return nil, err
 	}
 	n, err := target.choose(p.history, final)
 	if err != nil {
 		return nil, err
 	}
-	if p.genesis = p.history.GenesisRoot; n == 0 && p.genesis == ([32]byte{}) {
+	if n == 0 && p.genesis == ([32]byte{}) {
 		return nil, fmt.Errorf("%w up to %s: begin a new cluster instead", ErrNothing, target)
 	}
-	for _, e := range p.history.Commits[:n] {
-		p.wanted = append(p.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
-	}
-	p.keep, p.lineage = max(min(verified, n), 1), p.history.State.Lineage
+	p.want(n)
+	p.keep, p.lineage = max(min(p.Report.Finalized, n), 1), p.history.State.Lineage
 	if before, ours := p.drawn(); ours {
 		p.lineage = before
 	}
-	e := layer1.CommitEvent{PostRoot: p.genesis}
-	if n > 0 {
-		e = p.history.Commits[n-1]
-	}
-	r.Batch, r.HeaderHash, r.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
-	r.OldLineage = hexOf(p.lineage[:])
+	p.Report.OldLineage = hexOf(p.lineage[:])
 	if err := p.chooseStarts(ctx, from); err != nil {
 		return nil, err
 	}

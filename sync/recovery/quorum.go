@@ -27,16 +27,16 @@ type QuorumPlan struct {
 // PlanQuorum reads the survivor's whole state. The last entries of its log may never have been committed, and the lost nodes may
 // have held later committed entries. Neither can be known. The caller closes the plan.
 func PlanQuorum(ctx context.Context, c Config, survivor string) (*QuorumPlan, error) {
-	c = c.withDefaults()
 	machine, held, err := loadNode(ctx, survivor, c.Machine)
 	if err != nil {
 		return nil, fmt.Errorf("recovery: %s: %w", survivor, err)
 	}
-	q := &QuorumPlan{Held: held, machine: machine, plan: &Plan{config: c}}
+	q := &QuorumPlan{Held: held, machine: machine, plan: newPlan(c, "quorum", "what "+held.Node+" holds")}
 	if err := q.describe(ctx); err != nil {
 		machine.Close()
 		return nil, err
 	}
+	q.Report = q.plan.Report
 	return q, nil
 }
 
@@ -44,15 +44,13 @@ func PlanQuorum(ctx context.Context, c Config, survivor string) (*QuorumPlan, er
 func (q *QuorumPlan) Close() { q.machine.Close() }
 
 func (q *QuorumPlan) describe(ctx context.Context) error {
-	c, r, s := q.plan.config, &q.Report, q.machine.Status()
-	*r = Report{
-		Way: "quorum", Target: "what " + q.Held.Node + " holds", Directory: c.Directory,
-		Batch: s.Batch, Root: hexOf(s.Root[:]), Sequence: s.Heads.Applied, From: "the log of " + q.Held.Node, FromBatch: s.Batch,
-		OldLineage: hexOf(s.Lineage[:]), Sources: []string{}, Refused: []Refusal{}, Next: []string{},
-		Lost: Loss{Basis: "none", Text: fmt.Sprintf(
-			"unknown: %s holds entries up to index %d of term %d, and knew that those up to %d were committed; the later ones may not have been, and the lost nodes may have held more",
-			q.Held.Node, q.Held.Index, q.Held.Term, q.Held.Known)},
-	}
+	c, r, s := q.plan.config, &q.plan.Report, q.machine.Status()
+	r.Batch, r.Root, r.Sequence, r.OldLineage = s.Batch, hexOf(s.Root[:]), s.Heads.Applied, hexOf(s.Lineage[:])
+	r.From, r.FromBatch = "the log of "+q.Held.Node, s.Batch
+	r.Lost = Loss{Basis: "none", Text: fmt.Sprintf(
+		"unknown: %s holds entries up to index %d of term %d, and knew that those up to %d were committed; "+
+			"the later ones may not have been, and the lost nodes may have held more",
+		q.Held.Node, q.Held.Index, q.Held.Term, q.Held.Known)}
 	if b, err := q.machine.SealedHeader(s.Batch); err == nil {
 		r.HeaderHash = hexOf(b.Hash[:])
 	}
@@ -62,11 +60,9 @@ func (q *QuorumPlan) describe(ctx context.Context) error {
 		}
 		return nil
 	}
-	history, _, _, err := anchors(ctx, c.Contract, r)
-	if err != nil {
+	if _, err := q.plan.readAnchors(ctx); err != nil {
 		return err
 	}
-	q.plan.history = history
 	if r.L1Last > s.Batch {
 		return fmt.Errorf("%w: L1 holds batch %d, the survivor's newest is %d: it is behind L1; recover from L1 (`holdfast recover l1 --evidence`)",
 			fsm.ErrStanding, r.L1Last, s.Batch)
@@ -77,7 +73,7 @@ func (q *QuorumPlan) describe(ctx context.Context) error {
 // Run makes the new cluster's directory.
 func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	p, c := q.plan, q.plan.config
-	began := c.Now()
+	began := time.Now()
 	if err := storage.Vacant(c.Directory); err != nil {
 		return nil, err
 	}
@@ -107,7 +103,7 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	}
 	r := &q.Report
 	r.TakeOver = p.Report.TakeOver
-	r.Took = c.Now().Sub(began).Round(time.Millisecond).String()
+	r.Took = time.Since(began).Round(time.Millisecond).String()
 	r.Next = append(r.Next, fmt.Sprintf("give each voter a copy of %s as its data directory, and start them all; the new cluster admits no node of the old lineage", c.Directory))
 	if err := saveReport(c.Directory, r, r.Text); err != nil {
 		return nil, err
@@ -119,7 +115,7 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 func (q *QuorumPlan) stand(ctx context.Context) (fsm.Standing, error) {
 	p, c := q.plan, q.plan.config
 	lineage, err := p.drawLineage()
-	now := c.Now().UnixMilli()
+	now := time.Now().UnixMilli()
 	s := fsm.Standing{
 		Lineage: lineage, Witness: "recovery", TimeMs: now,
 		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.

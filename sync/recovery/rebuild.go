@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
@@ -42,7 +43,7 @@ func (p *Plan) DryRun() *Report {
 // Run carries out the plan: it rebuilds the state, proves it, takes the contract over if a guardian is configured, and makes the
 // data directory. To continue an interrupted run, plan and run again.
 func (p *Plan) Run(ctx context.Context) (*Report, error) {
-	began := p.config.Now()
+	began := time.Now()
 	if err := storage.Vacant(p.config.Directory); err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func (p *Plan) Run(ctx context.Context) (*Report, error) {
 	if err := p.write(state, handover); err != nil {
 		return nil, err
 	}
-	p.Report.Took = p.config.Now().Sub(began).Round(time.Millisecond).String()
+	p.Report.Took = time.Since(began).Round(time.Millisecond).String()
 	p.Report.Next = append(p.Report.Next, fmt.Sprintf("give each voter a copy of %s as its data directory, and start them all", p.config.Directory))
 	if err := saveReport(p.config.Directory, &p.Report, p.Report.Text); err != nil {
 		return nil, err
@@ -195,38 +196,46 @@ func (p *Plan) keeping(state *fsm.Replayer) *fsm.Replayer {
 
 // replay executes every batch after the given one, and saves the state at intervals.
 func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
+	saved := time.Now()
+	err := p.execute(ctx, state, after, func(got Fetched) error {
+		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
+			p.Report.Sources = append(p.Report.Sources, source)
+		}
+		if time.Since(saved) < p.config.SaveEvery {
+			return nil
+		}
+		saved = time.Now()
+		return p.save(state)
+	})
+	if err == nil {
+		return nil
+	}
+	if number, _ := state.Newest(); number > after { // the next run goes on here
+		err = errors.Join(err, p.save(state))
+	}
+	return fmt.Errorf("recovery: replay: %w", err)
+}
+
+// execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
+// names the ways back.
+func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
 	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: p.refusedPayload}
-	sources := map[string]bool{}
-	saved := p.config.Now()
 	err := f.each(ctx, p.after(after), func(got Fetched) error {
+		if got.err != nil {
+			return p.withWaysBack(ctx, got.err, state)
+		}
 		if _, err := state.Add(got.Header, got.Content); err != nil {
 			return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, got.Header.Number, err)
-		}
-		if !sources[got.Source] {
-			sources[got.Source] = true
-			p.Report.Sources = append(p.Report.Sources, "payloads came from "+got.Source)
 		}
 		p.Report.Transitions += uint64(got.Header.Transitions)
 		p.config.Progress(Progress{
 			Stage: StageReplay, Done: got.Header.Number - after, Total: p.last() - after,
 			Bytes: f.reads.Load(), Transitions: p.Report.Transitions,
 		})
-		if now := p.config.Now(); now.Sub(saved) >= p.config.SaveEvery {
-			saved = now
-			return p.save(state)
-		}
-		return nil
+		return done(got)
 	})
 	p.Report.Bytes = f.reads.Load()
-	if err == nil {
-		return nil
-	}
-	number, _ := state.Newest()
-	err = p.withWaysBack(ctx, err, number)
-	if number > after { // the next run goes on here
-		err = errors.Join(err, p.save(state))
-	}
-	return fmt.Errorf("recovery: replay: %w", err)
+	return err
 }
 
 // refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.
@@ -293,7 +302,7 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 	p.Report.Lineage = hexOf(lineage[:])
 	h := newest.Header
 	genesis := p.config.Genesis
-	genesis.Lineage, genesis.TimeMs, genesis.ProgramVersion = lineage, p.config.Now().UnixMilli(), h.ProgramVersion
+	genesis.Lineage, genesis.TimeMs, genesis.ProgramVersion = lineage, time.Now().UnixMilli(), h.ProgramVersion
 	if genesis.PayloadKind == 0 {
 		genesis.PayloadKind = uint8(h.PayloadKind)
 	}

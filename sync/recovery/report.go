@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
@@ -117,7 +118,10 @@ func (r *Report) refuse(what string, err error) {
 
 // Text writes the report for people.
 func (r *Report) Text(w io.Writer) error {
-	p := &printer{w: w}
+	var text strings.Builder
+	line := func(format string, args ...any) {
+		text.WriteString(textfile.Printable(fmt.Sprintf(format, args...)) + "\n")
+	}
 	verb := "recovered"
 	if r.DryRun {
 		verb = "would recover"
@@ -125,40 +129,41 @@ func (r *Report) Text(w io.Writer) error {
 	if len(r.Missing) > 0 {
 		verb = "cannot recover"
 	}
-	p.line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
-	p.line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
+	line("%s %s: batch %d, root %s", verb, r.Target, r.Batch, r.Root)
+	line("  from          %s, then %d batches of %d bytes", r.From, r.Batches, r.Bytes)
 	if r.L1Block > 0 {
-		p.line("  L1            block %d, batches %d, verified %d, finalized %d", r.L1Block, r.L1Last, r.Verified, r.Finalized)
+		line("  L1            block %d, batches %d, verified %d, finalized %d", r.L1Block, r.L1Last, r.Verified, r.Finalized)
 	}
 	if r.Expected != "" {
-		p.line("  expected time %s", r.Expected)
+		line("  expected time %s", r.Expected)
 	}
 	if r.Took != "" {
-		p.line("  took          %s for %d transitions", r.Took, r.Transitions)
+		line("  took          %s for %d transitions", r.Took, r.Transitions)
 	}
 	if r.Directory != "" {
-		p.line("  directory     %s", r.Directory)
+		line("  directory     %s", r.Directory)
 	}
 	if r.Lineage != "" {
-		p.line("  lineage       %s, after %s", r.Lineage, r.OldLineage)
+		line("  lineage       %s, after %s", r.Lineage, r.OldLineage)
 	}
 	if r.TakeOver != "" {
-		p.line("  take-over     %s", r.TakeOver)
+		line("  take-over     %s", r.TakeOver)
 	}
-	p.line("  lost          %s", r.Lost.Text)
+	line("  lost          %s", r.Lost.Text)
 	for _, x := range r.Refused {
-		p.line("  not used      %s: %s", x.What, x.Why)
+		line("  not used      %s: %s", x.What, x.Why)
 	}
 	for _, g := range r.Missing[:min(len(r.Missing), shownGaps)] {
-		p.line("  missing       %s: %s", g, g.Why)
+		line("  missing       %s: %s", g, g.Why)
 	}
 	if more := len(r.Missing) - shownGaps; more > 0 {
-		p.line("  missing       %d more runs of batches, which -o json lists", more)
+		line("  missing       %d more runs of batches, which -o json lists", more)
 	}
 	for _, n := range r.Next {
-		p.line("  next          %s", n)
+		line("  next          %s", n)
 	}
-	return p.err
+	_, err := io.WriteString(w, text.String())
+	return err
 }
 
 // reportFile is the name of a report's files, without their extensions.
@@ -177,17 +182,6 @@ func saveReport(dir string, report any, text func(io.Writer) error) error {
 		return fmt.Errorf("recovery: write the report: %w", err)
 	}
 	return nil
-}
-
-type printer struct {
-	w   io.Writer
-	err error
-}
-
-func (p *printer) line(format string, args ...any) {
-	if p.err == nil {
-		_, p.err = fmt.Fprintln(p.w, textfile.Printable(fmt.Sprintf(format, args...)))
-	}
 }
 
 // Rates for the expected time. They are below those that the benchmarks of fsm and sync/recovery measure on two cores.

@@ -54,14 +54,11 @@ type SpanPlan struct {
 // milliseconds since the Unix epoch and inclusive. Files go into the directory out, which must be new or empty.
 func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*SpanPlan, error) {
 	c.Directory = out
-	p := &Plan{config: c.withDefaults()}
+	p := newPlan(c, "range", "")
 	s := &SpanPlan{plan: p, out: out, blocks: map[uint64]layer1.Block{}}
-	r := &p.Report
-	var err error
-	if p.history, _, _, err = anchors(ctx, c.Contract, r); err != nil {
+	if _, err := p.readAnchors(ctx); err != nil {
 		return nil, err
 	}
-	p.genesis = p.history.GenesisRoot
 	last := len(p.history.Commits)
 	f := &fetcher{set: c.Set, contract: c.Contract, refused: p.refusedPayload}
 	var failed error
@@ -78,14 +75,9 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 	if first >= end {
 		return nil, fmt.Errorf("%w: from %d to %d", ErrEmptySpan, fromMs, toMs)
 	}
-	for _, e := range p.history.Commits[:end] {
-		p.wanted = append(p.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
-	}
-	e := p.history.Commits[end-1]
-	r.Way, r.Target, r.Directory = "range", fmt.Sprintf("batches %d to %d", first+1, end), out
-	r.Batch, r.HeaderHash, r.Root = e.Number, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
-	r.Sources, r.Refused, r.Next = []string{}, []Refusal{}, []string{}
-	r.Lost = Loss{Basis: "evidence", Text: "nothing: L1 anchors the whole span"}
+	p.want(uint64(end))
+	p.Report.Target = fmt.Sprintf("batches %d to %d", first+1, end)
+	p.Report.Lost = Loss{Basis: "evidence", Text: "nothing: L1 anchors the whole span"}
 	s.Report = SpanReport{FromMs: fromMs, ToMs: toMs, First: uint64(first) + 1, Last: uint64(end), HeaderRead: s.Report.HeaderRead}
 	return s, s.start(ctx)
 }
@@ -152,7 +144,7 @@ type proof struct {
 //	recovery.json/.txt the report
 func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	p := s.plan
-	began := p.config.Now()
+	began := time.Now()
 	out := s.out
 	if entries, err := os.ReadDir(out); err == nil && len(entries) > 0 {
 		return nil, fmt.Errorf("recovery: %w: %s", storage.ErrNotEmpty, out)
@@ -189,7 +181,7 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 			p.Report.Bytes += st.manifest.Bytes
 		}
 	}
-	p.Report.Took = p.config.Now().Sub(began).Round(time.Millisecond).String()
+	p.Report.Took = time.Since(began).Round(time.Millisecond).String()
 	s.Report.Report = p.Report
 	if err := saveReport(s.out, &s.Report, s.Report.Text); err != nil {
 		return nil, err
@@ -220,22 +212,8 @@ func (s *SpanPlan) write(ctx context.Context, replay *fsm.Replayer) (err error) 
 	if err != nil {
 		return fmt.Errorf("recovery: %w", err)
 	}
-	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: p.refusedPayload}
-	err = f.each(ctx, p.wanted[s.Report.First-1:], func(got Fetched) error {
-		if _, aerr := replay.Add(got.Header, got.Content); aerr != nil {
-			return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, got.Header.Number, aerr)
-		}
-		p.Report.Transitions += uint64(got.Header.Transitions)
-		p.config.Progress(Progress{
-			Stage: StageReplay, Done: got.Header.Number - s.Report.First + 1, Total: s.Report.Last - s.Report.First + 1,
-			Bytes: f.reads.Load(), Transitions: p.Report.Transitions,
-		})
-		return w.batch(ctx, got)
-	})
-	p.Report.Bytes = f.reads.Load()
-	if err != nil {
-		number, _ := replay.Newest()
-		return fmt.Errorf("recovery: read the span: %w", p.withWaysBack(ctx, err, number))
+	if err = p.execute(ctx, replay, s.Report.First-1, func(got Fetched) error { return w.batch(ctx, got) }); err != nil {
+		return fmt.Errorf("recovery: read the span: %w", err)
 	}
 	return s.state(replay)
 }

@@ -41,30 +41,19 @@ type Target struct {
 // ParseTarget reads "latest", "finalized", "batch N", "block N" or "root 0x…"; a colon may stand for the space.
 func ParseTarget(text string) (Target, error) {
 	word, rest, _ := strings.Cut(strings.ReplaceAll(text, ":", " "), " ")
-	switch word {
-	case "latest", "finalized":
-		if rest != "" {
-			break
-		}
-		if word == "latest" {
-			return Target{Kind: ToLatest}, nil
-		}
+	number, notNumber := strconv.ParseUint(rest, 10, 64)
+	root, notHex := hex.DecodeString(strings.TrimPrefix(rest, "0x"))
+	switch {
+	case word == "latest" && rest == "":
+		return Target{Kind: ToLatest}, nil
+	case word == "finalized" && rest == "":
 		return Target{Kind: ToFinalized}, nil
-	case "batch", "block":
-		n, err := strconv.ParseUint(rest, 10, 64)
-		if err != nil {
-			break
-		}
-		if word == "batch" {
-			return Target{Kind: ToBatch, Number: n}, nil
-		}
-		return Target{Kind: ToBlock, Number: n}, nil
-	case "root":
-		b, err := hex.DecodeString(strings.TrimPrefix(rest, "0x"))
-		if err != nil || len(b) != 32 {
-			break
-		}
-		return Target{Kind: ToRoot, Root: [32]byte(b)}, nil
+	case word == "batch" && notNumber == nil:
+		return Target{Kind: ToBatch, Number: number}, nil
+	case word == "block" && notNumber == nil:
+		return Target{Kind: ToBlock, Number: number}, nil
+	case word == "root" && notHex == nil && len(root) == 32:
+		return Target{Kind: ToRoot, Root: [32]byte(root)}, nil
 	}
 	return Target{}, fmt.Errorf("%w; got %q", ErrTarget, text)
 }
@@ -123,16 +112,20 @@ func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
 	return 0, ErrTarget
 }
 
-// anchors reads the contract's history at the latest block, and the counts of finalizedCount, and puts both into a report.
-func anchors(ctx context.Context, c *layer1.Contract, r *Report) (h layer1.History, committed, verified uint64, err error) {
-	if h, err = c.History(ctx, layer1.Latest); err != nil {
-		return h, 0, 0, fmt.Errorf("recovery: read the anchors: %w", err)
+// readAnchors reads the contract's history at the latest block, and puts L1's position into the report. It returns how many
+// batches are committed at the finalized block.
+func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
+	h, err := p.config.Contract.History(ctx, layer1.Latest)
+	if err != nil {
+		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
 	}
-	if committed, verified, err = finalizedCount(ctx, c); err != nil {
-		return h, 0, 0, fmt.Errorf("recovery: read finality: %w", err)
+	r := &p.Report
+	p.history, p.genesis = h, h.GenesisRoot
+	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
+	if committed, r.Finalized, err = finalizedCount(ctx, p.config.Contract); err != nil {
+		return 0, fmt.Errorf("recovery: read finality: %w", err)
 	}
-	r.L1Block, r.L1Last, r.Verified, r.Finalized = h.Block.Number, h.State.LastCommitted, h.State.LastVerified, verified
-	return h, committed, verified, nil
+	return committed, nil
 }
 
 // finalizedCount returns how many batches are committed, and how many are verified, at the finalized block. Both are 0 if the
