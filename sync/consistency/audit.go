@@ -7,6 +7,7 @@ package consistency
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -167,11 +168,7 @@ func (a *Auditor) inclusions(ctx context.Context, cur *cursor.Cursor, tip cursor
 			}
 		}
 	}
-	for block := range a.seen {
-		if _, ok := live[block]; !ok {
-			delete(a.seen, block)
-		}
-	}
+	maps.DeleteFunc(a.seen, func(block cursor.BlockRef, _ bool) bool { return live[block] == 0 })
 	for range min(inclusionsPerAudit, len(known)) {
 		a.turn++
 		block := known[a.turn%len(known)]

@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -48,16 +50,8 @@ func (c *Checker) forget(cur *cursor.Cursor) {
 		record, _ := cur.Batch(n)
 		live[record.HeaderHash] = true
 	}
-	for p := range c.read {
-		if !live[p.header] {
-			delete(c.read, p)
-		}
-	}
-	for header := range c.named {
-		if !live[header] {
-			delete(c.named, header)
-		}
-	}
+	maps.DeleteFunc(c.read, func(p place, _ bool) bool { return !live[p.header] })
+	maps.DeleteFunc(c.named, func(header cursor.Hash, _ place) bool { return !live[header] })
 }
 
 // checkDA reads back the payloads of unfinalized batches that this replica has not read yet.
@@ -90,12 +84,7 @@ func (c *Checker) checkDA(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 }
 
 func (c *Checker) readAny(record cursor.Batch) bool {
-	for _, ref := range record.Refs {
-		if c.read[placeOf(record.HeaderHash, ref)] {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(record.Refs, func(ref cursor.Ref) bool { return c.read[placeOf(record.HeaderHash, ref)] })
 }
 
 // unreadable judges a payload that no provider gave back: missing if every provider answered, otherwise unknown.

@@ -114,7 +114,8 @@ func Decide(in Input) Decision {
 	case !in.settled():
 		return Decision{Finding: cursor.Consistent}.unsettled("L1 holds what this history holds, as of the block at depth")
 	case in.Order != nil && in.Order.To != nil:
-		return in.backTo(heads)
+		d := Decision{Finding: cursor.Consistent, First: *in.Order.To + 1, Halts: in.stops()}
+		return in.goBack(d, heads, "an operator takes the state back")
 	}
 	return Decision{Verb: Nothing, Finding: cursor.Consistent, Reason: "L1 holds what this history holds, as far as it has come"}
 }
@@ -197,11 +198,6 @@ func (in *Input) takenBack(heads cursor.Heads) Decision {
 		return in.goBack(d, heads, where)
 	}
 	return in.act(d, cursor.Plan{Action: cursor.ActionReanchor, To: in.L1.Last}, where)
-}
-
-// backTo decides about an order to go back although nothing differs.
-func (in *Input) backTo(heads cursor.Heads) Decision {
-	return in.goBack(Decision{Finding: cursor.Consistent, First: *in.Order.To + 1, Halts: in.stops()}, heads, "an operator takes the state back")
 }
 
 // goBack decides about an order to go back to a batch. It refuses to go below L1's newest batch, because L1 would then hold

@@ -44,22 +44,10 @@ const (
 )
 
 func (e End) String() string {
-	switch e {
-	case Stale:
-		return "stale"
-	case Expired:
-		return "expired"
-	case Gone:
-		return "gone"
-	case Released:
-		return "released"
-	case Refused:
-		return "refused"
-	case Unknown:
-		return "unknown"
-	default:
+	if e < Stale || e > Unknown {
 		return fmt.Sprintf("end_%d", uint8(e))
 	}
+	return [...]string{"stale", "expired", "gone", "released", "refused", "unknown"}[e-Stale]
 }
 
 // LeaseError is a lease that is not held.

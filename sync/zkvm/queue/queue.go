@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"sync"
@@ -118,32 +119,20 @@ type Queue struct {
 }
 
 // New returns a queue that does not hand out anything before Begin.
-func New(config Config) *Queue {
-	q := &Queue{config: config.withDefaults()}
-	q.reset(0)
-	return q
-}
+func New(config Config) *Queue { return &Queue{config: config.withDefaults()} }
 
-func (q *Queue) reset(term uint64) {
+// Begin opens the queue for one leadership; the leases of any other are stale from here on.
+func (q *Queue) Begin(term uint64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	q.term, q.number = term, 0
 	q.leases, q.byID = map[[32]byte]*Lease{}, map[uint64]*Lease{}
 	q.ends, q.ended, q.recorded = map[uint64]End{}, nil, map[uint64]Job{}
 	q.provers, q.failures = map[string]*prover{}, map[[32]byte]uint32{}
 }
 
-// Begin opens the queue for one leadership; the leases of any other are stale from here on.
-func (q *Queue) Begin(term uint64) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.reset(term)
-}
-
 // End closes the queue.
-func (q *Queue) End() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	q.reset(0)
-}
+func (q *Queue) End() { q.Begin(0) }
 
 // proverName keeps names fit for logs and tables; identities are among them.
 var proverName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,127}$`)
@@ -159,12 +148,11 @@ func (q *Queue) Take(name string, worker Worker, resume uint64) (Lease, error) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	jobs := q.config.Waiting()
 	if q.term == 0 {
 		return Lease{}, ErrNotLeading
 	}
 	now := time.Now()
-	q.sweep(now, jobs)
+	jobs := q.sweep(now)
 	p, err := q.known(name, now)
 	if err != nil {
 		return Lease{}, err
@@ -229,8 +217,9 @@ func (q *Queue) known(name string, now time.Time) (*prover, error) {
 	return p, nil
 }
 
-// sweep ends the leases that expired, and those whose batch no longer waits.
-func (q *Queue) sweep(now time.Time, jobs []Job) {
+// sweep ends the leases that expired, and those whose batch no longer waits. It returns the batches that wait.
+func (q *Queue) sweep(now time.Time) []Job {
+	jobs := q.config.Waiting()
 	waiting := make(map[[32]byte]bool, len(jobs))
 	for _, j := range jobs {
 		waiting[j.HeaderHash] = true
@@ -244,11 +233,8 @@ func (q *Queue) sweep(now time.Time, jobs []Job) {
 			q.end(l, Expired, now)
 		}
 	}
-	for hash := range q.failures {
-		if !waiting[hash] {
-			delete(q.failures, hash)
-		}
-	}
+	maps.DeleteFunc(q.failures, func(hash [32]byte, _ uint32) bool { return !waiting[hash] })
+	return jobs
 }
 
 // end removes a lease and counts how it ended.
@@ -291,14 +277,14 @@ func (q *Queue) count(name string, add func(*Counts)) {
 }
 
 // find gives the lease of an id, or why there is none.
-func (q *Queue) find(id ID, now time.Time, jobs []Job) (*Lease, error) {
+func (q *Queue) find(id ID, now time.Time) (*Lease, error) {
 	if q.term == 0 {
 		return nil, ErrNotLeading
 	}
 	if id.Term != q.term {
 		return nil, &LeaseError{ID: id, End: Stale, Term: q.term}
 	}
-	q.sweep(now, jobs)
+	q.sweep(now)
 	l := q.byID[id.Number]
 	if l != nil && l.ID != id {
 		return nil, &LeaseError{ID: id, End: Unknown, Term: q.term}
@@ -312,20 +298,15 @@ func (q *Queue) find(id ID, now time.Time, jobs []Job) (*Lease, error) {
 	if _, done := q.recorded[id.Number]; done {
 		return nil, ErrRecorded
 	}
-	how, ok := q.ends[id.Number]
-	if !ok {
-		how = Unknown
-	}
-	return nil, &LeaseError{ID: id, End: how, Term: q.term}
+	return nil, &LeaseError{ID: id, End: cmp.Or(q.ends[id.Number], Unknown), Term: q.term}
 }
 
 // Extend extends a lease; it is the worker's sign of life. The error is ErrNotLeading, ErrRecorded or a *LeaseError.
 func (q *Queue) Extend(id ID) (Lease, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	jobs := q.config.Waiting()
 	now := time.Now()
-	l, err := q.find(id, now, jobs)
+	l, err := q.find(id, now)
 	if err != nil {
 		return Lease{}, err
 	}
@@ -340,9 +321,8 @@ func (q *Queue) Extend(id ID) (Lease, error) {
 func (q *Queue) Release(id ID) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	jobs := q.config.Waiting()
 	now := time.Now()
-	l, err := q.find(id, now, jobs)
+	l, err := q.find(id, now)
 	if err != nil {
 		return err
 	}
@@ -358,8 +338,7 @@ func (q *Queue) Release(id ID) error {
 func (q *Queue) Claim(id ID) (Lease, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	jobs := q.config.Waiting()
-	l, err := q.find(id, time.Now(), jobs)
+	l, err := q.find(id, time.Now())
 	if errors.Is(err, ErrRecorded) {
 		return Lease{ID: id, Job: q.recorded[id.Number]}, err
 	}

@@ -42,14 +42,12 @@ type State struct {
 func (q *Queue) State() State {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	jobs := q.config.Waiting()
-	s := State{Term: q.term, Totals: q.totals}
 	if q.term == 0 {
-		return s
+		return State{Totals: q.totals}
 	}
 	now := time.Now()
-	q.sweep(now, jobs)
-	s.Totals = q.totals
+	jobs := q.sweep(now)
+	s := State{Term: q.term, Totals: q.totals}
 	held := map[string]int{}
 	for _, j := range jobs {
 		w := Waiting{Job: j, Failures: q.failures[j.HeaderHash]}
