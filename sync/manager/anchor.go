@@ -227,13 +227,21 @@ func (a *Anchorer) claimEpoch(ctx context.Context) error {
 	return nil
 }
 
+// sender returns the transaction manager of a kind of anchors.
+func (a *Anchorer) sender(kind cursor.Kind) *layer1.TxManager {
+	if kind == cursor.Verify {
+		return a.verifies
+	}
+	return a.commits
+}
+
 // able asks once in each term whether this replica can make anchors of a kind. Those in flight are looked after in any case.
-func (a *Anchorer) able(ctx context.Context, kind cursor.Kind, sender *layer1.TxManager) error {
+func (a *Anchorer) able(ctx context.Context, kind cursor.Kind) error {
 	term := a.term.Load()
 	if a.checked[kind] == term {
 		return nil
 	}
-	if err := sender.Check(ctx); err != nil {
+	if err := a.sender(kind).Check(ctx); err != nil {
 		return fmt.Errorf("this replica cannot anchor: %w", err)
 	}
 	a.checked[kind] = term
@@ -278,7 +286,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) {
 		return false, nil
 	}
-	if err := a.able(ctx, cursor.Commit, a.commits); err != nil {
+	if err := a.able(ctx, cursor.Commit); err != nil {
 		return false, err
 	}
 	var headers []batch.Header
@@ -324,7 +332,7 @@ func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 	if first > last || a.verifies.Free() == 0 {
 		return false, nil
 	}
-	if err := a.able(ctx, cursor.Verify, a.verifies); err != nil {
+	if err := a.able(ctx, cursor.Verify); err != nil {
 		return false, err
 	}
 	headers, proofs, err := a.provedRow(ctx, cur, first, last)

@@ -98,23 +98,20 @@ func (x *l1) committedAs(ctx context.Context, events []layer1.CommitEvent, n uin
 			return e.Ref, nil
 		}
 	}
-	seen, err := x.contract.Inspect(ctx, n, layer1.Latest)
-	if err != nil {
-		return cursor.Ref{}, err
-	}
-	event, err := x.contract.CommitOf(ctx, seen)
-	return event.Ref, err
+	commit, err := x.Commit(ctx, n)
+	return commit.Ref, err
 }
 
-// places returns the references of a committed batch: the archive's, which follows from the header, and L1's.
+// places returns the references of a committed batch.
 func (x *l1) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
-	refs := []cursor.Ref{da.ArchiveRef(header)}
-	ref, err := x.committedAs(ctx, nil, header.Number)
-	if err != nil {
-		return nil, err
+	commit, err := x.Commit(ctx, header.Number)
+	return withArchive(header, commit.Ref), err
+}
+
+// withArchive returns the archive's reference of a batch, which follows from the header, and L1's if that names another provider.
+func withArchive(header batch.Header, named cursor.Ref) []cursor.Ref {
+	if da.ProviderID(named.Provider) == da.ProviderArchive {
+		return []cursor.Ref{da.ArchiveRef(header)}
 	}
-	if da.ProviderID(ref.Provider) != da.ProviderArchive {
-		refs = append(refs, ref)
-	}
-	return refs, nil
+	return []cursor.Ref{da.ArchiveRef(header), named}
 }

@@ -49,21 +49,18 @@ func (x *dispatcher) step(ctx context.Context) (progress bool, err error) {
 		progress = true
 		if end.err == nil {
 			delete(x.slow, end.batch)
-		} else {
-			if errors.Is(end.err, context.DeadlineExceeded) {
-				x.slow[end.batch]++
-			}
-			err = errors.Join(err, fmt.Errorf("execute batch %d: %w", end.batch, end.err))
+			continue
 		}
+		if errors.Is(end.err, context.DeadlineExceeded) {
+			x.slow[end.batch]++
+		}
+		err = errors.Join(err, fmt.Errorf("execute batch %d: %w", end.batch, end.err))
 	}
 	cur := x.parts.Machine.Cursor()
 	heads := cur.Heads()
 	for n := heads.Executed + 1; n <= heads.Sealed && len(x.running) < maxExecutions; n++ {
 		record, ok := cur.Batch(n)
-		if !ok || record.Execution != nil || x.running[n] {
-			continue
-		}
-		if givenUp(cur, record) {
+		if !ok || record.Execution != nil || x.running[n] || givenUp(cur, record) {
 			continue
 		}
 		x.running[n] = true

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 )
 
@@ -61,8 +60,7 @@ func (e *Executions) Execute(ctx context.Context, n uint64, sealed [32]byte) (cl
 // execute executes a batch that has its turn.
 func (e *Executions) execute(ctx context.Context, key inputs.Key) (cluster.Execution, error) {
 	n, sealed := key.Batch, key.HeaderHash
-	genesis := e.parts.Machine.Status().Genesis
-	task, err := zkvm.Prepare(e.parts.Machine, n, guest.Deployment{ChainID: genesis.ChainID, Contract: genesis.Contract})
+	task, err := zkvm.Prepare(e.parts.Machine, n, e.deployment())
 	if err != nil {
 		return cluster.Execution{}, err
 	}

@@ -47,17 +47,11 @@ type funds struct {
 
 // watchFunds looks at the accounts' balances until ctx ends.
 func (a *Anchorer) watchFunds(ctx context.Context) {
-	ticker := time.NewTicker(fundsInterval)
-	defer ticker.Stop()
-	for {
+	for ctx.Err() == nil {
 		if err := a.lookAtFunds(ctx); err != nil && ctx.Err() == nil {
 			a.log.DebugContext(ctx, "the L1 accounts' balances cannot be read", slog.Any("error", err))
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+		pause(ctx, fundsInterval, nil)
 	}
 }
 

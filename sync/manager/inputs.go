@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -97,11 +98,7 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 	if ctx.Err() != nil {
 		return
 	}
-	for k := range failed {
-		if !wanted[k] {
-			delete(failed, k)
-		}
-	}
+	maps.DeleteFunc(failed, func(k inputs.Key, _ time.Time) bool { return !wanted[k] })
 	_, before := store.Kept()
 	now := p.parts.Machine.Cursor() // making inputs takes time: what was executed meanwhile is kept already
 	err := store.Keep(func(k inputs.Key) bool {
@@ -117,11 +114,9 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 }
 
 func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
-	genesis := p.parts.Machine.Status().Genesis
-	deployment := guest.Deployment{ChainID: genesis.ChainID, Contract: genesis.Contract}
-	input, err := zkvm.InputOf(p.parts.Machine, k.Batch, deployment)
+	input, err := zkvm.InputOf(p.parts.Machine, k.Batch, p.deployment())
 	if errors.Is(err, fsm.ErrVersionReleased) {
-		input, err = p.inputAgain(ctx, k.Batch, deployment)
+		input, err = p.inputAgain(ctx, k.Batch)
 	}
 	if err != nil {
 		return err
@@ -138,7 +133,7 @@ func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
 
 // inputAgain makes the input of a batch whose versions were released, on a scratch state. After a recovery no replica has
 // the inputs of the batches that L1 holds without a proof.
-func (p *Prover) inputAgain(ctx context.Context, n uint64, deployment guest.Deployment) ([]byte, error) {
+func (p *Prover) inputAgain(ctx context.Context, n uint64) ([]byte, error) {
 	sealed, err := p.sealed(ctx, n)
 	if err != nil {
 		return nil, err
@@ -164,5 +159,5 @@ func (p *Prover) inputAgain(ctx context.Context, n uint64, deployment guest.Depl
 		return nil, err
 	}
 	defer after.Close()
-	return zkvm.Input(before, after, sealed.Header, sealed.Payload, deployment)
+	return zkvm.Input(before, after, sealed.Header, sealed.Payload, p.deployment())
 }

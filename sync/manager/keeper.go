@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -36,25 +36,24 @@ type CheckpointPolicy struct {
 var ErrNoCheckpoints = errors.New("this replica makes no checkpoints")
 
 const (
-	markInterval       = time.Second
-	checkpointLook     = 2 * time.Second
-	checkpointGrace    = time.Hour // of chunks that no manifest names: a transfer may be under way
-	checkpointsAtATime = 1
+	markInterval    = time.Second
+	checkpointLook  = 2 * time.Second
+	checkpointGrace = time.Hour // of chunks that no manifest names: a transfer may be under way
 )
 
 // Keeper makes checkpoints and marks, from which a lost cluster can be recovered.
 type Keeper struct {
 	*replica
-	making chan struct{} // a token for each checkpoint under way
-
-	mu     sync.Mutex // guards the fields below; nothing is called while it is held
-	newest *recovery.Manifest
-	marked recovery.Mark
-	looked uint64 // term in which the archive was looked at for the newest checkpoint
+	making chan struct{} // has a token while a checkpoint is made, or some are pruned
+	newest atomic.Pointer[recovery.Manifest]
+	marked atomic.Pointer[recovery.Mark] // never nil
+	looked uint64                        // of the checkpoint duty alone: term in which it looked for the newest one in the archive
 }
 
 func newKeeper(r *replica) *Keeper {
-	return &Keeper{replica: r, making: make(chan struct{}, checkpointsAtATime)}
+	k := &Keeper{replica: r, making: make(chan struct{}, 1)}
+	k.marked.Store(&recovery.Mark{})
+	return k
 }
 
 // RecoveryStatus is the state of this replica's checkpoints, marks and snapshots.
@@ -70,9 +69,7 @@ func (k *Keeper) RecoveryStatus() RecoveryStatus {
 	if k.parts.Snapshots != nil {
 		damaged = k.parts.Snapshots.Damaged()
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return RecoveryStatus{Newest: k.newest, Mark: k.marked, Damaged: damaged}
+	return RecoveryStatus{Newest: k.newest.Load(), Mark: *k.marked.Load(), Damaged: damaged}
 }
 
 // duties returns the leader's duties for checkpoints and marks.
@@ -89,10 +86,7 @@ func (k *Keeper) duties() []duty {
 
 // markStep writes how far this history has come, signed by the submitter.
 func (k *Keeper) markStep(ctx context.Context) (bool, error) {
-	s := k.parts.Machine.Status()
-	k.mu.Lock()
-	last := k.marked
-	k.mu.Unlock()
+	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := recovery.Mark{
 		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
 		TimeMs: time.Now().UnixMilli(), Node: k.config.NodeID,
@@ -104,9 +98,7 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	if err := recovery.WriteMark(ctx, k.parts.DA.Archive(), k.l1.config.Submitter, by, mark); err != nil {
 		return false, err
 	}
-	k.mu.Lock()
-	k.marked = mark
-	k.mu.Unlock()
+	k.marked.Store(&mark)
 	return false, nil
 }
 
@@ -150,27 +142,23 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 
 // newestCheckpoint returns this lineage's newest checkpoint. It looks into the archive once in each term.
 func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, error) {
-	k.mu.Lock()
-	newest, looked := k.newest, k.looked
-	k.mu.Unlock()
 	term, lineage := k.term.Load(), k.parts.Machine.Status().Lineage
-	if looked == term {
-		return newest, nil
+	if k.looked == term {
+		return k.newest.Load(), nil
 	}
-	list, err := recovery.NewCheckpoints(k.parts.DA.Archive()).List(ctx)
+	list, err := k.Checkpoints(ctx)
 	if err != nil {
 		return nil, err
 	}
-	newest = nil
+	var newest *recovery.Manifest
 	for _, l := range list {
 		if l.Manifest != nil && l.Manifest.Lineage == hex.EncodeToString(lineage[:]) {
 			newest = l.Manifest
 			break
 		}
 	}
-	k.mu.Lock()
-	k.newest, k.looked = newest, term
-	k.mu.Unlock()
+	k.newest.Store(newest)
+	k.looked = term
 	return newest, nil
 }
 
@@ -196,9 +184,7 @@ func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)
 	if err = errors.Join(err, content.Close()); err != nil {
 		return nil, moved, fmt.Errorf("make a checkpoint: %w", err)
 	}
-	k.mu.Lock()
-	k.newest = manifest
-	k.mu.Unlock()
+	k.newest.Store(manifest)
 	k.log.InfoContext(ctx, "checkpoint made", slog.String("name", manifest.Name()), slog.Uint64("batch", manifest.Batch),
 		slog.Int64("bytes", moved.Bytes), slog.Int64("moved", moved.Moved))
 	return manifest, moved, nil

@@ -48,22 +48,13 @@ const (
 	HeadFinalized Head = "finalized"
 )
 
-func (h Head) of(heads cursor.Heads) (uint64, error) {
-	switch h {
-	case HeadSealed:
-		return heads.Sealed, nil
-	case HeadExecuted:
-		return heads.Executed, nil
-	case HeadPublished:
-		return heads.Published, nil
-	case HeadCommitted:
-		return heads.Committed, nil
-	case HeadProven:
-		return heads.Proven, nil
-	case HeadFinalized:
-		return heads.Finalized, nil
-	}
-	return 0, fmt.Errorf("%q is no head", h)
+// of returns how far the head has come; false if there is no such head.
+func (h Head) of(heads cursor.Heads) (batch uint64, ok bool) {
+	batch, ok = map[Head]uint64{
+		HeadSealed: heads.Sealed, HeadExecuted: heads.Executed, HeadPublished: heads.Published,
+		HeadCommitted: heads.Committed, HeadProven: heads.Proven, HeadFinalized: heads.Finalized,
+	}[h]
+	return batch, ok
 }
 
 // BlockedError says that a layer cannot advance until an operator acts.
@@ -86,8 +77,8 @@ var ErrNotLeading = errors.New("this replica does not lead")
 // Synchronize seals the open batch and waits until a head covers everything that was accepted before the call. The duties
 // bring the layers there. A *BlockedError says that a halt stands in the way.
 func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress) (cursor.Heads, error) {
-	if _, err := until.of(cursor.Heads{}); err != nil {
-		return cursor.Heads{}, err
+	if _, ok := until.of(cursor.Heads{}); !ok {
+		return cursor.Heads{}, fmt.Errorf("%q is no head", until)
 	}
 	if m.leading.Load() == nil {
 		return cursor.Heads{}, ErrNotLeading
@@ -103,10 +94,10 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 	for {
 		cur := m.parts.Machine.Cursor()
 		heads := cur.Heads()
-		at, err := until.of(heads)
-		if err != nil || at >= target {
+		at, _ := until.of(heads)
+		if at >= target {
 			progress.tell(string(until), target, target, "every layer up to %s has batch %d", until, target)
-			return heads, err
+			return heads, nil
 		}
 		if heads != told {
 			told = heads

@@ -63,15 +63,9 @@ func (a *Anchorer) carryOut(ctx context.Context, o order) error {
 	if err != nil {
 		return err
 	}
-	what, act := "retry", a.commits.Retry
+	what, act := "retry", a.sender(o.kind).Retry
 	if o.cancel {
-		what, act = "cancel", a.commits.Cancel
-	}
-	if o.kind == cursor.Verify {
-		act = a.verifies.Retry
-		if o.cancel {
-			act = a.verifies.Cancel
-		}
+		what, act = "cancel", a.sender(o.kind).Cancel
 	}
 	a.log.WarnContext(ctx, "an operator orders an anchor's retry or cancellation", slog.String("what", what), slog.String("kind", o.kind.String()),
 		slog.Uint64("nonce", o.nonce), slog.String("reason", o.reason))

@@ -14,11 +14,9 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
@@ -120,16 +118,13 @@ func (p *Prover) LeaseProof(name string, worker queue.Worker, resume uint64) (qu
 	if err != nil {
 		return queue.Assignment{}, led(err)
 	}
-	header, err := p.header(lease.Job)
-	if err == nil {
-		var s proof.Statement
-		if s, err = p.statement(header); err == nil {
-			return queue.Assignment{
-				Lease: lease, System: p.proofs.System, Program: s.Program, ProgramVersion: header.ProgramVersion, Public: s.Public,
-			}, nil
-		}
+	s, version, err := p.statement(lease.Job)
+	if err != nil {
+		return queue.Assignment{}, errors.Join(fmt.Errorf("batch %d: %w", lease.Job.Batch, err), p.queue.Release(lease.ID))
 	}
-	return queue.Assignment{}, errors.Join(fmt.Errorf("batch %d: %w", lease.Job.Batch, err), p.queue.Release(lease.ID))
+	return queue.Assignment{
+		Lease: lease, System: p.proofs.System, Program: s.Program, ProgramVersion: version, Public: s.Public,
+	}, nil
 }
 
 // led turns the queue's error for a follower into the cluster's.
@@ -222,11 +217,7 @@ func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error)
 	if len(submitted) > cursor.MaxProof {
 		return proof.Statement{}, &queue.RefusedError{Outcome: queue.Malformed, Err: fmt.Errorf("%d bytes, no proof has more than %d", len(submitted), cursor.MaxProof)}
 	}
-	header, err := p.header(job)
-	if err != nil {
-		return proof.Statement{}, err
-	}
-	s, err := p.statement(header)
+	s, version, err := p.statement(job)
 	if err != nil {
 		return s, err
 	}
@@ -238,35 +229,30 @@ func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error)
 		return s, &queue.RefusedError{Outcome: queue.Malformed, Err: err}
 	}
 	// The replicas may have the keys of several versions, the contract's verifier is of one.
-	if takes, asked := p.selector(header.ProgramVersion); err == nil && asked && !bytes.HasPrefix(submitted, takes[:]) {
+	if takes, asked := p.selector(version); err == nil && asked && !bytes.HasPrefix(submitted, takes[:]) {
 		return s, &queue.RefusedError{Outcome: queue.Invalid, Err: fmt.Errorf("it is of another version of %s than the contract verifies: it begins with %x, not %x",
 			p.proofs.System, submitted[:len(takes)], takes)}
 	}
 	return s, err
 }
 
-// header is the header of a job, if the batch still has it.
-func (p *Prover) header(job queue.Job) (batch.Header, error) {
+// statement returns the statement that a proof of a job must prove, and the batch's program version: the program that is
+// configured for that version wrote the journal that the contract rebuilds from what it stores.
+func (p *Prover) statement(job queue.Job) (s proof.Statement, version uint32, err error) {
 	sealed, err := p.parts.Machine.SealedHeader(job.Batch)
 	if err != nil {
-		return batch.Header{}, err
+		return s, 0, err
 	}
 	if sealed.Hash != job.HeaderHash {
-		return batch.Header{}, fmt.Errorf("batch %d was rolled back: %w", job.Batch, cursor.ErrHeaderMismatch)
+		return s, 0, fmt.Errorf("batch %d was rolled back: %w", job.Batch, cursor.ErrHeaderMismatch)
 	}
-	return sealed.Header, nil
-}
-
-// statement returns the statement that a proof of a batch must prove: the program that is configured for the batch's
-// version wrote the journal that the contract rebuilds from what it stores.
-func (p *Prover) statement(h batch.Header) (proof.Statement, error) {
-	program, ok := p.proofs.Programs[h.ProgramVersion]
+	version = sealed.Header.ProgramVersion
+	program, ok := p.proofs.Programs[version]
 	if !ok {
-		return proof.Statement{}, fmt.Errorf("version %d: %w", h.ProgramVersion, queue.ErrProgramUnknown)
+		return s, 0, fmt.Errorf("version %d: %w", version, queue.ErrProgramUnknown)
 	}
-	genesis := p.parts.Machine.Status().Genesis
-	journal := zkvm.Expected(h, guest.Deployment{ChainID: genesis.ChainID, Contract: genesis.Contract})
-	return proof.Statement{Program: program, Public: journal.Append(nil)}, nil
+	journal := zkvm.Expected(sealed.Header, p.deployment())
+	return proof.Statement{Program: program, Public: journal.Append(nil)}, version, nil
 }
 
 // recorded returns a batch's proof as it goes to L1; nil if there is none that the contract would accept.
@@ -324,14 +310,19 @@ func (e *ProgramMismatchError) Error() string {
 		e.Scheduled.Adapter, e.System, e.Key)
 }
 
-// CheckProgram compares the contract's schedule for a program version with the configuration.
-func CheckProgram(scheduled layer1.Program, system cursor.ProofSystem, key [32]byte) error {
-	want := layer1.AdapterSP1
-	if system == cursor.ProofRiscZero {
+// Check compares the contract's schedule for a program version with the configuration. A rehearsal sends no proofs to L1,
+// so it needs the adapter that takes none.
+func (c *ProofsConfig) Check(scheduled layer1.Program) error {
+	key, want := c.Programs[scheduled.Version], layer1.AdapterSP1
+	if c.System == cursor.ProofRiscZero {
 		want = layer1.AdapterRiscZero
 	}
-	if scheduled.Kind != want || scheduled.Key != key {
-		return &ProgramMismatchError{Scheduled: scheduled, System: system, Key: key}
+	mismatch := &ProgramMismatchError{Scheduled: scheduled, System: c.System, Key: key}
+	switch {
+	case c.Rehearsal && scheduled.Kind != layer1.AdapterExecution:
+		return fmt.Errorf("zkvm.rehearsal is only for a contract that takes batches without proofs: %w", mismatch)
+	case !c.Rehearsal && (scheduled.Kind != want || scheduled.Key != key):
+		return mismatch
 	}
 	return nil
 }

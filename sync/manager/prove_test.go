@@ -331,7 +331,8 @@ func TestProgramsMustMatch(t *testing.T) {
 		{"execution only", layer1.Program{Kind: layer1.AdapterExecution}, cursor.ProofSP1, false},
 		{"not scheduled", layer1.Program{Kind: layer1.AdapterNone}, cursor.ProofSP1, false},
 	} {
-		err := manager.CheckProgram(c.scheduled, c.system, key)
+		config := manager.ProofsConfig{System: c.system, Programs: map[uint32][32]byte{c.scheduled.Version: key}}
+		err := config.Check(c.scheduled)
 		if _, mismatch := errors.AsType[*manager.ProgramMismatchError](err); mismatch == c.ok || (err == nil) != c.ok {
 			t.Errorf("%s: %v", c.name, err)
 		}

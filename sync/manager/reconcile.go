@@ -134,14 +134,9 @@ func (r *reconciler) pursue(ctx context.Context, cur *cursor.Cursor, plan cursor
 
 // permanent says whether a retry cannot fix an error.
 func permanent(err error) bool {
-	for _, target := range []error{
+	return slices.ContainsFunc([]error{
 		fsm.ErrNotDerived, fsm.ErrNothingToExecute, fsm.ErrProgramVersion, fsm.ErrVersionReleased, cursor.ErrFinalized, errNotHeld, errWentBack,
-	} {
-		if errors.Is(err, target) {
-			return true
-		}
-	}
-	return false
+	}, func(target error) bool { return errors.Is(err, target) })
 }
 
 var (
@@ -151,11 +146,15 @@ var (
 )
 
 func (r *reconciler) stepped(ctx context.Context, plan cursor.Plan, step string) error {
-	outcome := cursor.UnderWay
-	if step == stepDone {
-		outcome = cursor.Done
+	return r.record(ctx, cursor.Stepped{Digest: plan.Digest(), Step: step, Outcome: cursor.UnderWay})
+}
+
+// finish ends the halts that go with a plan, and then the plan.
+func (r *reconciler) finish(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) error {
+	if err := r.resume(ctx, cur, plan.Ends, plan.Reason); err != nil {
+		return err
 	}
-	return r.record(ctx, cursor.Stepped{Digest: plan.Digest(), Step: step, Outcome: outcome})
+	return r.record(ctx, cursor.Stepped{Digest: plan.Digest(), Step: stepDone, Outcome: cursor.Done})
 }
 
 // pursueBack carries out a plan that adopts nothing. It records the batches that L1 no longer holds, rolls the state back
@@ -175,10 +174,7 @@ func (r *reconciler) pursueBack(ctx context.Context, cur *cursor.Cursor, plan cu
 		}
 		return r.stepped(ctx, plan, stepRolledBack) // before the state takes new transactions
 	}
-	if err := r.resume(ctx, cur, plan.Ends, plan.Reason); err != nil {
-		return err
-	}
-	return r.stepped(ctx, plan, stepDone)
+	return r.finish(ctx, cur, plan)
 }
 
 // recordTakenBack records how far L1 holds this history, if the record says more.
@@ -207,10 +203,7 @@ func (r *reconciler) pursueAdoption(ctx context.Context, cur *cursor.Cursor, pla
 	adopted := adoptedOf(cur, plan)
 	switch {
 	case step == stepHeld:
-		if err := r.resume(ctx, cur, plan.Ends, plan.Reason); err != nil {
-			return err
-		}
-		return r.stepped(ctx, plan, stepDone)
+		return r.finish(ctx, cur, plan)
 	case step == stepAdopted: // the state is L1's, so intake resumes; anchoring waits until the batches that L1 holds are recorded
 		if err := r.resume(ctx, cur, plan.Ends&command.ScopeIntake, plan.Reason); err != nil {
 			return err

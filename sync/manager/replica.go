@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
 // replica is shared by all parts of a Manager: the local state, its cluster, and the leadership that the duties run in.
@@ -23,6 +24,12 @@ type replica struct {
 	term   atomic.Uint64 // of the duties that run
 	// leading is the duties' context while they run.
 	leading atomic.Pointer[context.Context]
+}
+
+// deployment returns the chain and the contract that the guest's journal names.
+func (r *replica) deployment() guest.Deployment {
+	genesis := r.parts.Machine.Status().Genesis
+	return guest.Deployment{ChainID: genesis.ChainID, Contract: genesis.Contract}
 }
 
 // fence confirms, right before a send, that a quorum still knows this node as the leader of the duties' term.

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
@@ -199,11 +198,7 @@ func (s *survey) fetch(ctx context.Context, c *content) error {
 	if at := time.UnixMilli(c.header.SealTimeMs); c.header.SealTimeMs > s.parts.Cluster.TimeMs() {
 		return fmt.Errorf("it says that it was sealed at %s: %w", at.UTC().Format(time.RFC3339Nano), fsm.ErrSealedLater)
 	}
-	refs := []cursor.Ref{da.ArchiveRef(c.header)}
-	if da.ProviderID(c.committal.Ref.Provider) != da.ProviderArchive {
-		refs = append(refs, c.committal.Ref)
-	}
-	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, refs)
+	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, withArchive(c.header, c.committal.Ref))
 	if err != nil {
 		return err
 	}
