@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
@@ -92,11 +91,13 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 	if err != nil {
 		return reconcile.L1{}, err
 	}
+	// Before the read: a block that the checker sees meanwhile does not show that the endpoint is behind.
+	highest := max(s.l1.highest.Load(), cur.Follow().Latest.Number)
 	newest, err := s.l1.newest(ctx)
 	if err != nil {
 		return reconcile.L1{}, err
 	}
-	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < max(s.l1.highest.Load(), cur.Follow().Latest.Number) {
+	if seen, ok := cur.Block(deep.Block.Number); ok && seen.Hash != deep.Block.Hash || newest.Block.Number < highest {
 		return reconcile.L1{}, fmt.Errorf("blocks %d and %d: %w", deep.Block.Number, newest.Block.Number, errNotFollowed)
 	}
 	own := s.parts.Machine.Status().Lineage
@@ -197,11 +198,7 @@ func (s *survey) fetch(ctx context.Context, c *content) error {
 	if at := time.UnixMilli(c.header.SealTimeMs); c.header.SealTimeMs > s.parts.Cluster.TimeMs() {
 		return fmt.Errorf("it says that it was sealed at %s: %w", at.UTC().Format(time.RFC3339Nano), fsm.ErrSealedLater)
 	}
-	refs := []cursor.Ref{da.ArchiveRef(c.header)}
-	if da.ProviderID(c.committal.Ref.Provider) != da.ProviderArchive {
-		refs = append(refs, c.committal.Ref)
-	}
-	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, refs)
+	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, withArchive(c.header, c.committal.Ref))
 	if err != nil {
 		return err
 	}
