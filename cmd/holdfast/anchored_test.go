@@ -36,10 +36,11 @@ func mustRun(t *testing.T, args ...string) map[string]any {
 	return doc
 }
 
+// runJSON runs a command. Unless args name another timeout, it is so long that the client repeats no call to a slow replica.
 func runJSON(t *testing.T, args ...string) (doc map[string]any, code int, text string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	code = run(t.Context(), append(args, "-o", "json"), &out, &errs)
+	code = run(t.Context(), append([]string{"--timeout=1m", "--output=json"}, args...), &out, &errs)
 	if out.Len() > 0 {
 		if err := json.Unmarshal(out.Bytes(), &doc); err != nil {
 			t.Fatalf("%s: %v in %s", strings.Join(args, " "), err, out.String())
@@ -107,11 +108,13 @@ func startNode(t *testing.T, file string) (httpAddr string) {
 // refusesOtherProofs wants that a replica does not start whose proofs the contract, which takes executions, would not take.
 func refusesOtherProofs(t *testing.T, file string) {
 	t.Helper()
-	cfg, err := config.Load(config.Sources{File: file, Set: []string{"zkvm.proofs=development", "node.data_dir=" + t.TempDir()}})
+	cfg, err := config.Load(config.Sources{File: file, Set: []string{
+		"zkvm.proofs=development", "node.data_dir=" + t.TempDir(), "l1.request_timeout=1m", // without L1's answer it would start
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), scriptPatience)
 	defer cancel()
 	err = node.Run(ctx, node.Options{Config: cfg, Version: "test", Logger: slog.New(slog.DiscardHandler)})
 	if _, mismatch := errors.AsType[*manager.ProgramMismatchError](err); !mismatch || !strings.Contains(err.Error(), "zkvm.program") {
@@ -136,18 +139,8 @@ func TestFromInitToAVerifiedBalance(t *testing.T) {
 	file := report["configs"].([]any)[0].(string)
 	refusesOtherProofs(t, file)
 	metrics := startNode(t, file)
-	mustRun(t, "bench", "submit", "--endpoints", endpoint, "--duration", "1s", "--rate", "1000", "--accounts", "20", "--markets", "1")
-
-	deadline := time.Now().Add(60 * time.Second)
-	finalized := 0.0
-	for finalized < 1 && time.Now().Before(deadline) {
-		layers := mustRun(t, "status", "--endpoints", endpoint)["layers"].(map[string]any)
-		finalized = layers["heads"].(map[string]any)["finalized"].(float64)
-		time.Sleep(100 * time.Millisecond) // the chain's blocks come on the real clock
-	}
-	if finalized < 1 {
-		t.Fatalf("nothing was finalized: %v", mustRun(t, "status", "--endpoints", endpoint))
-	}
+	mustTrade(t, endpoint, true)
+	reachFinalized(t, endpoint, 1)
 
 	l1 := []string{"--l1", chain.URL(), "--contract", contract, "--endpoints", endpoint}
 	for _, level := range []string{"latest", "finalized"} {

@@ -28,7 +28,7 @@ func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)))
 	endpoint, file := report["endpoints"].([]any)[0].(string), report["configs"].([]any)[0].(string)
 	stop := runNode(t, file, filepath.Join(t.TempDir(), "first"))
-	mustRun(t, "bench", "submit", "--endpoints", endpoint, "--duration", "1s", "--rate", "500", "--accounts", "20", "--markets", "1")
+	mustTrade(t, endpoint, true)
 	before := reachFinalized(t, endpoint, 1)
 	stop()
 

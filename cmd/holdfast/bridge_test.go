@@ -2,12 +2,15 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -181,8 +184,10 @@ func (x *bridging) forgotten(t *testing.T) {
 // rollBack has L1 take a credited deposit back: what that removed is watched and acknowledged.
 func (x *bridging) rollBack(t *testing.T) {
 	t.Helper()
-	block := uint64(mustRun(t, x.on(x.trader, "deposit", "5000", "--asset", "1")...)["block"].(float64))
 	x.chain.Stall(true) // however slow the machine is, the deposit is not final, and no block comes before the reorganization
+	mined := whenSent(t, x.chain, traderKey, func() error { _, err := x.chain.Mine(1); return err })
+	block := uint64(mustRun(t, x.on(x.trader, "deposit", "5000", "--asset", "1")...)["block"].(float64))
+	mined()
 	if _, err := x.chain.Mine(2); err != nil {
 		t.Fatal(err)
 	}
@@ -193,24 +198,71 @@ func (x *bridging) rollBack(t *testing.T) {
 	}
 	x.chain.Stall(false)
 	watch := func(timeout string) string {
-		var out, errs bytes.Buffer
-		if code := run(t.Context(), []string{"reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}, &out, &errs); code != exitOK {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		var errs bytes.Buffer
+		out := &interrupter{at: `"4000"`, interrupt: interrupt}
+		if code := run(ctx, []string{"reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}, out, &errs); code != exitOK {
 			t.Fatalf("status %d: %s", code, errs.String())
 		}
-		return out.String()
+		return out.text
 	}
-	var removed string
-	for deadline := time.Now().Add(time.Minute); removed == "" && time.Now().Before(deadline); {
-		removed = watch("1s")
-	}
+	removed := watch("1m")
 	if !strings.Contains(removed, `"4000"`) {
 		t.Fatalf("the withdrawal of a deposit that L1 took back is not on the stream: %s", removed)
 	}
 	x.refused(t, exitUsage, "not a rollback", "reverted", "ack", "0", "--endpoints", x.endpoint)
 	x.refused(t, exitNotFound, "reverted watch", "reverted", "ack", "99", "--endpoints", x.endpoint)
 	mustRun(t, "reverted", "ack", "1", "--endpoints", x.endpoint)
-	if again := watch("1s"); strings.Contains(again, `"4000"`) {
+	if again := watch("5s"); strings.Contains(again, `"4000"`) {
 		t.Errorf("an acknowledged rollback comes again: %s", again)
+	}
+}
+
+// interrupter is an output that interrupts its command once that has written a text.
+type interrupter struct {
+	at, text  string
+	interrupt func()
+}
+
+func (w *interrupter) Write(b []byte) (int, error) {
+	if w.text += string(b); strings.Contains(w.text, w.at) {
+		w.interrupt()
+	}
+	return len(b), nil
+}
+
+// whenSent calls then once the chain has the next transaction of a development key. wait returns after that.
+func whenSent(t *testing.T, chain *embedded.Chain, key int, then func() error) (wait func()) {
+	t.Helper()
+	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(l1.Close)
+	before, err := l1.Nonce(t.Context(), embedded.DevAddress(key), layer1.Latest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var g errgroup.Group
+	g.Go(func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for ; ; time.Sleep(10 * time.Millisecond) { // the command works on the real clock
+			now, failed := l1.Nonce(ctx, embedded.DevAddress(key), "pending")
+			if failed != nil {
+				return failed
+			}
+			if now > before {
+				return then()
+			}
+		}
+	})
+	return func() {
+		t.Helper()
+		if failed := g.Wait(); failed != nil {
+			t.Fatal(failed)
+		}
 	}
 }
 
@@ -242,32 +294,15 @@ func TestProgramsByCommand(t *testing.T) {
 // issue "CLI", status 4: an L1 that dies with a transaction of ours may still mine it. Who takes that for "could not be
 // reached" and tries again pays twice.
 func TestSentAndNeverSeen(t *testing.T) {
+	t.Parallel()
 	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 2, FinalizedDepth: 4}) // without blocks
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = chain.Close() })
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	died := make(chan error, 1)
-	go func() {
-		for {
-			sent, err := client.Nonce(t.Context(), embedded.DevAddress(0), "pending")
-			if err != nil || sent > 0 {
-				chain.SetFault(embedded.FaultRefuse)
-				died <- err
-				return
-			}
-			time.Sleep(10 * time.Millisecond) // the other program works on the real clock
-		}
-	}()
+	died := whenSent(t, chain, 0, func() error { chain.SetFault(embedded.FaultRefuse); return nil })
 	x := &anchoring{chain: chain}
 	x.refused(t, exitUnknown, "may still be mined", "contract", "deploy", "--l1", chain.URL(), "--key-file", writeKey(t, embedded.DevKey(0)),
-		"--submitter", addressText(embedded.DevAddress(1)), "--prover", addressText(embedded.DevAddress(2)), "--wait", "3s")
-	if err := <-died; err != nil {
-		t.Fatal(err)
-	}
+		"--submitter", addressText(embedded.DevAddress(1)), "--prover", addressText(embedded.DevAddress(2)), "--wait", "10s")
+	died()
 }

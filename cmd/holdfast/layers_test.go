@@ -19,9 +19,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// nowhere is an endpoint at which nobody listens.
-const nowhere = "127.0.0.1:1"
-
 // anchoring is a chain and one replica that commits by call data, with something committed.
 type anchoring struct {
 	chain    *embedded.Chain
@@ -61,24 +58,15 @@ func startAnchoring(t *testing.T, edits ...func(*config.Config)) *anchoring {
 		t.Fatal(err)
 	}
 	startNode(t, x.config)
-	mustRun(t, "bench", "submit", "--endpoints", x.endpoint, "--duration", "1s", "--rate", "500", "--accounts", "20", "--markets", "1")
+	mustTrade(t, x.endpoint, true)
 	x.waits(t, "committed")
 	return x
 }
 
-// waits until everything that was sealed so far has reached a head.
+// waits until everything that was accepted so far has reached a head.
 func (x *anchoring) waits(t *testing.T, head string) {
 	t.Helper()
-	for deadline := time.Now().Add(60 * time.Second); time.Now().Before(deadline); {
-		if doc, status, _ := runJSON(t, "status", "--endpoints", x.endpoint); status == exitOK {
-			heads := doc["layers"].(map[string]any)["heads"].(map[string]any)
-			if at := heads[head].(float64); at > 0 && at == heads["sealed"].(float64) {
-				return
-			}
-		}
-		time.Sleep(50 * time.Millisecond) // the chain's blocks come on the real clock
-	}
-	t.Fatalf("not everything is %s", head)
+	mustRun(t, "synchronize", "--until", head, "--endpoints", x.endpoint)
 }
 
 func (x *anchoring) refused(t *testing.T, status int, says string, args ...string) {
@@ -91,7 +79,7 @@ func (x *anchoring) refused(t *testing.T, status int, says string, args ...strin
 // issue "CLI": what L1 and DA hold of a batch is asked for and checked by the command line itself.
 func TestDAAndBatchEvidence(t *testing.T) {
 	t.Parallel()
-	x := startAnchoring(t)
+	x := startAnchoring(t, func(c *config.Config) { c.DA.CensusInterval = 0 }) // a census would repair the archive
 	doc := mustRun(t, "batch", "show", "1", "--config", x.config, "--endpoints", x.endpoint)
 	found := doc["evidence"].(map[string]any)
 	if found["committed"] != true || found["matches"] != true || found["provider_named_by_l1"] != "calldata" || len(found["holders"].([]any)) != 2 {
@@ -161,7 +149,8 @@ func (x *anchoring) old(t *testing.T, n int) {
 		if code != exitOK || time.Now().After(deadline) {
 			t.Fatalf("batch %d is still kept, or status %d: %s", n, code, text)
 		}
-		mustRun(t, "bench", "submit", "--endpoints", x.endpoint, "--duration", "1s", "--rate", "100", "--accounts", "20", "--markets", "1", "--setup=false")
+		mustTrade(t, x.endpoint, false)
+		x.waits(t, "finalized")
 	}
 	doc := mustRun(t, append(show, "--config", x.config)...)
 	b, found := doc["batch"].(map[string]any), doc["evidence"].(map[string]any)
@@ -180,7 +169,7 @@ func TestAnchorsByCommand(t *testing.T) {
 	x := startAnchoring(t, func(c *config.Config) { c.Versions.Recent = 1 })
 	x.waits(t, "finalized")
 	x.chain.Stall(true)
-	mustRun(t, "bench", "submit", "--endpoints", x.endpoint, "--duration", "200ms", "--rate", "100", "--accounts", "20", "--markets", "1", "--setup=false")
+	mustTrade(t, x.endpoint, false)
 	var pending map[string]any
 	for deadline := time.Now().Add(time.Minute); pending == nil && time.Now().Before(deadline); {
 		for _, a := range mustRun(t, "anchor", "list", "--endpoints", x.endpoint)["anchors"].([]any) {
@@ -195,7 +184,7 @@ func TestAnchorsByCommand(t *testing.T) {
 	}
 	nonce := strconv.FormatFloat(pending["nonce"].(float64), 'f', -1, 64)
 	order := func(what string) []string {
-		return []string{"anchor", what, "commit", nonce, "--reason", "test", "--endpoints", nowhere + "," + x.endpoint}
+		return []string{"anchor", what, "commit", nonce, "--reason", "test", "--endpoints", freeAddress(t) + "," + x.endpoint}
 	}
 	if shown := mustRun(t, "anchor", "show", "commit", nonce, "--endpoints", x.endpoint); shown["estimated_gas"].(float64) == 0 {
 		t.Errorf("%v", shown)

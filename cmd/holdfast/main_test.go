@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,6 +35,8 @@ func TestScripts(t *testing.T) {
 		Dir: filepath.Join("testdata", "script"),
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HOLDFAST_ZKVM_CACHE_DIR", zkvm.SharedCache(t.Context()))
+			e.Setenv("HOLDFAST_DISK_SLOW_LIMIT", "1m") // a busy machine's disk must neither move leadership nor end a replica
+			e.Setenv("HOLDFAST_DISK_HANG_LIMIT", "1m")
 			base := basePort(t)
 			for name, offset := range map[string]int{"RAFT": 4, "RPC": 104, "HTTP": 204} { // for one that init did not make
 				e.Setenv(name, net.JoinHostPort("127.0.0.1", strconv.Itoa(base+offset)))
@@ -50,6 +53,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"answers": waitForAnswer, "exits": exits, "field": field, "flip": flip, "l1": startL1, "offers": offers,
+			"shows": shows, "trade": trade,
 		},
 	})
 }
@@ -135,6 +139,29 @@ func offers(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	ts.Fatalf("%q is not offered", args[0])
+}
+
+// shows is the script command `shows PATTERN ARGS...`: it repeats a command that only reads until its output has the pattern.
+func shows(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: shows PATTERN ARGS...")
+	}
+	pattern := regexp.MustCompile("(?m)" + args[0])
+	for deadline := time.Now().Add(scriptPatience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // other processes
+		ts.Check(ts.Exec("holdfast", args[1:]...))
+		if pattern.MatchString(ts.ReadFile("stdout")) {
+			return
+		}
+	}
+	ts.Fatalf("%q is not shown", args[0])
+}
+
+// trade is the script command `trade ENDPOINT [again]`: it is submitFlow, with the setup unless the cluster trades again.
+func trade(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 && (len(args) != 2 || args[1] != "again") {
+		ts.Fatalf("usage: trade ENDPOINT [again]")
+	}
+	ts.Check(submitFlow(context.Background(), args[0], len(args) == 1))
 }
 
 // startL1 is the script command `l1`: it starts a chain that lives as long as the script, sets L1 to its URL, and writes two

@@ -48,7 +48,7 @@ func TestOperationsByCommand(t *testing.T) {
 			t.Errorf("%s: %v", args, doc)
 		}
 	}
-	mustRun(t, "reconcile", "--endpoints", nowhere+","+x.endpoint) // who is not there did not begin it
+	mustRun(t, "reconcile", "--endpoints", freeAddress(t)+","+x.endpoint) // who is not there did not begin it
 	x.refused(t, exitInconsistent, "contract revert --from 1", append([]string{"reconcile", "--to", "0", "--dry-run"}, at...)...)
 	for args, says := range map[string]string{
 		"reconcile --re-anchor --accept-foreign": "one of them",

@@ -2,13 +2,18 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -17,6 +22,7 @@ func runNode(t *testing.T, file, dataDir string, set ...string) (stop func()) {
 	t.Helper()
 	cfg, err := config.Load(config.Sources{File: file, Set: append([]string{
 		"batches.max_age=300ms", "l1.poll_interval=100ms", "node.data_dir=" + dataDir, "zkvm.cache_dir=" + zkvm.SharedCache(t.Context()),
+		"disk.hang_limit=1m", // a busy machine's disk is slow
 	}, set...)})
 	if err != nil {
 		t.Fatal(err)
@@ -88,4 +94,53 @@ func openSession(t *testing.T, endpoint string) *client.Session {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// submitFlow submits the beginning of a seeded order flow, and with setup first its markets and accounts. Each of the two is
+// sealed in a batch of its own. Unlike bench submit, it does the same work however slow the machine is.
+func submitFlow(ctx context.Context, endpoint string, setup bool) error {
+	ctx, cancel := context.WithTimeout(ctx, scriptPatience)
+	defer cancel()
+	imports, flows, err := workload.Split(1, workload.Options{Accounts: 20, Markets: 1}, 1)
+	if err != nil {
+		return err
+	}
+	orders := make([]command.Transition, 256)
+	for i := range orders {
+		flows[0].Next(&orders[i])
+	}
+	c, err := client.New(client.Config{Endpoints: []string{endpoint}})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = c.Close() }()
+	s, err := c.OpenSession(ctx, "test")
+	if err != nil {
+		return err
+	}
+	submit := func(ts []command.Transition) error {
+		accepted := false
+		st := s.Stream(ctx, client.StreamConfig{}, func(r client.Result) { accepted = slices.ContainsFunc(r.Receipts, client.Accepted) })
+		if failed := errors.Join(st.Send(ctx, ts), st.Close(ctx)); failed != nil {
+			return failed
+		}
+		if !accepted {
+			return errors.New("the cluster accepted no transition")
+		}
+		return c.Synchronize(ctx, &pb.SynchronizeRequest{Until: pb.Head_HEAD_SEALED}, func(*pb.SynchronizeResponse) error { return nil })
+	}
+	if setup {
+		if err = submit(imports); err != nil {
+			return err
+		}
+	}
+	return submit(orders)
+}
+
+// mustTrade is submitFlow for a test.
+func mustTrade(t *testing.T, endpoint string, setup bool) {
+	t.Helper()
+	if err := submitFlow(t.Context(), endpoint, setup); err != nil {
+		t.Fatal(err)
+	}
 }

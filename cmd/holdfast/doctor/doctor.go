@@ -78,7 +78,11 @@ func Run(ctx context.Context, o Options) []Finding {
 	select {
 	case x.home = <-found:
 	case <-asking.Done():
-		x.home.err = fmt.Errorf("the disk has not answered for %s", o.Limit)
+		if len(found) > 0 { // silent members have used up the time, not the disk
+			x.home = <-found
+		} else {
+			x.home.err = fmt.Errorf("the disk has not answered for %s", o.Limit)
+		}
 	}
 	if o.Config.Anchoring() {
 		if x.l1, x.l1Err = openL1(o.Config); x.l1Err == nil {

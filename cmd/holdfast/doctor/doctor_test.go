@@ -29,14 +29,15 @@ import (
 // patience bounds every wait: it is for a machine that others use as well.
 const patience = 2 * time.Minute
 
+// freeAddress is an address that no other caller gets while the test runs.
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := loopback.Listen()
+	base, release, err := loopback.Block()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = l.Close()
-	return l.Addr().String()
+	t.Cleanup(func() { _ = release() })
+	return fmt.Sprintf("127.0.0.1:%d", base+1)
 }
 
 // rig is an L1 and a cluster of three replicas, which tests start one by one.
@@ -44,6 +45,7 @@ type rig struct {
 	chain  *embedded.Chain
 	client *layer1.Client
 	cfgs   [3]config.Config
+	nodes  []*node.Replica // that were started
 }
 
 func newRig(t *testing.T) *rig {
@@ -66,6 +68,8 @@ func newRig(t *testing.T) *rig {
 	c.DA.Archive = filepath.Join(dir, "archive")
 	c.ZKVM.Executor = config.ExecutorPaused
 	c.Disk.ReserveBytes, c.Disk.SlowLimit, c.Disk.HangLimit = 1<<20, patience, patience // whatever this machine does
+
+	c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 2*time.Second, 2*time.Second // a late heartbeat must not cost the leader
 	for i := range r.cfgs {
 		c.Raft.Peers = append(c.Raft.Peers, config.Peer{ID: fmt.Sprintf("node%d", i+1), Address: freeAddress(t), RPCAddress: freeAddress(t)})
 	}
@@ -130,6 +134,7 @@ func (r *rig) start(t *testing.T) (stop func()) {
 	for range r.cfgs {
 		select {
 		case n := <-ready:
+			r.nodes = append(r.nodes, n)
 			for deadline := time.Now().Add(patience); n.Machine.Status().Genesis.Lineage == ([16]byte{}); time.Sleep(10 * time.Millisecond) { // real replicas
 				if time.Now().After(deadline) {
 					t.Fatal("the cluster does not begin")
@@ -140,6 +145,20 @@ func (r *rig) start(t *testing.T) (stop func()) {
 		}
 	}
 	return stop
+}
+
+// awaitLeader waits until each replica that runs knows a leader other than gone.
+func (r *rig) awaitLeader(t *testing.T, gone string) {
+	t.Helper()
+	lacks := func(n *node.Replica) bool {
+		s := n.Cluster.Status()
+		return s.NodeID != gone && (s.LeaderID == "" || s.LeaderID == gone)
+	}
+	for deadline := time.Now().Add(patience); slices.ContainsFunc(r.nodes, lacks); time.Sleep(10 * time.Millisecond) { // real replicas
+		if time.Now().After(deadline) {
+			t.Fatal("the replicas elect no leader")
+		}
+	}
 }
 
 // files are those of a directory, with their sizes.
@@ -203,6 +222,7 @@ func TestDoctor(t *testing.T) {
 	stop := r.start(t)
 	t.Run("sound, and running", func(t *testing.T) { expect(t, faults(t, r.cfgs[2]), "") })
 	stop()
+	r.awaitLeader(t, "node3")
 	before := append(files(t, r.cfgs[2].Node.DataDir), files(t, r.cfgs[2].DA.Archive)...)
 	taken, err := loopback.Listen()
 	if err != nil {
@@ -230,7 +250,7 @@ func TestDoctor(t *testing.T) {
 			c.L1.Endpoints = []config.Endpoint{config.Endpoint("http://" + freeAddress(t) + "/hunter2")}
 		}, "refused", []string{"l1.endpoints[0]"}},
 		{"an endpoint that hangs beside a good one", func(c *config.Config) {
-			c.L1.RequestTimeout = time.Second
+			c.L1.RequestTimeout = 3 * time.Second // bounds the good one too
 			c.L1.Endpoints = []config.Endpoint{c.L1.Endpoints[0], config.Endpoint(hangs.URL + "/?key=hunter2")}
 		}, "does not answer", []string{"l1.endpoints[1]", "l1.request_timeout"}},
 		{"no contract", func(c *config.Config) { c.L1.Contract = "0x" + strings.Repeat("12", 20) }, "no Holdfast contract", []string{"l1.contract"}},

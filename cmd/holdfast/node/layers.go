@@ -158,8 +158,8 @@ func (l *layers) warm(log *slog.Logger) {
 	}
 }
 
-// checkLimit bounds each check of L1 at the start. Without an answer the replica starts all the same, and the duties
-// wait for L1.
+// checkLimit bounds the check of L1's chain at the start. Without an answer the replica starts all the same, and the
+// duties wait for L1.
 const checkLimit = time.Second
 
 // checkChain returns an error if L1 serves another chain than l1.chain_id.

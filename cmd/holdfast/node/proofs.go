@@ -44,6 +44,8 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	if l1 == nil {
 		return p, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, cfg.L1.RequestTimeout) // longer than checkLimit: a slow L1 must not skip this check
+	defer cancel()
 	return p, checkPrograms(ctx, p, layer1.NewContract(l1.Client, l1.Contract), log)
 }
 
@@ -85,8 +87,6 @@ func OpenRegistry(cfg *config.Config) (*proof.Registry, map[uint32][32]byte, err
 // checkPrograms compares the contract's schedule of programs with the configuration. It only logs a warning if L1 does
 // not answer or a version is not scheduled yet, because both can still change.
 func checkPrograms(ctx context.Context, p *manager.ProofsConfig, contract *layer1.Contract, log *slog.Logger) error {
-	ctx, cancel := context.WithTimeout(ctx, checkLimit)
-	defer cancel()
 	for version := range p.Programs {
 		scheduled, err := contract.Program(ctx, version)
 		if err == nil {
