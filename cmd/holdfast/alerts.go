@@ -66,7 +66,7 @@ func (s *topSample) alerts() (out []alert) {
 	s.memberAlerts(add)
 	for _, v := range s.verdicts.GetVerdicts() {
 		if name := verdictAlert(v); name != "" {
-			add(name, "%s %s at batch %d: %s", v.GetLayers(), enumName(v.GetKind().Descriptor(), v.GetKind().Number()), v.GetBatch(), v.GetDetail())
+			add(name, "%s %s at batch %d: %s", v.GetLayers(), nameOf(v.GetKind()), v.GetBatch(), v.GetDetail())
 		}
 	}
 	s.lagAlerts(add)
@@ -123,7 +123,7 @@ func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 		age := time.Duration(lag.GetAgeMs()) * time.Millisecond
 		if age > limit && (!anchored || s.anchors()) {
 			add("HoldfastHeadLagging", "%s is %d batches behind, the oldest for %v",
-				enumName(lag.GetHead().Descriptor(), lag.GetHead().Number()), lag.GetBatches(), age.Round(time.Second))
+				nameOf(lag.GetHead()), lag.GetBatches(), age.Round(time.Second))
 		}
 	}
 }

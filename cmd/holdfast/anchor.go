@@ -28,8 +28,7 @@ func newAnchor(a *app) *cobra.Command {
 
 // anchors asks any replica, because all replicas have the same anchors in flight.
 func (a *app) anchors(ctx context.Context) (*pb.ListAnchorsResponse, error) {
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListAnchors, &pb.ListAnchorsRequest{})
-	return resp, err
+	return ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListAnchors, &pb.ListAnchorsRequest{})
 }
 
 func newAnchorList(a *app) *cobra.Command {
@@ -43,7 +42,7 @@ func newAnchorList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "KIND", "NONCE", "BATCHES", "STATUS", "ATTEMPTS", "AGE", "L1 BLOCK", "TRANSACTION")
 				for _, x := range resp.GetAnchors() {
-					row(w, anchorKind(x), x.GetNonce(), anchorBatches(x), anchorStatus(x), len(x.GetAttempts()),
+					row(w, nameOf(x.GetKind()), x.GetNonce(), anchorBatches(x), anchorStatus(x), len(x.GetAttempts()),
 						time.Since(time.UnixMilli(x.GetIntentTimeMs())).Round(time.Second), dashZero(x.GetBlock()), short(anchorTx(x)))
 				}
 				if len(resp.GetAnchors()) == 0 {
@@ -54,12 +53,8 @@ func newAnchorList(a *app) *cobra.Command {
 	}
 }
 
-func anchorKind(x *pb.InFlightAnchor) string {
-	return enumName(x.GetKind().Descriptor(), x.GetKind().Number())
-}
-
 func anchorStatus(x *pb.InFlightAnchor) string {
-	text := enumName(x.GetStatus().Descriptor(), x.GetStatus().Number())
+	text := nameOf(x.GetStatus())
 	if x.GetStale() {
 		text += ", rolled back"
 	}
@@ -114,7 +109,7 @@ func newAnchorShow(a *app) *cobra.Command {
 			}
 			i := slices.IndexFunc(resp.GetAnchors(), func(x *pb.InFlightAnchor) bool { return x.GetKind() == kind && x.GetNonce() == nonce })
 			if i < 0 {
-				return &exitError{exitNotFound, fmt.Errorf("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast anchor list`", args[0], nonce)}
+				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast anchor list`", args[0], nonce)
 			}
 			return a.printAnchor(resp.GetAnchors()[i])
 		},
@@ -126,7 +121,7 @@ func (a *app) printAnchor(x *pb.InFlightAnchor) error {
 	gas := estimated(x)
 	doc["estimated_gas"] = gas
 	return a.print(doc, func(w io.Writer) {
-		row(w, "anchor", fmt.Sprintf("%s of batches %s, nonce %d", anchorKind(x), anchorBatches(x), x.GetNonce()))
+		row(w, "anchor", fmt.Sprintf("%s of batches %s, nonce %d", nameOf(x.GetKind()), anchorBatches(x), x.GetNonce()))
 		row(w, "account", "0x"+hex.EncodeToString(x.GetAccount()))
 		row(w, "epoch", x.GetEpoch())
 		row(w, "status", anchorStatus(x))
@@ -209,10 +204,8 @@ func newAnchorOrder(a *app, use, short, long string,
 			if strings.TrimSpace(reason) == "" {
 				return usage("--reason must say why; the audit trail keeps it")
 			}
-			var x *pb.InFlightAnchor
-			err = a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) (err error) {
-				x, err = call(ctx, c, kind, nonce, reason)
-				return err
+			x, err := obtain(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*pb.InFlightAnchor, error) {
+				return call(ctx, c, kind, nonce, reason)
 			})
 			if err != nil {
 				return err

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"io"
 	"strconv"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -54,8 +53,6 @@ func (a *app) audit(ctx context.Context, after uint64, limit uint32) (*pb.AuditR
 
 // followAudit returns nil when its context ends.
 func (a *app) followAudit(ctx context.Context, after uint64) error {
-	tick := time.NewTicker(followInterval)
-	defer tick.Stop()
 	for first := true; ; first = false {
 		resp, err := a.audit(ctx, after, 0)
 		if ctx.Err() != nil {
@@ -70,11 +67,7 @@ func (a *app) followAudit(ctx context.Context, after uint64) error {
 		if n := len(resp.GetEntries()); n > 0 {
 			after = resp.GetEntries()[n-1].GetNumber()
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+		pause(ctx, followInterval) // after an interrupt the next request fails at once
 	}
 }
 
@@ -88,9 +81,7 @@ func (a *app) auditLines(entries []*pb.AuditEntry, heading bool) error {
 		}
 		return nil
 	}
-	w := tabwriter.NewWriter(a.out, 0, 4, 2, ' ', 0)
-	auditRows(w, entries, heading)
-	return w.Flush()
+	return tabulate(a.out, func(w io.Writer) { auditRows(w, entries, heading) })
 }
 
 func auditRows(w io.Writer, entries []*pb.AuditEntry, heading bool) {
@@ -102,10 +93,6 @@ func auditRows(w io.Writer, entries []*pb.AuditEntry, heading bool) {
 		if e.GetTimeMs() > 0 {
 			at = time.UnixMilli(e.GetTimeMs()).UTC().Format(time.RFC3339)
 		}
-		of := "-"
-		if e.GetBatch() > 0 {
-			of = strconv.FormatUint(e.GetBatch(), 10)
-		}
-		row(w, e.GetNumber(), at, e.GetKind(), of, e.GetSubject(), e.GetDetail())
+		row(w, e.GetNumber(), at, e.GetKind(), dashZero(e.GetBatch()), e.GetSubject(), e.GetDetail())
 	}
 }

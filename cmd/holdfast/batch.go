@@ -33,7 +33,7 @@ func newBatchList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "BATCH", "HEAD", "TRANSITIONS", "SEQUENCES", "SEALED", "ROOT", "HEADER", "L1 BLOCK")
 				for _, b := range resp.GetBatches() {
-					row(w, b.GetNumber(), headName(b.GetHead()), b.GetTransitions(), span(b), clock(b.GetSealTimeMs()),
+					row(w, b.GetNumber(), nameOf(b.GetHead()), b.GetTransitions(), span(b), clock(b.GetSealTimeMs()),
 						short(b.GetPostRoot()), short(b.GetHeaderHash()), dashZero(b.GetCommitBlock()))
 				}
 			})
@@ -60,7 +60,7 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 			resp, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch, &pb.GetBatchRequest{Number: n})
 			switch released := wire.ErrorDetails(err).Reason == wire.ReasonVersionReleased; {
 			case released && file == "":
-				return &exitError{exitNotFound, fmt.Errorf("no replica keeps batch %d any more: read it from L1 and the archive with --config FILE", n)}
+				return notFound("no replica keeps batch %d any more: read it from L1 and the archive with --config FILE", n)
 			case released:
 				resp = &pb.GetBatchResponse{}
 			case err != nil:
@@ -94,7 +94,7 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 
 func batchTable(w io.Writer, b *pb.Batch) {
 	row(w, "batch", b.GetNumber())
-	row(w, "head", headName(b.GetHead()))
+	row(w, "head", nameOf(b.GetHead()))
 	row(w, "header hash", hex.EncodeToString(b.GetHeaderHash()))
 	row(w, "root before", hex.EncodeToString(b.GetPreRoot()))
 	row(w, "root after", hex.EncodeToString(b.GetPostRoot()))
@@ -137,8 +137,6 @@ func batchNumber(s string) (uint64, error) {
 	}
 	return n, nil
 }
-
-func headName(h pb.Head) string { return enumName(h.Descriptor(), h.Number()) }
 
 func span(b *pb.Batch) string {
 	return strconv.FormatUint(b.GetFirstSequence(), 10) + "-" + strconv.FormatUint(b.GetLastSequence(), 10)

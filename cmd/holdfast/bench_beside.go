@@ -29,9 +29,16 @@ type besideFlags struct {
 	crowds []string
 }
 
+// steadyWriter is the load of one client that waits for each answer, on three replicas with an L1.
+func steadyWriter() benchFlags {
+	return benchFlags{
+		clients: 1, conns: 1, mode: modeUnary, group: 1, window: 1, seed: 1, accounts: provedRecords, markets: 4,
+		start: startFlags{replicas: 3, logStore: "wal", executor: config.ExecutorRun, blockTime: 2 * time.Second},
+	}
+}
+
 func newBenchBeside(a *app) *cobra.Command {
-	f := besideFlags{load: benchFlags{clients: 1, conns: 1, mode: modeUnary, group: 1, window: 1, seed: 1, accounts: provedRecords, markets: 4}}
-	f.load.start = startFlags{replicas: 3, logStore: "wal", executor: config.ExecutorRun, blockTime: 2 * time.Second}
+	f := besideFlags{load: steadyWriter()}
 	c := &cobra.Command{
 		Use: "beside", Short: "Measure how crowds of other clients slow down a writer", Args: noArgs,
 		Long: `Beside starts three replicas on this machine, with an L1 in this process. One writer
@@ -97,7 +104,7 @@ func (a *app) benchBeside(ctx context.Context, f besideFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, writer.end()) }()
+	defer func() { err = errors.Join(err, writer.close()) }()
 	if err = writer.settle(ctx, 5*time.Minute); err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 )
 
@@ -45,8 +44,7 @@ type carelessFlags struct {
 }
 
 func newBenchCareless(a *app) *cobra.Command {
-	f := carelessFlags{load: benchFlags{clients: 1, conns: 1, mode: modeUnary, group: 1, window: 1, seed: 1, accounts: provedRecords, markets: 4}}
-	f.load.start = startFlags{replicas: 3, logStore: "wal", executor: config.ExecutorRun, blockTime: 2 * time.Second}
+	f := carelessFlags{load: steadyWriter()}
 	c := &cobra.Command{
 		Use: "careless", Short: "Watch the memory of replicas whose clients are careless", Args: noArgs,
 		Long: `Careless starts three replicas on this machine, with an L1 in this process, and a
@@ -110,7 +108,7 @@ func (a *app) benchCareless(ctx context.Context, f carelessFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, writer.end()) }()
+	defer func() { err = errors.Join(err, writer.close()) }()
 	report, samples, err := f.beside(ctx, writer)
 	if err != nil {
 		return errors.Join(err, writer.rig.failure())

@@ -242,18 +242,13 @@ func vainSession(ctx context.Context, conn *grpc.ClientConn) error {
 }
 
 func manyProofs(ctx context.Context, conn *grpc.ClientConn) error {
-	ends := make(chan error, 10)
-	for range cap(ends) {
-		go func() {
-			_, end := pb.NewVerifyServiceClient(conn).Prove(ctx, largeProof())
-			ends <- end
-		}()
+	ends := make([]error, 10)
+	var all sync.WaitGroup
+	for i := range ends {
+		all.Go(func() { _, ends[i] = pb.NewVerifyServiceClient(conn).Prove(ctx, largeProof()) })
 	}
-	var err error
-	for range cap(ends) {
-		err = errors.Join(err, <-ends)
-	}
-	return err
+	all.Wait()
+	return errors.Join(ends...)
 }
 
 // sharedSession has two programs go on with one saved session.

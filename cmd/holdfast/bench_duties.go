@@ -148,13 +148,13 @@ func (a *app) benchDuties(ctx context.Context, f dutiesFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, on.end()) }()
+	defer func() { err = errors.Join(err, on.close()) }()
 	a.progress("duties off:")
 	off, err := a.contend(ctx, "off", without)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, off.end()) }()
+	defer func() { err = errors.Join(err, off.close()) }()
 	r := &dutiesReport{
 		Rate: f.load.rate, Seconds: f.load.duration.Seconds(), Mode: f.load.mode, Clients: f.load.clients, Seed: f.load.seed,
 		Cluster: on.rig.report(),
@@ -198,12 +198,10 @@ func (a *app) contend(ctx context.Context, name string, f benchFlags) (_ *conten
 		err = c.submitAll(ctx, setup)
 	}
 	if err != nil {
-		return nil, errors.Join(err, rig.failure(), c.end())
+		return nil, errors.Join(err, rig.failure(), c.close())
 	}
 	return c, nil
 }
-
-func (c *contender) end() error { return errors.Join(c.close(), c.rig.close()) }
 
 // settle waits until every transition is sealed and every sealed batch is final. A batch may have to reach its
 // maximum age before it is sealed.

@@ -97,9 +97,9 @@ func (a *app) startRig(ctx context.Context, f startFlags) (*rig, error) {
 	if r.facts.FdatasyncMs, r.facts.RoundTripMs, err = f.floor(); err != nil {
 		return nil, err
 	}
-	exe, err := os.Executable()
+	exe, err := replicaProgram()
 	if err != nil {
-		return nil, fmt.Errorf("find this program for the replicas' processes: %w", err)
+		return nil, err
 	}
 	a.progress("starting %d replicas, log store %s, executor %s", f.replicas, f.logStore, f.executor)
 	r.cluster, err = devnet.StartCluster(ctx, devnet.ClusterOptions{

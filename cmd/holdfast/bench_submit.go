@@ -181,7 +181,6 @@ func (a *app) benchSubmit(ctx context.Context, f benchFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rig.close()) }()
 	b := &bench{app: a, flags: f, rig: rig}
 	defer func() { err = errors.Join(err, b.close()) }()
 	if err = b.connect(ctx); err != nil {
@@ -234,12 +233,13 @@ type bench struct {
 	streams  []*client.Stream // mode stream
 }
 
+// close ends the clients, and the cluster if the run has started one.
 func (b *bench) close() error {
 	var errs []error
 	for _, c := range b.conns {
 		errs = append(errs, c.Close())
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, b.rig.close())...)
 }
 
 // connect finds the leader and opens a session for each client.
@@ -247,12 +247,10 @@ func (b *bench) connect(ctx context.Context) error {
 	endpoints, limit := b.app.endpoints, b.app.timeout
 	if b.rig != nil {
 		endpoints, limit = b.rig.cluster.Endpoints(), max(limit, rigStartLimit)
+		b.app.credentials = b.rig.cluster.Credentials()
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if b.rig != nil {
-		b.app.credentials = b.rig.cluster.Credentials()
-	}
 	dial, err := b.app.dialOptions()
 	if err != nil {
 		return err
@@ -453,18 +451,6 @@ func (f *benchFlags) pace() *rate.Limiter {
 		burst = 1
 	}
 	return rate.NewLimiter(limit, burst)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
-	}
 }
 
 // watchProgress prints the progress every second until ctx ends. On a terminal it rewrites one line; elsewhere it

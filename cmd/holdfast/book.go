@@ -73,7 +73,7 @@ func (a *app) readBook(path string) (*fsm.Replayer, fsm.Imported, error) {
 	a.progress("importing %s", path)
 	state, what, err := fsm.ImportBook(machineConfig(), f)
 	if _, wrong := errors.AsType[*book.LineError](err); wrong {
-		err = &exitError{exitUsage, fmt.Errorf("%s: %w; nothing was imported: correct that line and begin again", path, err)}
+		err = usage("%s: %w; nothing was imported: correct that line and begin again", path, err)
 	}
 	return state, what, err
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"math/big"
@@ -37,7 +36,22 @@ type wallet struct {
 	client   *layer1.Client
 	contract *layer1.Contract
 	signer   layer1.Signer
-	lineage  [16]byte // of the cluster that anchors in the contract; zeros before the first one
+	now      layer1.Inspection // of the contract, when the wallet was opened
+}
+
+// withWallet runs fn with the signer's account on the L1, for at most --wait.
+func (f *chainFlags) withWallet(ctx context.Context, a *app, sign *signerFlags, fn func(context.Context, *wallet) error) error {
+	signer, err := sign.open()
+	if err != nil {
+		return err
+	}
+	return f.withChain(ctx, a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
+		now, err := c.Inspect(ctx, 0, layer1.Latest)
+		if err != nil {
+			return err
+		}
+		return fn(ctx, &wallet{l1, c, signer, now})
+	})
 }
 
 // covers converts listed units to the token's smallest units, and checks that the account has that amount.
@@ -55,7 +69,7 @@ func (x *wallet) covers(ctx context.Context, token layer1.Token, asset uint32, u
 }
 
 func notListed(asset uint32) error {
-	return &exitError{exitNotFound, fmt.Errorf("the contract does not list asset %d: its owner lists it with `holdfast contract list-token`", asset)}
+	return notFound("the contract does not list asset %d: its owner lists it with `holdfast contract list-token`", asset)
 }
 
 // run opens the account. It refuses the submitter's and the prover's account, because the cluster manages their
@@ -64,28 +78,20 @@ func (f *walletFlags) run(ctx context.Context, a *app, fn func(ctx context.Conte
 	if f.key == "" {
 		return usage("--key-file must name the file with the key of the account that pays")
 	}
-	signer, err := (&signerFlags{key: config.Key{File: f.key}}).open()
-	if err != nil {
-		return err
-	}
-	return f.chain.withChain(ctx, a, true, func(ctx context.Context, client *layer1.Client, c *layer1.Contract) error {
-		now, err := c.Inspect(ctx, 0, layer1.Latest)
-		if err != nil {
-			return err
-		}
-		if role := anchors(now, signer.Address()); role != "" {
+	return f.chain.withWallet(ctx, a, &signerFlags{key: config.Key{File: f.key}}, func(ctx context.Context, x *wallet) error {
+		if role := x.role(); role != "" {
 			return usage("--key-file is the %s's key, whose nonces are the cluster's: use an account of your own", role)
 		}
-		return fn(ctx, &wallet{client, c, signer, now.State.Lineage})
+		return fn(ctx, x)
 	})
 }
 
-// anchors returns the role in which the cluster sends from an account, or "" if it does not.
-func anchors(now layer1.Inspection, account [20]byte) string {
-	switch account {
-	case now.State.Submitter:
+// role returns the role in which the cluster sends from the account, or "" if it does not.
+func (x *wallet) role() string {
+	switch x.signer.Address() {
+	case x.now.State.Submitter:
 		return "submitter"
-	case now.State.Prover:
+	case x.now.State.Prover:
 		return "prover"
 	default:
 		return ""
@@ -119,7 +125,8 @@ func newDeposit(a *app) *cobra.Command {
 					to = x.signer.Address()
 				}
 				return a.deposit(ctx, x, asset, units, to, func() (*uint64, string) {
-					return a.depositAccount(cmd.Context(), addressText(to), x.lineage, wait) // beyond the time limit of L1
+					// Not ctx: the wait may go beyond the time limit of L1.
+					return a.depositAccount(cmd.Context(), addressText(to), x.now.State.Lineage, wait)
 				})
 			})
 		},
@@ -146,11 +153,8 @@ func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64
 	if err != nil {
 		return err
 	}
-	a.paying(asset, units, amount, token.Address)
-	if token.Address != ([20]byte{}) {
-		if err = x.contract.Approve(ctx, x.signer, token.Address, amount); err != nil {
-			return err
-		}
+	if err = a.allowPayment(ctx, x, asset, units, amount, token.Address); err != nil {
+		return err
 	}
 	index, receipt, err := x.contract.Deposit(ctx, x.signer, token.Address, to, amount)
 	if err != nil {
@@ -190,11 +194,7 @@ func newClaim(a *app) *cobra.Command {
 				}
 			}
 			return w.run(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				var claim client.Claim
-				err := a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) (err error) {
-					claim, err = c.ProveWithdrawal(ctx, index, batch)
-					return err
-				})
+				claim, err := a.proveWithdrawal(ctx, index, batch)
 				if err != nil {
 					return err
 				}
@@ -217,7 +217,7 @@ func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]
 		return err
 	}
 	if paid {
-		return fmt.Errorf("withdrawal %d: %w", claim.Withdrawal.Index, errClaimed)
+		return fmt.Errorf("withdrawal %d: it is paid already", claim.Withdrawal.Index)
 	}
 	a.progress("withdrawal %d: %d units of asset %d to %s", claim.Withdrawal.Index, claim.Withdrawal.Amount, claim.Withdrawal.Asset, addressText(to))
 	receipt, err := x.contract.Claim(ctx, x.signer, claim.Header, claim.Withdrawal, claim.Proof, to)
@@ -239,7 +239,11 @@ func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]
 	})
 }
 
-var errClaimed = errors.New("it is paid already")
+func (a *app) proveWithdrawal(ctx context.Context, index, batch uint64) (client.Claim, error) {
+	return obtain(ctx, a, func(ctx context.Context, c *client.Client) (client.Claim, error) {
+		return c.ProveWithdrawal(ctx, index, batch)
+	})
+}
 
 func withdrawalIndex(s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 10, 64)
@@ -274,7 +278,7 @@ func newWithdrawalsList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD")
 				for _, x := range resp.GetWithdrawals() {
-					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()), dashZero(x.GetBatch()), headName(x.GetHead()))
+					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()), dashZero(x.GetBatch()), nameOf(x.GetHead()))
 				}
 			})
 		},
@@ -294,11 +298,7 @@ func newWithdrawalsProve(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var claim client.Claim
-			err = a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) (err error) {
-				claim, err = c.ProveWithdrawal(ctx, index, batch)
-				return err
-			})
+			claim, err := a.proveWithdrawal(cmd.Context(), index, batch)
 			if err != nil {
 				return err
 			}
@@ -316,7 +316,7 @@ func (a *app) printClaim(claim *client.Claim) error {
 		siblings[i] = hex.EncodeToString(p.Siblings[i][:])
 	}
 	doc := map[string]any{
-		"batch": claim.Header.Number, "head": headName(claim.Head), "header": header,
+		"batch": claim.Header.Number, "head": nameOf(claim.Head), "header": header,
 		"withdrawal": map[string]any{"index": w.Index, "asset": w.Asset, "account": hex.EncodeToString(w.Address[:]), "amount": w.Amount},
 		"proof":      map[string]any{"position": p.Position, "count": p.Count, "siblings": siblings},
 	}
@@ -326,7 +326,7 @@ func (a *app) printClaim(claim *client.Claim) error {
 		row(out, "amount", w.Amount)
 		row(out, "account", hex.EncodeToString(w.Address[:]))
 		row(out, "batch", claim.Header.Number)
-		row(out, "head", headName(claim.Head))
+		row(out, "head", nameOf(claim.Head))
 		row(out, "header", header)
 		row(out, "position", fmt.Sprintf("%d of %d", p.Position, p.Count))
 		for _, s := range siblings {

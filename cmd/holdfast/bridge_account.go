@@ -20,8 +20,7 @@ const (
 // The id is nil if the account is not known. text says the result in words.
 func (a *app) depositAccount(ctx context.Context, address string, lineage [16]byte, wait time.Duration) (id *uint64, text string) {
 	later := "; `holdfast account " + address + "` shows it"
-	brief := *a
-	brief.timeout = min(a.timeout, lookupLimit)
+	brief := a.within(min(a.timeout, lookupLimit))
 	for end := time.Now().Add(wait); ; pause(ctx, lookupInterval) {
 		found, err := brief.findAccount(ctx, address)
 		switch {

@@ -202,7 +202,8 @@ func (x *bridging) rollBack(t *testing.T) {
 		defer interrupt()
 		var errs bytes.Buffer
 		out := &interrupter{at: `"4000"`, interrupt: interrupt}
-		if code := run(ctx, []string{"reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}, out, &errs); code != exitOK {
+		args := []string{"reverted", "watch", "--timeout", timeout, "--endpoints", x.endpoint}
+		if code := run(ctx, args, out, &errs); code != exitOK {
 			t.Fatalf("status %d: %s", code, errs.String())
 		}
 		return out.text

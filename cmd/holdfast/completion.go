@@ -109,9 +109,7 @@ func (a *app) completeMembers(c *cobra.Command, args []string, _ string) (names 
 	if len(args) > 0 {
 		return nil, d
 	}
-	hasty := *a
-	hasty.timeout = completionPatience
-	_ = hasty.withClient(c.Context(), nil, func(ctx context.Context, c *client.Client) error {
+	_ = a.within(completionPatience).withClient(c.Context(), nil, func(ctx context.Context, c *client.Client) error {
 		resp, err := listMembers(ctx, c)
 		for _, m := range resp.GetMembers() {
 			if textfile.Printable(m.GetId()) != m.GetId() {

@@ -24,10 +24,6 @@ func (f *configFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.set, "set", nil, "override one key, as path=value (repeatable)")
 }
 
-func (f *configFlags) load(a *app) (*config.Config, error) {
-	return a.loadConfig(f.file, f.set)
-}
-
 // loadConfig reads a replica's configuration file, and applies the environment and the overrides to it.
 func (a *app) loadConfig(file string, set []string) (*config.Config, error) {
 	return config.Load(config.Sources{
@@ -40,7 +36,7 @@ func newConfigCheck(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "check", Short: "Report everything that is wrong with a configuration", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if _, err := flags.load(a); err != nil {
+			if _, err := a.loadConfig(flags.file, flags.set); err != nil {
 				return err
 			}
 			return a.print(map[string]bool{"valid": true}, func(w io.Writer) { row(w, "the configuration is valid") })
@@ -55,7 +51,7 @@ func newConfigPrint(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "print", Short: "Print the configuration in force, secrets masked", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			cfg, err := flags.load(a)
+			cfg, err := a.loadConfig(flags.file, flags.set)
 			if err != nil {
 				return err
 			}

@@ -21,7 +21,7 @@ func newConsistency(a *app) *cobra.Command {
 			err = a.print(document(resp), func(w io.Writer) {
 				row(w, "LAYERS", "BATCH", "VERDICT", "CAUSE", "SINCE", "DETAIL")
 				for _, v := range resp.GetVerdicts() {
-					row(w, v.GetLayers(), dashZero(v.GetBatch()), enumName(v.GetKind().Descriptor(), v.GetKind().Number()),
+					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()),
 						causeName(v), clock(v.GetSinceMs()), v.GetDetail())
 				}
 				if len(resp.GetVerdicts()) == 0 {

@@ -8,7 +8,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -163,8 +162,8 @@ func addressFlag(flag, text string, into *[20]byte) error {
 
 // rootFlag reads --genesis-root. Without it the history begins empty.
 func rootFlag(text string, into *[32]byte) error {
-	b, err := hex.DecodeString(strings.TrimPrefix(text, "0x"))
-	if err != nil || text != "" && len(b) != len(into) {
+	b, ok := hexOf(text, len(into))
+	if !ok && text != "" {
 		return usage("--genesis-root is not %d hexadecimal digits", 2*len(into))
 	}
 	copy(into[:], b)

@@ -180,8 +180,8 @@ Without the book's file both are needed, and fund does not check that so much is
 			if err != nil {
 				return err
 			}
-			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet, now layer1.Inspection) error {
-				return a.fund(ctx, &f, x, now, book)
+			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+				return a.fund(ctx, &f, x, book)
 			})
 		},
 	}
@@ -214,8 +214,8 @@ type fundingDocument struct {
 }
 
 // fund pays for one asset after the other.
-func (a *app) fund(ctx context.Context, f *fundFlags, x *wallet, now layer1.Inspection, book *genesisBook) error {
-	plan, err := planFunding(ctx, f, x, now, book)
+func (a *app) fund(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook) error {
+	plan, err := planFunding(ctx, f, x, book)
 	if err != nil {
 		return err
 	}
@@ -247,14 +247,14 @@ func (a *app) fund(ctx context.Context, f *fundFlags, x *wallet, now layer1.Insp
 }
 
 // planFunding returns the payments to make. It checks everything before the first one is sent.
-func planFunding(ctx context.Context, f *fundFlags, x *wallet, now layer1.Inspection, book *genesisBook) ([]funding, error) {
-	if err := book.check(ctx, x.contract, now.Block); err != nil {
+func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook) ([]funding, error) {
+	if err := book.check(ctx, x.contract, x.now.Block); err != nil {
 		return nil, err
 	}
 	if book.root == ([32]byte{}) && f.units == 0 {
 		return nil, usage("the contract's history began empty, so it owes only deposits; if balances were imported since, fund them with --asset and --amount")
 	}
-	listings, err := x.contract.Listings(ctx, now.Block)
+	listings, err := x.contract.Listings(ctx, x.now.Block)
 	if err != nil {
 		return nil, err
 	}
@@ -295,9 +295,13 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, now layer1.Inspec
 	return plan, nil
 }
 
-// paying reports the amount that is about to leave the account.
-func (a *app) paying(asset uint32, units uint64, amount *big.Int, token [20]byte) {
+// allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
+func (a *app) allowPayment(ctx context.Context, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
 	a.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
+	if token == ([20]byte{}) {
+		return nil
+	}
+	return x.contract.Approve(ctx, x.signer, token, amount)
 }
 
 func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fundingDocument, error) {
@@ -311,11 +315,8 @@ func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fun
 		}
 		return doc, err
 	}
-	a.paying(p.Asset, p.units, p.amount, p.Address)
-	if p.Address != ([20]byte{}) {
-		if err := x.contract.Approve(ctx, x.signer, p.Address, p.amount); err != nil {
-			return doc, err
-		}
+	if err := a.allowPayment(ctx, x, p.Asset, p.units, p.amount, p.Address); err != nil {
+		return doc, err
 	}
 	r, err := a.send(ctx, x, o)
 	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,28 +26,20 @@ func (f *orderFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.dry, "dry-run", false, "print call data and estimate, and send nothing")
 }
 
-// start opens the signer and the chain, and reads the contract's state.
-func (f *orderFlags) start(ctx context.Context, a *app, fn func(ctx context.Context, x *wallet, now layer1.Inspection) error) error {
-	signer, err := f.sign.open()
-	if err != nil {
-		return err
-	}
-	return f.chain.withChain(ctx, a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
-		now, err := c.Inspect(ctx, 0, layer1.Latest)
-		if err != nil {
-			return err
-		}
-		if role := anchors(now, signer.Address()); role != "" && !f.dry {
+// start opens the signer and the chain. It warns of an account that the cluster sends from too.
+func (f *orderFlags) start(ctx context.Context, a *app, fn func(ctx context.Context, x *wallet) error) error {
+	return f.chain.withWallet(ctx, a, &f.sign, func(ctx context.Context, x *wallet) error {
+		if role := x.role(); role != "" && !f.dry {
 			a.progress("warning: the cluster also sends from this account, as the %s, and this order may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
 		}
-		return fn(ctx, &wallet{client: l1, contract: c, signer: signer}, now)
+		return fn(ctx, x)
 	})
 }
 
 // run builds the order from the contract's state, estimates it and sends it.
-func (f *orderFlags) run(ctx context.Context, a *app, build func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract, now layer1.Inspection) (layer1.Order, error)) error {
-	return f.start(ctx, a, func(ctx context.Context, x *wallet, now layer1.Inspection) error {
-		o, err := build(ctx, x.client, x.contract, now)
+func (f *orderFlags) run(ctx context.Context, a *app, build func(context.Context, *wallet) (layer1.Order, error)) error {
+	return f.start(ctx, a, func(ctx context.Context, x *wallet) error {
+		o, err := build(ctx, x)
 		if err != nil {
 			return err
 		}
@@ -103,8 +94,8 @@ func fixed(a *app, use, short, long string, order func(*layer1.Contract) layer1.
 	c := &cobra.Command{
 		Use: use, Short: short, Long: long, Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.run(cmd.Context(), a, func(_ context.Context, _ *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
-				return order(c), nil
+			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
+				return order(x.contract), nil
 			})
 		},
 	}
@@ -145,14 +136,7 @@ func newContractRoles(a *app) *cobra.Command {
 owner signs. Ownership moves in two steps: --offer-ownership by the owner, then
 --accept-ownership by the new one. ` + "`holdfast contract inspect`" + ` shows the roles.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			named := strings.Join(roles[:], "") != ""
-			ways := 0
-			for _, given := range []bool{named, offer != "", accept} {
-				if given {
-					ways++
-				}
-			}
-			if ways != 1 {
+			if countGiven(roles != [3]string{}, offer != "", accept) != 1 {
 				return usage("name roles to change (--submitter, --prover, --guardian), or --offer-ownership, or --accept-ownership: one of the three")
 			}
 			var next [20]byte
@@ -162,15 +146,15 @@ owner signs. Ownership moves in two steps: --offer-ownership by the owner, then
 			if err := setRoles(roles, &layer1.State{}); err != nil { // checked before L1 is asked
 				return err
 			}
-			return f.run(cmd.Context(), a, func(_ context.Context, _ *layer1.Client, c *layer1.Contract, now layer1.Inspection) (layer1.Order, error) {
-				switch s := now.State; {
+			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
+				switch s := x.now.State; {
 				case accept:
-					return c.AcceptOwnershipOrder(), nil
+					return x.contract.AcceptOwnershipOrder(), nil
 				case offer != "":
-					return c.OfferOwnershipOrder(next), nil
+					return x.contract.OfferOwnershipOrder(next), nil
 				default:
 					err := setRoles(roles, &s)
-					return c.RolesOrder(s.Submitter, s.Prover, s.Guardian), err
+					return x.contract.RolesOrder(s.Submitter, s.Prover, s.Guardian), err
 				}
 			})
 		},
@@ -195,19 +179,19 @@ transactions that the old cluster still has in flight, and the old cluster halts
 superseded. The guardian signs, and names the last batch on L1 that the new cluster has.
 If L1 has moved on since, the contract refuses.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			to, err := hex.DecodeString(strings.TrimPrefix(lineage, "0x"))
-			if err != nil || len(to) != 16 {
+			to, ok := hexOf(lineage, 16)
+			if !ok {
 				return usage("--lineage must be 32 hexadecimal digits, as `holdfast status -o json` of the new cluster shows it")
 			}
-			h, err := hex.DecodeString(strings.TrimPrefix(hash, "0x"))
-			if err != nil || len(h) != 32 {
+			h, ok := hexOf(hash, 32)
+			if !ok {
 				return usage("--header-hash must be 64 hexadecimal digits: the last batch's hash, as `holdfast contract inspect` shows it")
 			}
 			if !cmd.Flags().Changed("last") {
 				return usage("--last must name the last batch that L1 holds, as `holdfast contract inspect` shows it")
 			}
-			return f.run(cmd.Context(), a, func(_ context.Context, _ *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
-				return c.TakeOverOrder([16]byte(to), last, [32]byte(h)), nil
+			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
+				return x.contract.TakeOverOrder([16]byte(to), last, [32]byte(h)), nil
 			})
 		},
 	}
@@ -230,15 +214,15 @@ until an operator says how to go on. The command needs L1 alone: no replica has 
 			if from == 0 {
 				return usage("--from must name the first batch to take back")
 			}
-			return f.run(cmd.Context(), a, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
+			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
 				if from == 1 {
-					return c.RevertOrder(1, nil), nil
+					return x.contract.RevertOrder(1, nil), nil
 				}
-				parent, err := headerOf(ctx, c, from-1)
+				parent, err := headerOf(ctx, x.contract, from-1)
 				if err != nil {
 					return layer1.Order{}, err
 				}
-				return c.RevertOrder(from, &parent), nil
+				return x.contract.RevertOrder(from, &parent), nil
 			})
 		},
 	}
@@ -254,14 +238,14 @@ func headerOf(ctx context.Context, c *layer1.Contract, n uint64) (batch.Header, 
 		return batch.Header{}, err
 	}
 	if !seen.Committed() {
-		return batch.Header{}, &exitError{exitNotFound, fmt.Errorf("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)}
+		return batch.Header{}, notFound("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)
 	}
 	held, err := c.Committal(ctx, seen)
 	if err != nil {
 		return batch.Header{}, err
 	}
 	if held.Header == nil {
-		return batch.Header{}, &exitError{exitNotFound, fmt.Errorf("the call data of the commit of batch %d has no header: another contract sent it", n)}
+		return batch.Header{}, notFound("the call data of the commit of batch %d has no header: another contract sent it", n)
 	}
 	return *held.Header, nil
 }

@@ -70,11 +70,11 @@ a deposit that they cannot credit would hold up all later ones.`,
 			if err != nil {
 				return err
 			}
-			return f.run(cmd.Context(), a, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
-				if err := a.canList(ctx, l1, c, asset, token, scale); err != nil {
+			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
+				if err := a.canList(ctx, x, asset, token, scale); err != nil {
 					return layer1.Order{}, err
 				}
-				return c.ListTokenOrder(asset, token, scale), nil
+				return x.contract.ListTokenOrder(asset, token, scale), nil
 			})
 		},
 	}
@@ -101,8 +101,8 @@ func newContractOpenDeposits(a *app, use, short string, open bool) *cobra.Comman
 			if asset == 0 {
 				return usage("--asset must name the asset's id, above 0")
 			}
-			return f.run(cmd.Context(), a, func(_ context.Context, _ *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
-				return c.OpenDepositsOrder(asset, open), nil
+			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
+				return x.contract.OpenDepositsOrder(asset, open), nil
 			})
 		},
 	}
@@ -112,8 +112,8 @@ func newContractOpenDeposits(a *app, use, short string, open bool) *cobra.Comman
 }
 
 // canList returns the reason why an asset cannot be listed with this token and scale, or nil.
-func (a *app) canList(ctx context.Context, l1 *layer1.Client, c *layer1.Contract, id uint32, token [20]byte, scale uint8) error {
-	now, err := c.Token(ctx, id, layer1.Latest)
+func (a *app) canList(ctx context.Context, x *wallet, id uint32, token [20]byte, scale uint8) error {
+	now, err := x.contract.Token(ctx, id, layer1.Latest)
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (a *app) canList(ctx context.Context, l1 *layer1.Client, c *layer1.Contract
 	if held := [20]byte(asset.GetToken()); held != token {
 		return usage("the cluster registered asset %d with token %s, not %s: list that one, or register another asset", id, tokenText(held), tokenText(token))
 	}
-	decimals, known, err := l1.TokenDecimals(ctx, token, layer1.Latest)
+	decimals, known, err := x.client.TokenDecimals(ctx, token, layer1.Latest)
 	if err != nil || !known {
 		return err
 	}
@@ -146,7 +146,7 @@ func (a *app) canList(ctx context.Context, l1 *layer1.Client, c *layer1.Contract
 func (a *app) registered(ctx context.Context, id uint32) (*pb.Asset, error) {
 	resp, err := ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.GetAsset, &pb.GetAssetRequest{Asset: id})
 	if status.Code(err) == codes.NotFound {
-		return nil, &exitError{exitNotFound, fmt.Errorf("the cluster has no asset %d: register it first with `holdfast asset register`", id)}
+		return nil, notFound("the cluster has no asset %d: register it first with `holdfast asset register`", id)
 	}
 	if err != nil {
 		return nil, err
@@ -166,17 +166,17 @@ func newProgramSchedule(a *app) *cobra.Command {
 	var version uint32
 	c := versioned(a, &version, "schedule", "Schedule the verifier of a new program version (the owner)",
 		"Schedule names the verifier's adapter of a new program version. The version is in use once the contract's program\ndelay is over. The adapter of a version is never replaced: a new key needs a new version.",
-		func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) (layer1.Order, error) {
+		func(ctx context.Context, x *wallet) (layer1.Order, error) {
 			adapter, err := config.ParseAddress(verifier)
 			if err != nil {
 				return layer1.Order{}, usage("--verifier must be the address of the verifier's adapter: %v", err)
 			}
-			found, err := c.Adapter(ctx, adapter)
-			if err == nil && found.Kind == layer1.AdapterExecution && !layer1.IsDevelopmentChain(l1.ChainID()) {
+			found, err := x.contract.Adapter(ctx, adapter)
+			if err == nil && found.Kind == layer1.AdapterExecution && !layer1.IsDevelopmentChain(x.client.ChainID()) {
 				err = usage("--verifier is %s, which is no adapter for proofs, and version %d could never get another one: give the adapter that `holdfast contract verifier` printed",
 					addressText(adapter), version)
 			}
-			return c.ScheduleProgramOrder(version, adapter), err
+			return x.contract.ScheduleProgramOrder(version, adapter), err
 		})
 	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter")
 	return c
@@ -188,14 +188,14 @@ func newProgramRetire(a *app) *cobra.Command {
 		"Retire ends a version whose verifier or key turned out to be wrong. Its unverified batches can only be\n"+
 			"reverted. Halt intake (`holdfast halt`). Then run `holdfast contract revert`, `holdfast reconcile --to`, and\n"+
 			"`holdfast upgrade activate --program` with the version for later batches. End with `holdfast resume`.",
-		func(_ context.Context, _ *layer1.Client, c *layer1.Contract) (layer1.Order, error) {
-			return c.RetireProgramOrder(version), nil
+		func(_ context.Context, x *wallet) (layer1.Order, error) {
+			return x.contract.RetireProgramOrder(version), nil
 		})
 }
 
 // versioned is a command for an order about a program version.
 func versioned(
-	a *app, version *uint32, use, short, long string, order func(context.Context, *layer1.Client, *layer1.Contract) (layer1.Order, error),
+	a *app, version *uint32, use, short, long string, order func(context.Context, *wallet) (layer1.Order, error),
 ) *cobra.Command {
 	var f orderFlags
 	c := &cobra.Command{
@@ -204,9 +204,7 @@ func versioned(
 			if !cmd.Flags().Changed("version") {
 				return usage("--version must name the program version")
 			}
-			return f.run(cmd.Context(), a, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract, _ layer1.Inspection) (layer1.Order, error) {
-				return order(ctx, l1, c)
-			})
+			return f.run(cmd.Context(), a, order)
 		},
 	}
 	f.add(c)

@@ -4,6 +4,7 @@ package main
 // archive or from the call data of the commit. They compare the header with the hash on L1.
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -81,7 +82,7 @@ func archiveIsThere(cfg *config.Config) error {
 		return nil
 	}
 	if _, err := os.Stat(dir); err != nil {
-		return &exitError{exitNotFound, fmt.Errorf("da.archive: %w; mount it, or if it is lost, make an empty directory: payloads then come from the providers that L1 names", err)}
+		return notFound("da.archive: %w; mount it, or if it is lost, make an empty directory: payloads then come from the providers that L1 names", err)
 	}
 	return nil
 }
@@ -98,7 +99,7 @@ func (h *holdings) committed(ctx context.Context, n uint64) (batch.Header, layer
 		return batch.Header{}, layer1.CommitEvent{}, err
 	}
 	if !seen.Committed() {
-		return batch.Header{}, layer1.CommitEvent{}, &exitError{exitNotFound, fmt.Errorf("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)}
+		return batch.Header{}, layer1.CommitEvent{}, notFound("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)
 	}
 	event, err := h.contract.CommitOf(ctx, seen)
 	if err != nil {
@@ -157,19 +158,15 @@ func (e *evidence) table(w io.Writer) {
 func (e *evidence) count(ctx context.Context, h *holdings, header batch.Header, event layer1.CommitEvent) {
 	e.HeaderHash, e.CommitTx = hex.EncodeToString(event.HeaderHash[:]), hex.EncodeToString(event.TxHash[:])
 	e.Block, e.NamedBy, e.Finalized = event.Block, da.ProviderID(event.Ref.Provider).String(), event.Block <= h.final
-	census := h.set.Reader.Census(ctx, header, refsOf(header, event))
+	refs := refsOf(header, event)
+	census := h.set.Reader.Census(ctx, header, refs)
 	e.Holders, e.err = append([]string{}, census.Holders...), census.Err()
+	e.Failed = map[string]string{}
 	for _, f := range census.Failed {
-		if e.Failed == nil {
-			e.Failed = map[string]string{}
-		}
 		e.Failed[f.Provider] = f.Err.Error()
 	}
-	if named := da.ProviderID(event.Ref.Provider); len(census.Holders)+len(census.Failed) < len(refsOf(header, event)) {
-		if e.Failed == nil {
-			e.Failed = map[string]string{}
-		}
-		e.Failed[named.String()] = "not configured in section da"
+	if len(census.Holders)+len(census.Failed) < len(refs) {
+		e.Failed[e.NamedBy] = "not configured in section da"
 	}
 }
 
@@ -250,14 +247,12 @@ func (a *app) daCheck(ctx context.Context, file string, from, to uint64) error {
 		return err
 	}
 	last := seen.State.LastCommitted
-	if to == 0 {
-		to = last
-	}
+	to = cmp.Or(to, last)
 	if from == 0 {
 		from = max(1, to-min(to, checkedByDefault)+1)
 	}
 	if last == 0 || to > last || from > to {
-		return &exitError{exitNotFound, fmt.Errorf("L1 holds batches 1 to %d, asked for %d to %d", last, from, to)}
+		return notFound("L1 holds batches 1 to %d, asked for %d to %d", last, from, to)
 	}
 	checked := []evidence{}
 	lost, unasked := 0, error(nil)
@@ -294,7 +289,7 @@ func (a *app) daCheck(ctx context.Context, file string, from, to uint64) error {
 		}
 	})
 	if err == nil && lost > 0 {
-		err = &exitError{exitInconsistent, fmt.Errorf("%d of %d batches: no provider has their content", lost, len(checked))}
+		err = inconsistent("%d of %d batches: no provider has their content", lost, len(checked))
 	}
 	if err == nil && unasked != nil {
 		err = &exitError{exitUnreachable, unasked}
@@ -345,14 +340,11 @@ func (a *app) daFetch(ctx context.Context, file string, n uint64, provider, out 
 	if err != nil {
 		return err
 	}
-	var refs []cursor.Ref
-	for _, r := range refsOf(header, event) {
-		if provider == "" || da.ProviderID(r.Provider).String() == provider {
-			refs = append(refs, r)
-		}
-	}
+	refs := slices.DeleteFunc(refsOf(header, event), func(r cursor.Ref) bool {
+		return provider != "" && da.ProviderID(r.Provider).String() != provider
+	})
 	if len(refs) == 0 {
-		return &exitError{exitNotFound, fmt.Errorf("L1 does not name %s as the provider of batch %d, but %s", provider, n, da.ProviderID(event.Ref.Provider))}
+		return notFound("L1 does not name %s as the provider of batch %d, but %s", provider, n, da.ProviderID(event.Ref.Provider))
 	}
 	fetched, err := h.set.Reader.Fetch(ctx, header, refs)
 	if errors.Is(err, da.ErrAbsent) {

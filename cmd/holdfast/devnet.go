@@ -89,13 +89,10 @@ says where.`,
 
 // parseSpeed reads --speed. It returns 0 for max.
 func parseSpeed(speed, flow string) (int, error) {
-	if speed == "" {
-		if flow == workload.FlowMarket {
-			return defaultSpeed, nil
-		}
-		return 0, nil
-	}
-	if speed == "max" {
+	switch {
+	case speed == "" && flow == workload.FlowMarket:
+		return defaultSpeed, nil
+	case speed == "" || speed == "max":
 		return 0, nil
 	}
 	n, err := strconv.Atoi(speed)
@@ -119,21 +116,15 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 		}
 		o.Beginning = &devnet.Beginning{Root: what.Root, Write: (&beginning{state, what}).write}
 	}
-	o.Logger = slog.New(slog.DiscardHandler)
-	if logLevel != "" {
-		log, _, err := newLogger(a.err, config.Log{Level: logLevel, Format: "text"})
-		if err != nil {
-			return usage("--log-level: %v", err)
-		}
-		o.Logger = log
+	log, err := a.shownLog(logLevel)
+	if err != nil {
+		return err
 	}
-	o.Version = programVersion()
+	o.Logger, o.Version = log, programVersion()
 	if o.Processes {
-		exe, err := os.Executable()
-		if err != nil {
-			return fmt.Errorf("find this program for the replicas' processes: %w", err)
+		if o.Executable, err = replicaProgram(); err != nil {
+			return err
 		}
-		o.Executable = exe
 	}
 	view := &liveView{painter: painter{w: a.err}, live: terminal(a.err)}
 	o.View = view.show
@@ -157,18 +148,37 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 	return a.audited(summary, o.Drain)
 }
 
+// shownLog returns the logger of --log-level, which shows nothing without a level.
+func (a *app) shownLog(level string) (*slog.Logger, error) {
+	if level == "" {
+		return slog.New(slog.DiscardHandler), nil
+	}
+	log, _, err := newLogger(a.err, config.Log{Level: level, Format: "text"})
+	if err != nil {
+		return nil, usage("--log-level: %v", err)
+	}
+	return log, nil
+}
+
+// replicaProgram returns the program for replicas that run as processes, which is this one again.
+func replicaProgram() (string, error) {
+	exe, err := os.Executable()
+	if err != nil {
+		return "", fmt.Errorf("find this program for the replicas' processes: %w", err)
+	}
+	return exe, nil
+}
+
 // audited prints the summary of a run, and returns the error that it stands for.
 func (a *app) audited(summary *devnet.Summary, drain time.Duration) error {
+	var err error
 	if a.format == "json" {
-		if err := a.documents().Encode(summary); err != nil {
-			return err
-		}
+		err = a.documents().Encode(summary) // on one line
 	} else {
-		w := tabwriter.NewWriter(a.out, 0, 4, 2, ' ', 0)
-		summary.WriteTable(w)
-		if err := w.Flush(); err != nil {
-			return err
-		}
+		err = tabulate(a.out, summary.WriteTable)
+	}
+	if err != nil {
+		return err
 	}
 	if len(summary.Broken) > 0 {
 		return inconsistent("devnet: %s%s", strings.Join(summary.Broken, "; "), keptLogs(summary.Logs))

@@ -29,7 +29,7 @@ It writes a small file to the data directory, unless a replica uses that, and an
 to the archive, and removes both. It asks the members with the replica's own certificate,
 or with --credentials.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := flags.load(a)
+			cfg, err := a.loadConfig(flags.file, flags.set)
 			if err != nil {
 				return err
 			}

@@ -3,14 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 )
 
@@ -59,20 +56,14 @@ func (a *app) drill(ctx context.Context, o devnet.DrillOptions, logLevel string)
 	if err := o.Validate(); err != nil {
 		return usage("%v; see `holdfast drill --help`", err)
 	}
-	o.Logger = slog.New(slog.DiscardHandler)
-	if logLevel != "" {
-		log, _, err := newLogger(a.err, config.Log{Level: logLevel, Format: "text"})
-		if err != nil {
-			return usage("--log-level: %v", err)
-		}
-		o.Logger = log
-	}
-	exe, err := os.Executable()
+	log, err := a.shownLog(logLevel)
 	if err != nil {
-		return fmt.Errorf("find this program for the replicas' processes: %w", err)
+		return err
 	}
-	o.Executable, o.Version = exe, programVersion()
-	o.Event = a.drillEvent
+	if o.Executable, err = replicaProgram(); err != nil {
+		return err
+	}
+	o.Logger, o.Version, o.Event = log, programVersion(), a.drillEvent
 	a.progress("starting %d replicas and an L1", o.Replicas)
 	report, err := devnet.Drill(ctx, o)
 	if err != nil {

@@ -38,7 +38,7 @@ func newEvidenceList(a *app) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			dir := strings.Join(args, "")
 			if dir == "" {
-				cfg, err := flags.load(a)
+				cfg, err := a.loadConfig(flags.file, flags.set)
 				if err != nil {
 					return err
 				}

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"strings"
 
-	"golang.org/x/term"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -44,11 +43,13 @@ func usage(format string, args ...any) error {
 	return &exitError{exitUsage, fmt.Errorf(format, args...)}
 }
 
+func notFound(format string, args ...any) error {
+	return &exitError{exitNotFound, fmt.Errorf(format, args...)}
+}
+
 func inconsistent(format string, args ...any) error {
 	return &exitError{exitInconsistent, fmt.Errorf(format, args...)}
 }
-
-func isTerminal(fd int) bool { return term.IsTerminal(fd) }
 
 // exit prints err for people and returns its exit status.
 func (a *app) exit(err error) int {
@@ -76,14 +77,10 @@ func (a *app) exit(err error) int {
 }
 
 func exitCode(err error) int {
-	var (
-		own    *exitError
-		faults *config.FaultsError
-	)
-	switch {
-	case errors.As(err, &own):
+	switch own, named := errors.AsType[*exitError](err); {
+	case named:
 		return own.code
-	case errors.As(err, &faults):
+	case is[*config.FaultsError](err):
 		return exitUsage
 	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err):
 		return exitUnknown

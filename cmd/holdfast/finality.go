@@ -79,8 +79,8 @@ func (a *app) printFinality(name string, head pb.Head, resp *pb.FinalityResponse
 	f := resp.GetFinality()
 	if f != nil {
 		perr := a.print(document(resp), func(w io.Writer) {
-			row(w, name, enumName(f.GetOutcome().Descriptor(), f.GetOutcome().Number()))
-			row(w, "head", headName(f.GetHead()))
+			row(w, name, nameOf(f.GetOutcome()))
+			row(w, "head", nameOf(f.GetHead()))
 			row(w, "batch", dashZero(f.GetBatch()))
 			row(w, "header hash", hex.EncodeToString(f.GetHeaderHash()))
 			if f.GetRemovals() > 0 {
@@ -95,7 +95,7 @@ func (a *app) printFinality(name string, head pb.Head, resp *pb.FinalityResponse
 	case errors.Is(err, client.ErrUnknownTransition):
 		return &exitError{exitNotFound, err}
 	case errors.Is(err, context.DeadlineExceeded) && f != nil:
-		return fmt.Errorf("%s has not reached %s within --timeout; it is at %s", name, headName(head), headName(f.GetHead()))
+		return fmt.Errorf("%s has not reached %s within --timeout; it is at %s", name, nameOf(head), nameOf(f.GetHead()))
 	default:
 		return err
 	}

@@ -35,8 +35,6 @@ func scopes(text string) ([]pb.HaltScope, error) {
 	return nil, usage("--scope is %q; must be intake, anchoring or all", text)
 }
 
-func scopeText(s pb.HaltScope) string { return enumName(s.Descriptor(), s.Number()) }
-
 func newHalt(a *app) *cobra.Command {
 	var scope, reason, drain string
 	var wait time.Duration
@@ -126,27 +124,25 @@ func (a *app) haltScope(ctx context.Context, scope pb.HaltScope, reason string, 
 	}
 	r.Halts = resp.GetHalts()
 	if resp.GetHalted() {
-		r.Halted = append(r.Halted, scopeText(scope))
+		r.Halted = append(r.Halted, nameOf(scope))
 	}
-	a.progress("%s is halted", scopeText(scope))
+	a.progress("%s is halted", nameOf(scope))
 	return nil
 }
 
 // drain waits until the accepted transitions have reached a head.
-func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (heads *pb.Heads, err error) {
-	err = a.operate(ctx, wait, func(ctx context.Context, c *client.Client) (err error) {
+func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb.Heads, error) {
+	return obtain(ctx, a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
 		if until == drainAuto {
-			layers, failed := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
-			if failed != nil {
-				return failed
+			layers, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
+			if err != nil {
+				return nil, err
 			}
 			until = pb.Head_HEAD_FINALIZED
 			if layers.GetL1Latest().GetNumber() == 0 { // no L1 is configured
 				until = pb.Head_HEAD_EXECUTED
 			}
 		}
-		heads, err = a.synchronize(ctx, c, until)
-		return err
+		return a.synchronize(ctx, c, until)
 	})
-	return heads, err
 }

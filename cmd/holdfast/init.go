@@ -321,13 +321,11 @@ func awaitChain(ctx context.Context, client *layer1.Client, limit time.Duration)
 	begun := time.Now()
 	for {
 		err := client.CheckChain(ctx)
-		if _, wrong := errors.AsType[*layer1.WrongChainError](err); err == nil || wrong || time.Since(begun) >= limit {
+		if err == nil || is[*layer1.WrongChainError](err) || time.Since(begun) >= limit {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if pause(ctx, time.Second); ctx.Err() != nil {
 			return err
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (a *app) readBeginning(f *initFlags, dir string, report *initReport) (*begi
 	}
 	for i := range f.replicas {
 		if err := storage.Vacant(f.dataPath(dir, i)); err != nil {
-			return nil, &exitError{exitUsage, fmt.Errorf("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)}
+			return nil, usage("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)
 		}
 	}
 	state, what, err := a.readBook(f.book)

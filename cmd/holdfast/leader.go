@@ -94,8 +94,6 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 	}
 	r := &leaderReport{Leader: from, Address: address, From: from}
 	start, asked := time.Now(), uint64(0)
-	tick := time.NewTicker(leaderPoll)
-	defer tick.Stop()
 	for {
 		st, err := leading(ctx, c)
 		switch {
@@ -109,10 +107,8 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 				return nil, err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if pause(ctx, leaderPoll); ctx.Err() != nil {
 			return nil, errors.Join(errors.New("the transfer has begun but not ended; see `holdfast leader show`"), context.Cause(ctx))
-		case <-tick.C:
 		}
 	}
 }

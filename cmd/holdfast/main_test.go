@@ -147,7 +147,8 @@ func shows(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: shows PATTERN ARGS...")
 	}
 	pattern := regexp.MustCompile("(?m)" + args[0])
-	for deadline := time.Now().Add(scriptPatience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // other processes
+	deadline := time.Now().Add(scriptPatience)
+	for ; time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // other processes
 		ts.Check(ts.Exec("holdfast", args[1:]...))
 		if pattern.MatchString(ts.ReadFile("stdout")) {
 			return

@@ -100,7 +100,7 @@ func newMarketList(a *app) *cobra.Command {
 				row(w, "MARKET", "BASE", "QUOTE", "TICK", "LOT", "MAKER FEE", "TAKER FEE", "STATUS")
 				for _, m := range all.GetMarkets() {
 					row(w, m.GetId(), m.GetBase(), m.GetQuote(), m.GetTick(), m.GetLot(), m.GetMakerFee(), m.GetTakerFee(),
-						enumName(m.GetStatus().Descriptor(), m.GetStatus().Number()))
+						nameOf(m.GetStatus()))
 				}
 			})
 		},
@@ -135,7 +135,7 @@ func newMarketShow(a *app) *cobra.Command {
 
 func marketTable(w io.Writer, m *pb.Market, depth *pb.GetDepthResponse) {
 	row(w, "market", m.GetId())
-	row(w, "status", enumName(m.GetStatus().Descriptor(), m.GetStatus().Number()))
+	row(w, "status", nameOf(m.GetStatus()))
 	row(w, "trades asset", m.GetBase())
 	row(w, "for asset", m.GetQuote())
 	row(w, "tick", m.GetTick())

@@ -107,14 +107,12 @@ func tradesTable(w io.Writer, resp *pb.ListTradesResponse) {
 		if f.GetTakerSide() == pb.Side_SIDE_ASK {
 			buyer, seller, taker = seller, buyer, "seller"
 		}
-		row(w, tradeTime(t.GetTimeMs()), f.GetMarket(), f.GetPrice(), f.GetSize(), buyer, seller, taker)
+		row(w, clock(t.GetTimeMs()), f.GetMarket(), f.GetPrice(), f.GetSize(), buyer, seller, taker)
 	}
 	if !resp.GetMore() && resp.GetSinceMs() > 0 {
-		row(w, "the replica does not keep trades before "+tradeTime(resp.GetSinceMs()))
+		row(w, "the replica does not keep trades before "+clock(resp.GetSinceMs()))
 	}
 }
-
-func tradeTime(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
 
 func newMarketCandles(a *app) *cobra.Command {
 	req := &pb.ListCandlesRequest{}
@@ -139,7 +137,7 @@ func newMarketCandles(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES", "PARTIAL")
 				for _, x := range resp.GetCandles() {
-					row(w, tradeTime(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(), x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
+					row(w, clock(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(), x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
 				}
 			})
 		},

@@ -34,11 +34,9 @@ type memberFlags struct {
 	address string
 }
 
-func (f *memberFlags) seen(c *cobra.Command) {
+// add defines the flags of every change.
+func (f *memberFlags) add(c *cobra.Command) {
 	c.Flags().Uint64Var(&f.index, "index", 0, "index of the configuration that you looked at, from members list (default: the current one)")
-}
-
-func (f *memberFlags) forced(c *cobra.Command) {
 	c.Flags().BoolVar(&f.force, "force", false, "make the change although it costs the quorum")
 }
 
@@ -55,8 +53,6 @@ func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse
 func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
-	tick := time.NewTicker(healthPoll)
-	defer tick.Stop()
 	for answered := false; ; answered = true {
 		resp, err := listMembers(ctx, c)
 		switch {
@@ -70,35 +66,26 @@ func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint6
 			*a.asked = false // the endpoints have answered
 			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", a.timeout)}
 		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
-		}
+		pause(ctx, healthPoll)
 	}
-}
-
-// changed prints the result of a change.
-func (a *app) changed(index uint64, format string, args ...any) error {
-	return a.print(map[string]any{"configuration_index": index}, func(w io.Writer) {
-		row(w, fmt.Sprintf(format, args...))
-		row(w, "configuration", index)
-	})
 }
 
 // changeMember runs one change within the timeout, or within wait if that is longer.
 func (a *app) changeMember(ctx context.Context, f *memberFlags, said string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
-	var index uint64
-	err := a.operate(ctx, f.wait, func(ctx context.Context, c *client.Client) error {
+	index, err := obtain(ctx, a.patient(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
 		seen, err := a.look(ctx, c, f)
-		if err == nil {
-			index, err = fn(ctx, c, seen)
+		if err != nil {
+			return 0, err
 		}
-		return err
+		return fn(ctx, c, seen)
 	})
 	if err != nil {
 		return err
 	}
-	return a.changed(index, "%s", said)
+	return a.print(map[string]any{"configuration_index": index}, func(w io.Writer) {
+		row(w, said)
+		row(w, "configuration", index)
+	})
 }
 
 func newMembersList(a *app) *cobra.Command {
@@ -109,7 +96,7 @@ func newMembersList(a *app) *cobra.Command {
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
-			return a.operate(cmd.Context(), wait, func(ctx context.Context, c *client.Client) error {
+			return a.patient(wait).withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
 				resp, err := listMembers(ctx, c)
 				if err == nil && wait > 0 {
 					resp, err = a.awaitHealth(ctx, c, began, wait, resp)
@@ -133,8 +120,6 @@ const healthPoll = 250 * time.Millisecond
 func (a *app) awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse) (*pb.ListMembersResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	tick := time.NewTicker(healthPoll)
-	defer tick.Stop()
 	for {
 		var ill []string
 		for _, m := range resp.GetMembers() {
@@ -148,10 +133,8 @@ func (a *app) awaitHealth(ctx context.Context, c *client.Client, began time.Time
 		if resp.GetLeader() != "" && len(ill) == 0 {
 			return resp, nil
 		}
-		select {
-		case <-ctx.Done():
+		if pause(ctx, healthPoll); ctx.Err() != nil {
 			return resp, &exitError{exitFailed, fmt.Errorf("not healthy after %s: %s", wait, strings.Join(append(ill, "leader "+orDash(resp.GetLeader())), ", "))}
-		case <-tick.C:
 		}
 		if next, err := listMembers(ctx, c); err == nil {
 			resp = next
@@ -217,8 +200,7 @@ func newMembersPromote(a *app) *cobra.Command {
 			})
 		},
 	}
-	f.seen(c)
-	f.forced(c)
+	f.add(c)
 	f.waits(c)
 	return c
 }
@@ -235,8 +217,7 @@ func newMembersDemote(a *app) *cobra.Command {
 			})
 		},
 	}
-	f.seen(c)
-	f.forced(c)
+	f.add(c)
 	return c
 }
 
@@ -253,8 +234,7 @@ func newMembersRemove(a *app) *cobra.Command {
 			})
 		},
 	}
-	f.seen(c)
-	f.forced(c)
+	f.add(c)
 	return c
 }
 
@@ -283,8 +263,7 @@ data. After an interruption run the same command again: it goes on where it stop
 			})
 		},
 	}
-	f.seen(c)
-	f.forced(c)
+	f.add(c)
 	f.waits(c)
 	c.Flags().StringVar(&f.id, "with", "", "name of the new replica (default: the same name)")
 	c.Flags().StringVar(&f.address, "address", "", "Raft address of the new replica, host:port")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -37,10 +38,8 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 			if !f.promote {
 				f.wait = 0
 			}
-			var done added
-			err := a.operate(cmd.Context(), f.wait, func(ctx context.Context, c *client.Client) (err error) {
-				done, err = a.addMember(ctx, c, &f, args[0], args[1])
-				return err
+			done, err := obtain(cmd.Context(), a.patient(f.wait), func(ctx context.Context, c *client.Client) (added, error) {
+				return a.addMember(ctx, c, &f, args[0], args[1])
 			})
 			if err != nil {
 				return err
@@ -58,8 +57,7 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 			})
 		},
 	}
-	f.seen(c)
-	f.forced(c)
+	f.add(c)
 	f.waits(c)
 	c.Flags().BoolVar(&f.promote, "promote", false, "wait until the replica has caught up, and give it its vote")
 	c.Flags().StringVar(&f.write, "write", "", "new file for the replica's configuration")
@@ -97,9 +95,7 @@ func (f *addFlags) tell(a *app, text string) error {
 			return err
 		}
 		_, err = file.WriteString(text)
-		if closed := file.Close(); err == nil {
-			err = closed
-		}
+		err = cmp.Or(err, file.Close())
 		a.progress("start the replica with `holdfast node --config %s`", f.write)
 		return err
 	case f.promote:

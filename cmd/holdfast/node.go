@@ -22,7 +22,7 @@ func newNode(a *app) *cobra.Command {
 		Long: "Node runs one replica until it is interrupted. It then hands over leadership, waits for pending calls, and stops.\n" +
 			"Every key of the configuration is also an environment variable: rpc.bind is HOLDFAST_RPC_BIND.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := flags.load(a)
+			cfg, err := a.loadConfig(flags.file, flags.set)
 			if err != nil {
 				return err
 			}

@@ -225,8 +225,13 @@ func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error)
 	return doc, nil
 }
 
-func (a *app) printLog(doc *logDoc) error {
-	err := a.print(doc, func(w io.Writer) {
+// printLog reads a log as readLog does, and prints it.
+func (a *app) printLog(dir string, from, to uint64, entries bool) error {
+	doc, err := readLog(dir, from, to, entries)
+	if err != nil {
+		return recoveryError(err)
+	}
+	err = a.print(doc, func(w io.Writer) {
 		row(w, "node", fmt.Sprintf("%s of %s, lineage %s", doc.Node, doc.Cluster, doc.Lineage))
 		row(w, "log", fmt.Sprintf("%d to %d in %s, term %d, known committed %d", doc.First, doc.Last, doc.Store, doc.Term, doc.Committed))
 		row(w, "read", fmt.Sprintf("%d records of %d bytes", doc.Records, doc.Bytes))
@@ -243,23 +248,27 @@ func (a *app) printLog(doc *logDoc) error {
 	return err
 }
 
+// dataDirFlag defines --data-dir, without which the command does not run.
+func dataDirFlag(c *cobra.Command, dir *string) {
+	c.Flags().StringVar(dir, "data-dir", "", "data directory of a stopped replica")
+	c.PreRunE = func(*cobra.Command, []string) error {
+		if *dir == "" {
+			return usage("--data-dir must name the data directory of a stopped replica")
+		}
+		return nil
+	}
+}
+
 func newLogInspect(a *app) *cobra.Command {
 	var dir string
 	var from, to uint64
 	c := &cobra.Command{
 		Use: "inspect", Short: "List the records of the log", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if dir == "" {
-				return usage("--data-dir must name the data directory of a stopped replica")
-			}
-			doc, err := readLog(dir, from, to, true)
-			if err != nil {
-				return recoveryError(err)
-			}
-			return a.printLog(doc)
+			return a.printLog(dir, from, to, true)
 		},
 	}
-	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a stopped replica")
+	dataDirFlag(c, &dir)
 	c.Flags().Uint64Var(&from, "from", 0, "first index")
 	c.Flags().Uint64Var(&to, "to", 0, "last index; 0 for the log's end")
 	return c
@@ -270,17 +279,10 @@ func newLogVerify(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "verify", Short: "Read every record and compare its checksum", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if dir == "" {
-				return usage("--data-dir must name the data directory of a stopped replica")
-			}
-			doc, err := readLog(dir, 0, 0, false)
-			if err != nil {
-				return recoveryError(err)
-			}
-			return a.printLog(doc)
+			return a.printLog(dir, 0, 0, false)
 		},
 	}
-	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a stopped replica")
+	dataDirFlag(c, &dir)
 	return c
 }
 
@@ -292,23 +294,16 @@ func newLogMove(a *app) *cobra.Command {
 The stores are wal, which commits faster, and boltdb. Replicas of one cluster may use different stores. If the
 configuration names raft.log_store, change it there as well.`,
 		RunE: func(*cobra.Command, []string) error {
-			if dir == "" {
-				return usage("--data-dir must name the data directory of a stopped replica")
-			}
 			if to != storage.StoreWAL && to != storage.StoreBoltDB {
 				return usage("--to is %q; must be wal or boltdb", to)
 			}
 			if err := storage.MoveLog(dir, to); err != nil {
 				return recoveryError(err)
 			}
-			doc, err := readLog(dir, 0, 0, false)
-			if err != nil {
-				return recoveryError(err)
-			}
-			return a.printLog(doc)
+			return a.printLog(dir, 0, 0, false)
 		},
 	}
-	c.Flags().StringVar(&dir, "data-dir", "", "data directory of a stopped replica")
+	dataDirFlag(c, &dir)
 	c.Flags().StringVar(&to, "to", storage.StoreWAL, "wal or boltdb")
 	return c
 }

@@ -168,7 +168,7 @@ func newOrderList(a *app) *cobra.Command {
 func ordersTable(w io.Writer, orders []*pb.Order) {
 	row(w, "ORDER", "MARKET", "SIDE", "PRICE", "REMAINING", "ACCOUNT", "CLIENT ID")
 	for _, o := range orders {
-		side := enumName(o.GetSide().Descriptor(), o.GetSide().Number())
+		side := nameOf(o.GetSide())
 		row(w, o.GetId(), o.GetMarket(), side, o.GetPrice(), o.GetRemaining(), o.GetAccount(), dashZero(o.GetClientOrderId()))
 	}
 }
@@ -194,7 +194,7 @@ func newOrderShow(a *app) *cobra.Command {
 				row(w, "client id", dashZero(o.GetClientOrderId()))
 				row(w, "account", o.GetAccount())
 				row(w, "market", o.GetMarket())
-				row(w, "side", enumName(o.GetSide().Descriptor(), o.GetSide().Number()))
+				row(w, "side", nameOf(o.GetSide()))
 				row(w, "price", o.GetPrice())
 				row(w, "remaining", o.GetRemaining())
 			})

@@ -21,7 +21,12 @@ func (a *app) print(v any, table func(w io.Writer)) error {
 		enc.SetIndent("", "  ")
 		return enc.Encode(v)
 	}
-	w := tabwriter.NewWriter(a.out, 0, 4, 2, ' ', 0)
+	return tabulate(a.out, table)
+}
+
+// tabulate aligns the cells of the rows that table writes.
+func tabulate(out io.Writer, table func(w io.Writer)) error {
+	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	table(w)
 	return w.Flush()
 }
@@ -77,6 +82,9 @@ func scalar(fd protoreflect.FieldDescriptor, v protoreflect.Value) any {
 		return v.Interface()
 	}
 }
+
+// nameOf returns the short name of a value of the protocol, such as "sealed".
+func nameOf(e protoreflect.Enum) string { return enumName(e.Descriptor(), e.Number()) }
 
 // enumName returns the name of an enumeration's value, without the enumeration's name and in lower case.
 func enumName(ed protoreflect.EnumDescriptor, n protoreflect.EnumNumber) string {

@@ -29,8 +29,8 @@ func (f *atFlags) add(c *cobra.Command, head string) {
 }
 
 func (f *atFlags) value() (pb.Head, error) {
-	h, ok := headNamed(f.head)
-	if !ok || h == pb.Head_HEAD_APPLIED { // applied is not a head of batches
+	h, ok := layerFlag(f.head)
+	if !ok {
 		return 0, usage("--at is %q; must be sealed, executed, published, committed, proven or finalized", f.head)
 	}
 	return h, nil

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/prover"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
 // Events of jobs go to standard output. The error output of a prover program goes to standard error.
@@ -103,19 +103,11 @@ func (a *app) proveWorker(ctx context.Context, f workerFlags) (err error) {
 	if f.parallel < 1 || f.parallel > 16 || f.jobs < 0 {
 		return usage("--parallel must be 1 to 16, and --jobs not negative")
 	}
-	dial, err := a.dialOptions()
+	c, err := a.client(nil)
 	if err != nil {
 		return err
 	}
-	c, err := client.New(client.Config{Endpoints: a.endpoints, DialOptions: dial, TryTimeout: max(a.timeout/3, time.Second)})
-	if err != nil {
-		return usage("%v; give --endpoints host:port", err)
-	}
-	defer func() {
-		if cerr := c.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, c.Close()) }()
 	_, err = prover.Run(ctx, c, prover.Config{
 		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry, Report: a.proverEvent,
 	})

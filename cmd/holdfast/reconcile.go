@@ -24,12 +24,7 @@ type reconcileFlags struct {
 
 func (f *reconcileFlags) request() (*pb.ReconcileRequest, error) {
 	req := &pb.ReconcileRequest{DryRun: f.dryRun, AcceptForeign: f.acceptForeign, Reanchor: f.reanchor, Reason: f.reason}
-	chosen := 0
-	for _, c := range []bool{f.acceptForeign, f.reanchor, f.to != ""} {
-		if c {
-			chosen++
-		}
-	}
+	chosen := countGiven(f.acceptForeign, f.reanchor, f.to != "")
 	if chosen > 1 {
 		return nil, usage("--accept-foreign, --re-anchor and --to exclude each other: give one of them")
 	}
@@ -88,7 +83,7 @@ func newReconcile(a *app) *cobra.Command {
 }
 
 func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {
-	row(w, "finding", enumName(r.GetFinding().Descriptor(), r.GetFinding().Number()))
+	row(w, "finding", nameOf(r.GetFinding()))
 	if r.GetFirstBatch() > 0 {
 		row(w, "first batch", r.GetFirstBatch())
 	}

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -138,11 +138,7 @@ func seedConfig(cfg *config.Config) storage.SeedConfig {
 		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
 	}
 	if len(c.Peers) == 0 {
-		addr := cfg.Raft.Advertise
-		if addr == "" {
-			addr = cfg.Raft.Bind
-		}
-		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: addr, RPCAddr: cfg.RPC.Bind}}
+		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: cmp.Or(cfg.Raft.Advertise, cfg.Raft.Bind), RPCAddr: cfg.RPC.Bind}}
 	}
 	return c
 }
@@ -212,7 +208,7 @@ func (f *recoverFlags) runPlan(ctx context.Context, a *app, plan *recovery.Plan)
 	if err != nil {
 		return recoveryError(err)
 	}
-	if r.TakeOver == "" && f.sign.key == (config.Key{}) && plan.Report.L1Block > 0 {
+	if r.TakeOver == "" && !f.sign.key.Given() && plan.Report.L1Block > 0 {
 		a.progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
 			r.Lineage, r.Batch, r.HeaderHash)
 	}
@@ -243,9 +239,7 @@ From then on the old cluster accepts and anchors nothing. Without the key the ne
 cluster waits for the take-over, and the report names the command for it.`
 
 func newRecoverL1(a *app) *cobra.Command {
-	var f recoverFlags
-	var to string
-	c := &cobra.Command{
+	return recoversFromL1(a, &cobra.Command{
 		Use: "l1", Short: "Recover a lost cluster from L1 and DA", Args: noArgs,
 		Long: `L1 reads the anchors from the contract, and fetches the payloads from the archive or
 from the places that L1 names. It executes every batch, compares each root, and writes
@@ -253,29 +247,24 @@ the state to a new data directory. It begins at the newest checkpoint that L1 an
 if there is one.
 
 ` + recoverHelp + takeOverHelp,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.fromL1(cmd.Context(), a, to, "")
-		},
-	}
-	f.add(c, true)
-	c.Flags().StringVar(&to, "to", "latest", `state to recover: latest, finalized, "batch N", "block N" (of L1) or "root 0x..."`)
-	c.Flags().StringVar(&f.evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
-	return c
+	})
 }
 
 func newRecoverCheckpoint(a *app) *cobra.Command {
-	var f recoverFlags
-	var to string
-	c := &cobra.Command{
+	return recoversFromL1(a, &cobra.Command{
 		Use: "checkpoint NAME", Short: "Recover a lost cluster from one checkpoint, completed from DA", Args: exactArgs("NAME"),
 		Long: `Checkpoint works like recover l1, but always begins at the named checkpoint.
 ` + "`holdfast checkpoint list`" + ` shows the names.
 
 ` + recoverHelp + takeOverHelp,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return f.fromL1(cmd.Context(), a, to, args[0])
-		},
-	}
+	})
+}
+
+// recoversFromL1 makes a command recover from L1. Its argument, if it takes one, names the checkpoint to begin at.
+func recoversFromL1(a *app, c *cobra.Command) *cobra.Command {
+	var f recoverFlags
+	var to string
+	c.RunE = func(cmd *cobra.Command, _ []string) error { return f.fromL1(cmd.Context(), a, to, cmd.Flags().Arg(0)) }
 	f.add(c, true)
 	c.Flags().StringVar(&to, "to", "latest", `state to recover: latest, finalized, "batch N", "block N" (of L1) or "root 0x..."`)
 	c.Flags().StringVar(&f.evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
@@ -314,8 +303,8 @@ reading only. When L1 answers, recover from L1 into a new directory.
 
 ` + recoverHelp,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			b, err := hex.DecodeString(strings.TrimPrefix(root, "0x"))
-			if err != nil || len(b) != 32 {
+			b, ok := hexOf(root, 32)
+			if !ok {
 				return usage("--root must be 64 hexadecimal digits: the root of the state to recover")
 			}
 			if err = f.needsDir(); err != nil {

@@ -120,14 +120,17 @@ func submitFlow(ctx context.Context, endpoint string, setup bool) error {
 	}
 	submit := func(ts []command.Transition) error {
 		accepted := false
-		st := s.Stream(ctx, client.StreamConfig{}, func(r client.Result) { accepted = slices.ContainsFunc(r.Receipts, client.Accepted) })
+		st := s.Stream(ctx, client.StreamConfig{}, func(r client.Result) {
+			accepted = slices.ContainsFunc(r.Receipts, client.Accepted)
+		})
 		if failed := errors.Join(st.Send(ctx, ts), st.Close(ctx)); failed != nil {
 			return failed
 		}
 		if !accepted {
 			return errors.New("the cluster accepted no transition")
 		}
-		return c.Synchronize(ctx, &pb.SynchronizeRequest{Until: pb.Head_HEAD_SEALED}, func(*pb.SynchronizeResponse) error { return nil })
+		sealed := &pb.SynchronizeRequest{Until: pb.Head_HEAD_SEALED}
+		return c.Synchronize(ctx, sealed, func(*pb.SynchronizeResponse) error { return nil })
 	}
 	if setup {
 		if err = submit(imports); err != nil {

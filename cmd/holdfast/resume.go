@@ -47,9 +47,9 @@ func (a *app) resume(ctx context.Context, which []pb.HaltScope, reason string) e
 		}
 		if resp.GetResumed() {
 			ended = true
-			a.progress("%s goes on", scopeText(scope))
+			a.progress("%s goes on", nameOf(scope))
 		} else {
-			a.progress("%s was not halted", scopeText(scope))
+			a.progress("%s was not halted", nameOf(scope))
 		}
 	}
 	resp.Resumed = ended

@@ -66,7 +66,7 @@ func newRevertedAck(a *app) *cobra.Command {
 			}
 			err = a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error { return c.AcknowledgeReverted(ctx, n) })
 			if wire.ErrorDetails(err).Reason == wire.ReasonRefused {
-				return &exitError{exitNotFound, fmt.Errorf("there was no rollback %d: `holdfast reverted watch` prints the rollbacks to acknowledge", n)}
+				return notFound("there was no rollback %d: `holdfast reverted watch` prints the rollbacks to acknowledge", n)
 			}
 			if err != nil {
 				return err

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -164,6 +167,22 @@ func exactArgs(names ...string) cobra.PositionalArgs {
 	}
 }
 
+// countGiven returns how many of some alternatives are given.
+func countGiven(given ...bool) (n int) {
+	for _, g := range given {
+		if g {
+			n++
+		}
+	}
+	return n
+}
+
+// hexOf reads exactly n bytes in hexadecimal digits, with or without 0x.
+func hexOf(text string, n int) (_ []byte, ok bool) {
+	b, err := hex.DecodeString(strings.TrimPrefix(text, "0x"))
+	return b, err == nil && len(b) == n
+}
+
 // group returns a command that only has subcommands.
 func group(use, short string, subs ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
@@ -204,24 +223,39 @@ func (a *app) withClient(ctx context.Context, l1 client.AnchorReader, fn func(ct
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if cerr := c.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, c.Close()) }()
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	return fn(ctx, c)
 }
 
-// ask calls a method on some replica of the endpoints, within the timeout. The call may be repeated, so it must be safe
-// to repeat.
-func ask[S, Q, A any](ctx context.Context, a *app, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q) (resp *A, err error) {
+// obtain is withClient for a function with a result.
+func obtain[T any](ctx context.Context, a *app, fn func(ctx context.Context, c *client.Client) (T, error)) (result T, err error) {
 	err = a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) (err error) {
-		resp, err = client.Ask(ctx, c, service, method, req)
+		result, err = fn(ctx, c)
 		return err
 	})
-	return resp, err
+	return result, err
+}
+
+// within returns a copy of the app whose calls have another timeout.
+func (a *app) within(timeout time.Duration) *app {
+	other := *a
+	other.timeout = timeout
+	return &other
+}
+
+// patient returns a copy of the app whose calls may take as long as wait, or --timeout if that is longer.
+func (a *app) patient(wait time.Duration) *app { return a.within(max(a.timeout, wait)) }
+
+// ask calls a method on some replica of the endpoints, within the timeout. The call may be repeated, so it must be safe
+// to repeat.
+func ask[S, Q, A any](
+	ctx context.Context, a *app, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q,
+) (*A, error) {
+	return obtain(ctx, a, func(ctx context.Context, c *client.Client) (*A, error) {
+		return client.Ask(ctx, c, service, method, req)
+	})
 }
 
 // progress prints a line for people on standard error.
@@ -229,8 +263,19 @@ func (a *app) progress(format string, args ...any) {
 	_, _ = fmt.Fprintln(a.err, textfile.PrintableLines(fmt.Sprintf(format, args...)))
 }
 
+// pause waits for d, or until ctx ends.
+func pause(ctx context.Context, d time.Duration) {
+	if d <= 0 {
+		return
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
+
 // terminal reports whether w is a terminal.
 func terminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
-	return ok && isTerminal(int(f.Fd()))
+	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -104,7 +104,7 @@ has an unknown outcome for it.`,
 				return err
 			}
 			if filter.GetSession() != 0 && resp.GetEnded() == 0 {
-				return &exitError{exitNotFound, fmt.Errorf("no such session is open: %s", args[0])}
+				return notFound("no such session is open: %s", args[0])
 			}
 			return a.print(document(resp), func(w io.Writer) { row(w, "sessions ended", resp.GetEnded()) })
 		},

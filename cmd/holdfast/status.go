@@ -1,15 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -54,7 +55,7 @@ func (a *app) collectStatus(ctx context.Context, c *client.Client) *statusReport
 	r := &statusReport{}
 	asked := map[string]bool{}
 	ask := func(addrs []string) {
-		g := errgroup.Group{}
+		var all sync.WaitGroup
 		for _, addr := range addrs {
 			if asked[addr] || addr == "" {
 				continue
@@ -62,9 +63,9 @@ func (a *app) collectStatus(ctx context.Context, c *client.Client) *statusReport
 			asked[addr] = true
 			rs := &replicaStatus{Endpoint: addr}
 			r.Replicas = append(r.Replicas, rs)
-			g.Go(func() error { askStatus(ctx, c, rs); return nil })
+			all.Go(func() { askStatus(ctx, c, rs) })
 		}
-		_ = g.Wait()
+		all.Wait()
 	}
 	ask(a.endpoints)
 	var named []string
@@ -189,7 +190,7 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 		pb.Head_HEAD_PROVEN: h.GetProven(), pb.Head_HEAD_FINALIZED: h.GetFinalized(),
 	}
 	for _, lag := range l.GetLags() {
-		name := enumName(lag.GetHead().Descriptor(), lag.GetHead().Number())
+		name := nameOf(lag.GetHead())
 		if caveat := config.Caveat(l.GetProofPolicy()); lag.GetHead() == pb.Head_HEAD_PROVEN && caveat != "" {
 			name += " (" + caveat + ")"
 		}
@@ -197,12 +198,7 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 	}
 }
 
-func orDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
+func orDash(s string) string { return cmp.Or(s, "-") }
 
 func yesNo(b bool) string {
 	if b {

@@ -16,19 +16,12 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// operate runs a call that may take as long as wait, or --timeout if that is longer.
-func (a *app) operate(ctx context.Context, wait time.Duration, fn func(ctx context.Context, c *client.Client) error) error {
-	patient := *a
-	patient.timeout = max(a.timeout, wait)
-	return patient.withClient(ctx, nil, fn)
-}
-
-// resultOf works like operate, for an operation that reports its progress and ends with a result.
+// resultOf runs an operation that reports its progress and ends with a result. It may take as long as wait.
 func resultOf[M interface {
 	GetProgress() *pb.Progress
 	GetResult() *R
 }, R any](ctx context.Context, a *app, wait time.Duration, run func(*client.Client, context.Context, func(M) error) error) (result *R, err error) {
-	err = a.operate(ctx, wait, func(ctx context.Context, c *client.Client) error {
+	err = a.patient(wait).withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
 		return run(c, ctx, func(m M) error {
 			a.told(m.GetProgress())
 			if r := m.GetResult(); r != nil {
@@ -73,10 +66,8 @@ func newSynchronize(a *app) *cobra.Command {
 			if !ok {
 				return usage("--until is %q; must be sealed, executed, published, committed, proven or finalized", until)
 			}
-			var heads *pb.Heads
-			err := a.operate(cmd.Context(), wait, func(ctx context.Context, c *client.Client) (err error) {
-				heads, err = a.synchronize(ctx, c, head)
-				return err
+			heads, err := obtain(cmd.Context(), a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
+				return a.synchronize(ctx, c, head)
 			})
 			if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
 				return a.notSynchronized(cmd.Context(), until, wait)
@@ -94,10 +85,9 @@ func newSynchronize(a *app) *cobra.Command {
 
 // notSynchronized reports how far the layers came, and which of the leader's duties fail.
 func (a *app) notSynchronized(ctx context.Context, until string, wait time.Duration) error {
-	var now *statusReport
-	err := a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
-		now = a.collectStatus(ctx, c)
-		return now.judge()
+	now, err := obtain(ctx, a, func(ctx context.Context, c *client.Client) (*statusReport, error) {
+		r := a.collectStatus(ctx, c)
+		return r, r.judge()
 	})
 	if err != nil {
 		return err
@@ -114,10 +104,10 @@ func (a *app) notSynchronized(ctx context.Context, until string, wait time.Durat
 	return fmt.Errorf("%s; the layers go on by themselves: run this command again to wait longer", text.String())
 }
 
-// layerFlag reads the name of a layer that a command can wait for.
+// layerFlag reads the name of a layer, which is any head but applied: that is no head of batches.
 func layerFlag(text string) (pb.Head, bool) {
-	head, ok := pb.Head_value["HEAD_"+strings.ToUpper(text)]
-	return pb.Head(head), ok && head != 0 && pb.Head(head) != pb.Head_HEAD_APPLIED
+	head, ok := headNamed(text)
+	return head, ok && head != pb.Head_HEAD_APPLIED
 }
 
 // synchronize waits until all accepted transitions have reached a head, and prints the progress.
@@ -156,7 +146,7 @@ func newVerifyLayers(a *app) *cobra.Command {
 			err = a.print(document(result), func(w io.Writer) {
 				row(w, "LAYERS", "BATCH", "VERDICT", "DETAIL")
 				for _, v := range result.GetVerdicts() {
-					row(w, v.GetLayers(), dashZero(v.GetBatch()), enumName(v.GetKind().Descriptor(), v.GetKind().Number()), v.GetDetail())
+					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()), v.GetDetail())
 				}
 			})
 			if err == nil && !result.GetConsistent() {

@@ -84,12 +84,11 @@ func newTLSAuthority(a *app) *cobra.Command {
 
 func daysFlag(c *cobra.Command, n *int, def int) {
 	c.Flags().IntVar(n, "days", def, "validity in days")
-	run := c.RunE
-	c.RunE = func(cmd *cobra.Command, args []string) error {
+	c.PreRunE = func(*cobra.Command, []string) error {
 		if *n < 1 || *n > 36500 {
 			return usage("--days is %d; must be 1 to 36500", *n)
 		}
-		return run(cmd, args)
+		return nil
 	}
 }
 

@@ -220,7 +220,7 @@ func verdictsText(verdicts []*pb.Verdict) string {
 	var out []string
 	for _, v := range verdicts {
 		if v.GetKind() != pb.VerdictKind_VERDICT_KIND_CONSISTENT {
-			out = append(out, fmt.Sprintf("%s %s at batch %d", v.GetLayers(), enumName(v.GetKind().Descriptor(), v.GetKind().Number()), v.GetBatch()))
+			out = append(out, fmt.Sprintf("%s %s at batch %d", v.GetLayers(), nameOf(v.GetKind()), v.GetBatch()))
 		}
 	}
 	switch {

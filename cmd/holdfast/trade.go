@@ -80,7 +80,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())
 	case r != nil && err != nil:
 		return nil, &exitError{exitFailed, fmt.Errorf("%s is accepted, but has not reached %s: %w; `holdfast finality transition/%d --wait %s` waits longer",
-			s.what, headName(head), err, r.GetAcceptedSequence(), headName(head))}
+			s.what, nameOf(head), err, r.GetAcceptedSequence(), nameOf(head))}
 	}
 	return r, err
 }

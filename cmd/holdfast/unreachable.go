@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -27,13 +28,7 @@ func (a *app) diagnose(endpoints []string) []string {
 		})
 	}
 	all.Wait()
-	var out []string
-	for _, cause := range causes {
-		if cause != "" {
-			out = append(out, cause)
-		}
-	}
-	return out
+	return slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
 }
 
 // checkEndpoints refuses values that cannot be addresses, before the command waits for an answer.

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -45,8 +44,8 @@ func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
 		return nil, 0, usage("verifying needs an L1 that you trust: give --l1 URL and --contract ADDRESS (`holdfast config print` shows the ones that a replica uses)")
 	}
 	cfg := anchor.Config{ChainID: f.chainID, Timeout: 5 * time.Second}
-	address, err := hex.DecodeString(strings.TrimPrefix(f.contract, "0x"))
-	if err != nil || len(address) != len(cfg.Contract) {
+	address, ok := hexOf(f.contract, len(cfg.Contract))
+	if !ok {
 		return nil, 0, usage("--contract is not an address: 0x and 40 hexadecimal digits")
 	}
 	copy(cfg.Contract[:], address)
@@ -59,6 +58,24 @@ func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
 	}
 	r, err := anchor.Open(cfg)
 	return r, level, err
+}
+
+// check runs fn with a client that reads this L1, and prints the records that it has verified.
+func (f *l1Flags) check(
+	ctx context.Context, a *app, fn func(context.Context, *client.Client, anchor.Level) (*client.Verified, error),
+) error {
+	reader, level, err := f.open()
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	return a.withClient(ctx, reader, func(ctx context.Context, c *client.Client) error {
+		v, err := fn(ctx, c, level)
+		if err != nil {
+			return err
+		}
+		return a.printVerified(v)
+	})
 }
 
 func newVerify(a *app) *cobra.Command {
@@ -81,17 +98,8 @@ func newVerifyRecord(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			reader, level, err := l1.open()
-			if err != nil {
-				return err
-			}
-			defer reader.Close()
-			return a.withClient(cmd.Context(), reader, func(ctx context.Context, c *client.Client) error {
-				v, err := s.verify(ctx, c, client.At{Head: head, Batch: at.batch}, level)
-				if err != nil {
-					return err
-				}
-				return a.printVerified(v)
+			return l1.check(cmd.Context(), a, func(ctx context.Context, c *client.Client, l anchor.Level) (*client.Verified, error) {
+				return s.verify(ctx, c, client.At{Head: head, Batch: at.batch}, l)
 			})
 		},
 	}
@@ -131,17 +139,8 @@ func newVerifyProof(a *app) *cobra.Command {
 			if p.GetVersion() > wire.ProofVersion {
 				return usage("%s has version %d, and this program reads version %d; use a newer holdfast", args[0], p.GetVersion(), wire.ProofVersion)
 			}
-			reader, level, err := l1.open()
-			if err != nil {
-				return err
-			}
-			defer reader.Close()
-			return a.withClient(cmd.Context(), reader, func(ctx context.Context, c *client.Client) error {
-				v, err := c.VerifyProof(ctx, p, level)
-				if err != nil {
-					return err
-				}
-				return a.printVerified(v)
+			return l1.check(cmd.Context(), a, func(ctx context.Context, c *client.Client, l anchor.Level) (*client.Verified, error) {
+				return c.VerifyProof(ctx, p, l)
 			})
 		},
 	}

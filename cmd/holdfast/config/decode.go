@@ -3,6 +3,7 @@ package config
 // Every key is decoded on its own, so that one bad value hides no other.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -60,9 +61,7 @@ type decoder struct {
 }
 
 func (d *decoder) at(n ast.Node, path, problem string) Fault {
-	if path == "" {
-		path = "(file)"
-	}
+	path = cmp.Or(path, "(file)")
 	return Fault{Path: path, Source: fmt.Sprintf("%s:%d", d.name, n.GetToken().Position.Line), Problem: problem}
 }
 

@@ -85,8 +85,7 @@ func Load(src Sources) (*Config, error) {
 	faults = append(faults, overrideSet(&c, src.Set, warn)...)
 	faults = append(faults, unknownVariables(&c, src)...)
 	c.rebase(base)
-	var invalid *FaultsError
-	if err := c.Validate(); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {
 		faults = append(faults, withoutRepeats(invalid.Faults, faults)...)
 	}
 	if len(faults) > 0 {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -76,10 +77,7 @@ func (c *Config) ArchiveURL() string {
 	if strings.Contains(c.DA.Archive, ":") {
 		return c.DA.Archive
 	}
-	dir := c.DA.Archive
-	if dir == "" {
-		dir = filepath.Join(c.Node.DataDir, "archive")
-	}
+	dir := cmp.Or(c.DA.Archive, filepath.Join(c.Node.DataDir, "archive"))
 	u := url.URL{Scheme: "file", Path: dir, RawQuery: "create_dir=true&no_tmp_dir=true"}
 	return u.String()
 }

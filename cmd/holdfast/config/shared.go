@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/goccy/go-yaml"
 
@@ -92,6 +91,3 @@ func PlainValue(key, text string) (string, error) {
 	}
 	return fmt.Sprint(valueAt(&c, key).Interface()), nil
 }
-
-// Duration reads a duration in any form that a file may have, such as 90d.
-func Duration(text string) (time.Duration, error) { return parseDuration(text) }

@@ -45,9 +45,8 @@ func (c *Config) validateTLS(v *validator) {
 		}
 		seen[g.Identity] = true
 		for _, r := range g.Roles {
-			if _, err := server.ParseRole(r); err != nil {
-				v.fault(at+".roles", err.Error())
-			}
+			_, unknown := server.ParseRole(r)
+			v.check(at+".roles", unknown)
 		}
 	}
 }

@@ -156,11 +156,8 @@ func (c *Config) validateConsistency(v *validator) {
 
 func (c *Config) validateL1(v *validator) {
 	for i, e := range c.L1.Endpoints {
-		if e.reference() {
-			continue
-		}
-		if err := checkURL(string(e)); err != nil {
-			v.fault(fmt.Sprintf("l1.endpoints[%d]", i), err.Error())
+		if !e.reference() {
+			v.check(fmt.Sprintf("l1.endpoints[%d]", i), checkURL(string(e)))
 		}
 	}
 	v.check("l1.submitter_key", c.L1.SubmitterKey.Validate())
@@ -175,26 +172,17 @@ func (c *Config) validateL1(v *validator) {
 		return
 	}
 	v.within("l1.quorum", c.L1.Quorum, 1, len(c.L1.Endpoints))
-	for _, fee := range []struct {
-		path string
-		gwei uint64
-	}{{"l1.max_fee_gwei", c.L1.MaxFeeGwei}, {"l1.max_tip_gwei", c.L1.MaxTipGwei}, {"l1.max_blob_fee_gwei", c.L1.MaxBlobFeeGwei}} {
-		if fee.gwei == 0 {
-			v.fault(fee.path, "must not be 0")
-		}
-	}
+	v.notZero("l1.max_fee_gwei", c.L1.MaxFeeGwei)
+	v.notZero("l1.max_tip_gwei", c.L1.MaxTipGwei)
+	v.notZero("l1.max_blob_fee_gwei", c.L1.MaxBlobFeeGwei)
 	if _, err := ParseAddress(c.L1.Contract); err != nil {
 		v.fault("l1.contract", "must be the contract's address, 0x and 40 hex digits; `holdfast init` deploys one on a development chain")
 	}
 	if c.L1.SubmitterKey.Given() && c.L1.SubmitterKey == c.L1.ProverKey {
 		v.fault("l1.prover_key", "must be the key of another account than l1.submitter_key")
 	}
-	if c.L1.ChainID == 0 {
-		v.fault("l1.chain_id", "must not be 0")
-	}
-	if c.L1.Confirmations == 0 {
-		v.fault("l1.confirmations", "must not be 0")
-	}
+	v.notZero("l1.chain_id", c.L1.ChainID)
+	v.notZero("l1.confirmations", c.L1.Confirmations)
 	v.positive("l1.poll_interval", c.L1.PollInterval)
 	v.positive("l1.request_timeout", c.L1.RequestTimeout)
 }
@@ -253,6 +241,12 @@ func (v *validator) name(path, name string) {
 func (v *validator) positive(path string, d time.Duration) {
 	if d <= 0 {
 		v.fault(path, "must be longer than 0")
+	}
+}
+
+func (v *validator) notZero(path string, n uint64) {
+	if n == 0 {
+		v.fault(path, "must not be 0")
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 func setText(v reflect.Value, key, text string) error {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Duration]():
-		d, err := parseDuration(text)
+		d, err := Duration(text)
 		v.SetInt(int64(d))
 		return err
 	case v.Kind() == reflect.String:
@@ -30,24 +30,20 @@ func setText(v reflect.Value, key, text string) error {
 		default:
 			return wrongForm(text, "true or false")
 		}
-	case v.CanUint():
-		n, err := parseNumber(key, text)
-		if err == nil && (n.Sign() < 0 || !n.IsUint64() || v.OverflowUint(n.Uint64())) {
-			err = fmt.Errorf("is %s; must be 0 to %d", text, ^uint64(0)>>(64-v.Type().Bits()))
-		}
-		if err == nil {
-			v.SetUint(n.Uint64())
-		}
-		return err
 	default:
 		n, err := parseNumber(key, text)
-		if err == nil && (!n.IsInt64() || v.OverflowInt(n.Int64())) {
-			err = fmt.Errorf("is %s, which is too large", text)
-		}
-		if err == nil {
+		switch {
+		case err != nil:
+			return err
+		case v.CanUint() && (!n.IsUint64() || v.OverflowUint(n.Uint64())):
+			return fmt.Errorf("is %s; must be 0 to %d", text, ^uint64(0)>>(64-v.Type().Bits()))
+		case v.CanUint():
+			v.SetUint(n.Uint64())
+		case !n.IsInt64() || v.OverflowInt(n.Int64()):
+			return fmt.Errorf("is %s, which is too large", text)
+		default:
 			v.SetInt(n.Int64())
 		}
-		return err
 	}
 	return nil
 }
@@ -84,8 +80,8 @@ func timeUnit(name string) time.Duration {
 	return 0
 }
 
-// parseDuration reads 250ms, 5 s, 1.5h, 1h30m, 2 days or 0.
-func parseDuration(text string) (time.Duration, error) {
+// Duration reads any form of a duration that a file may have: 250ms, 5 s, 1.5h, 1h30m, 2 days or 0.
+func Duration(text string) (time.Duration, error) {
 	if d, err := time.ParseDuration(text); err == nil {
 		return d, nil
 	}

@@ -154,7 +154,8 @@ func (r *rig) awaitLeader(t *testing.T, gone string) {
 		s := n.Cluster.Status()
 		return s.NodeID != gone && (s.LeaderID == "" || s.LeaderID == gone)
 	}
-	for deadline := time.Now().Add(patience); slices.ContainsFunc(r.nodes, lacks); time.Sleep(10 * time.Millisecond) { // real replicas
+	deadline := time.Now().Add(patience)
+	for ; slices.ContainsFunc(r.nodes, lacks); time.Sleep(10 * time.Millisecond) { // real replicas
 		if time.Now().After(deadline) {
 			t.Fatal("the replicas elect no leader")
 		}

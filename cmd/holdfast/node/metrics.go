@@ -44,7 +44,7 @@ type metrics struct {
 	errors      outcomeMetrics
 	tracer      *traces.Tracer // nil without traces
 
-	source atomic.Pointer[source]
+	source atomic.Pointer[source] // nil until the replica has its parts; a scrape then has no metrics of them
 }
 
 // outcomeMetrics are the submission metrics of one outcome.
@@ -97,10 +97,6 @@ func newMetrics(version string) *metrics {
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
-
-// observe sets the parts that scrapes read from. Until then a scrape has no
-// metrics of them.
-func (m *metrics) observe(s source) { m.source.Store(&s) }
 
 // Call implements server.Observer.
 func (m *metrics) Call(ctx context.Context, method, code string, took time.Duration) {

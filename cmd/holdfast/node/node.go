@@ -62,8 +62,6 @@ type Replica struct {
 	Machine *fsm.Machine
 	Cluster *cluster.Node
 	Manager *manager.Manager
-	// RPCAddr and HTTPAddr are the addresses that the replica serves at. HTTPAddr is empty without HTTP.
-	RPCAddr, HTTPAddr string
 }
 
 // Run runs one replica until ctx ends (nil) or a part of it fails.
@@ -119,7 +117,7 @@ func run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	metrics.observe(source{
+	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
 		archive: newArchiveRoom(cfg.ArchiveDirectory(), storage.FileSystemOf),
 	})
@@ -165,7 +163,8 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	work, stopWork := context.WithCancel(gctx) // ends after the drain, not with ctx
 	defer stopWork()
 	g.Go(func() error { return api.Run(work) })
-	g.Go(func() error { return watch(work, p.manager, p.layers, log) })
+	g.Go(func() error { p.manager.Watch(work); return nil })
+	g.Go(func() error { p.layers.warm(log); return nil })
 	g.Go(func() error { return compareGenesis(work, machine, cfg) })
 	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })
 	g.Go(func() error {
@@ -177,7 +176,9 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { return keepCredentials(work, p.credentials, cfg, log) })
 	g.Go(func() error { return site.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
-	o.ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager, RPCAddr: sockets.rpc.Addr().String(), HTTPAddr: sockets.httpAddr()})
+	if o.Ready != nil {
+		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager})
+	}
 
 	select {
 	case <-ctx.Done():
@@ -189,13 +190,6 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	drain(grpcServer, cfg.Node.ShutdownTimeout)
 	stopWork()
 	return errors.Join(fatalCause(ctx), stopErr, g.Wait())
-}
-
-// ready tells the caller of Run that the replica serves.
-func (o Options) ready(r *Replica) {
-	if o.Ready != nil {
-		o.Ready(r)
-	}
 }
 
 // breaker returns the function that a part calls when it cannot go on. The function logs the first error only, and
@@ -221,14 +215,6 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	raft.RunDuties(mgr.Duties, dutyLimit)
 	raft.ServeExecutions(mgr.Executions.Execute)
 	return mgr, nil
-}
-
-// watch runs the checker. Beside it, it reads the trusted setup of blobs.
-func watch(ctx context.Context, mgr *manager.Manager, l *layers, log *slog.Logger) error {
-	var g errgroup.Group
-	g.Go(func() error { l.warm(log); return nil })
-	mgr.Watch(ctx)
-	return g.Wait()
 }
 
 // fatalError is the cause of a stop that is not clean.
@@ -279,17 +265,10 @@ func clusterConfig(cfg *config.Config, s *sockets, credentials *mtls.Store, feed
 		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
 	}
 	if len(c.Peers) == 0 {
-		addr := orElse(cfg.Raft.Advertise, orElse(s.raftAddr(), cfg.Raft.Bind))
-		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: addr, RPCAddr: orElse(cfg.RPC.Advertise, s.rpc.Addr().String())}}
+		addr := cmp.Or(cfg.Raft.Advertise, s.raftAddr(), cfg.Raft.Bind)
+		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: addr, RPCAddr: cmp.Or(cfg.RPC.Advertise, s.rpc.Addr().String())}}
 	}
 	return c
-}
-
-func orElse(s, other string) string {
-	if s == "" {
-		return other
-	}
-	return s
 }
 
 func managerConfig(cfg *config.Config, l *layers, m *metrics) manager.Config {
@@ -350,9 +329,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 	}
 	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
-	if l.da != nil {
-		sc.Archive = archived{l.da.Archive()}
-	}
+	sc.Archive = archived{l.da.Archive()}
 	if l.anchors != nil {
 		sc.L1, sc.Anchors = l.anchors, orders{p.manager.Anchorer}
 	}
@@ -371,19 +348,9 @@ func shutDown(c *cluster.Node, limit time.Duration) error {
 
 // drain waits for the calls under way. After the limit it cuts off the others, because a watch never ends by itself.
 func drain(s *grpc.Server, limit time.Duration) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		s.GracefulStop()
-	}()
-	timer := time.NewTimer(min(limit, drainLimit))
-	defer timer.Stop()
-	select {
-	case <-done:
-	case <-timer.C:
-		s.Stop()
-		<-done
-	}
+	cutOff := time.AfterFunc(min(limit, drainLimit), s.Stop)
+	defer cutOff.Stop()
+	s.GracefulStop()
 }
 
 // drainLimit is short: the cluster is closed by then, so every write already has its outcome.

@@ -63,13 +63,9 @@ func (s *sockets) close() {
 	}
 }
 
-func (s *sockets) httpAddr() string { return address(s.http) }
-
-func (s *sockets) raftAddr() string { return address(s.raft) }
-
-func address(l net.Listener) string {
-	if l == nil {
+func (s *sockets) raftAddr() string {
+	if s.raft == nil {
 		return ""
 	}
-	return l.Addr().String()
+	return s.raft.Addr().String()
 }

@@ -57,15 +57,14 @@ type Config struct {
 	Jobs     int    // number of proofs to make; 0 for no limit
 	Prover   Prover
 	DryRun   bool        // end after one job, which is given back without a submission
-	MaxInput int         // bytes; 0 for 256 MiB
 	Report   func(Event) // may be nil; called by one goroutine at a time
 }
 
 const (
-	defaultMaxInput = 256 << 20
-	releaseLimit    = 5 * time.Second
-	firstPause      = time.Second // after a failed job; it doubles with each further failure
-	maxPause        = time.Minute
+	maxInputBytes = 256 << 20
+	releaseLimit  = 5 * time.Second
+	firstPause    = time.Second // after a failed job; it doubles with each further failure
+	maxPause      = time.Minute
 )
 
 // errEnough ends the workers once they have made the wanted number of proofs.
@@ -77,9 +76,6 @@ func Run(ctx context.Context, q Queue, c Config) (proved int, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r := &run{config: c, queue: q, cancel: cancel}
-	if r.config.MaxInput == 0 {
-		r.config.MaxInput = defaultMaxInput
-	}
 	var group sync.WaitGroup
 	for range max(1, c.Parallel) {
 		group.Go(func() {
@@ -166,17 +162,18 @@ func (e *leaseEnd) Error() string { return "the lease ended: " + e.how }
 
 // job proves and submits one batch. It returns only errors that a retry cannot fix.
 func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
-	j, held := resp.GetJob(), &held{lease: resp.GetLease()}
+	j, lease := resp.GetJob(), new(held)
+	lease.Store(resp.GetLease())
 	began := time.Now()
 	w.report(Event{Event: Leased, Batch: j.GetBatch(), System: j.GetSystem()})
 
 	work, stop := context.WithCancelCause(ctx)
 	var beside sync.WaitGroup
-	beside.Go(func() { w.extend(work, stop, j, held, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
+	beside.Go(func() { w.extend(work, stop, j, lease, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
 	proof, err := w.prove(work, j)
 	var submitted *pb.SubmitProofResponse
 	if err == nil && !w.config.DryRun {
-		submitted, err = w.queue.SubmitProof(work, held.get(), proof)
+		submitted, err = w.queue.SubmitProof(work, lease.Load(), proof)
 	}
 	if cause := context.Cause(work); cause != nil && err != nil {
 		err = errors.Join(cause, err)
@@ -185,7 +182,7 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 	beside.Wait()
 
 	if w.config.DryRun {
-		w.release(ctx, held.get())
+		w.release(ctx, lease.Load())
 		w.report(Event{Event: Gave, Batch: j.GetBatch(), System: j.GetSystem(), Detail: "dry run"})
 		return cmp.Or(err, errEnough)
 	}
@@ -202,7 +199,7 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 		}
 		return nil
 	}
-	return w.failed(ctx, j, held.get(), err)
+	return w.failed(ctx, j, lease.Load(), err)
 }
 
 // failed handles a job without a recorded proof.
@@ -257,7 +254,7 @@ func (w *worker) prove(ctx context.Context, j *pb.ProofJob) ([]byte, error) {
 	if len(hash) != 32 || len(program) != 32 {
 		return nil, errors.New("the job's hashes do not have 32 bytes")
 	}
-	input, err := w.queue.FetchInput(ctx, j.GetBatch(), j.GetHeaderHash(), w.config.MaxInput)
+	input, err := w.queue.FetchInput(ctx, j.GetBatch(), j.GetHeaderHash(), maxInputBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -280,22 +277,7 @@ func (w *worker) prove(ctx context.Context, j *pb.ProofJob) ([]byte, error) {
 }
 
 // held is the lease of a job. A new lease replaces it if the leader changes.
-type held struct {
-	mu    sync.Mutex // guards lease
-	lease *pb.ProofLease
-}
-
-func (h *held) get() *pb.ProofLease {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.lease
-}
-
-func (h *held) set(lease *pb.ProofLease) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.lease = lease
-}
+type held = atomic.Pointer[pb.ProofLease]
 
 // extend renews the lease until ctx ends. If the lease was lost with its leader, or has expired, it leases the batch again.
 // If that fails, it stops the job.
@@ -305,11 +287,11 @@ func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb
 		if ctx.Err() != nil {
 			return
 		}
-		resp, err := w.queue.ExtendLease(ctx, h.get())
+		resp, err := w.queue.ExtendLease(ctx, h.Load())
 		how := client.LeaseEnded(err)
 		if how == "stale" || how == "expired" {
 			if again := w.again(ctx, j); again != nil {
-				h.set(again.GetLease())
+				h.Store(again.GetLease())
 				left = time.Duration(again.GetExpiresMs()) * time.Millisecond
 				continue
 			}
@@ -345,10 +327,8 @@ func (w *worker) again(ctx context.Context, j *pb.ProofJob) *pb.LeaseJobResponse
 }
 
 func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
 	case <-ctx.Done():
+	case <-time.After(d):
 	}
 }
