@@ -10,11 +10,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"time"
 )
 
 const (
 	lowest, highest = 20_000, 32_000
 	attempts        = 200
+	// reservation is how long a port is given to no other caller. It outlasts a test.
+	reservation = 5 * time.Minute
 
 	firstBlock, blocks = 10_000, 160
 )
@@ -23,12 +26,20 @@ const (
 // more for a relay in front of a replica.
 var blockOffsets = [...]int{0, 50, 100, 200}
 
-// Listen takes a free port of 127.0.0.1, chosen at random. It may be called concurrently.
+// Listen takes a free port of 127.0.0.1, chosen at random. For five minutes no other caller on the machine gets that port,
+// also while the listener is closed: the UDP port of the same number stands for it. Listen may be called concurrently.
 func Listen() (l net.Listener, err error) {
 	for range attempts {
-		if l, err = net.Listen("tcp", local(lowest+rand.IntN(highest-lowest))); err == nil {
+		addr := local(lowest + rand.IntN(highest-lowest))
+		var reserved net.PacketConn
+		if reserved, err = net.ListenPacket("udp", addr); err != nil {
+			continue
+		}
+		if l, err = net.Listen("tcp", addr); err == nil {
+			time.AfterFunc(reservation, func() { _ = reserved.Close() })
 			return l, nil
 		}
+		_ = reserved.Close()
 	}
 	return nil, fmt.Errorf("take a free port: %w", err)
 }

@@ -33,6 +33,24 @@ func TestListen(t *testing.T) {
 	}
 }
 
+// Listen: a port whose server is down goes to nobody else. Among so many ports, chance would repeat one.
+func TestAClosedPortIsNotGivenAgain(t *testing.T) {
+	given := map[string]bool{}
+	for range 400 {
+		l, err := loopback.Listen()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if given[l.Addr().String()] {
+			t.Errorf("%s is given twice", l.Addr())
+		}
+		given[l.Addr().String()] = true
+		if err = l.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // Block: no port is in two blocks at a time, and a block is free again after its release.
 func TestBlock(t *testing.T) {
 	owner := map[int]int{}
