@@ -162,10 +162,8 @@ func TestSlowDiskHandsOver(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				delays := map[string]*atomic.Int64{}
 				g := newMeshGroup(t, 3, func(c *Config) {
+					slowLogs(delays)(c)
 					c.HeartbeatTimeout = 3 * time.Second // here a write delays heartbeats
-					delay := &atomic.Int64{}
-					delays[c.NodeID] = delay
-					c.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { return slowLog{s, delay} }
 				})
 				first := g.leader()
 				c := &client{g: g, session: 1}
@@ -185,6 +183,15 @@ func TestSlowDiskHandsOver(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// slowLogs gives each replica of a group a log whose delay a test sets.
+func slowLogs(delays map[string]*atomic.Int64) func(*Config) {
+	return func(c *Config) {
+		delay := &atomic.Int64{}
+		delays[c.NodeID] = delay
+		c.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { return slowLog{s, delay} }
 	}
 }
 

@@ -133,7 +133,7 @@ func (n *Node) problem(id string) string {
 	switch lag := h.applied - min(h.applied, h.status.GetAppliedIndex()); {
 	case lag > n.cfg.MaxLag:
 		return fmt.Sprintf("is %d entries behind", lag)
-	case n.raft.State() == raft.Leader && !n.follow.keepsUp(id, n.lately()):
+	case n.raft.State() == raft.Leader && !n.follow.keepsUp(id):
 		return "answers the leader, and its log does not keep up"
 	}
 	return ""
@@ -160,7 +160,7 @@ func (n *Node) absence(id string) string {
 	case status.GetDiskRefuses() != "":
 		return "has no room on its disk: " + status.GetDiskRefuses()
 	case id != n.cfg.NodeID && n.raft.State() == raft.Leader:
-		return n.follow.silence(id, n.lately())
+		return n.follow.silence(id)
 	}
 	return ""
 }

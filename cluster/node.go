@@ -190,7 +190,7 @@ func (n *Node) openRaft(hlog *raftLogger) (err error) {
 	if err != nil {
 		return err
 	}
-	n.follow = newReplication(n.network, n.stores.LastIndex, n.book.now)
+	n.follow = newReplication(n)
 	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.follow)
 	if err != nil {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
@@ -296,10 +296,10 @@ func (n *Node) start() {
 			n.fatal(err)
 		}
 	})
+	n.links.refresh() // first, because a root is offered once, to the links that exist
 	if n.cfg.Seals != nil {
 		n.spawn(n.roots.run)
 	}
-	n.links.refresh()
 	n.spawn(n.links.followMembers)
 	if n.entrance.uninvited.Load() {
 		n.spawn(n.entrance.awaitInvitation)

@@ -21,6 +21,10 @@ type replication struct {
 	last func() uint64                  // newest index in this replica's log
 	at   func(id, stored string) string // a member's present address, given the one in Raft's configuration
 
+	// limit is how long a member may be silent or behind. It spans several heartbeats, because only their answers count
+	// while entries go through a pipeline.
+	limit time.Duration
+
 	muted   atomic.Bool // nothing is sent to followers any more
 	mu      sync.Mutex  // guards members; nothing blocks under it
 	members map[raft.ServerID]*progress
@@ -38,8 +42,11 @@ type progress struct {
 
 var errMuted = errors.New("cluster: this replica's disk does not answer, so it no longer leads")
 
-func newReplication(w Wire, last func() uint64, at func(id, stored string) string) *replication {
-	return &replication{Wire: w, last: last, at: at, members: map[raft.ServerID]*progress{}}
+func newReplication(n *Node) *replication {
+	return &replication{
+		Wire: n.network, last: n.stores.LastIndex, at: n.book.now, limit: max(n.lately(), n.cfg.HeartbeatTimeout),
+		members: map[raft.ServerID]*progress{},
+	}
 }
 
 // AppendEntries implements raft.Transport. Heartbeats pass here as well, many times in each heartbeat timeout, and each
@@ -71,25 +78,25 @@ func (r *replication) note(id raft.ServerID, term, lastLog uint64, now time.Time
 }
 
 // silence says for how long a member has not answered this leader; it is empty if the member answers.
-func (r *replication) silence(id string, limit time.Duration) string {
+func (r *replication) silence(id string) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f := r.members[raft.ServerID(id)]
 	switch {
 	case f == nil:
 		return "does not answer the leader"
-	case time.Since(f.answered) >= limit:
+	case time.Since(f.answered) >= r.limit:
 		return fmt.Sprintf("has not answered the leader for %v", time.Since(f.answered).Round(time.Millisecond))
 	}
 	return ""
 }
 
-// keepsUp reports whether a member has by now the entries that this leader's log held limit ago.
-func (r *replication) keepsUp(id string, limit time.Duration) bool {
+// keepsUp reports whether a member has by now the entries that this leader's log held the limit ago.
+func (r *replication) keepsUp(id string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f := r.members[raft.ServerID(id)]
-	return f != nil && time.Since(f.kept) < limit
+	return f != nil && time.Since(f.kept) < r.limit
 }
 
 // AppendEntriesPipeline implements raft.Transport.

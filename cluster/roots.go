@@ -314,6 +314,9 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	n := rx.node
 	if !n.accepting() {
 		rx.forget("quarantine " + r.Node)
+		if n.accepting() { // it took over meanwhile, and weighAll found this action under way
+			rx.weigh(sealKey{r.Batch, r.Index})
+		}
 		return
 	}
 	evidence := bytes.Join([][]byte{r.Root[:], r.Digest[:], r.HeaderHash[:], majority.root[:], majority.digest[:], majority.header[:]}, nil)

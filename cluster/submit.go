@@ -80,6 +80,7 @@ type committer struct {
 	grown    chan struct{} // the queue has reached the usual size, or fills an entry
 	admitted atomic.Int64  // submissions without an outcome
 	pending  atomic.Int64  // entries handed to Raft without an outcome
+	parked   atomic.Int64  // 1 while a transfer holds the newest pending entry back
 	latency  atomic.Int64  // smoothed nanoseconds from hand-over to outcome
 	flights  chan *flight  // handed over, in order
 
@@ -313,10 +314,6 @@ func (cm *committer) take() [][]*call {
 
 // dispatch encodes one group, in halves if it is too large, and hands it over.
 func (cm *committer) dispatch(group []*call) {
-	if !cm.node.accepting() {
-		cm.finishAll(group, cm.node.refusal())
-		return
-	}
 	frame := cm.encode(group)
 	if len(frame) > cm.node.cfg.MaxEntryBytes {
 		if len(group) == 1 {
@@ -327,8 +324,17 @@ func (cm *committer) dispatch(group []*call) {
 		cm.dispatch(group[len(group)/2:])
 		return
 	}
-	cm.pending.Add(1)
-	cm.node.handover.awaitRelease(cm.node.life)
+	cm.pending.Add(1) // before both checks, so that a transfer or Close that begins after them waits for this entry
+	if cm.node.handover.held.Load() != nil {
+		cm.parked.Store(1)
+		cm.node.handover.awaitRelease(cm.node.life)
+		cm.parked.Store(0)
+	}
+	if !cm.node.accepting() {
+		cm.pending.Add(-1)
+		cm.finishAll(group, cm.node.refusal())
+		return
+	}
 	f := &flight{group: group, start: time.Now()}
 	cm.last = f.start
 	f.future = cm.node.raft.Apply(frame, cm.node.cfg.EnqueueTimeout)

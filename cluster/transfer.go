@@ -25,7 +25,7 @@ import (
 // the follower has the whole log, and then until it has been elected.
 
 const (
-	// probeLimit is how long a voter has to answer a question about its status.
+	// probeLimit is how long a voter has at least to answer a question about its status.
 	probeLimit = 250 * time.Millisecond
 	// probePause is the time between two questions about the follower's progress.
 	probePause = time.Millisecond
@@ -94,14 +94,15 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 	n := ho.node
 	unable = map[string]string{}
 	last := map[string]uint64{}
-	var mu sync.Mutex // guards both maps
+	limit := min(max(probeLimit, n.cfg.ElectionTimeout), exchangeTimeout) // slow hosts are given long election timeouts
+	var mu sync.Mutex                                                     // guards both maps
 	var asked sync.WaitGroup
 	for _, id := range n.voters() {
 		if id == n.cfg.NodeID {
 			continue
 		}
 		asked.Go(func() {
-			s, err := ho.askNow(ctx, id)
+			s, err := ho.askNow(ctx, id, limit)
 			why := ""
 			if err != nil {
 				why = "does not answer: " + err.Error()
@@ -155,7 +156,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 			told = nil
 		case <-look.C:
 		case <-elected.C:
-			if s, err := ho.askNow(ctx, id); err == nil && s.GetTerm() > term {
+			if s, err := ho.askNow(ctx, id, probeLimit); err == nil && s.GetTerm() > term {
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
 			return fmt.Errorf("%s was not elected within %v", id, limit)
@@ -167,16 +168,18 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 }
 
 // awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that log
-// is committed, so that no caller's outcome stays unknown.
+// is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being written, so
+// the entries in flight count too.
 func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	n := ho.node
 	limit := n.cfg.ElectionTimeout
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for began := time.Now(); ; {
-		s, err := ho.askNow(ctx, id)
+		s, err := ho.askNow(ctx, id, limit)
+		idle := n.commits.pending.Load() <= n.commits.parked.Load()
 		end := n.raft.LastIndex()
-		if err == nil && s.GetLastIndex() >= end && (n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
+		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil
 		}
 		if sleep(ctx, probePause); ctx.Err() != nil {
@@ -186,12 +189,12 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 }
 
 // askNow asks a member for its status.
-func (ho *handover) askNow(ctx context.Context, id string) (*peerv1.NodeStatus, error) {
+func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) (*peerv1.NodeStatus, error) {
 	client, err := ho.node.peers.client(id)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.nodeStatus()})
 	return resp.GetStatus(), err

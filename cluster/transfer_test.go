@@ -5,9 +5,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -104,4 +107,46 @@ func TestHealthIsWhatTheLeaderReplicatesTo(t *testing.T) {
 		g.net.setDeaf("")
 		healthy(3, 1)
 	})
+}
+
+// A transfer waits for an entry that the leader is still writing, so that its caller gets a receipt.
+func TestATransferWaitsForTheEntryBeingWritten(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		delays := map[string]*atomic.Int64{}
+		g := newMeshGroup(t, 3, slowLogs(delays))
+		l := g.leader()
+		delays[l.id].Store(int64(20 * time.Millisecond))
+		outcome := make(chan Outcome, 1)
+		if err := l.node.SubmitAsync(t.Context(), []command.Submission{submission(1, 1)}, nil, func(o Outcome) { outcome <- o }); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if err := l.node.TransferLeadership(t.Context(), ""); err != nil {
+			t.Fatal(err)
+		}
+		if o := <-outcome; o.Err != nil {
+			t.Error(o.Err)
+		}
+	})
+}
+
+// Members that answer every heartbeat are healthy, however seldom heartbeats are sent.
+func TestHealthOutlastsThePauseBetweenHeartbeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newMeshGroup(t, 3, func(c *Config) { c.HeartbeatTimeout, c.Seams.Transport = 20*time.Second, pipelined{c.Seams.Transport} })
+		l := g.leader()
+		for range 40 {
+			time.Sleep(time.Second / 2)
+			if m := l.node.Membership(); m.Tolerance() != 1 {
+				t.Fatalf("%+v", m.Members)
+			}
+		}
+	})
+}
+
+// pipelined sends entries in a pipeline, as TCP does. Then only the answers to heartbeats tell how a member follows.
+type pipelined struct{ Wire }
+
+func (p pipelined) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress) (raft.AppendPipeline, error) {
+	return p.Wire.(*meshTransport).InmemTransport.AppendEntriesPipeline(id, a)
 }

@@ -84,8 +84,8 @@ var mutants = []mutant{
 		"n.follow.muted.Store(true)\n\tn.ready.Store(0)": "",
 	}},
 	{"a member is healthy if its status arrives", "members.go", map[string]string{
-		"return n.follow.silence(id, n.lately())": "",
-		"!n.follow.keepsUp(id, n.lately())":       "false",
+		"return n.follow.silence(id)": "",
+		"!n.follow.keepsUp(id)":       "false",
 	}},
 	{"new addresses are ignored", "addresses.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "_ = raw",
