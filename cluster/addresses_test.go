@@ -59,6 +59,7 @@ func (w *written) has(s string) bool {
 
 // A cluster whose members have all moved says so, and goes on with its history once the new addresses are noted.
 func TestAllMembersMove(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -104,7 +105,7 @@ func TestAllMembersMove(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.equal()
-	if got := g.replicas[0].ledger.Position().Lineage; got != lineage || len(g.replicas[0].ledger.Seen) != 2 {
+	if got := g.replicas[0].ledger.Position().Lineage; got != lineage || g.replicas[0].ledger.count() != 2 {
 		t.Errorf("lineage %x instead of %x", got, lineage)
 	}
 	for _, r := range g.replicas {
@@ -124,7 +125,8 @@ func TestAllMembersMove(t *testing.T) {
 
 // One member that has moved, with its data, is found again at its new address.
 func TestOneMemberMoves(t *testing.T) {
-	g := newTCP(t, 3, nil)
+	t.Parallel()
+	g := newTCP(t, 3, steady)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	l := g.tolerant(t)

@@ -30,6 +30,7 @@ func single(t *testing.T, store string) (*group, *replica) {
 	t.Helper()
 	g := newTCP(t, 1, func(c *Config) { c.LogStore = store })
 	r := g.leader()
+	waitLineage(t, r)
 	for i := range 50 {
 		if _, _, err := r.node.Submit(t.Context(), []command.Submission{submission(1, uint64(i+1))}, nil); err != nil {
 			t.Fatal(err)
@@ -49,17 +50,19 @@ func mustFail(t *testing.T, g *group, r *replica) error {
 	return err
 }
 
+// waitLineage waits until a replica has applied the genesis, and noted its lineage in the directory.
 func waitLineage(t *testing.T, r *replica) {
 	t.Helper()
-	err := deadlineDo(t, func() bool { l, err := r.node.dir.Lineage(); return err == nil && l == r.ledger.Position().Lineage })
-	if err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, r.id+" to note its lineage", func() bool {
+		l, _ := r.node.dir.Lineage()
+		return l != [16]byte{} && l == r.ledger.Position().Lineage
+	})
 }
 
 // Bad input: a truncated log is a clear error, never SIGBUS, never a fresh
 // start.
 func TestDamagedStores(t *testing.T) {
+	t.Parallel()
 	damage := map[string]func(t *testing.T, dir string){
 		"boltdb cut in half": func(t *testing.T, dir string) { t.Helper(); cutFile(t, filepath.Join(dir, stableFile), 2) },
 		"boltdb empty":       func(t *testing.T, dir string) { t.Helper(); cutFile(t, filepath.Join(dir, stableFile), 0) },
@@ -171,8 +174,8 @@ func glob(t *testing.T, pattern string) []string {
 // Bad input: a directory of another lineage, cluster, node or store is refused,
 // and untouched by the refusal.
 func TestForeignDirectories(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
-	waitLineage(t, r)
 	g.crash(r)
 	version := filepath.Join(r.cfg.DataDir, versionFile)
 	before, err := os.ReadFile(version)
@@ -207,7 +210,8 @@ func TestForeignDirectories(t *testing.T) {
 // Bad input: a directory of another lineage among healthy members. Its Raft
 // state must never mix with theirs, and it is the stranger that stops.
 func TestForeignReplicaIsKeptOut(t *testing.T) {
-	g := newTCP(t, 3, nil)
+	t.Parallel()
+	g := newTCP(t, 3, steady)
 	l := g.leader()
 	for _, r := range g.replicas {
 		waitLineage(t, r)
@@ -216,13 +220,9 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 	g.crash(victim)
 	// The same node of another history, with a higher term.
 	version := filepath.Join(victim.cfg.DataDir, versionFile)
-	other := newTCP(t, 3, nil)
-	ol := other.leader()
+	other := newTCP(t, 3, steady)
 	for range 3 {
-		if err := ol.node.TransferLeadership(t.Context(), ""); err != nil {
-			t.Fatal(err)
-		}
-		ol = other.leader(ol)
+		other.handOver(other.followers(other.leader())[0])
 	}
 	var donor *replica
 	for _, r := range other.replicas {
@@ -248,7 +248,7 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 	for _, r := range other.replicas {
 		other.crash(r)
 	}
-	g.open(victim)
+	g.restartBusy(victim)
 	var foreign *storage.ForeignError
 	select {
 	case err := <-victim.fatals:
@@ -272,6 +272,7 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 
 // Bad input: a directory in use, a port in use, plaintext beyond loopback.
 func TestResourcesInUse(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
 	second := &replica{id: r.id, cfg: r.cfg}
 	second.cfg.Bind = "127.0.0.1:0"
@@ -319,6 +320,7 @@ func TestValidateReportsEverything(t *testing.T) {
 
 // facts 14: left-over temporary snapshots and files are swept at start.
 func TestTemporaryFilesAreSwept(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
 	if err := r.node.raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
@@ -347,6 +349,7 @@ func TestTemporaryFilesAreSwept(t *testing.T) {
 
 // The hello is refused unless it is whole and from a member.
 func TestStrangersAreRefused(t *testing.T) {
+	t.Parallel()
 	_, r := single(t, storage.StoreBoltDB)
 	good := hello{kind: kindRaft, cluster: clusterID("holdfast"), node: "a"}
 	for name, h := range map[string][]byte{
@@ -394,6 +397,7 @@ func FuzzReadHello(f *testing.F) {
 
 // A VERSION file of another layout is named, and one that is not whole is never guessed at.
 func TestVersionFile(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
 	g.crash(r)
 	path := filepath.Join(r.cfg.DataDir, versionFile)
@@ -428,6 +432,7 @@ func TestVersionFile(t *testing.T) {
 
 // MoveLog: the node has all entries in the other store, also after a move that was interrupted; the same back.
 func TestMoveLog(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
 	r.cfg.LogStore = "" // what the directory says
 	dir := r.cfg.DataDir

@@ -27,6 +27,7 @@ func stating(node string, spoil func(*Execution)) ExecuteFunc {
 // Issue 5.1: execution on any replica. A statement comes back as it was made, and speaks of what was asked for; whoever
 // has no executor says so.
 func TestExecutionsAreAskedOfOthers(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, nil)
 	l := g.leader()
 	f := g.followers(l)
@@ -83,6 +84,7 @@ func TestReachable(t *testing.T) {
 
 // An execution ends with the call that asked for it, and with its node, whose Close waits for it.
 func TestAnExecutionEndsWithItsCaller(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, nil)
 	l := g.leader()
 	f := g.followers(l)[0]

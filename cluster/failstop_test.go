@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
 	"sync/atomic"
 	"syscall"
@@ -46,6 +47,7 @@ func (l *lateLog) StoreLogs(entries []*raft.Log) error {
 // A write that failed and took effect all the same ends the process, whatever its error: the replica acknowledges no other
 // entry in its place, and gives no vote.
 func TestAFailedWriteThatTookEffectEndsTheProcess(t *testing.T) {
+	t.Parallel()
 	for name, cause := range map[string]error{"input/output error": syscall.EIO, "no room": syscall.ENOSPC} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -80,7 +82,7 @@ func TestAFailedWriteThatTookEffectEndsTheProcess(t *testing.T) {
 	}
 }
 
-// dyingStable is a stable store whose process dies after so many writes.
+// dyingStable is a stable store whose process dies after so many writes of Raft's.
 type dyingStable struct {
 	*raft.InmemStore
 	left atomic.Int64
@@ -88,17 +90,22 @@ type dyingStable struct {
 
 var errDead = errors.New("the process is dead")
 
-func (s *dyingStable) live() bool { return s.left.Add(-1) >= 0 }
+func (s *dyingStable) live(key []byte) bool {
+	if bytes.Equal(key, memoryKey) || bytes.Equal(key, logMarkKey) { // timers write these, at any moment
+		return s.left.Load() >= 0
+	}
+	return s.left.Add(-1) >= 0
+}
 
 func (s *dyingStable) Set(key, value []byte) error {
-	if !s.live() {
+	if !s.live(key) {
 		return errDead
 	}
 	return s.InmemStore.Set(key, value)
 }
 
 func (s *dyingStable) SetUint64(key []byte, value uint64) error {
-	if !s.live() {
+	if !s.live(key) {
 		return errDead
 	}
 	return s.InmemStore.SetUint64(key, value)
@@ -107,6 +114,7 @@ func (s *dyingStable) SetUint64(key []byte, value uint64) error {
 // Invariant 6: wherever a crash interrupts a vote, the disk names no older candidate for its term. That one would get the vote
 // without a comparison of logs.
 func TestAVoteIsOnDiskWholeOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	const plentyOfWrites = 1 << 40
 	for writes := range int64(4) { // the term, and the two records of the vote
 		stable := &dyingStable{InmemStore: raft.NewInmemStore()}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -77,7 +78,27 @@ func (g *group) members() []*replica {
 
 func ids(n int) []string { return []string{"a", "b", "c", "d", "e"}[:n] }
 
-// newTCP opens n replicas on loopback with real disks.
+// busy are the timeouts for a machine that runs much beside, whose disk is slow and not hung. A leader seldom loses its place
+// by them, but it may: a test that keeps a leader in a variable needs steady.
+func busy(c *Config) {
+	c.HeartbeatTimeout, c.ElectionTimeout, c.DiskHangLimit = time.Second, 0, time.Minute
+}
+
+// steady are timeouts by which a leader stays one. An election that waits for a timer then takes as long.
+func steady(c *Config) {
+	c.HeartbeatTimeout, c.TransportTimeout, c.DiskSlowLimit = 10*time.Second, 10*time.Second, time.Minute
+}
+
+// all tunes a configuration in several ways.
+func all(tunes ...func(*Config)) func(*Config) {
+	return func(c *Config) {
+		for _, tune := range tunes {
+			tune(c)
+		}
+	}
+}
+
+// newTCP opens n replicas on loopback with real disks. It returns when they know each other and have a leader.
 func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	tb.Helper()
 	g := &group{t: tb}
@@ -94,8 +115,9 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	for i, id := range ids(n) {
 		r := &replica{id: id}
 		r.cfg = Config{NodeID: id, DataDir: tb.TempDir(), Bind: peers[i].Addr, Peers: peers, Listener: listeners[i]}
-		// A leader stays one on a machine that runs much beside, whose disk is slow and not hung.
-		r.cfg.HeartbeatTimeout, r.cfg.DiskHangLimit = time.Second, time.Minute
+		if busy(&r.cfg); n == 1 {
+			r.cfg.HeartbeatTimeout = 50 * time.Millisecond // nobody deposes it, and each start waits for this timer
+		}
 		if tune != nil {
 			tune(&r.cfg)
 		}
@@ -103,11 +125,27 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	}
 	g.openAll()
 	for _, r := range g.replicas { // all were empty, so they begin
-		if err := deadlineDo(tb, func() bool { return !r.node.entrance.uninvited.Load() }); err != nil {
-			tb.Fatal(err)
-		}
+		eventually(tb, r.id+" to take part", func() bool {
+			r.node.links.mu.Lock()
+			defer r.node.links.mu.Unlock()
+			return !r.node.standsAside() && len(r.node.links.byID) == n-1
+		})
 	}
+	if n > 1 {
+		g.elect(g.replicas[0])
+	}
+	g.leader()
 	return g
+}
+
+// elect has r stand for election at once, unless a timer has begun one.
+func (g *group) elect(r *replica) {
+	g.t.Helper()
+	term := r.node.Term()
+	eventually(g.t, "an election", func() bool {
+		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node != nil && o.node.raft.State() != raft.Follower })
+		return begun || r.node.Term() > term || r.node.timeoutNow(r.node.network, r.node.servers()[r.id]) == nil
+	})
 }
 
 func (g *group) openAll() {
@@ -187,6 +225,9 @@ func (g *group) leader(not ...*replica) *replica {
 	g.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for time.Now().Before(deadline) {
+		if g.net != nil {
+			synctest.Wait() // the first messages of a new leader have reached all followers
+		}
 		for _, r := range g.replicas {
 			if r.node != nil && !slices.Contains(not, r) && r.node.IsLeader() {
 				return r
@@ -207,6 +248,13 @@ func (g *group) handOver(r *replica) {
 		}
 		return r.node.IsLeader()
 	})
+}
+
+// restartBusy starts a replica of a steady group again with short timers, so that it stands for election if nobody stops it.
+func (g *group) restartBusy(r *replica) {
+	g.t.Helper()
+	busy(&r.cfg)
+	g.restart(r)
 }
 
 func (g *group) followers(of *replica) []*replica {
@@ -467,9 +515,7 @@ func (g *group) String() string { return fmt.Sprintf("%d replicas", len(g.replic
 func (g *group) tolerant(t *testing.T) *replica {
 	t.Helper()
 	l := g.leader()
-	if err := deadlineDo(t, func() bool { m := l.node.Membership(); return m.Tolerance() == 1 }); err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, "all to be healthy", func() bool { m := l.node.Membership(); return m.Tolerance() == 1 })
 	return l
 }
 

@@ -53,8 +53,10 @@ func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
 
 // Rule: invariant 6: no leader makes a replica delete entries that were committed, and the replica names them.
 func TestCommittedEntriesStay(t *testing.T) {
+	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel()
 			g := newTCP(t, 1, tune)
 			g.submitted(t, 1)
 			n := g.replicas[0].node

@@ -75,7 +75,7 @@ func (l *heldLedger) Restore(content io.ReadCloser) error {
 // A leader closes though a follower still restores the snapshot that it was sent.
 func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, func(c *Config) { c.LogStore, c.TrailingLogs = storage.StoreBoltDB, 8 })
+	g := newTCP(t, 3, func(c *Config) { steady(c); c.LogStore, c.TrailingLogs = storage.StoreBoltDB, 8 })
 	leader := g.leader()
 	follower := g.followers(leader)[0]
 	c := &client{g: g, session: 1}
@@ -98,7 +98,7 @@ func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	<-held.begun
 	g.crash(leader) // fails unless everything of the leader ends within a minute
 	release()
-	g.open(leader)
+	g.restartBusy(leader)
 	c.commit(t)
 	g.equal()
 }

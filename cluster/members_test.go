@@ -89,7 +89,7 @@ func (g *group) joiner(id string, members []Peer, tune func(*Config)) *replica {
 	r := &replica{id: id, cfg: Config{
 		NodeID: id, DataDir: g.t.TempDir(), Bind: self.Addr, Listener: l, Peers: append(slices.Clone(members), self), Join: true,
 	}}
-	tune(&r.cfg)
+	all(busy, tune)(&r.cfg)
 	g.open(r)
 	g.t.Cleanup(func() { g.crash(r) })
 	return r
@@ -98,7 +98,8 @@ func (g *group) joiner(id string, members []Peer, tune func(*Config)) *replica {
 // A member whose disk is gone is replaced under load: its vote goes first, it comes back as a
 // new member, catches up by a snapshot, and only then votes again; then the cluster stands on its vote.
 func TestReplaceAnEmptiedMember(t *testing.T) {
-	g := newTCP(t, 3, small)
+	t.Parallel()
+	g := newTCP(t, 3, all(steady, small))
 	leader := g.leader()
 	victim, other := g.followers(leader)[0], g.followers(leader)[1]
 	f := g.flow(t)
@@ -145,11 +146,12 @@ func TestReplaceAnEmptiedMember(t *testing.T) {
 
 // Add as non-voter, wait until caught up, promote; the others learn where it is, it may lead, and it can go again.
 func TestAddPromoteLeadRemove(t *testing.T) {
-	g := newTCP(t, 3, small)
+	t.Parallel()
+	g := newTCP(t, 3, all(steady, small))
 	leader := g.leader()
 	f := g.flow(t)
 	f.more(t)
-	d := g.joiner("d", leader.cfg.Peers, small)
+	d := g.joiner("d", leader.cfg.Peers, all(steady, small))
 	addr := d.cfg.Bind
 	ctx := bounded60(t)
 	seen := leader.node.Membership().Index
@@ -181,9 +183,7 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	}
 	g.handOver(d)
 	f.more(t)
-	if id, rpc := leader.node.Leader(); id != "d" || rpc != "rpc-d" {
-		t.Errorf("the leader is %s at %q", id, rpc)
-	}
+	eventually(t, "the former leader to name d", func() bool { id, rpc := leader.node.Leader(); return id == "d" && rpc == "rpc-d" })
 	if _, err := d.node.Remove(ctx, "d", 0, true); !errors.Is(err, ErrMembership) {
 		t.Errorf("the leader removed itself: %v", err)
 	}
@@ -211,12 +211,13 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 
 // A member is replaced by one of another name and address, which votes before the old one goes.
 func TestReplaceByAnother(t *testing.T) {
-	g := newTCP(t, 3, small)
+	t.Parallel()
+	g := newTCP(t, 3, all(steady, small))
 	leader := g.leader()
 	old := g.followers(leader)[0]
 	f := g.flow(t)
 	f.more(t)
-	d := g.joiner("d", leader.cfg.Peers, small)
+	d := g.joiner("d", leader.cfg.Peers, all(steady, small))
 	g.crash(old)
 	if _, err := leader.node.Replace(bounded60(t), Replacement{ID: old.id, NewID: "d", NewAddr: d.cfg.Bind}, nil); err != nil {
 		t.Fatal(err)
@@ -287,16 +288,16 @@ func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
 		leader := g.leader()
-		time.Sleep(time.Millisecond) // between two exchanges: what the test says stands meanwhile
-		busy, ctx := g.followers(leader)[0], bounded60(t)
+		synctest.Wait() // between two exchanges: what the test says stands meanwhile
+		installing, ctx := g.followers(leader)[0], bounded60(t)
 		for _, r := range g.followers(leader) {
-			leader.node.hear(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == busy})
+			leader.node.hear(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
 		}
-		if _, err := leader.node.Remove(ctx, busy.id, 0, true); !errors.Is(err, ErrMembership) {
+		if _, err := leader.node.Remove(ctx, installing.id, 0, true); !errors.Is(err, ErrMembership) {
 			t.Fatalf("it was removed: %v", err)
 		}
-		leader.node.hear(&peerv1.NodeStatus{Node: busy.id, Version: 1})
-		if _, err := leader.node.Remove(ctx, busy.id, 0, false); err != nil {
+		leader.node.hear(&peerv1.NodeStatus{Node: installing.id, Version: 1})
+		if _, err := leader.node.Remove(ctx, installing.id, 0, false); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -304,8 +305,9 @@ func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 
 // One version of difference is supported, more is refused at join.
 func TestOneVersionOfDifference(t *testing.T) {
+	t.Parallel()
 	versioned := func(v uint32) func(*Config) {
-		return func(c *Config) { small(c); c.Seams.Version = v }
+		return func(c *Config) { steady(c); small(c); c.Seams.Version = v }
 	}
 	g := newTCP(t, 3, versioned(2))
 	leader, ctx := g.leader(), bounded60(t)
@@ -371,7 +373,8 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 // A replica that was removed while it was down is told so, says it once, and calls nobody any more; added again it takes
 // part.
 func TestARemovedReplicaIsTold(t *testing.T) {
-	g := newTCP(t, 3, nil)
+	t.Parallel()
+	g := newTCP(t, 3, steady)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	l := g.tolerant(t)
@@ -381,19 +384,19 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	term := l.node.Term()
-	g.open(gone)
-	if err := deadlineDo(t, func() bool { return gone.node.links.left.Load() != nil }); err != nil {
-		t.Fatal("it was not told")
+	g.restartBusy(gone)
+	calls := func() int {
+		gone.node.links.mu.Lock()
+		defer gone.node.links.mu.Unlock()
+		return len(gone.node.links.byID)
 	}
+	eventually(t, "it to be told, and to end its links", func() bool { return gone.node.links.left.Load() != nil && calls() == 0 })
 	if _, err := gone.node.ReadBarrier(ctx); !errors.As(err, new(*NotLeaderError)) {
 		t.Errorf("a linearizable read there: %v", err)
 	}
 	gone.node.book.configure(nil) // the next look finds a change, as when the news came before the entry was looked at
 	gone.node.links.refresh()
-	gone.node.links.mu.Lock()
-	links := len(gone.node.links.byID)
-	gone.node.links.mu.Unlock()
-	if links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedQuiet {
+	if links := calls(); links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedQuiet {
 		t.Errorf("it still calls %d members", links)
 	}
 	if _, err := l.node.AddNonvoter(ctx, gone.id, gone.cfg.Bind, 0); err != nil {

@@ -84,6 +84,7 @@ func (c *client) commit(t *testing.T) {
 // A cluster works over mutual TLS as without: it elects, commits, and a leader
 // that is gone is replaced.
 func TestClusterOverTLS(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, withTLS(newVault(t)))
 	c := &client{g: g, session: 1}
 	c.commit(t)
@@ -250,6 +251,7 @@ func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
 
 // The peer service: a call speaks for the node of its connection alone.
 func TestCallsSpeakForTheirConnection(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, withTLS(newVault(t)))
 	a, b := g.replicas[0], g.replicas[1]
 	conn, err := grpc.NewClient("passthrough:///"+a.cfg.Peers[0].Addr,
@@ -308,6 +310,7 @@ func TestEveryPeerCallHasAClaim(t *testing.T) {
 // A reload under way changes nobody's mind: a broken file keeps the old
 // certificate, a good one is used from the next connection on.
 func TestClusterGoesOnThroughReloads(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	g := newTCP(t, 3, withTLS(v))
 	c := &client{g: g, session: 1}

@@ -20,8 +20,10 @@ import (
 // After a crash of the leader nothing acknowledged is lost, and an
 // unknown outcome is resolved by a retry with the same session and sequence.
 func TestFailoverLosesNothing(t *testing.T) {
+	t.Parallel()
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel()
 			g := newTCP(t, 3, func(c *Config) { c.LogStore = store })
 			g.leader()
 			ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
@@ -89,8 +91,9 @@ func TestFailoverLosesNothing(t *testing.T) {
 // Graceful shutdown transfers leadership, and what was admitted has
 // an outcome.
 func TestCloseTransfersLeadership(t *testing.T) {
-	g := newTCP(t, 3, nil)
-	old := g.leader()
+	t.Parallel()
+	g := newTCP(t, 3, steady)
+	old := g.tolerant(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	outcomes := make(chan Outcome, 100)
@@ -435,6 +438,7 @@ func TestDutiesNeverOverlap(t *testing.T) {
 
 // 1, 3 or 5 nodes. Five go on without two, and stop without three.
 func TestFiveReplicas(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 5, nil)
 	c := &client{g: g, session: 1}
 	next := func() error {

@@ -137,6 +137,7 @@ func TestRoundsBeginAfterTheCall(t *testing.T) {
 // read sees must include every write that was acknowledged, and everything that
 // any read saw, before it began.
 func TestReadsAreLinearizableWhileLeadershipMoves(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, nil)
 	g.leader()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)

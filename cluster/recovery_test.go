@@ -14,6 +14,7 @@ import (
 
 // A snapshot that cannot be restored is set aside (kept, named, counted), and the next is tried.
 func TestDamagedSnapshotIsSetAside(t *testing.T) {
+	t.Parallel()
 	g, r := single(t, storage.StoreBoltDB)
 	var ids []string
 	for i := range 2 {

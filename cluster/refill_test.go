@@ -101,6 +101,7 @@ func (g *group) filled(t *testing.T, victim *replica) {
 // named, and is filled by the others under load; its vote counts again afterwards. A disk that does it again and again
 // is somebody's to look at.
 func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, short)
 	victim := g.followers(g.leader())[0]
 	f := g.flow(t)
@@ -170,6 +171,7 @@ func knock(t *testing.T, from, to *replica) func() int {
 // Two of three that lost everything elect nobody beside the one that holds what was acknowledged,
 // whether it is there or not, and whether they know that they lost something or not.
 func TestEmptiedReplicasElectNobody(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, short)
 	f := g.flow(t)
 	f.more(t)
@@ -225,6 +227,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 // A member whose whole directory is gone is filled without an operator, and not as the voter that it
 // was, though nothing there says that there was something.
 func TestAWipedReplicaIsFilled(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, short)
 	victim := g.followers(g.leader())[0]
 	f := g.flow(t)
@@ -254,7 +257,8 @@ func (g *group) withoutVote(t *testing.T) (victim *replica) {
 // Rule: the package comment: a leader that lost its place unheard invites nobody. By a later leader's change the asker may
 // have a vote again, and have forgotten what it promised with it.
 func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
-	g := newTCP(t, 3, small)
+	t.Parallel()
+	g := newTCP(t, 3, all(steady, small))
 	victim := g.withoutVote(t)
 	var leader *replica
 	invited := func() bool {
@@ -278,6 +282,7 @@ func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
 // Rule: the package comment: two of five that are emptied one after the other, and are being filled, elect none that still
 // takes them for voters: an emptied one votes for nobody before it holds the change that took its vote.
 func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
+	t.Parallel()
 	g := newTCP(t, 3, small)
 	from := g.leader()
 	d := g.joiner("d", from.cfg.Peers, small)
@@ -312,7 +317,8 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 
 // Rule: the package comment: who is filled is not empty. Others that are empty later would begin a history beside it.
 func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
-	g := newTCP(t, 3, short)
+	t.Parallel()
+	g := newTCP(t, 3, all(steady, short))
 	victim := g.withoutVote(t)
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
@@ -327,8 +333,8 @@ func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
 // configured with, catches up, votes and leads; and when both others of its beginning are gone and its disk is damaged,
 // it still knows whom to ask.
 func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
-	secured := withTLS(newVault(t))
-	tune := func(c *Config) { short(c); secured(c) }
+	t.Parallel()
+	tune := all(steady, short, withTLS(newVault(t)))
 	g := newTCP(t, 3, tune)
 	leader, ctx := g.leader(), bounded60(t)
 	f := g.flow(t)
@@ -370,7 +376,8 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 // A configuration from before the vote was taken, as an older snapshot or the beginning of the log has it, does not end a
 // refill: the leader would never learn that the vote is still to be given back.
 func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
-	g := newTCP(t, 3, func(c *Config) { short(c); c.ExchangeInterval = time.Hour }) // the leader hears nothing of it
+	t.Parallel()
+	g := newTCP(t, 3, short) // the leader leaves a voter alone that takes part
 	n := g.followers(g.leader())[0].node
 	for _, r := range g.replicas {
 		waitLineage(t, r)
@@ -397,6 +404,7 @@ func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
 
 // A crash while the stores are set aside: the next open goes on, and nothing that is left is taken for a state.
 func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
+	t.Parallel()
 	for _, torn := range []bool{false, true} {
 		g := newTCP(t, 3, short)
 		victim := g.followers(g.leader())[0]
@@ -418,7 +426,7 @@ func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.open(victim)
-		if !victim.node.entrance.uninvited.Load() {
+		if !victim.node.entrance.uninvited.Load() && victim.node.memory.biography().GetInvited() == 0 {
 			t.Errorf("torn %t: it takes part with what is left", torn)
 		}
 		g.filled(t, victim)

@@ -64,10 +64,12 @@ func TestRootsAreExchanged(t *testing.T) {
 // Invariant 1: a minority replica quarantines itself, on record, and
 // a minority leader first hands leadership over.
 func TestMinorityIsQuarantined(t *testing.T) {
+	t.Parallel()
 	for _, who := range []string{"follower", "leader"} {
 		t.Run(who, func(t *testing.T) {
+			t.Parallel()
 			bad := map[string]*atomic.Bool{}
-			g := newTCP(t, 3, flip(bad))
+			g := newTCP(t, 3, all(steady, flip(bad)))
 			l := g.leader()
 			victim := l
 			if who == "follower" {
@@ -170,7 +172,8 @@ func TestRootsReachAReplicaThatWasAway(t *testing.T) {
 
 // Replicas that all restart from snapshots still have a majority for what none of them recorded.
 func TestRootsAreStatedAgainAfterARestart(t *testing.T) {
-	g := newTCP(t, 3, nil)
+	t.Parallel()
+	g := newTCP(t, 3, steady)
 	known := func() {
 		t.Helper()
 		for _, r := range g.replicas {
@@ -182,6 +185,7 @@ func TestRootsAreStatedAgainAfterARestart(t *testing.T) {
 	}
 	seal(t, g.leader())
 	known()
+	g.equal() // two others are a majority for a replica that has not applied the seal
 	for _, r := range g.replicas {
 		if err := r.node.raft.Snapshot().Error(); err != nil {
 			t.Fatal(err)

@@ -126,6 +126,7 @@ func TestNoClaimOfASnapshotIsBelieved(t *testing.T) {
 
 // Where the log does not reach back to an older snapshot, the others fill the replica again.
 func TestAGapBehindADamagedSnapshotIsFilled(t *testing.T) {
+	t.Parallel()
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()

@@ -122,8 +122,10 @@ var logStores = map[string]func(*Config){
 // Rule: invariant 6: a member whose disk comes back from an older copy elects nobody together with members that were away
 // meanwhile, whichever member it is. Once a majority is there that remembers, it is filled.
 func TestAnOlderCopyGivesNoVote(t *testing.T) {
+	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel()
 			for _, size := range []int{3, 5} {
 				for i := range size {
 					if testing.Short() && i > 0 {
@@ -183,6 +185,7 @@ func inEveryGroup(t *testing.T, test func(t *testing.T, g *group)) {
 // Rule: invariant 6: with two of three, or three of five, from older copies nobody leads, the others keep what they hold, and
 // the newest directories bring all of it back.
 func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
+	t.Parallel()
 	inEveryGroup(t, func(t *testing.T, g *group) {
 		t.Helper()
 		victims, rest := g.replicas[:quorum(len(g.replicas))], g.replicas[quorum(len(g.replicas)):]
@@ -236,8 +239,10 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 // Rule: invariant 6: a copy that was made while the replica ran is an older one as well, and is found out however little the
 // replica did after it.
 func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
+	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel()
 			g := newTCP(t, 3, tune)
 			g.submitted(t, 1)
 			for _, victim := range g.replicas {
@@ -262,6 +267,7 @@ func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 // Rule: the essay in memory.go: nobody who remembers everything is taken for one who forgot: not after crashes of all under
 // load, and not after entries that never were committed were replaced.
 func TestHonestReplicasAreBelieved(t *testing.T) {
+	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
@@ -301,8 +307,10 @@ func TestHonestReplicasAreBelieved(t *testing.T) {
 // Rule: a data directory that is deleted or replaced under a running node ends the node, before it votes again or makes a
 // new directory for a snapshot.
 func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
+	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
+			t.Parallel()
 			g := newTCP(t, 3, tune)
 			victim := g.followers(g.leader())[0]
 			for _, r := range g.replicas {
@@ -343,6 +351,7 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 
 // Rule: a process that runs on a copy of a member's directory, under its name, takes no part, and both say so.
 func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
+	t.Parallel()
 	inEveryGroup(t, func(t *testing.T, g *group) {
 		t.Helper()
 		original := g.followers(g.leader())[0]
@@ -362,12 +371,14 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 			t.Errorf("the original is %v", s.Suffrage)
 		}
 		g.crash(second)
+		original.node.testimony.doubled.Add(-int64(doubleNoted)) // as if that time had passed
 		eventually(t, "the original to forget it", func() bool { return original.node.testimony.problem() == "" })
 	})
 }
 
 // Rule: a copy that has met its original takes no silence for the original's end, only a refused connection.
 func TestACopyWaitsForASilentOriginal(t *testing.T) {
+	t.Parallel()
 	silent, err := loopback.Listen()
 	if err != nil {
 		t.Fatal(err)

@@ -136,12 +136,8 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 	if err := ho.awaitLogEnd(ctx, id); err != nil {
 		return err
 	}
-	self, to := n.self(), n.servers()[id]
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr),
-	}}
 	told := make(chan error, 1)
-	go func() { told <- n.follow.TimeoutNow(to.ID, to.Address, req, &raft.TimeoutNowResponse{}) }() // bounded by Raft's transport
+	go func() { told <- n.timeoutNow(n.follow, n.servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()
@@ -165,6 +161,13 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		}
 	}
 	return nil
+}
+
+// timeoutNow tells a member to stand for election at once.
+func (n *Node) timeoutNow(via Wire, to raft.Server) error {
+	self := n.self()
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}
+	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
 }
 
 // awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that log

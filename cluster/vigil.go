@@ -124,10 +124,7 @@ func (lw *leaderWatch) succeed(gone Peer) {
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
 	self := n.self()
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr),
-	}}
-	if err := n.network.TimeoutNow(raft.ServerID(self.ID), raft.ServerAddress(self.Addr), req, &raft.TimeoutNowResponse{}); err != nil {
+	if err := n.timeoutNow(n.network, raft.Server{ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Addr)}); err != nil {
 		n.logger.Warn("not standing for election", slog.Any("error", err))
 	}
 }

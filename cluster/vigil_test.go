@@ -16,6 +16,7 @@ import (
 // A leader whose process is gone is succeeded long
 // before a timer runs out.
 func TestVigilSucceedsADeadLeader(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int{3, 5} {
 		succeeded := false
 		// Two that cannot consult each other in time split the votes, on a machine that runs much beside. Then a timer decides.
@@ -31,23 +32,9 @@ func TestVigilSucceedsADeadLeader(t *testing.T) {
 func succeedsADeadLeader(t *testing.T, n int) bool {
 	t.Helper()
 	g := newTCP(t, n, func(c *Config) { c.HeartbeatTimeout = 2 * time.Minute })
-	for _, r := range g.replicas[1:] { // the first election has no timer to wait for either
-		r.node.leaderWatch.succeeding.Store(true)
-	}
-	first := g.replicas[0]
-	self := raft.ServerAddress(first.cfg.Peers[0].Addr)
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-	if err := first.node.network.TimeoutNow("a", self, req, &raft.TimeoutNowResponse{}); err != nil {
-		t.Fatal(err)
-	}
-	if g.leader() != first {
-		t.Fatal("another leader")
-	}
-	for _, r := range g.replicas[1:] {
-		r.node.leaderWatch.succeeding.Store(false)
-		if err := deadlineDo(t, func() bool { return r.node.leaderWatch.leads(first.id) }); err != nil {
-			t.Fatal(err)
-		}
+	first := g.leader()
+	for _, r := range g.followers(first) {
+		eventually(t, r.id+" to follow", func() bool { return r.node.leaderWatch.leads(first.id) })
 	}
 	g.equal()
 	start := time.Now()
@@ -63,9 +50,7 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 	}
 	if next != nil {
 		t.Logf("%d replicas: %s leads after %v", n, next.id, time.Since(start))
-		if _, _, err := next.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil); err != nil {
-			t.Fatal(err)
-		}
+		g.submitted(t, 1)
 	}
 	for _, r := range g.replicas {
 		g.crash(r)
@@ -76,7 +61,8 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 // The package comment: a single node with a broken path to the leader deposes
 // nobody.
 func TestVigilOfOneDeposesNobody(t *testing.T) {
-	g := newTCP(t, 3, nil)
+	t.Parallel()
+	g := newTCP(t, 3, steady)
 	closed, err := loopback.Listen()
 	if err != nil {
 		t.Fatal(err)
@@ -85,22 +71,20 @@ func TestVigilOfOneDeposesNobody(t *testing.T) {
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if !refused(t.Context(), addr) || refused(t.Context(), g.leader().cfg.Bind) {
-		t.Fatal("refused() is wrong")
+	eventually(t, "a closed port to refuse", func() bool { return refused(t.Context(), addr) })
+	l := g.leader()
+	if refused(t.Context(), l.cfg.Bind) {
+		t.Fatal("a replica that runs was called gone")
 	}
-	for range 8 { // what else runs on the machine may depose a leader; the vigil would do so each time
-		l := g.leader()
-		f := g.followers(l)[0]
-		eventually(t, f.id+" to follow somebody", func() bool { _, id := f.node.raft.LeaderWithID(); return id != "" })
-		term := l.node.Term()
-		f.node.leaderWatch.succeed(Peer{ID: l.id, Addr: addr})
-		_, _, err := l.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil)
-		if err == nil && l.node.Term() == term {
-			return
-		}
-		t.Logf("term %d became %d: %v", term, l.node.Term(), err)
+	f, term := g.followers(l)[0], l.node.Term()
+	eventually(t, f.id+" to follow", func() bool { return f.node.leaderWatch.leads(l.id) })
+	f.node.leaderWatch.succeed(Peer{ID: l.id, Addr: addr})
+	if state := f.node.raft.State(); state != raft.Follower {
+		t.Errorf("%s is a %v", f.id, state)
 	}
-	t.Fatal("deposed each time")
+	if _, _, err := l.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil); err != nil || l.node.Term() != term {
+		t.Errorf("term %d became %d: %v", term, l.node.Term(), err)
+	}
 }
 
 // stallingStore stalls one write now and then.
@@ -179,6 +163,7 @@ func termsUnderLoad(t *testing.T, stall time.Duration) (first, last uint64) {
 // A dying process's kernel completes new connections until it has closed the
 // listener: that is no answer. A process that lives is never called gone.
 func TestRefusedOutlastsADyingListener(t *testing.T) {
+	t.Parallel()
 	for range 8 { // a machine that runs much beside may take longer to close it than an answer is doubted
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {

@@ -111,23 +111,13 @@ func (a *actor) vote(term uint64, last storage.LogPoint) bool {
 func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor, end storage.LogPoint) {
 	t.Helper()
 	g = newTCP(t, 3, func(cfg *Config) {
-		cfg.HeartbeatTimeout = 20 * time.Second // it stands for no election by itself
-		cfg.ElectionTimeout = 20 * time.Second
+		steady(cfg)
+		cfg.HeartbeatTimeout = time.Minute // it stands for no election by itself
 		if tune != nil {
 			tune(cfg)
 		}
 	})
 	r = g.replicas[0]
-	// The first leader is elected by a vote that is asked for: nobody waits for a timer.
-	eventually(t, "a leader", func() bool {
-		self := r.node.self()
-		q := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}}
-		if r.node.raft.State() == raft.Follower {
-			_ = r.node.network.TimeoutNow(raft.ServerID(self.ID), raft.ServerAddress(self.Addr), q, &raft.TimeoutNowResponse{})
-			time.Sleep(50 * time.Millisecond)
-		}
-		return r.node.IsLeader()
-	})
 	g.equal()
 	g.crash(g.replicas[1])
 	g.crash(g.replicas[2])
@@ -310,6 +300,7 @@ func (l *heldLog) StoreLogs(entries []*raft.Log) error {
 // A follower that took entries which were never committed, and then a snapshot that ends among them, goes on with its leader,
 // and keeps none of them.
 func TestASnapshotWithinAnUncommittedEnd(t *testing.T) {
+	t.Parallel()
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -141,9 +142,6 @@ func TestBothEndsKnowEachOther(t *testing.T) {
 // The attempts: each is refused by the end that must refuse it.
 func TestAttempts(t *testing.T) {
 	a, other := authority(t), authority(t)
-	expired := t.TempDir()
-	issue(t, a, expired, client("late"), 5*time.Second)
-	late := open(t, expired) // good now, not when it is used
 	elsewhere, err := mtls.NewAuthority("elsewhere", time.Now(), time.Hour)
 	if err != nil {
 		t.Fatal(err)
@@ -173,13 +171,6 @@ func TestAttempts(t *testing.T) {
 		m := meet(t, server, credentials(t, a, client("alice")), mtls.IsAnyNode, mtls.IsAnyNode)
 		if !errors.Is(m.serverErr, mtls.ErrIdentity) || m.clientErr == nil {
 			t.Errorf("server: %v, client: %v", m.serverErr, m.clientErr)
-		}
-	})
-	t.Run("a certificate that expired since it was read", func(t *testing.T) {
-		waitUntil(t, late.Status().NotAfter)
-		m := meet(t, server, late, mtls.IsAnyone, mtls.IsAnyNode)
-		if invalid, ok := errors.AsType[x509.CertificateInvalidError](m.serverErr); !ok || invalid.Reason != x509.Expired {
-			t.Errorf("server: %v", m.serverErr)
 		}
 	})
 	t.Run("no certificate, and TLS 1.2", func(t *testing.T) {
@@ -221,32 +212,43 @@ func withBundle(t *testing.T, a *mtls.Authority, id mtls.Identity, b *mtls.Autho
 	return open(t, dir)
 }
 
-func waitUntil(t *testing.T, at time.Time) {
-	t.Helper()
-	timer := time.NewTimer(time.Until(at) + 10*time.Millisecond)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-t.Context().Done():
-		t.Fatal(t.Context().Err())
-	}
+// A certificate that has expired since it was read is refused.
+func TestExpiredCertificateIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, dir := authority(t), t.TempDir()
+		issue(t, a, dir, client("late"), time.Minute)
+		late := open(t, dir)
+		time.Sleep(time.Minute + time.Second)
+		m := meet(t, credentials(t, a, node("n1")), late, mtls.IsAnyone, mtls.IsAnyNode)
+		if invalid, ok := errors.AsType[x509.CertificateInvalidError](m.serverErr); !ok || invalid.Reason != x509.Expired {
+			t.Errorf("server: %v", m.serverErr)
+		}
+	})
 }
 
 // A connection ends when the certificate that opened it expires.
 func TestConnectionEndsWithItsCertificate(t *testing.T) {
-	a := authority(t)
-	dir := t.TempDir()
-	issue(t, a, dir, client("alice"), 5*time.Second)
-	m := meet(t, credentials(t, a, node("n1")), open(t, dir), mtls.IsAnyone, mtls.IsAnyNode)
-	if m.serverErr != nil || m.clientErr != nil {
-		t.Fatal(m.serverErr, m.clientErr)
-	}
-	if _, err := io.Copy(io.Discard, m.server); err == nil { // returns because the connection ends
-		t.Error("the server's end was closed in order, by nobody")
-	}
-	if time.Now().Before(m.serverSees.NotAfter) {
-		t.Error("it ended before the certificate did")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		a, dir := authority(t), t.TempDir()
+		issue(t, a, dir, client("alice"), time.Minute)
+		m := meet(t, credentials(t, a, node("n1")), open(t, dir), mtls.IsAnyone, mtls.IsAnyNode)
+		if m.serverErr != nil || m.clientErr != nil {
+			t.Fatal(m.serverErr, m.clientErr)
+		}
+		write := func() error {
+			synctest.Wait()
+			_, err := m.server.Write([]byte{1})
+			return err
+		}
+		time.Sleep(time.Until(m.serverSees.NotAfter) - time.Millisecond)
+		if err := write(); err != nil {
+			t.Errorf("it ended before the certificate did: %v", err)
+		}
+		time.Sleep(time.Millisecond)
+		if err := write(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("it outlives the certificate: %v", err)
+		}
+	})
 }
 
 func TestReload(t *testing.T) {
@@ -369,7 +371,7 @@ func await(t *testing.T, ok func() bool) {
 		if ctx.Err() != nil {
 			t.Fatal("waited for a minute")
 		}
-		waitUntil(t, time.Now())
+		time.Sleep(10 * time.Millisecond)
 	}
 }
 
