@@ -77,11 +77,7 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 	if changed = moves(b.remembered, peers); len(changed) == 0 {
 		return nil, nil
 	}
-	raw, err := json.MarshalIndent(to, "", "  ")
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(dir, addressesFile), append(raw, '\n'), 0o600)
-	}
-	if err != nil {
+	if err = durable.WriteJSON(filepath.Join(dir, addressesFile), to); err != nil {
 		return nil, fmt.Errorf("cluster: write %s: %w", addressesFile, err)
 	}
 	return changed, nil
@@ -159,9 +155,9 @@ func (n *Node) commitAddresses(ctx context.Context) {
 		for ctx.Err() == nil && addr != string(s.Address) {
 			_, err := n.change(ctx, 0, func(prev uint64) raft.IndexFuture {
 				if s.Suffrage == raft.Voter { // for a voter, this changes only its address
-					return n.raft.AddVoter(s.ID, raft.ServerAddress(addr), prev, n.cfg.EnqueueTimeout)
+					return n.raft.AddVoter(s.ID, raft.ServerAddress(addr), prev, enqueueTimeout)
 				}
-				return n.raft.AddNonvoter(s.ID, raft.ServerAddress(addr), prev, n.cfg.EnqueueTimeout)
+				return n.raft.AddNonvoter(s.ID, raft.ServerAddress(addr), prev, enqueueTimeout)
 			})
 			if err == nil {
 				n.logger.InfoContext(ctx, "a member's new address is in force", slog.String("member", id), slog.String("address", addr))

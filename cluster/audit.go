@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +55,6 @@ func (n *Node) Audits(term uint64) []Audit {
 			out = append(out, auditFromProto(p.ID, a))
 		}
 	}
-	slices.SortFunc(out, func(a, b Audit) int { return strings.Compare(a.Node, b.Node) })
 	return out
 }
 

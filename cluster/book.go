@@ -94,64 +94,51 @@ func (b *addressBook) at(s raft.Server) Peer {
 	return p
 }
 
-// peer looks a replica up among the members, then among the members of the last run,
-// then among the configured peers.
-func (b *addressBook) peer(id string) (Peer, bool) {
+// known yields the members, then the members of the last run, then the configured peers. A replica may come several
+// times, and the first counts.
+func (b *addressBook) known(yield func(Peer) bool) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	for _, s := range b.servers {
-		if string(s.ID) == id {
-			return b.at(s), true
+		if !yield(b.at(s)) {
+			return
 		}
 	}
 	for _, p := range b.remembered {
+		if !yield(p) {
+			return
+		}
+	}
+	for _, p := range b.static {
+		if !yield(p) {
+			return
+		}
+	}
+}
+
+// peer looks a replica up by its id.
+func (b *addressBook) peer(id string) (Peer, bool) {
+	for p := range b.known {
 		if p.ID == id {
 			return p, true
 		}
 	}
-	p, ok := b.static[id]
-	return p, ok
+	return Peer{}, false
 }
 
-// others returns all replicas that this one knows of, members or not, except itself.
-func (b *addressBook) others() []Peer {
-	b.mu.RLock()
-	known := map[string]bool{}
-	for _, s := range b.servers {
-		known[string(s.ID)] = true
-	}
-	b.mu.RUnlock()
-	for _, p := range b.remembered {
-		known[p.ID] = true
-	}
-	for id := range b.static {
-		known[id] = true
-	}
-	var out []Peer
-	for id := range known {
-		if p, ok := b.peer(id); ok && id != b.self {
-			out = append(out, p)
+// others returns the ids of all replicas that this one knows of, members or not, except itself.
+func (b *addressBook) others() (ids []string) {
+	for p := range b.known {
+		if p.ID != b.self && !slices.Contains(ids, p.ID) {
+			ids = append(ids, p.ID)
 		}
 	}
-	slices.SortFunc(out, comparePeers)
-	return out
+	return ids
 }
 
 // idAt returns the id of the replica at an address.
 func (b *addressBook) idAt(addr string) (id string, ok bool) {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	for _, s := range b.servers {
-		if string(s.Address) == addr {
-			return string(s.ID), true
-		}
-	}
-	for _, p := range b.remembered {
-		if p.Addr == addr {
-			return p.ID, true
-		}
-	}
-	for _, p := range b.static {
+	for p := range b.known {
 		if p.Addr == addr {
 			return p.ID, true
 		}

@@ -17,11 +17,8 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	if n.closing() {
 		return nil, nil, ErrClosed
 	}
-	future := n.raft.Snapshot()
-	taken := make(chan error, 1)
-	go func() { taken <- future.Error() }() // nobody waits for this goroutine: Raft drops futures when it shuts down
 	select {
-	case err := <-taken:
+	case err := <-answerOf(n.raft.Snapshot()):
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 			return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", err)
 		}
@@ -30,16 +27,16 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	case <-n.done:
 		return nil, nil, ErrClosed
 	}
-	list, err := n.stores.Snapshots.List()
+	newest, err := n.stores.NewestSnapshot()
 	if err != nil {
-		return nil, nil, fmt.Errorf("cluster: list snapshots: %w", err)
+		return nil, nil, err
 	}
-	if len(list) == 0 {
+	if newest.ID == "" {
 		return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", raft.ErrNothingNewToSnapshot)
 	}
-	meta, content, err := n.stores.Snapshots.Open(list[0].ID)
+	meta, content, err := n.stores.Snapshots.Open(newest.ID)
 	if err != nil {
-		return nil, nil, fmt.Errorf("cluster: open snapshot %s: %w", list[0].ID, err)
+		return nil, nil, fmt.Errorf("cluster: open snapshot %s: %w", newest.ID, err)
 	}
 	return meta, content, nil
 }

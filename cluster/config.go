@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,13 @@ import (
 
 // A Config is never repaired silently: zero values have documented defaults, and Validate reports everything else that does
 // not fit, all at once.
+
+const (
+	enqueueTimeout   = 5 * time.Second // then a write is refused as overload
+	markerTimeout    = 5 * time.Second // for one attempt to commit a term marker
+	maxLag           = 1024            // entries between commit and state machine
+	maxAppendEntries = 256
+)
 
 // Config says how a node runs. Zero durations and limits mean the default.
 type Config struct {
@@ -68,10 +76,8 @@ type Config struct {
 	ElectionTimeout    time.Duration // default 300 ms; also bounds a leadership transfer
 	LeaderLeaseTimeout time.Duration // default 300 ms, at most HeartbeatTimeout
 	TransportTimeout   time.Duration // default 2 s, for one Raft RPC
-	EnqueueTimeout     time.Duration // default 5 s, then a write is refused as overload
 
-	MaxInFlight int    // admitted transitions without an outcome; default 65536
-	MaxLag      uint64 // entries between commit and state machine; default 1024
+	MaxInFlight int // admitted transitions without an outcome; default 65536
 	// While the zkVM layer or L1 is this many transitions behind, intake is slowed to SlowRate transitions per second; 0
 	// for no limit.
 	MaxUnexecuted, MaxUncommitted uint64
@@ -81,16 +87,12 @@ type Config struct {
 	MaxEntryBytes int           // default and maximum: raft.SuggestedMaxDataSize
 	EntryGap      time.Duration // least time from one entry to the next one, unless it is full or complete (submit.go); default 1 ms
 
-	MaxAppendEntries  int           // default 256
 	SnapshotThreshold uint64        // entries; default 8192
 	SnapshotInterval  time.Duration // default 30 s
-	SnapshotRetain    int           // default 2
 	TrailingLogs      uint64        // default 16384
 
-	ReadRoundTimeout time.Duration // default 1 s, for one confirmation round
 	ExchangeInterval time.Duration // default 500 ms, status between peers
 	DiskHangLimit    time.Duration // default 3 s
-	MarkerTimeout    time.Duration // default 5 s, for one attempt to commit a term marker
 	CloseTimeout     time.Duration // default 3 s, for the leadership transfer at Close
 	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stand still; default
 	// 30 s.
@@ -147,12 +149,7 @@ func (s Seams) anyStore() bool { return s.LogStore != nil || s.Stable != nil || 
 
 func (s Seams) inMemory() bool { return s.LogStore != nil && s.Stable != nil && s.Snapshots != nil }
 
-func orDefault[T comparable](v *T, def T) {
-	var zero T
-	if *v == zero {
-		*v = def
-	}
-}
+func orDefault[T comparable](v *T, def T) { *v = cmp.Or(*v, def) }
 
 // WithDefaults returns the configuration that Open works with: defaults take the place of the zero values that stand for
 // them.
@@ -163,24 +160,18 @@ func (c Config) WithDefaults() Config {
 	orDefault(&c.ElectionTimeout, max(300*time.Millisecond, c.HeartbeatTimeout))
 	orDefault(&c.LeaderLeaseTimeout, c.HeartbeatTimeout)
 	orDefault(&c.TransportTimeout, 2*time.Second)
-	orDefault(&c.EnqueueTimeout, 5*time.Second)
 	orDefault(&c.CleanUpVoters, 3)
 	orDefault(&c.Seams.Version, fsm.Version)
 	orDefault(&c.MaxInFlight, 65536)
-	orDefault(&c.MaxLag, 1024)
 	orDefault(&c.SlowRate, 1000)
 	orDefault(&c.MaxEntryCount, 4096)
 	orDefault(&c.MaxEntryBytes, raft.SuggestedMaxDataSize)
 	orDefault(&c.EntryGap, time.Millisecond)
-	orDefault(&c.MaxAppendEntries, 256)
 	orDefault(&c.SnapshotThreshold, 8192)
 	orDefault(&c.SnapshotInterval, 30*time.Second)
-	orDefault(&c.SnapshotRetain, 2)
 	orDefault(&c.TrailingLogs, 16384)
-	orDefault(&c.ReadRoundTimeout, time.Second)
 	orDefault(&c.ExchangeInterval, 500*time.Millisecond)
 	orDefault(&c.DiskHangLimit, 3*time.Second)
-	orDefault(&c.MarkerTimeout, 5*time.Second)
 	orDefault(&c.TransferIdleLimit, 30*time.Second)
 	orDefault(&c.StallLimit, 10*time.Second)
 	orDefault(&c.DiskSlowLimit, time.Second)
@@ -288,11 +279,7 @@ func (c Config) peer(id string) Peer {
 
 func isLoopback(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(host)
-	return host == "localhost" || (ip != nil && ip.IsLoopback())
+	return err == nil && (host == "localhost" || net.ParseIP(host).IsLoopback())
 }
 
 func (c Config) raftConfig() *raft.Config {
@@ -302,7 +289,7 @@ func (c Config) raftConfig() *raft.Config {
 	rc.ElectionTimeout = c.ElectionTimeout
 	rc.LeaderLeaseTimeout = c.LeaderLeaseTimeout
 	rc.CommitTimeout = min(rc.CommitTimeout, c.HeartbeatTimeout/4)
-	rc.MaxAppendEntries = c.MaxAppendEntries
+	rc.MaxAppendEntries = maxAppendEntries
 	rc.SnapshotThreshold = c.SnapshotThreshold
 	rc.SnapshotInterval = c.SnapshotInterval
 	rc.TrailingLogs = c.TrailingLogs
@@ -317,7 +304,7 @@ func (c Config) storageConfig() storage.Config {
 	s := c.Seams
 	return storage.Config{
 		DataDir: c.DataDir, NodeID: c.NodeID, Cluster: c.Cluster, Lineage: c.Lineage, LogStore: c.LogStore, OnFatal: c.OnFatal,
-		SnapshotRetain: c.SnapshotRetain, DiskReserve: c.DiskReserve, DiskBudget: c.DiskBudget, LogBudget: c.LogBudget,
+		DiskReserve: c.DiskReserve, DiskBudget: c.DiskBudget, LogBudget: c.LogBudget,
 		Seams: storage.Seams{LogStore: s.LogStore, Stable: s.Stable, Snapshots: s.Snapshots, WrapLogStore: s.WrapLogStore, Space: s.Space},
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 )
@@ -64,18 +63,9 @@ func (ty *testimony) askVoters() {
 	defer ty.awaited.Store(nil)
 	leads := map[string]bool{} // by replica that has answered
 	for careful := ty.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
-		var mu sync.Mutex // guards leads
-		var asked sync.WaitGroup
-		for _, p := range n.book.others() {
-			asked.Go(func() {
-				if resp := n.ask(p.ID, proveLimit); resp != nil {
-					mu.Lock()
-					defer mu.Unlock()
-					leads[p.ID] = resp.GetStatus().GetLeader()
-				}
-			})
+		for id, resp := range n.askAll(proveLimit) {
+			leads[id] = resp.GetStatus().GetLeader()
 		}
-		asked.Wait()
 		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")
 		if !careful || silent == "" || n.entrance.uninvited.Load() {
 			return

@@ -54,7 +54,7 @@ func mustFail(t *testing.T, g *group, r *replica) error {
 func waitLineage(t *testing.T, r *replica) {
 	t.Helper()
 	eventually(t, r.id+" to note its lineage", func() bool {
-		l, _ := r.node.dir.Lineage()
+		l := r.node.dir.Lineage()
 		return l != [16]byte{} && l == r.ledger.Position().Lineage
 	})
 }

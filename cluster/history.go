@@ -128,14 +128,12 @@ type keptLog struct {
 
 // DeleteRange implements raft.LogStore.
 func (l *keptLog) DeleteRange(first, last uint64) error {
-	n, from := l.node, first
-	list, err := n.stores.Snapshots.List()
+	n := l.node
+	newest, err := n.stores.NewestSnapshot()
 	if err != nil {
-		return fmt.Errorf("cluster: list snapshots: %w", err)
+		return err
 	}
-	if len(list) > 0 {
-		from = max(from, list[0].Index+1)
-	}
+	from := max(first, newest.Index+1)
 	to := min(last, max(n.memory.committed(), n.machine.AppliedIndex()))
 	if from > to {
 		return l.LogStore.DeleteRange(first, last)

@@ -114,29 +114,36 @@ func (en *entrance) configuredOthers() []string {
 func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited string, err error) {
 	n := en.node
 	heard = map[string]*peerv1.NodeStatus{}
-	var mu sync.Mutex // guards the results
-	var asked sync.WaitGroup
 	voter := false
-	for _, p := range n.book.others() {
-		asked.Go(func() {
-			resp := n.ask(p.ID, exchangeTimeout)
-			mu.Lock()
-			defer mu.Unlock()
-			if resp == nil {
-				return
-			}
-			heard[p.ID] = resp.GetStatus()
-			voter = voter || resp.GetVoter()
-			if resp.GetInvited() {
-				invited = p.ID
-			}
-		})
+	for id, resp := range n.askAll(exchangeTimeout) {
+		heard[id] = resp.GetStatus()
+		voter = voter || resp.GetVoter()
+		if resp.GetInvited() {
+			invited = id
+		}
 	}
-	asked.Wait()
 	if voter && invited == "" && (!n.cfg.Join || en.refill.Load() != nil) { // with Join, the operator calls Replace
 		err = en.forgot()
 	}
 	return heard, invited, err
+}
+
+// askAll exchanges the status with every replica that this one knows of, side by side. It returns the answers by id.
+func (n *Node) askAll(limit time.Duration) map[string]*peerv1.ExchangeResponse {
+	answers := map[string]*peerv1.ExchangeResponse{}
+	var mu sync.Mutex // guards answers
+	var asked sync.WaitGroup
+	for _, id := range n.book.others() {
+		asked.Go(func() {
+			if resp := n.ask(id, limit); resp != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answers[id] = resp
+			}
+		})
+	}
+	asked.Wait()
+	return answers
 }
 
 // ask exchanges the status with one replica; nil without an answer.
@@ -204,13 +211,9 @@ func (g *gathering) add(heard map[string]*peerv1.NodeStatus, now time.Time) []ui
 	if !all && !enough {
 		return nil
 	}
-	return slices.Sorted(maps.Values(merge(empty, g.own)))
-}
-
-func merge(empty map[string]uint64, own uint64) map[string]uint64 {
-	out := maps.Clone(empty)
-	out[""] = own
-	return out
+	numbers := slices.AppendSeq([]uint64{g.own}, maps.Values(empty))
+	slices.Sort(numbers)
+	return numbers
 }
 
 // missing names the replicas that have not said that they are empty.
@@ -235,10 +238,8 @@ func (en *entrance) beginWith(directories []uint64) error {
 	if err := n.dir.SetBegan(directories); err != nil {
 		return err
 	}
-	bootstrapped := make(chan error, 1)
-	go func() { bootstrapped <- n.raft.BootstrapCluster(n.founders()).Error() }()
 	select {
-	case err := <-bootstrapped:
+	case err := <-answerOf(n.raft.BootstrapCluster(storage.Voters(n.cfg.Peers))):
 		if err != nil {
 			return fmt.Errorf("cluster: bootstrap: %w", err)
 		}
@@ -253,13 +254,4 @@ func (en *entrance) beginWith(directories []uint64) error {
 	n.links.refresh()
 	n.logger.Info("every replica is empty: a history may begin", slog.Int("directories", len(directories)))
 	return nil
-}
-
-// founders returns the members that a new group begins with.
-func (n *Node) founders() raft.Configuration {
-	var c raft.Configuration
-	for _, p := range n.cfg.Peers {
-		c.Servers = append(c.Servers, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Addr)})
-	}
-	return c
 }

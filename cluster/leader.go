@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -69,7 +67,7 @@ func (ls *leadership) run() {
 	var t *tenure
 	for {
 		term := n.raft.CurrentTerm()
-		leads := n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
+		leads := n.leadsIn(term)
 		if t != nil && (!leads || t.term != term) {
 			ls.endTenure(t)
 			t = nil
@@ -114,12 +112,10 @@ func (ls *leadership) endTenure(t *tenure) {
 	if d := ls.dutyLimit.Load(); d > 0 {
 		limit = time.Duration(d)
 	}
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
 	select {
 	case <-t.done:
 		return
-	case <-timer.C:
+	case <-time.After(limit):
 		ls.node.fatal(fmt.Errorf("%w: term %d, waited %v", ErrDutyWedged, t.term, limit))
 	}
 	<-t.done
@@ -185,7 +181,7 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 		// The log's time is known only once all its entries are applied, and this marker commits them. So the marker leaves
 		// the time as it is.
 		marker := command.TermMarker{TermHint: term, Node: n.cfg.NodeID, TimeMs: n.machine.Status().ClockMs}
-		attempt, cancel := context.WithTimeout(ctx, n.cfg.MarkerTimeout)
+		attempt, cancel := context.WithTimeout(ctx, markerTimeout)
 		result, err := n.propose(attempt, command.TypeTermMarker, marker.Append(nil))
 		cancel()
 		switch {
@@ -195,10 +191,7 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 			return n.notLeader()
 		case err == nil:
 			return nil
-		case ctx.Err() != nil:
-			return err
-		}
-		if n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
+		case ctx.Err() != nil || !n.leadsIn(term):
 			return err
 		}
 		sleep(ctx, markerBackoff)
@@ -217,9 +210,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	g := n.cfg.Genesis
 	g.Lineage = n.cfg.Lineage
 	if g.Lineage == ([16]byte{}) {
-		if _, err := rand.Read(g.Lineage[:]); err != nil {
-			return fmt.Errorf("cluster: draw a lineage: %w", err)
-		}
+		_, _ = rand.Read(g.Lineage[:]) // never fails
 	}
 	n.awaitClocks(ctx)
 	g.TimeMs = n.TimeMs()
@@ -243,10 +234,8 @@ func (n *Node) diskHung(err error) {
 
 // sleep returns when d has passed or ctx ends.
 func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 	case <-ctx.Done():
 	}
 }

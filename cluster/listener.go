@@ -127,10 +127,7 @@ func (id *identity) judge(h hello) (uint8, error) {
 	case h.kind == kindRaft && id.uninvited():
 		return helloNotMember, errUninvited
 	case ours != ([16]byte{}) && h.lineage != ([16]byte{}) && ours != h.lineage:
-		return helloOtherLineage, &storage.ForeignError{
-			Where: "peer " + h.node, What: "lineage",
-			Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(h.lineage[:]),
-		}
+		return helloOtherLineage, storage.OtherLineage("peer "+h.node, ours, h.lineage)
 	}
 	return helloAccept, nil
 }
@@ -169,7 +166,7 @@ func (id *identity) dial(ctx context.Context, kind byte, addr string) (_ net.Con
 	case helloAccept:
 		return conn, conn.SetDeadline(time.Time{})
 	case helloOtherLineage:
-		foreign := &storage.ForeignError{Where: "peer " + addr, What: "lineage", Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(answer[1:])}
+		foreign := storage.OtherLineage("peer "+addr, ours, [16]byte(answer[1:]))
 		id.foreign(addr, foreign)
 		return nil, foreign
 	case helloOtherCluster:
@@ -217,16 +214,17 @@ type mux struct {
 	raft   chan net.Conn
 	grpc   chan net.Conn
 	lobby  *mtls.Lobby
-	done   chan struct{}
-	once   sync.Once
+	life   context.Context //nolint:containedctx // the mux's own, ends with close
+	end    context.CancelFunc
 	wg     sync.WaitGroup
 }
 
 func newMux(inner net.Listener, id *identity, refuse func(string, error)) *mux {
 	m := &mux{
 		inner: inner, id: id, refuse: refuse, raft: make(chan net.Conn), grpc: make(chan net.Conn),
-		lobby: mtls.NewLobby(maxHandshakes), done: make(chan struct{}),
+		lobby: mtls.NewLobby(maxHandshakes),
 	}
+	m.life, m.end = context.WithCancel(context.Background())
 	m.wg.Go(m.run)
 	return m
 }
@@ -235,15 +233,11 @@ func (m *mux) run() {
 	for {
 		conn, err := m.inner.Accept()
 		if err != nil {
-			if errors.Is(err, net.ErrClosed) {
+			if errors.Is(err, net.ErrClosed) || m.life.Err() != nil {
 				return
 			}
 			m.refuse(m.inner.Addr().String(), fmt.Errorf("cluster: accept: %w", err))
-			select { // out of descriptors, most likely
-			case <-m.done:
-				return
-			case <-time.After(50 * time.Millisecond):
-			}
+			sleep(m.life, 50*time.Millisecond) // out of descriptors, most likely
 			continue
 		}
 		leave := m.lobby.Enter(conn)
@@ -254,7 +248,7 @@ func (m *mux) run() {
 // admit answers the hello; every path hands the connection over or closes it. It calls leave as soon as the
 // hello is answered or has failed.
 func (m *mux) admit(raw net.Conn, leave func()) {
-	stop := context.AfterFunc(m.context(), func() { _ = raw.Close() })
+	stop := context.AfterFunc(m.life, func() { _ = raw.Close() })
 	defer stop()
 	conn, h, err := m.greet(raw)
 	leave()
@@ -264,7 +258,7 @@ func (m *mux) admit(raw net.Conn, leave func()) {
 		return
 	}
 	if h.kind == kindVigil {
-		m.wg.Go(func() { m.endure(conn) })
+		m.wg.Go(func() { endure(m.life, conn) })
 		return
 	}
 	to := m.raft
@@ -273,7 +267,7 @@ func (m *mux) admit(raw net.Conn, leave func()) {
 	}
 	select {
 	case to <- conn:
-	case <-m.done:
+	case <-m.life.Done():
 		_ = conn.Close()
 	}
 }
@@ -286,7 +280,7 @@ func (m *mux) greet(raw net.Conn) (conn net.Conn, h hello, err error) {
 	}
 	var proven string
 	if m.id.tls != nil {
-		if conn, proven, err = m.id.meet(m.context(), raw); err != nil {
+		if conn, proven, err = m.id.meet(m.life, raw); err != nil {
 			if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
 				_, werr := raw.Write(append([]byte{helloNeedsTLS}, make([]byte, 16)...))
 				err = errors.Join(fmt.Errorf("%w: the peer sent plaintext to a listener with TLS", ErrPlaintext), werr)
@@ -316,42 +310,21 @@ type namedConn struct {
 	node string
 }
 
-// endure keeps a vigil's connection open until either end closes it.
-func (m *mux) endure(conn net.Conn) {
-	stop := context.AfterFunc(m.context(), func() { _ = conn.Close() })
+// endure keeps a vigil's connection open until either end closes it, or ctx ends.
+func endure(ctx context.Context, conn net.Conn) {
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	_, _ = io.Copy(io.Discard, conn)
 	_ = conn.Close()
 }
 
-// context ends when the mux closes.
-func (m *mux) context() context.Context { return doneContext{context.Background(), m.done} }
-
-type doneContext struct {
-	context.Context //nolint:containedctx // adapts a channel
-	done            <-chan struct{}
-}
-
-func (c doneContext) Done() <-chan struct{} { return c.done }
-
-func (c doneContext) Err() error {
-	select {
-	case <-c.done:
-		return context.Canceled
-	default:
+func (m *mux) close() error {
+	m.end()
+	err := m.inner.Close()
+	m.wg.Wait()
+	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
-}
-
-func (m *mux) close() error {
-	var err error
-	m.once.Do(func() {
-		close(m.done)
-		if err = m.inner.Close(); errors.Is(err, net.ErrClosed) {
-			err = nil
-		}
-		m.wg.Wait()
-	})
 	return err
 }
 
@@ -373,7 +346,7 @@ func (l *muxListener) Accept() (net.Conn, error) {
 		return c, nil
 	case <-l.closed:
 		return nil, errListenerClosed
-	case <-l.mux.done:
+	case <-l.mux.life.Done():
 		return nil, errListenerClosed
 	}
 }
@@ -391,7 +364,7 @@ type streamLayer struct {
 	*muxListener
 	advertise string
 	patience  time.Duration   // how long nothing may move in the middle of a message
-	leaving   <-chan struct{} // closed when Raft begins to stop, which ends all calls
+	leaving   context.Context //nolint:containedctx // ends when Raft begins to stop, which ends all calls
 }
 
 // Accept implements net.Listener.
@@ -404,7 +377,7 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 }
 
 func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.mux.context(), min(timeout, helloDeadline))
+	ctx, cancel := context.WithTimeout(s.mux.life, min(timeout, helloDeadline))
 	defer cancel()
 	conn, err := s.mux.id.dial(ctx, kindRaft, string(address))
 	if err != nil {

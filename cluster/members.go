@@ -131,7 +131,7 @@ func (n *Node) problem(id string) string {
 		return why
 	}
 	switch lag := h.applied - min(h.applied, h.status.GetAppliedIndex()); {
-	case lag > n.cfg.MaxLag:
+	case lag > maxLag:
 		return fmt.Sprintf("is %d entries behind", lag)
 	case n.raft.State() == raft.Leader && !n.follow.keepsUp(id):
 		return "answers the leader, and its log does not keep up"
@@ -194,7 +194,7 @@ func (n *Node) AddNonvoter(ctx context.Context, id, addr string, seen uint64) (u
 		}
 	}
 	return n.change(ctx, seen, func(prev uint64) raft.IndexFuture {
-		return n.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), prev, n.cfg.EnqueueTimeout)
+		return n.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), prev, enqueueTimeout)
 	})
 }
 
@@ -224,7 +224,7 @@ func (n *Node) Promote(ctx context.Context, id string, seen uint64, force bool, 
 		return 0, err
 	}
 	return n.change(ctx, seen, func(prev uint64) raft.IndexFuture {
-		return n.raft.AddVoter(s.ID, s.Address, prev, n.cfg.EnqueueTimeout)
+		return n.raft.AddVoter(s.ID, s.Address, prev, enqueueTimeout)
 	})
 }
 
@@ -284,7 +284,7 @@ func (n *Node) Demote(ctx context.Context, id string, seen uint64, force bool) (
 		return 0, err
 	}
 	return n.change(ctx, seen, func(prev uint64) raft.IndexFuture {
-		return n.raft.DemoteVoter(s.ID, prev, n.cfg.EnqueueTimeout)
+		return n.raft.DemoteVoter(s.ID, prev, enqueueTimeout)
 	})
 }
 
@@ -303,7 +303,7 @@ func (n *Node) Remove(ctx context.Context, id string, seen uint64, force bool) (
 		}
 	}
 	return n.change(ctx, seen, func(prev uint64) raft.IndexFuture {
-		return n.raft.RemoveServer(s.ID, prev, n.cfg.EnqueueTimeout)
+		return n.raft.RemoveServer(s.ID, prev, enqueueTimeout)
 	})
 }
 
@@ -414,10 +414,8 @@ func (n *Node) change(ctx context.Context, seen uint64, begin func(prev uint64) 
 		return 0, err
 	}
 	future := begin(prev)
-	answered := make(chan error, 1)
-	go func() { answered <- future.Error() }()
 	select {
-	case err := <-answered:
+	case err := <-answerOf(future):
 		if err == nil {
 			n.links.refresh()
 			return future.Index(), nil
@@ -428,7 +426,7 @@ func (n *Node) change(ctx context.Context, seen uint64, begin func(prev uint64) 
 		return 0, n.classify(err)
 	case <-ctx.Done():
 		return 0, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.abandoned:
+	case <-n.done:
 		return 0, &UnknownOutcomeError{Cause: ErrClosed}
 	}
 }

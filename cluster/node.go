@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -82,9 +81,9 @@ type Node struct {
 
 	life      context.Context //nolint:containedctx // the node's own, ends with Close
 	end       context.CancelFunc
-	leaving   chan struct{} // closed when Raft begins to stop
-	done      chan struct{} // closed when everything must stop
-	abandoned chan struct{} // closed when futures are no longer waited for
+	leaving   context.Context //nolint:containedctx // ends when Raft begins to stop, before life
+	leave     context.CancelFunc
+	done      <-chan struct{} // life's: everything must stop, and futures are no longer waited for
 	closeOnce sync.Once
 	closeErr  error
 	isClosing atomic.Bool
@@ -105,17 +104,19 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 	n := &Node{
 		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
 		book: newBook(cfg), foreign: map[string]bool{},
-		leaving: make(chan struct{}), done: make(chan struct{}), abandoned: make(chan struct{}),
 	}
 	n.life, n.end = context.WithCancel(context.WithoutCancel(ctx))
+	n.leaving, n.leave = context.WithCancel(n.life)
+	n.done = n.life.Done()
 	n.commits, n.intake, n.clock = newCommitter(n), newIntake(cfg), newLogClock(n)
-	n.roots = &rootExchange{node: n, claims: newRootBook(), acted: map[string]bool{}}
+	n.roots = &rootExchange{node: n, claims: newRootBook()}
 	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
 	n.entrance = &entrance{node: n, greeted: make(chan struct{}, 1)}
-	n.testimony, n.links, n.leaderWatch = &testimony{node: n}, &linkSet{node: n}, &leaderWatch{node: n}
+	n.testimony, n.leaderWatch = &testimony{node: n}, &leaderWatch{node: n}
+	n.links = &linkSet{node: n, refusals: map[string]bool{}}
 	n.space, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
-	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
-	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: cfg.ReadRoundTimeout, spawn: n.spawn}
+	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.spawn}
+	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.spawn}
 	defer func() {
 		if err != nil {
 			n.end()
@@ -209,7 +210,7 @@ func (n *Node) openRaft(hlog *raftLogger) (err error) {
 
 func (n *Node) openNetwork(ctx context.Context, hlog *raftLogger) error {
 	if n.cfg.Seams.Transport != nil {
-		n.network = newTransport(n.cfg.Seams.Transport, n.cfg.MaxAppendEntries)
+		n.network = newTransport(n.cfg.Seams.Transport, maxAppendEntries)
 		return nil
 	}
 	listener := n.cfg.Listener
@@ -230,7 +231,7 @@ func (n *Node) openNetwork(ctx context.Context, hlog *raftLogger) error {
 		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
 	})
 	wire.TimeoutScale = restoreScale
-	n.network = newTransport(wire, n.cfg.MaxAppendEntries)
+	n.network = newTransport(wire, maxAppendEntries)
 	n.grpc = grpc.NewServer(peerOptions()...)
 	peerv1.RegisterPeerServiceServer(n.grpc, n.PeerServer())
 	return nil
@@ -259,7 +260,7 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 			n.entrance.empty.Store(number)
 			return false, nil
 		}
-		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, n.founders()); err != nil {
+		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, storage.Voters(n.cfg.Peers)); err != nil {
 			return false, fmt.Errorf("cluster: bootstrap: %w", err)
 		}
 	}
@@ -334,10 +335,7 @@ func (n *Node) learnLineage() {
 		if lineage := n.machine.Position().Lineage; lineage != ([16]byte{}) {
 			err := errors.Join(n.dir.SetInitialized(), n.dir.SetLineage(lineage))
 			if err == nil && n.cfg.Lineage != ([16]byte{}) && n.cfg.Lineage != lineage {
-				err = &storage.ForeignError{
-					Where: "state", What: "lineage",
-					Ours: hex.EncodeToString(n.cfg.Lineage[:]), Theirs: hex.EncodeToString(lineage[:]),
-				}
+				err = storage.OtherLineage("state", n.cfg.Lineage, lineage)
 			}
 			if err != nil {
 				n.fatal(err)
@@ -352,13 +350,7 @@ func (n *Node) learnLineage() {
 
 // lineage returns the lineage that this node states in a hello.
 func (n *Node) lineage() [16]byte {
-	if l := n.machine.Position().Lineage; l != ([16]byte{}) {
-		return l
-	}
-	if l, err := n.dir.Lineage(); err == nil && l != ([16]byte{}) {
-		return l
-	}
-	return n.cfg.Lineage
+	return cmp.Or(n.machine.Position().Lineage, n.dir.Lineage(), n.cfg.Lineage)
 }
 
 // sawForeign notes that a peer refused this node's lineage. If a majority does, this directory
@@ -409,6 +401,11 @@ func (n *Node) Leader() (id, rpcAddr string) {
 // the time it returns; ConfirmLeadership is not.
 func (n *Node) IsLeader() bool { return n.accepting() && n.raft.State() == raft.Leader }
 
+// leadsIn reports whether Raft has this node as the leader of a term.
+func (n *Node) leadsIn(term uint64) bool {
+	return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
+}
+
 // Term returns Raft's current term.
 func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 
@@ -436,7 +433,7 @@ func (n *Node) close(ctx context.Context) error {
 
 // stop ends Raft and all goroutines, and releases the stores.
 func (n *Node) stop(ctx context.Context) error {
-	close(n.leaving)
+	n.leave()
 	shutdown := make(chan error, 1)
 	go func() { shutdown <- n.raft.Shutdown().Error() }()
 	var err error
@@ -445,9 +442,7 @@ func (n *Node) stop(ctx context.Context) error {
 	case <-ctx.Done():
 		err = fmt.Errorf("cluster: close: %w", context.Cause(ctx))
 	}
-	close(n.done)
 	n.end()
-	close(n.abandoned)
 	if n.grpc != nil {
 		n.grpc.Stop()
 	}

@@ -58,10 +58,10 @@ type endingConn struct {
 	stop func() bool
 }
 
-// endWith closes a connection when done is closed. Raft's shutdown waits for its calls, and a follower answers the call
+// endWith closes a connection when ctx ends. Raft's shutdown waits for its calls, and a follower answers the call
 // that installs a snapshot only when it has restored the snapshot.
-func endWith(done <-chan struct{}, conn net.Conn) net.Conn {
-	return &endingConn{Conn: conn, stop: context.AfterFunc(doneContext{context.Background(), done}, func() { _ = conn.Close() })}
+func endWith(ctx context.Context, conn net.Conn) net.Conn {
+	return &endingConn{Conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}
 }
 
 // Close implements net.Conn.

@@ -24,8 +24,9 @@ type readIndex struct {
 }
 
 const (
-	readBackoffMin = 5 * time.Millisecond
-	readBackoffMax = 50 * time.Millisecond
+	readRoundTimeout = time.Second // for one round of confirmation
+	readBackoffMin   = 5 * time.Millisecond
+	readBackoffMax   = 50 * time.Millisecond
 )
 
 // readBarriers finds the index that a linearizable read waits for.
@@ -60,14 +61,11 @@ func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 		if n.closing() {
 			return 0, ErrClosed
 		}
-		t := time.NewTimer(backoff)
 		select {
-		case <-t.C:
+		case <-time.After(backoff):
 		case <-n.done:
-			t.Stop()
 			return 0, ErrClosed
 		case <-ctx.Done():
-			t.Stop()
 			return 0, fmt.Errorf("cluster: read barrier: %w", errors.Join(context.Cause(ctx), err))
 		}
 		backoff = min(2*backoff, readBackoffMax)
@@ -110,7 +108,7 @@ func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
 func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	n := rb.node
 	term := n.ready.Load()
-	if term == 0 || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
+	if term == 0 || !n.leadsIn(term) {
 		return readIndex{}, n.notLeader()
 	}
 	// The index is taken before the question. So it covers every entry that was

@@ -23,9 +23,6 @@ const membersFile = "MEMBERS"
 // recall reads the members of the last run. A file that cannot be decoded counts as
 // absent: the replica then asks the peers that it was configured with.
 func (b *addressBook) recall(d *storage.Directory) error {
-	if d == nil {
-		return nil
-	}
 	raw, err := os.ReadFile(filepath.Join(d.Path, membersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cluster: read %s: %w", membersFile, err)
@@ -45,11 +42,7 @@ func (ls *linkSet) rememberMembers() {
 	if n.dir == nil || len(members) == 0 || slices.Equal(members, ls.remembered) {
 		return
 	}
-	raw, err := json.MarshalIndent(members, "", "  ")
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(n.dir.Path, membersFile), append(raw, '\n'), 0o600)
-	}
-	if err == nil {
+	if err := durable.WriteJSON(filepath.Join(n.dir.Path, membersFile), members); err == nil {
 		ls.remembered, ls.unnoted = members, false
 	} else if !ls.unnoted { // said once: each look tries again, and a disk may be full for long
 		ls.unnoted = true

@@ -52,13 +52,10 @@ func (ls *linkSet) leave(by string) {
 // members refuses at the same time, this replica was removed.
 func (ls *linkSet) refusedBy(id string, refused bool) {
 	ls.mu.Lock()
-	switch {
-	case !refused:
-		delete(ls.refusals, id)
-	case ls.refusals == nil:
-		ls.refusals = map[string]bool{id: true}
-	default:
+	if refused {
 		ls.refusals[id] = true
+	} else {
+		delete(ls.refusals, id)
 	}
 	count := len(ls.refusals)
 	ls.mu.Unlock()
@@ -77,7 +74,7 @@ func (ls *linkSet) comeBack() {
 	n.logger.Info("this replica is a member again")
 	ls.setRaftTimeouts(n.cfg.HeartbeatTimeout, n.cfg.ElectionTimeout)
 	ls.mu.Lock()
-	ls.byID, ls.refusals = nil, nil // made anew
+	ls.byID, ls.refusals = nil, map[string]bool{} // refresh makes the links anew
 	ls.mu.Unlock()
 	ls.left.Store(nil)
 }

@@ -76,27 +76,13 @@ func NewSealFeed() *SealFeed { return &SealFeed{ch: make(chan fsm.SealInfo, feed
 
 // Add never blocks. When the feed is full the oldest seal is dropped: a root
 // commits to the whole state, so a divergence shows in every later one.
-func (f *SealFeed) Add(s fsm.SealInfo) {
-	for {
-		select {
-		case f.ch <- s:
-			return
-		default:
-		}
-		select {
-		case <-f.ch:
-		default:
-		}
-	}
-}
+func (f *SealFeed) Add(s fsm.SealInfo) { offer(f.ch, s) }
 
 // rootExchange tells the other replicas the roots of this one, and acts when they differ.
 type rootExchange struct {
 	node   *Node
 	claims *rootBook
-
-	mu    sync.Mutex      // guards acted
-	acted map[string]bool // actions that weigh has started
+	acted  sync.Map // actions that weigh has started, by name
 }
 
 // Roots returns the claims about the newest seal of a batch, by node; nil if none is kept. The map belongs to the caller.
@@ -147,11 +133,11 @@ func (rx *rootExchange) state(s fsm.SealInfo) {
 	n.links.offerRoot(r)
 }
 
-// offer queues r and drops the oldest if the queue is full.
-func offer(q chan Root, r Root) {
+// offer queues v and drops the oldest if the queue is full.
+func offer[T any](q chan T, v T) {
 	for {
 		select {
-		case q <- r:
+		case q <- v:
 			return
 		default:
 		}
@@ -206,10 +192,7 @@ func (rx *rootExchange) takeRoot(p *peerv1.Root, from string) error {
 		return fmt.Errorf("cluster: %q may not state a root for %q", from, r.Node)
 	}
 	if ours := n.machine.Position().Lineage; ours != ([16]byte{}) && ours != r.Lineage {
-		return &storage.ForeignError{
-			Where: "peer " + r.Node, What: "lineage",
-			Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(r.Lineage[:]),
-		}
+		return storage.OtherLineage("peer "+r.Node, ours, r.Lineage)
 	}
 	rx.claims.add(r)
 	rx.weigh(sealKey{r.Batch, r.Index})
@@ -264,13 +247,8 @@ func (rx *rootExchange) weighAll() {
 
 // once runs fn in a goroutine, unless it did so before for the same what.
 func (rx *rootExchange) once(what string, fn func()) {
-	n := rx.node
-	rx.mu.Lock()
-	again := rx.acted[what]
-	rx.acted[what] = true
-	rx.mu.Unlock()
-	if !again {
-		n.spawn(fn)
+	if _, again := rx.acted.LoadOrStore(what, nil); !again {
+		rx.node.spawn(fn)
 	}
 }
 
@@ -286,7 +264,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 				Exit:   "find the correct replica, recover the cluster from it (deploy/runbooks/HoldfastIntakeHalted.md), then resume",
 				TimeMs: n.TimeMs(),
 			}
-			ctx, cancel := context.WithTimeout(n.life, n.cfg.EnqueueTimeout)
+			ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
 			result, err := n.propose(ctx, command.TypeHalt, h.Append(nil))
 			cancel()
 			if err == nil && result.Err == nil {
@@ -295,7 +273,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 		}
 		if n.raft.State() != raft.Leader {
 			if _, id := n.raft.LeaderWithID(); id != "" {
-				rx.forget(fmt.Sprintf("halt %d/%d", k.batch, k.index))
+				rx.acted.Delete(fmt.Sprintf("halt %d/%d", k.batch, k.index))
 				return // the leader has the same claims, or will have
 			}
 		}
@@ -303,17 +281,11 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 	}
 }
 
-func (rx *rootExchange) forget(what string) {
-	rx.mu.Lock()
-	delete(rx.acted, what)
-	rx.mu.Unlock()
-}
-
 // recordQuarantine records the quarantine of a replica in the minority, if this node leads.
 func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	n := rx.node
 	if !n.accepting() {
-		rx.forget("quarantine " + r.Node)
+		rx.acted.Delete("quarantine " + r.Node)
 		if n.accepting() { // it took over meanwhile, and weighAll found this action under way
 			rx.weigh(sealKey{r.Batch, r.Index})
 		}
@@ -321,7 +293,7 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	}
 	evidence := bytes.Join([][]byte{r.Root[:], r.Digest[:], r.HeaderHash[:], majority.root[:], majority.digest[:], majority.header[:]}, nil)
 	q := command.Quarantine{Node: r.Node, Batch: r.Batch, Evidence: evidence, TimeMs: n.TimeMs()}
-	ctx, cancel := context.WithTimeout(n.life, n.cfg.EnqueueTimeout)
+	ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
 	defer cancel()
 	result, err := n.propose(ctx, command.TypeQuarantine, q.Append(nil))
 	if err == nil {
@@ -329,7 +301,7 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	}
 	if err != nil {
 		n.logger.Error("quarantine not recorded", slog.String("replica", r.Node), slog.Any("error", err))
-		rx.forget("quarantine " + r.Node)
+		rx.acted.Delete("quarantine " + r.Node)
 	}
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -74,15 +75,12 @@ func (n *Node) Status() Status {
 	if at := n.raft.LastContact(); n.raft.State() != raft.Leader && !at.IsZero() {
 		s.SinceLeader = time.Since(at)
 	}
-	voters := map[string]bool{}
-	for _, id := range n.voters() {
-		voters[id] = true
-	}
+	voters := n.voters()
 	for _, p := range n.book.peers() {
 		if p.ID == n.cfg.NodeID {
 			continue
 		}
-		ps := PeerStatus{Peer: p, Voter: voters[p.ID], Leader: p.ID == s.LeaderID, Problem: n.problem(p.ID)}
+		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.problem(p.ID)}
 		if h, ok := n.peers.lastHeard(p.ID); ok {
 			ps.Heard, ps.SinceContact = true, time.Since(h.at)
 			ps.Term, ps.LastIndex, ps.AppliedIndex = h.status.GetTerm(), h.status.GetLastIndex(), h.status.GetAppliedIndex()

@@ -195,7 +195,7 @@ func (n *Node) admit(subs, acks int) error {
 	if e := n.space.room(); e != nil {
 		return e
 	}
-	if lag := n.lag(); lag > n.cfg.MaxLag {
+	if lag := n.lag(); lag > maxLag {
 		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the state machine lags behind the log"}
 	}
 	if n.commits.admitted.Add(int64(subs)) > int64(n.cfg.MaxInFlight) {
@@ -337,7 +337,7 @@ func (cm *committer) dispatch(group []*call) {
 	}
 	f := &flight{group: group, start: time.Now()}
 	cm.last = f.start
-	f.future = cm.node.raft.Apply(frame, cm.node.cfg.EnqueueTimeout)
+	f.future = cm.node.raft.Apply(frame, enqueueTimeout)
 	cm.flights <- f // settle takes it in any case
 }
 
@@ -431,25 +431,30 @@ func (n *Node) propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: n.cfg.MaxEntryBytes}
 	}
 	n.handover.awaitRelease(ctx)
-	timeout := n.cfg.EnqueueTimeout
+	timeout := enqueueTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(min(timeout, time.Until(deadline)), time.Nanosecond)
 	}
 	return n.await(ctx, n.raft.Apply(frame, timeout))
 }
 
-// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
-func (n *Node) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
+// answerOf delivers a future's error. Nobody waits for its goroutine: Raft drops futures when it shuts down.
+func answerOf(future raft.Future) <-chan error {
 	answered := make(chan error, 1)
 	go func() { answered <- future.Error() }()
+	return answered
+}
+
+// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
+func (n *Node) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
 	select {
-	case err := <-answered:
+	case err := <-answerOf(future):
 		if err != nil {
 			return nil, n.classify(err)
 		}
 	case <-ctx.Done():
 		return nil, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.abandoned:
+	case <-n.done:
 		return nil, &UnknownOutcomeError{Cause: ErrClosed}
 	}
 	// A panicking state machine still answers; only its own result counts.

@@ -329,7 +329,7 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 				if err := victim.node.stores.Stable.SetUint64([]byte("LastVoteTerm"), 1<<40); !errors.As(err, new(*storage.MovedError)) {
 					t.Errorf("%s: a vote is given: %v", name, err)
 				}
-				if _, err := victim.node.stores.Snapshots.Create(1, 1, 1, victim.node.founders(), 1, victim.node.network); !errors.As(err, new(*storage.MovedError)) {
+				if _, err := victim.node.stores.Snapshots.Create(1, 1, 1, storage.Voters(victim.cfg.Peers), 1, victim.node.network); !errors.As(err, new(*storage.MovedError)) {
 					t.Errorf("%s: a snapshot is made: %v", name, err)
 				}
 				select {

@@ -70,7 +70,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	var why []string
 	for i, id := range able {
 		err := n.handover.transferTo(ctx, id, term)
-		if err == nil || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
+		if err == nil || !n.leadsIn(term) {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -110,7 +110,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 				n.hear(s)
 				why = n.absence(id)
 			}
-			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+n.cfg.MaxLag < end {
+			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())
 			}
 			mu.Lock()
@@ -143,7 +143,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 	defer elected.Stop()
 	look := time.NewTicker(probePause)
 	defer look.Stop()
-	for n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term {
+	for n.leadsIn(term) {
 		select {
 		case err := <-told:
 			if err != nil {
@@ -156,7 +156,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
 			return fmt.Errorf("%s was not elected within %v", id, limit)
-		case <-n.abandoned:
+		case <-n.done:
 			return ErrClosed
 		}
 	}
@@ -218,7 +218,7 @@ func (ho *handover) awaitRelease(ctx context.Context) {
 		select {
 		case <-*held:
 		case <-ctx.Done():
-		case <-ho.node.abandoned:
+		case <-ho.node.done:
 		}
 	}
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"sync/atomic"
@@ -41,10 +40,7 @@ func (lw *leaderWatch) keepVigil(life context.Context, p Peer) {
 		conn, err := lw.node.id.dial(ctx, kindVigil, p.Addr)
 		cancel()
 		if err == nil {
-			stop := context.AfterFunc(life, func() { _ = conn.Close() })
-			_, _ = io.Copy(io.Discard, conn)
-			stop()
-			_ = conn.Close()
+			endure(life, conn)
 		}
 		lw.node.links.refusedBy(p.ID, errors.Is(err, errNotMember))
 		if lw.leads(p.ID) && refused(life, p.Addr) {

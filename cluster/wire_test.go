@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/gob"
 	"errors"
 	"io"
@@ -40,9 +41,9 @@ func play(t *testing.T, r, to *replica) *actor {
 		member: func(string) bool { return true }, at: func(string) (string, bool) { return "", false }, uninvited: func() bool { return false },
 	}
 	m := newMux(l, id, func(string, error) {})
-	done := make(chan struct{})
+	life, end := context.WithCancel(context.Background())
 	tr := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, patience: time.Minute, leaving: done},
+		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, patience: time.Minute, leaving: life},
 		MaxPool: 3, Timeout: time.Minute, Logger: hclog.NewNullLogger(), MsgpackUseNewTimeFormat: true,
 	})
 	var wg sync.WaitGroup
@@ -51,13 +52,13 @@ func play(t *testing.T, r, to *replica) *actor {
 			select {
 			case rpc := <-tr.Consumer():
 				rpc.Respond(nil, errActor)
-			case <-done:
+			case <-life.Done():
 				return
 			}
 		}
 	})
 	t.Cleanup(func() {
-		close(done)
+		end()
 		wg.Wait()
 		if err := errors.Join(tr.Close(), m.close()); err != nil {
 			t.Error(err)
@@ -112,7 +113,7 @@ func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor,
 	t.Helper()
 	g = newTCP(t, 3, func(cfg *Config) {
 		steady(cfg)
-		cfg.HeartbeatTimeout = time.Minute // it stands for no election by itself
+		cfg.HeartbeatTimeout = 20 * time.Second // it stands for no election by itself
 		if tune != nil {
 			tune(cfg)
 		}

@@ -4,6 +4,7 @@ package durable
 // the directory is synced.
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -20,6 +21,15 @@ func WriteFile(path string, content []byte, mode fs.FileMode) error {
 	return Write(path, mode, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
+	})
+}
+
+// WriteJSON gives the file at path a value as indented JSON, for its owner alone to read.
+func WriteJSON(path string, value any) error {
+	return Write(path, 0o600, func(w io.Writer) error {
+		encoder := json.NewEncoder(w)
+		encoder.SetIndent("", "  ")
+		return encoder.Encode(value)
 	})
 }
 

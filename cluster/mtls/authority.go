@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"net"
 	"net/url"
 	"os"
@@ -50,14 +49,11 @@ func NewAuthority(cluster string, now time.Time, life time.Duration) (*Authority
 	if err != nil {
 		return nil, fmt.Errorf("mtls: make an authority's key: %w", err)
 	}
-	serial, err := newSerial()
-	if err != nil {
-		return nil, err
-	}
+	var mark [4]byte          // tells the authorities of one cluster apart
+	_, _ = rand.Read(mark[:]) // never fails
 	template := &x509.Certificate{
-		SerialNumber: serial,
-		Subject:      pkix.Name{CommonName: fmt.Sprintf("Holdfast development authority of %s %x", cluster, serial.Bytes()[:4])},
-		NotBefore:    now.Add(-clockSkew), NotAfter: now.Add(life),
+		Subject:   pkix.Name{CommonName: fmt.Sprintf("Holdfast development authority of %s %x", cluster, mark)},
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(life),
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		IsCA:     true, BasicConstraintsValid: true, MaxPathLenZero: true,
 	}
@@ -127,14 +123,9 @@ func (a *Authority) Issue(r Request) (cert, key []byte, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("mtls: make a key: %w", err)
 	}
-	serial, err := newSerial()
-	if err != nil {
-		return nil, nil, err
-	}
-	template := &x509.Certificate{
-		SerialNumber: serial,
-		Subject:      pkix.Name{CommonName: r.Identity.Name, OrganizationalUnit: r.Units},
-		NotBefore:    r.NotBefore, NotAfter: r.NotAfter,
+	template := &x509.Certificate{ // x509 draws the serial number
+		Subject:   pkix.Name{CommonName: r.Identity.Name, OrganizationalUnit: r.Units},
+		NotBefore: r.NotBefore, NotAfter: r.NotAfter,
 		URIs:     []*url.URL{r.Identity.URI()},
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
@@ -181,15 +172,6 @@ func WriteCredentials(dir string, cert, key, bundle []byte) error {
 // WriteBundle replaces the authorities of a directory of credentials.
 func WriteBundle(dir string, bundle []byte) error {
 	return durable.WriteFile(filepath.Join(dir, AuthorityFile), bundle, 0o644)
-}
-
-// newSerial draws 127 bits.
-func newSerial() (*big.Int, error) {
-	n, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
-	if err != nil {
-		return nil, fmt.Errorf("mtls: draw a serial number: %w", err)
-	}
-	return n.SetBit(n, 126, 1), nil // never short
 }
 
 func pemBlock(kind string, der []byte) []byte {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
@@ -61,7 +62,7 @@ func (a *Authority) Renew(dir string, notBefore, notAfter time.Time) error {
 	if c.Identity, err = IdentityOf(c.Leaf); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
-	if !contains(c.Authorities, a.cert) {
+	if !slices.ContainsFunc(c.Authorities, a.cert.Equal) {
 		return fmt.Errorf("%w: %s does not hold the authority %q: add it everywhere first", ErrMaterial, filepath.Join(dir, AuthorityFile), a.cert.Subject.CommonName)
 	}
 	r := Request{Identity: c.Identity, Units: c.Leaf.Subject.OrganizationalUnit, Hosts: c.Leaf.DNSNames, NotBefore: notBefore, NotAfter: notAfter}
@@ -98,7 +99,7 @@ func Trust(dir string, authority []byte, only bool) error {
 		}
 	}
 	for _, c := range added {
-		if !contains(known, c) {
+		if !slices.ContainsFunc(known, c.Equal) {
 			bundle = append(bytes.TrimRight(bundle, "\n"), '\n')
 			bundle = append(bundle, pemBlock("CERTIFICATE", c.Raw)...)
 		}
@@ -112,17 +113,8 @@ func trustOnly(dir string, authority []byte) error {
 		return err
 	}
 	f.authority = authority
-	if _, err := f.load(time.Now()); err != nil {
+	if _, err := f.load(); err != nil {
 		return fmt.Errorf("%s would be of no use without the other authorities (rotate its certificate first): %w", dir, err)
 	}
 	return WriteBundle(dir, authority)
-}
-
-func contains(list []*x509.Certificate, c *x509.Certificate) bool {
-	for _, one := range list {
-		if one.Equal(c) {
-			return true
-		}
-	}
-	return false
 }

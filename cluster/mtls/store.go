@@ -67,7 +67,7 @@ func Open(dir string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := files.load(time.Now())
+	m, err := files.load()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
@@ -125,7 +125,7 @@ func (s *Store) Reload() (changed bool, err error) {
 		return false, s.failure
 	}
 	s.seen = digest
-	m, err := files.load(time.Now())
+	m, err := files.load()
 	if was := s.Identity(); err == nil && m.identity != was {
 		err = fmt.Errorf("%w: the new certificate is of %s and the old one of %s", ErrIdentity, m.identity, was)
 	}
@@ -177,7 +177,7 @@ func (f files) digest() [32]byte {
 }
 
 // load checks everything that a handshake would need.
-func (f files) load(now time.Time) (*material, error) {
+func (f files) load() (*material, error) {
 	cert, err := tls.X509KeyPair(f.cert, f.key)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s and %s: %w", ErrMaterial, CertificateFile, KeyFile, err)
@@ -204,7 +204,7 @@ func (f files) load(now time.Time) (*material, error) {
 		}
 	}
 	for _, usage := range usages {
-		if _, err := m.chainAt(chain, usage, now); err != nil {
+		if _, err := m.chain(chain, usage); err != nil {
 			return nil, fmt.Errorf("%w: %s is not valid under %s: %w", ErrMaterial, CertificateFile, AuthorityFile, err)
 		}
 	}
@@ -240,10 +240,6 @@ func Authorities(bundle []byte) ([]*x509.Certificate, error) {
 
 // chain verifies the certificates that a peer showed, and returns the peer.
 func (m *material) chain(certs []*x509.Certificate, usage x509.ExtKeyUsage) (Peer, error) {
-	return m.chainAt(certs, usage, time.Now())
-}
-
-func (m *material) chainAt(certs []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) (Peer, error) {
 	if len(certs) == 0 {
 		return Peer{}, fmt.Errorf("%w: the peer showed no certificate", ErrIdentity)
 	}
@@ -252,9 +248,8 @@ func (m *material) chainAt(certs []*x509.Certificate, usage x509.ExtKeyUsage, no
 		intermediates.AddCert(c)
 	}
 	leaf := certs[0]
-	_, err := leaf.Verify(x509.VerifyOptions{
-		Roots: m.authorities, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage},
-	})
+	options := x509.VerifyOptions{Roots: m.authorities, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}}
+	_, err := leaf.Verify(options)
 	if err != nil {
 		return Peer{}, fmt.Errorf("mtls: certificate %q: %w", leaf.Subject, err)
 	}

@@ -13,7 +13,6 @@ type Config struct {
 	DataDir, NodeID, Cluster           string
 	Lineage                            [16]byte
 	LogStore                           string
-	SnapshotRetain                     int
 	DiskReserve, DiskBudget, LogBudget uint64
 	OnFatal                            func(error)
 	Seams                              Seams
@@ -33,4 +32,12 @@ type Peer struct {
 	ID      string
 	Addr    string // Raft and peer service, host:port
 	RPCAddr string // public API
+}
+
+// Voters returns the configuration that a group of these peers begins with.
+func Voters(peers []Peer) (c raft.Configuration) {
+	for _, p := range peers {
+		c.Servers = append(c.Servers, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Addr)})
+	}
+	return c
 }

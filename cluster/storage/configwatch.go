@@ -22,7 +22,7 @@ type ConfigWatch struct {
 }
 
 // Restored returns the end of the newest snapshot. It is nil if there is none, or if Raft has not
-// Restored it yet.
+// restored it yet.
 func (w *ConfigWatch) Restored() *LogPoint {
 	r, end := w.raft.Load(), w.newest.Load()
 	if r == nil || end == nil || r.AppliedIndex() < end.Index {

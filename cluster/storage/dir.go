@@ -50,6 +50,11 @@ type versionRecord struct {
 	Began  []uint64 `json:"began,omitempty"`
 }
 
+func (r versionRecord) lineage() (l [16]byte) {
+	_, _ = hex.Decode(l[:], []byte(r.Lineage)) // decodeVersion has checked it
+	return l
+}
+
 // Directory is the locked data directory. A nil directory keeps nothing.
 type Directory struct {
 	Path  string
@@ -193,45 +198,30 @@ func (d *Directory) readVersion(cfg Config) (named bool, err error) {
 	case cfg.LogStore != "" && r.LogStore != cfg.LogStore:
 		return false, fmt.Errorf("cluster: %s was written with log store %q, configured is %q", d.Path, r.LogStore, cfg.LogStore)
 	}
-	theirs, err := d.Lineage()
-	if err != nil {
-		return false, err
-	}
-	if cfg.Lineage != ([16]byte{}) && theirs != ([16]byte{}) && theirs != cfg.Lineage {
-		return false, &ForeignError{Where: d.Path, What: "lineage", Ours: hex.EncodeToString(cfg.Lineage[:]), Theirs: r.Lineage}
+	if theirs := r.lineage(); cfg.Lineage != ([16]byte{}) && theirs != ([16]byte{}) && theirs != cfg.Lineage {
+		return false, OtherLineage(d.Path, cfg.Lineage, theirs)
 	}
 	return r.NodeID != "", nil
 }
 
 // Lineage returns the recorded lineage, zero while it is not known.
-func (d *Directory) Lineage() ([16]byte, error) {
-	var l [16]byte
+func (d *Directory) Lineage() [16]byte {
 	if d == nil {
-		return l, nil
+		return [16]byte{}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.record.Lineage == "" {
-		return l, nil
-	}
-	b, err := hex.DecodeString(d.record.Lineage)
-	if err != nil || len(b) != len(l) {
-		return l, fmt.Errorf("cluster: version file of %s: lineage %q is not 16 bytes of hex", d.Path, d.record.Lineage)
-	}
-	return [16]byte(b), nil
+	return d.record.lineage()
 }
 
 // SetLineage records the lineage, or refuses another one than the recorded.
 func (d *Directory) SetLineage(l [16]byte) error {
-	known, err := d.Lineage()
-	if err != nil || d == nil {
-		return err
-	}
-	if known == l {
+	known := d.Lineage()
+	if d == nil || known == l {
 		return nil
 	}
 	if known != ([16]byte{}) {
-		return &ForeignError{Where: d.Path, What: "lineage", Ours: hex.EncodeToString(l[:]), Theirs: hex.EncodeToString(known[:])}
+		return OtherLineage(d.Path, l, known)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -265,11 +255,7 @@ func (d *Directory) SetInitialized() error {
 
 // write replaces the VERSION file; mu is held or the directory not shared yet.
 func (d *Directory) write() error {
-	raw, err := json.MarshalIndent(d.record, "", "  ")
-	if err != nil {
-		return fmt.Errorf("cluster: encode version file: %w", err)
-	}
-	if err := durable.WriteFile(filepath.Join(d.Path, versionFile), append(raw, '\n'), 0o600); err != nil {
+	if err := durable.WriteJSON(filepath.Join(d.Path, versionFile), d.record); err != nil {
 		return fmt.Errorf("cluster: write version file: %w", err)
 	}
 	return nil
@@ -314,14 +300,9 @@ func (d *Directory) Quarantine(q *QuarantinedError) error {
 	if d == nil {
 		return nil
 	}
-	raw, err := json.MarshalIndent(quarantineRecord{
-		Batch: q.Batch, Root: q.Root, Majority: q.Majority,
-		Exit: "stop the replica, move this directory away; " + refillExit,
-	}, "", "  ")
-	if err != nil {
-		return fmt.Errorf("cluster: encode quarantine file: %w", err)
-	}
-	if err := durable.WriteFile(filepath.Join(d.Path, quarantineFile), append(raw, '\n'), 0o600); err != nil {
+	const exit = "stop the replica, move this directory away; " + refillExit
+	r := quarantineRecord{Batch: q.Batch, Root: q.Root, Majority: q.Majority, Exit: exit}
+	if err := durable.WriteJSON(filepath.Join(d.Path, quarantineFile), r); err != nil {
 		return fmt.Errorf("cluster: write quarantine file: %w", err)
 	}
 	return nil
@@ -364,7 +345,7 @@ func (d *Directory) SetBegan(numbers []uint64) error {
 	return d.write()
 }
 
-// Began returns what setBegan noted.
+// Began returns what SetBegan noted.
 func (d *Directory) Began() []uint64 {
 	if d == nil {
 		return nil

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"github.com/hashicorp/raft"
 
@@ -100,7 +99,6 @@ func (s *guardedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 type guardedSink struct {
 	raft.SnapshotSink
 	guard *DiskGuard
-	once  sync.Once
 }
 
 func (s *guardedSink) Write(p []byte) (int, error) {
@@ -118,9 +116,7 @@ func (s *guardedSink) Write(p []byte) (int, error) {
 func (s *guardedSink) Cancel() error {
 	err := s.SnapshotSink.Cancel()
 	if err != nil && s.guard != nil && s.guard.dir != "" {
-		s.once.Do(func() {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(s.guard.dir, snapshotsDir, s.ID()+durable.Suffix)))
-		})
+		err = errors.Join(err, os.RemoveAll(filepath.Join(s.guard.dir, snapshotsDir, s.ID()+durable.Suffix)))
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"time"
@@ -30,6 +31,11 @@ type ForeignError struct {
 
 func (e *ForeignError) Error() string {
 	return fmt.Sprintf("cluster: %s belongs to another %s: %s there, %s here", e.Where, e.What, e.Theirs, e.Ours)
+}
+
+// OtherLineage returns the error about a directory or a peer of another history.
+func OtherLineage(where string, ours, theirs [16]byte) *ForeignError {
+	return &ForeignError{Where: where, What: "lineage", Ours: hex.EncodeToString(ours[:]), Theirs: hex.EncodeToString(theirs[:])}
 }
 
 // QuarantinedError says that this replica's state differs from the majority's. Its text names the only way out.

@@ -38,7 +38,7 @@ func Examine(cfg Config) (Examination, error) {
 		_, err = d.readVersion(cfg)
 	}
 	if err == nil {
-		x.Lineage, err = d.Lineage()
+		x.Lineage = d.Lineage()
 	}
 	return x, err
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -26,10 +25,10 @@ type Offline struct {
 	NodeID, Cluster, LogStore string
 	Lineage                   [16]byte // zero while it is not known
 
-	log     raft.LogStore // checks every record
-	stable  raft.StableStore
-	files   *snapshotFiles
-	closers []func() error
+	log    raft.LogStore // checks every record
+	stable raft.StableStore
+	files  *snapshotFiles
+	closers
 }
 
 // OpenOffline opens the directory of a node that does not run. Errors: fs.ErrNotExist (there is no
@@ -48,10 +47,7 @@ func OpenOffline(path string) (_ *Offline, err error) {
 	if record.Layout != layoutVersion {
 		return nil, &LayoutError{Dir: path, Found: record.Layout, Known: layoutVersion}
 	}
-	o.NodeID, o.Cluster, o.LogStore = record.NodeID, record.Cluster, record.LogStore
-	if o.Lineage, err = (&Directory{Path: path, record: record}).Lineage(); err != nil {
-		return nil, err
-	}
+	o.NodeID, o.Cluster, o.LogStore, o.Lineage = record.NodeID, record.Cluster, record.LogStore, record.lineage()
 	held, err := lock(path)
 	if err != nil {
 		return nil, err
@@ -90,8 +86,7 @@ func (o *Offline) openStores() error {
 	if _, err = os.Stat(filepath.Join(o.Path, snapshotsDir)); err != nil {
 		return nil //nolint:nilerr // none was ever taken, and none is made
 	}
-	logger := hclog.NewNullLogger()
-	o.files, err = openSnapshotFiles(o.Path, math.MaxInt, logger)
+	o.files, err = openSnapshotFiles(o.Path, math.MaxInt, hclog.NewNullLogger())
 	return err
 }
 
@@ -115,16 +110,6 @@ func (o *Offline) openWAL() error {
 	o.closers = append(o.closers, log.Close)
 	o.log = &summedLog{log}
 	return nil
-}
-
-// Close lets go of the directory.
-func (o *Offline) Close() error {
-	var errs []error
-	for _, c := range slices.Backward(o.closers) {
-		errs = append(errs, c())
-	}
-	o.closers = nil
-	return errors.Join(errs...)
 }
 
 // Vote is the content of the stable store.

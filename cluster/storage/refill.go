@@ -43,9 +43,6 @@ func (r *RefillRecord) WantsVote() bool { return r != nil && r.Voter }
 // Refill reads the record of a refill, nil if there is none. It completes a move of the stores that a crash interrupted. If the
 // file cannot be read, the stores may be incomplete, and are set aside.
 func (d *Directory) Refill() (*RefillRecord, error) {
-	if d == nil {
-		return nil, nil
-	}
 	raw, err := os.ReadFile(filepath.Join(d.Path, refillFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -65,11 +62,7 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 
 // WriteRefill replaces the record of a refill.
 func (d *Directory) WriteRefill(r *RefillRecord) error {
-	raw, err := json.MarshalIndent(r, "", "  ")
-	if err == nil {
-		err = durable.WriteFile(filepath.Join(d.Path, refillFile), append(raw, '\n'), 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(filepath.Join(d.Path, refillFile), r); err != nil {
 		return fmt.Errorf("cluster: write %s: %w", refillFile, err)
 	}
 	return nil

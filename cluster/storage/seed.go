@@ -117,12 +117,8 @@ func seedSnapshot(dir string, c SeedConfig, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	var voters raft.Configuration
-	for _, p := range c.Peers {
-		voters.Servers = append(voters.Servers, raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Addr)})
-	}
 	_, transport := raft.NewInmemTransport("")
-	sink, err := files.Create(1, c.Index, c.Term, voters, c.Index, transport)
+	sink, err := files.Create(1, c.Index, c.Term, Voters(c.Peers), c.Index, transport)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-const logCacheEntries = 256
+const logCacheEntries, keptSnapshots = 256, 2
 
 // Stores are the log, the stable store and the snapshots, as Raft uses them.
 type Stores struct {
@@ -30,7 +30,7 @@ type Stores struct {
 	Writes    *WriteWatch
 	Config    *ConfigWatch
 	guard     *DiskGuard
-	closers   []func() error
+	closers
 }
 
 // Open opens the stores. indexOf reads the index of a snapshot from the beginning of its content.
@@ -50,7 +50,7 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 		}
 	}
 	if s.Snapshots == nil {
-		files, failed := openSnapshotFiles(cfg.DataDir, cfg.SnapshotRetain, logger)
+		files, failed := openSnapshotFiles(cfg.DataDir, keptSnapshots, logger)
 		if failed != nil {
 			return nil, failed
 		}
@@ -145,13 +145,29 @@ func (s *Stores) LastIndex() uint64 {
 // SnapshotEnd returns the last entry of the newest snapshot; zero if there is none.
 func (s *Stores) SnapshotEnd() LogPoint { return *cmp.Or(s.Config.newest.Load(), &LogPoint{}) }
 
-// Close closes the files. Raft must have stopped.
-func (s *Stores) Close() error {
+// closers release what was opened.
+type closers []func() error
+
+// Close closes the files, the last one that was opened first. Nothing may use them any more.
+func (c *closers) Close() error {
 	var errs []error
-	for _, v := range slices.Backward(s.closers) {
-		errs = append(errs, v())
+	for _, release := range slices.Backward(*c) {
+		errs = append(errs, release())
 	}
+	*c = nil
 	return errors.Join(errs...)
+}
+
+// NewestSnapshot returns the claims of the newest snapshot; zero if there is none.
+func (s *Stores) NewestSnapshot() (raft.SnapshotMeta, error) {
+	list, err := s.Snapshots.List()
+	if err != nil {
+		return raft.SnapshotMeta{}, fmt.Errorf("cluster: list snapshots: %w", err)
+	}
+	if len(list) == 0 {
+		return raft.SnapshotMeta{}, nil
+	}
+	return *list[0], nil
 }
 
 // logMarkKey holds a commit index in the stable store, so that a log whose end
@@ -165,22 +181,15 @@ const logMarkInterval = time.Second
 // index that was committed. Below the newest snapshot records may be missing: a follower that took it from the leader
 // keeps some from before the gap, and goes on after it.
 func (s *Stores) CheckLog(initialized bool) error {
-	first, err := s.Log.FirstIndex()
+	first, last, err := rangeOf(s.Log)
 	if err != nil {
-		return fmt.Errorf("%w: first index: %w", ErrDamagedLog, err)
+		return fmt.Errorf("%w: first and last index: %w", ErrDamagedLog, err)
 	}
-	last, err := s.Log.LastIndex()
+	newest, err := s.NewestSnapshot()
 	if err != nil {
-		return fmt.Errorf("%w: last index: %w", ErrDamagedLog, err)
+		return err
 	}
-	snapshots, err := s.Snapshots.List()
-	if err != nil {
-		return fmt.Errorf("cluster: list snapshots: %w", err)
-	}
-	var snapshot uint64
-	if len(snapshots) > 0 {
-		snapshot = snapshots[0].Index
-	}
+	snapshot := newest.Index
 	if first > snapshot+1 {
 		return fmt.Errorf("%w: it begins at %d, the newest whole snapshot ends at %d", ErrDamagedLog, first, snapshot)
 	}
@@ -197,9 +206,9 @@ func (s *Stores) CheckLog(initialized bool) error {
 		}
 		s.guard.holds(index, len(l.Data))
 	}
-	if len(snapshots) > 0 {
-		s.Config.below(snapshots[0].ConfigurationIndex)
-		s.Config.newest.Store(&LogPoint{Index: snapshots[0].Index, Term: snapshots[0].Term})
+	if newest.ID != "" {
+		s.Config.below(newest.ConfigurationIndex)
+		s.Config.newest.Store(&LogPoint{Index: newest.Index, Term: newest.Term})
 	}
 	reach := max(last, snapshot)
 	mark, err := s.Stable.GetUint64(logMarkKey)
@@ -221,14 +230,8 @@ func (s *Stores) Reach() (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%w: last index: %w", ErrDamagedLog, err)
 	}
-	snapshots, err := s.Snapshots.List()
-	if err != nil {
-		return 0, fmt.Errorf("cluster: list snapshots: %w", err)
-	}
-	if len(snapshots) > 0 {
-		last = max(last, snapshots[0].Index)
-	}
-	return last, nil
+	newest, err := s.NewestSnapshot()
+	return max(last, newest.Index), err
 }
 
 // MarkLog keeps the mark near the commit index until ctx ends. Committed

@@ -52,17 +52,11 @@ func (s *summedLog) StoreLogs(entries []*raft.Log) error {
 	return s.LogStore.StoreLogs(summed)
 }
 
-// GetLog refuses a record that differs from the one that was written.
+// GetLog refuses a record that differs from its checksum, or from the index that it was read by.
 func (s *summedLog) GetLog(index uint64, entry *raft.Log) error {
 	if err := s.LogStore.GetLog(index, entry); err != nil {
 		return err
 	}
-	return checkRecord(index, entry)
-}
-
-// checkRecord compares a record with its checksum, and with the index that it was
-// read by.
-func checkRecord(index uint64, entry *raft.Log) error {
 	if entry.Index != index {
 		return fmt.Errorf("%w: record %d says that it is %d", ErrDamagedLog, index, entry.Index)
 	}

@@ -1,7 +1,6 @@
 package clock
 
 import (
-	"bufio"
 	"bytes"
 	"debug/elf"
 	"encoding/binary"
@@ -76,15 +75,14 @@ func Shift(pid int, offset time.Duration) error {
 type span struct{ start, end int64 }
 
 func codePage(pid int) (span, error) {
-	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))
+	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
 	if err != nil {
 		return span{}, err
 	}
-	defer maps.Close() //nolint:errcheck // only read from
 	var s span
-	for lines := bufio.NewScanner(maps); lines.Scan(); {
-		if strings.HasSuffix(lines.Text(), "[vdso]") {
-			_, err = fmt.Sscanf(lines.Text(), "%x-%x", &s.start, &s.end)
+	for line := range strings.Lines(string(maps)) {
+		if strings.HasSuffix(line, "[vdso]\n") {
+			_, err = fmt.Sscanf(line, "%x-%x", &s.start, &s.end)
 			return s, err
 		}
 	}

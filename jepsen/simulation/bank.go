@@ -167,12 +167,7 @@ func newTraders(setup []command.Transition) traders {
 
 // bring makes deposits until ctx ends: to existing accounts, and to addresses that get an account by the deposit.
 func (s *simulation) bring(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(s.dice.upTo(600 * time.Millisecond)):
-		}
+	for sleeps(ctx, s.dice.upTo(600*time.Millisecond)) {
 		d := cursor.Deposit{Asset: uint32(1 + s.dice.below(len(s.traders.assets))), Amount: uint64(s.dice.below(1_000_000_000))}
 		d.Token = s.traders.assets[d.Asset]
 		if d.Address = s.traders.accounts[s.dice.below(len(s.traders.accounts))]; s.dice.chance(40) {
@@ -200,12 +195,7 @@ func (s *simulation) withdrawal(t *command.Transition) {
 
 // take claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.
 func (s *simulation) take(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(2*blockTime + s.dice.upTo(blockTime)):
-		}
+	for sleeps(ctx, 2*blockTime+s.dice.upTo(blockTime)) {
 		v, err := s.chain.read()
 		if err != nil {
 			continue

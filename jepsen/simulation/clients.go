@@ -57,10 +57,8 @@ func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error)
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !sleeps(ctx, c.sim.dice.upTo(40*time.Millisecond)+time.Millisecond) {
 			return fmt.Errorf("session %d, sequence %d: %w", c.session, c.next, context.Cause(ctx))
-		case <-time.After(c.sim.dice.upTo(40*time.Millisecond) + time.Millisecond):
 		}
 	}
 }

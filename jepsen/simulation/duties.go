@@ -47,22 +47,17 @@ func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 		if err != nil && !retryable(err) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(dutyPause):
-		}
+		sleeps(ctx, dutyPause)
 	}
 	return ctx.Err()
 }
 
 // retryable errors are looked at again in the next pass.
 func retryable(err error) bool {
-	var not *cluster.NotLeaderError
-	var unknown *cluster.UnknownOutcomeError
-	var over *cluster.OverloadError
-	return errors.As(err, &not) || errors.As(err, &unknown) || errors.As(err, &over) || errors.Is(err, context.Canceled) ||
-		errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied) ||
-		errors.Is(err, errAway) || errors.As(err, new(*cluster.DiskError))
+	return errors.As(err, new(*cluster.NotLeaderError)) || errors.As(err, new(*cluster.UnknownOutcomeError)) ||
+		errors.As(err, new(*cluster.OverloadError)) || errors.As(err, new(*cluster.DiskError)) ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errAway) ||
+		errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied)
 }
 
 func (d *leaderDuties) propose(ctx context.Context, t command.Type, body []byte) error {
@@ -211,11 +206,7 @@ func (d *leaderDuties) land(ctx context.Context) error {
 		case a.Status == cursor.StatusIncluded && a.Block.Number+anchorDepth <= c.Follow().Latest.Number:
 			err = d.event(ctx, cursor.AtDepth{Kind: a.Kind, Account: a.Account, Nonce: a.Nonce})
 		}
-		if err != nil && !retryable(err) {
-			// The chain moved between the view and the event; the next pass sees it.
-			continue
-		}
-		if err != nil {
+		if retryable(err) { // any other error says that the chain moved between the view and the event; the next pass sees it
 			return err
 		}
 	}

@@ -174,12 +174,7 @@ func (c *contract) run(a anchor) bool {
 
 // holds says whether the contract has committed exactly these headers, which a proof is about.
 func (c *contract) holds(headers []batch.Header) bool {
-	for _, h := range headers {
-		if c.committed[h.Number].hash != h.Hash() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(headers, func(h batch.Header) bool { return c.committed[h.Number].hash != h.Hash() })
 }
 
 // follows says whether headers continue the committed batches and the queue.

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
@@ -49,15 +48,20 @@ type terms struct {
 	lot, scale  uint64
 }
 
-// readBooks reads a whole state.
-func readBooks(v *tree.View) (*books, error) {
+// readBooks reads the whole state after a batch.
+func readBooks(m *fsm.Machine, number uint64) (*books, error) {
+	v, err := m.View(number)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
 	b := &books{
 		supply: map[uint32]uint64{}, sums: map[uint32]uint64{}, totals: map[holding]uint64{},
 		locked: map[holding]uint64{}, bound: map[holding]uint64{}, resting: map[uint32][]models.Order{},
 	}
 	markets := map[uint32]terms{}
 	var wrong error
-	err := v.Ascend(nil, nil, func(key, value []byte) bool {
+	err = v.Ascend(nil, nil, func(key, value []byte) bool {
 		switch key[0] {
 		case keyAsset:
 			b.supply[binary.BigEndian.Uint32(key[1:])] = binary.BigEndian.Uint64(value[21:])
@@ -75,10 +79,7 @@ func readBooks(v *tree.View) (*books, error) {
 		}
 		return wrong == nil
 	})
-	if err == nil {
-		err = wrong
-	}
-	return b, err
+	return b, errors.Join(err, wrong)
 }
 
 func (b *books) balance(key, value []byte) error {
@@ -149,30 +150,20 @@ func (b *books) consistent(moved map[uint32]uint64) error {
 }
 
 // conserved checks invariant 7 for a batch that a replica has just sealed.
-func (c *checks) conserved(id string, m *fsm.Machine, number uint64) {
-	err := func() error {
-		sealed, err := m.Sealed(number)
-		if err != nil {
-			return err
-		}
-		x, err := c.cross(sealed)
-		if err != nil {
-			return err
-		}
-		view, err := m.View(number)
-		if err != nil {
-			return err
-		}
-		defer view.Close()
-		b, err := readBooks(view)
-		if err != nil {
-			return err
-		}
-		return b.consistent(x.moved)
-	}()
+func (c *checks) conserved(m *fsm.Machine, number uint64) error {
+	sealed, err := m.Sealed(number)
 	if err != nil {
-		c.fail("%s, batch %d: %w", id, number, err)
+		return err
 	}
+	x, err := c.cross(sealed)
+	if err != nil {
+		return err
+	}
+	b, err := readBooks(m, number)
+	if err != nil {
+		return err
+	}
+	return b.consistent(x.moved)
 }
 
 // crossing is the money that crosses the border between L1 and the state in one batch, by its
@@ -334,12 +325,7 @@ func (h *history) as(b *bank) error {
 // the receipts' ledger, and every book with the model's. It also compares the balances with the
 // funds on L1, so nothing may be on its way between the two.
 func balances(m *fsm.Machine, ledger *models.Ledger, x *models.Exchange, held map[uint32]uint64) error {
-	view, err := m.View(m.Position().Batch)
-	if err != nil {
-		return err
-	}
-	defer view.Close()
-	b, err := readBooks(view)
+	b, err := readBooks(m, m.Position().Batch)
 	if err != nil {
 		return err
 	}

@@ -63,7 +63,9 @@ func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
 		NodeID: r.id,
 		OnSeal: func(info fsm.SealInfo) {
 			s.checks.sealed(r.id, info)
-			s.checks.conserved(r.id, p.machine, info.Batch)
+			if wrong := s.checks.conserved(p.machine, info.Batch); wrong != nil {
+				s.checks.fail("%s, batch %d: %w", r.id, info.Batch, wrong)
+			}
 			feed.Add(info)
 		},
 		OnFatal: func(err error) { s.checks.fail("%s: machine: %w", r.id, err) },

@@ -94,15 +94,9 @@ func (s *simulation) must(err error) {
 	}
 }
 
-// limits keeps few versions, so that runs release some.
-func limits() command.Limits {
-	l := command.DefaultLimits()
-	l.RecentVersions = 4
-	return l
-}
-
 func (s *simulation) genesis() command.Genesis {
-	g := command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: limits()}
+	g := command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits()}
+	g.Limits.RecentVersions = 4 // few, so that runs release some
 	if s.shallow {
 		g.DepositDepth = 1
 	}
@@ -152,10 +146,8 @@ func (s *simulation) setUp(ctx context.Context) error {
 	for !slices.ContainsFunc(s.replicas, func(r *replica) bool {
 		return r.now().machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.now().machine.Status().AllSealed()
 	}) {
-		select {
-		case <-ctx.Done():
+		if !sleeps(ctx, 100*time.Millisecond) {
 			return fmt.Errorf("the import is not sealed: %s", s.describe())
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	return nil
@@ -184,26 +176,14 @@ func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
 }
 
 func (s *simulation) mine(ctx, faulty context.Context) {
-	tick := time.NewTicker(blockTime)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			s.chain.mine(faulty.Err() == nil)
-		}
+	for sleeps(ctx, blockTime) {
+		s.chain.mine(faulty.Err() == nil)
 	}
 }
 
 // watch checks the invariants after each step.
 func (s *simulation) watch(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(20 * time.Millisecond):
-		}
+	for sleeps(ctx, 20*time.Millisecond) {
 		for _, r := range s.replicas {
 			s.checks.heads(r.id, r.now().machine)
 			s.checks.notAhead(r.id, r.now().machine)
@@ -215,10 +195,8 @@ func (s *simulation) watch(ctx context.Context) {
 // finish waits until everything is final and compares.
 func (s *simulation) finish(ctx context.Context) error {
 	for !s.settled() {
-		select {
-		case <-ctx.Done():
+		if !sleeps(ctx, 100*time.Millisecond) {
 			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), s.acked.unknown
