@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,6 +21,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
+
+// TestMain lets four tests run at a time, unless the command line says otherwise: groups over TCP wait more than they work.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
+	}
+	m.Run() // parses the command line
+}
 
 func testLogger(tb testing.TB) *slog.Logger {
 	tb.Helper()
@@ -98,7 +107,7 @@ func all(tunes ...func(*Config)) func(*Config) {
 	}
 }
 
-// newTCP opens n replicas on loopback with real disks. It returns when they know each other and have a leader.
+// newTCP opens n replicas on loopback with real disks. It returns when all take part and one leads.
 func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	tb.Helper()
 	g := &group{t: tb}
@@ -143,7 +152,7 @@ func (g *group) elect(r *replica) {
 	g.t.Helper()
 	term := r.node.Term()
 	eventually(g.t, "an election", func() bool {
-		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node != nil && o.node.raft.State() != raft.Follower })
+		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node.raft.State() != raft.Follower })
 		return begun || r.node.Term() > term || r.node.timeoutNow(r.node.network, r.node.servers()[r.id]) == nil
 	})
 }

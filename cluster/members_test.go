@@ -183,7 +183,10 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	}
 	g.handOver(d)
 	f.more(t)
-	eventually(t, "the former leader to name d", func() bool { id, rpc := leader.node.Leader(); return id == "d" && rpc == "rpc-d" })
+	eventually(t, "the former leader to name d", func() bool {
+		id, rpc := leader.node.Leader()
+		return id == "d" && rpc == "rpc-d"
+	})
 	if _, err := d.node.Remove(ctx, "d", 0, true); !errors.Is(err, ErrMembership) {
 		t.Errorf("the leader removed itself: %v", err)
 	}

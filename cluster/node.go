@@ -260,7 +260,8 @@ func (n *Node) bootstrap(rc *raft.Config) (remembers bool, err error) {
 			n.entrance.empty.Store(number)
 			return false, nil
 		}
-		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, storage.Voters(n.cfg.Peers)); err != nil {
+		founders := storage.Voters(n.cfg.Peers)
+		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, founders); err != nil {
 			return false, fmt.Errorf("cluster: bootstrap: %w", err)
 		}
 	}

@@ -329,8 +329,9 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 				if err := victim.node.stores.Stable.SetUint64([]byte("LastVoteTerm"), 1<<40); !errors.As(err, new(*storage.MovedError)) {
 					t.Errorf("%s: a vote is given: %v", name, err)
 				}
-				if _, err := victim.node.stores.Snapshots.Create(1, 1, 1, storage.Voters(victim.cfg.Peers), 1, victim.node.network); !errors.As(err, new(*storage.MovedError)) {
-					t.Errorf("%s: a snapshot is made: %v", name, err)
+				_, refusal := victim.node.stores.Snapshots.Create(1, 1, 1, storage.Voters(victim.cfg.Peers), 1, victim.node.network)
+				if !errors.As(refusal, new(*storage.MovedError)) {
+					t.Errorf("%s: a snapshot is made: %v", name, refusal)
 				}
 				select {
 				case err := <-victim.fatals:

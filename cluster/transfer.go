@@ -180,7 +180,7 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	defer cancel()
 	for began := time.Now(); ; {
 		s, err := ho.askNow(ctx, id, limit)
-		idle := n.commits.pending.Load() <= n.commits.parked.Load()
+		idle := n.commits.parked.Load() >= n.commits.pending.Load() // in this order: an entry is pending before it is parked
 		end := n.raft.LastIndex()
 		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil

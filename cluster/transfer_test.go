@@ -117,7 +117,8 @@ func TestATransferWaitsForTheEntryBeingWritten(t *testing.T) {
 		l := g.leader()
 		delays[l.id].Store(int64(20 * time.Millisecond))
 		outcome := make(chan Outcome, 1)
-		if err := l.node.SubmitAsync(t.Context(), []command.Submission{submission(1, 1)}, nil, func(o Outcome) { outcome <- o }); err != nil {
+		subs := []command.Submission{submission(1, 1)}
+		if err := l.node.SubmitAsync(t.Context(), subs, nil, func(o Outcome) { outcome <- o }); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
@@ -133,7 +134,9 @@ func TestATransferWaitsForTheEntryBeingWritten(t *testing.T) {
 // Members that answer every heartbeat are healthy, however seldom heartbeats are sent.
 func TestHealthOutlastsThePauseBetweenHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newMeshGroup(t, 3, func(c *Config) { c.HeartbeatTimeout, c.Seams.Transport = 20*time.Second, pipelined{c.Seams.Transport} })
+		g := newMeshGroup(t, 3, func(c *Config) {
+			c.HeartbeatTimeout, c.Seams.Transport = 20*time.Second, pipelined{c.Seams.Transport}
+		})
 		l := g.leader()
 		for range 40 {
 			time.Sleep(time.Second / 2)

@@ -119,8 +119,8 @@ func (lw *leaderWatch) succeed(gone Peer) {
 		return
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
-	self := n.self()
-	if err := n.timeoutNow(n.network, raft.Server{ID: raft.ServerID(self.ID), Address: raft.ServerAddress(self.Addr)}); err != nil {
+	self := raft.Server{ID: raft.ServerID(n.cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
+	if err := n.timeoutNow(n.network, self); err != nil {
 		n.logger.Warn("not standing for election", slog.Any("error", err))
 	}
 }
