@@ -80,6 +80,7 @@ type committer struct {
 	grown    chan struct{} // the queue has reached the usual size, or fills an entry
 	admitted atomic.Int64  // submissions without an outcome
 	pending  atomic.Int64  // entries handed to Raft without an outcome
+	parked   atomic.Int64  // 1 while a transfer holds the newest pending entry back
 	latency  atomic.Int64  // smoothed nanoseconds from hand-over to outcome
 	flights  chan *flight  // handed over, in order
 
@@ -194,7 +195,7 @@ func (n *Node) admit(subs, acks int) error {
 	if e := n.space.room(); e != nil {
 		return e
 	}
-	if lag := n.lag(); lag > n.cfg.MaxLag {
+	if lag := n.lag(); lag > maxLag {
 		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the state machine lags behind the log"}
 	}
 	if n.commits.admitted.Add(int64(subs)) > int64(n.cfg.MaxInFlight) {
@@ -313,10 +314,6 @@ func (cm *committer) take() [][]*call {
 
 // dispatch encodes one group, in halves if it is too large, and hands it over.
 func (cm *committer) dispatch(group []*call) {
-	if !cm.node.accepting() {
-		cm.finishAll(group, cm.node.refusal())
-		return
-	}
 	frame := cm.encode(group)
 	if len(frame) > cm.node.cfg.MaxEntryBytes {
 		if len(group) == 1 {
@@ -327,11 +324,20 @@ func (cm *committer) dispatch(group []*call) {
 		cm.dispatch(group[len(group)/2:])
 		return
 	}
-	cm.pending.Add(1)
-	cm.node.handover.awaitRelease(cm.node.life)
+	cm.pending.Add(1) // before both checks, so that a transfer or Close that begins after them waits for this entry
+	if cm.node.handover.held.Load() != nil {
+		cm.parked.Store(1)
+		cm.node.handover.awaitRelease(cm.node.life)
+		cm.parked.Store(0)
+	}
+	if !cm.node.accepting() {
+		cm.pending.Add(-1)
+		cm.finishAll(group, cm.node.refusal())
+		return
+	}
 	f := &flight{group: group, start: time.Now()}
 	cm.last = f.start
-	f.future = cm.node.raft.Apply(frame, cm.node.cfg.EnqueueTimeout)
+	f.future = cm.node.raft.Apply(frame, enqueueTimeout)
 	cm.flights <- f // settle takes it in any case
 }
 
@@ -425,25 +431,30 @@ func (n *Node) propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: n.cfg.MaxEntryBytes}
 	}
 	n.handover.awaitRelease(ctx)
-	timeout := n.cfg.EnqueueTimeout
+	timeout := enqueueTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(min(timeout, time.Until(deadline)), time.Nanosecond)
 	}
 	return n.await(ctx, n.raft.Apply(frame, timeout))
 }
 
-// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
-func (n *Node) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
+// answerOf delivers a future's error. Nobody waits for its goroutine: Raft drops futures when it shuts down.
+func answerOf(future raft.Future) <-chan error {
 	answered := make(chan error, 1)
 	go func() { answered <- future.Error() }()
+	return answered
+}
+
+// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
+func (n *Node) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
 	select {
-	case err := <-answered:
+	case err := <-answerOf(future):
 		if err != nil {
 			return nil, n.classify(err)
 		}
 	case <-ctx.Done():
 		return nil, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.abandoned:
+	case <-n.done:
 		return nil, &UnknownOutcomeError{Cause: ErrClosed}
 	}
 	// A panicking state machine still answers; only its own result counts.

@@ -25,7 +25,7 @@ import (
 // the follower has the whole log, and then until it has been elected.
 
 const (
-	// probeLimit is how long a voter has to answer a question about its status.
+	// probeLimit is how long a voter has at least to answer a question about its status.
 	probeLimit = 250 * time.Millisecond
 	// probePause is the time between two questions about the follower's progress.
 	probePause = time.Millisecond
@@ -70,7 +70,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	var why []string
 	for i, id := range able {
 		err := n.handover.transferTo(ctx, id, term)
-		if err == nil || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
+		if err == nil || !n.leadsIn(term) {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -94,14 +94,15 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 	n := ho.node
 	unable = map[string]string{}
 	last := map[string]uint64{}
-	var mu sync.Mutex // guards both maps
+	limit := min(max(probeLimit, n.cfg.ElectionTimeout), exchangeTimeout) // slow hosts are given long election timeouts
+	var mu sync.Mutex                                                     // guards both maps
 	var asked sync.WaitGroup
 	for _, id := range n.voters() {
 		if id == n.cfg.NodeID {
 			continue
 		}
 		asked.Go(func() {
-			s, err := ho.askNow(ctx, id)
+			s, err := ho.askNow(ctx, id, limit)
 			why := ""
 			if err != nil {
 				why = "does not answer: " + err.Error()
@@ -109,7 +110,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 				n.hear(s)
 				why = n.absence(id)
 			}
-			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+n.cfg.MaxLag < end {
+			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())
 			}
 			mu.Lock()
@@ -135,18 +136,14 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 	if err := ho.awaitLogEnd(ctx, id); err != nil {
 		return err
 	}
-	self, to := n.self(), n.servers()[id]
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr),
-	}}
 	told := make(chan error, 1)
-	go func() { told <- n.follow.TimeoutNow(to.ID, to.Address, req, &raft.TimeoutNowResponse{}) }() // bounded by Raft's transport
+	go func() { told <- n.timeoutNow(n.follow, n.servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()
 	look := time.NewTicker(probePause)
 	defer look.Stop()
-	for n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term {
+	for n.leadsIn(term) {
 		select {
 		case err := <-told:
 			if err != nil {
@@ -155,28 +152,37 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 			told = nil
 		case <-look.C:
 		case <-elected.C:
-			if s, err := ho.askNow(ctx, id); err == nil && s.GetTerm() > term {
+			if s, err := ho.askNow(ctx, id, probeLimit); err == nil && s.GetTerm() > term {
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
 			return fmt.Errorf("%s was not elected within %v", id, limit)
-		case <-n.abandoned:
+		case <-n.done:
 			return ErrClosed
 		}
 	}
 	return nil
 }
 
+// timeoutNow tells a member to stand for election at once.
+func (n *Node) timeoutNow(via Wire, to raft.Server) error {
+	self := n.self()
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}
+	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
+}
+
 // awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that log
-// is committed, so that no caller's outcome stays unknown.
+// is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being written, so
+// the entries in flight count too.
 func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	n := ho.node
 	limit := n.cfg.ElectionTimeout
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for began := time.Now(); ; {
-		s, err := ho.askNow(ctx, id)
+		s, err := ho.askNow(ctx, id, limit)
+		idle := n.commits.parked.Load() >= n.commits.pending.Load() // in this order: an entry is pending before it is parked
 		end := n.raft.LastIndex()
-		if err == nil && s.GetLastIndex() >= end && (n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
+		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil
 		}
 		if sleep(ctx, probePause); ctx.Err() != nil {
@@ -186,12 +192,12 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 }
 
 // askNow asks a member for its status.
-func (ho *handover) askNow(ctx context.Context, id string) (*peerv1.NodeStatus, error) {
+func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) (*peerv1.NodeStatus, error) {
 	client, err := ho.node.peers.client(id)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeLimit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.nodeStatus()})
 	return resp.GetStatus(), err
@@ -212,7 +218,7 @@ func (ho *handover) awaitRelease(ctx context.Context) {
 		select {
 		case <-*held:
 		case <-ctx.Done():
-		case <-ho.node.abandoned:
+		case <-ho.node.done:
 		}
 	}
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"sync/atomic"
@@ -41,10 +40,7 @@ func (lw *leaderWatch) keepVigil(life context.Context, p Peer) {
 		conn, err := lw.node.id.dial(ctx, kindVigil, p.Addr)
 		cancel()
 		if err == nil {
-			stop := context.AfterFunc(life, func() { _ = conn.Close() })
-			_, _ = io.Copy(io.Discard, conn)
-			stop()
-			_ = conn.Close()
+			endure(life, conn)
 		}
 		lw.node.links.refusedBy(p.ID, errors.Is(err, errNotMember))
 		if lw.leads(p.ID) && refused(life, p.Addr) {
@@ -123,11 +119,8 @@ func (lw *leaderWatch) succeed(gone Peer) {
 		return
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
-	self := n.self()
-	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr),
-	}}
-	if err := n.network.TimeoutNow(raft.ServerID(self.ID), raft.ServerAddress(self.Addr), req, &raft.TimeoutNowResponse{}); err != nil {
+	self := raft.Server{ID: raft.ServerID(n.cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
+	if err := n.timeoutNow(n.network, self); err != nil {
 		n.logger.Warn("not standing for election", slog.Any("error", err))
 	}
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"encoding/gob"
 	"errors"
 	"io"
@@ -40,9 +41,9 @@ func play(t *testing.T, r, to *replica) *actor {
 		member: func(string) bool { return true }, at: func(string) (string, bool) { return "", false }, uninvited: func() bool { return false },
 	}
 	m := newMux(l, id, func(string, error) {})
-	done := make(chan struct{})
+	life, end := context.WithCancel(context.Background())
 	tr := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, patience: time.Minute, leaving: done},
+		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, patience: time.Minute, leaving: life},
 		MaxPool: 3, Timeout: time.Minute, Logger: hclog.NewNullLogger(), MsgpackUseNewTimeFormat: true,
 	})
 	var wg sync.WaitGroup
@@ -51,13 +52,13 @@ func play(t *testing.T, r, to *replica) *actor {
 			select {
 			case rpc := <-tr.Consumer():
 				rpc.Respond(nil, errActor)
-			case <-done:
+			case <-life.Done():
 				return
 			}
 		}
 	})
 	t.Cleanup(func() {
-		close(done)
+		end()
 		wg.Wait()
 		if err := errors.Join(tr.Close(), m.close()); err != nil {
 			t.Error(err)
@@ -111,23 +112,13 @@ func (a *actor) vote(term uint64, last storage.LogPoint) bool {
 func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor, end storage.LogPoint) {
 	t.Helper()
 	g = newTCP(t, 3, func(cfg *Config) {
+		steady(cfg)
 		cfg.HeartbeatTimeout = 20 * time.Second // it stands for no election by itself
-		cfg.ElectionTimeout = 20 * time.Second
 		if tune != nil {
 			tune(cfg)
 		}
 	})
 	r = g.replicas[0]
-	// The first leader is elected by a vote that is asked for: nobody waits for a timer.
-	eventually(t, "a leader", func() bool {
-		self := r.node.self()
-		q := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}}
-		if r.node.raft.State() == raft.Follower {
-			_ = r.node.network.TimeoutNow(raft.ServerID(self.ID), raft.ServerAddress(self.Addr), q, &raft.TimeoutNowResponse{})
-			time.Sleep(50 * time.Millisecond)
-		}
-		return r.node.IsLeader()
-	})
 	g.equal()
 	g.crash(g.replicas[1])
 	g.crash(g.replicas[2])
@@ -310,6 +301,7 @@ func (l *heldLog) StoreLogs(entries []*raft.Log) error {
 // A follower that took entries which were never committed, and then a snapshot that ends among them, goes on with its leader,
 // and keeps none of them.
 func TestASnapshotWithinAnUncommittedEnd(t *testing.T) {
+	t.Parallel()
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
