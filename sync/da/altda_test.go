@@ -203,7 +203,8 @@ func TestAltDAErrorsAreTyped(t *testing.T) {
 	if _, err := p.Fetch(t.Context(), cursor.Ref{Provider: 4, Extra: []byte{0, 1}}, header); !errors.Is(err, da.ErrMalformed) {
 		t.Fatalf("malformed commitment: %v", err)
 	}
-	secret := altda(t, da.AltDAConfig{URL: "http://user:secret@127.0.0.1:1/secret?key=secret"})
+	cuts := serve(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	secret := altda(t, da.AltDAConfig{URL: strings.Replace(cuts, "//", "//user:secret@", 1) + "/secret?key=secret"})
 	if _, err := secret.Fetch(t.Context(), ref, header); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Fatalf("unreachable: %v", err)
 	}

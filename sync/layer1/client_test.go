@@ -81,7 +81,7 @@ func TestFailover(t *testing.T) {
 	if _, err := b.Mine(2); err != nil {
 		t.Fatal(err)
 	}
-	c := newClientWith(t, 4*impatience, 1337, a.URL(), b.URL())
+	c := newClient(t, 1337, a.URL(), b.URL())
 	height := func(want uint64) {
 		t.Helper()
 		got, err := c.Block(t.Context(), layer1.Latest)
@@ -91,6 +91,9 @@ func TestFailover(t *testing.T) {
 	}
 	height(0)
 	for _, fault := range []embedded.Fault{embedded.FaultRefuse, embedded.FaultUnavailable, embedded.FaultHang} {
+		if fault == embedded.FaultHang { // the endpoint that works must answer within this time too
+			c.SetTimeoutForTest(10 * impatience)
+		}
 		a.SetFault(fault)
 		height(2)
 		a.SetFault(embedded.FaultNone)
@@ -217,7 +220,9 @@ func TestMalformedAnswers(t *testing.T) {
 
 // An URL may carry a provider's secret: no error repeats it.
 func TestErrorsHideEndpointSecrets(t *testing.T) {
-	c := newClient(t, 1337, "http://user:hunter2@127.0.0.1:1/v3/sesame")
+	cuts := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	t.Cleanup(cuts.Close)
+	c := newClient(t, 1337, "http://user:hunter2@"+cuts.Listener.Addr().String()+"/v3/sesame")
 	_, err := c.Block(t.Context(), layer1.Latest)
 	if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "sesame") {
 		t.Errorf("got %v", err)

@@ -2,6 +2,7 @@ package layer1
 
 import (
 	"math/big"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -13,6 +14,9 @@ func BlobTransactionForTest(chainID, nonce uint64, hashes []common.Hash, data []
 	c := content{to: common.Address{1}, data: data, gas: 100_000, hashes: hashes}
 	return c.transaction(new(big.Int).SetUint64(chainID), nonce, fees{tip: big.NewInt(2), fee: big.NewInt(3), blob: big.NewInt(4)})
 }
+
+// SetTimeoutForTest changes the timeout of requests. No request may be under way.
+func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.timeout = timeout }
 
 // ParseSignature is parseSignature.
 var ParseSignature = parseSignature

@@ -429,6 +429,12 @@ func TestOutages(t *testing.T) {
 		r.rep.seal(t, 3)
 		r.chain.SetFault(fault) // down at start
 		r.impatiently(func() { r.downAtStart(fault) })
+		r.chain.SetFault(embedded.FaultNone)
+		r.mine(1)
+		r.poll()
+		if got, head := r.rep.cursors().Follow().Latest.Number, r.chain.Head().Number; got != head {
+			t.Errorf("fault %d: follow point at %d after the outage, the head is %d", fault, got, head)
+		}
 		r.mustCommit(1, 1)
 		r.chain.SetFault(fault) // dies in between
 		r.impatiently(func() {
@@ -447,8 +453,7 @@ func TestOutages(t *testing.T) {
 	}
 }
 
-// downAtStart checks what happens on an L1 with a fault, and that the follower
-// goes on by itself once it is healed.
+// downAtStart checks what happens on an L1 with a fault.
 func (r *rig) downAtStart(fault embedded.Fault) {
 	r.t.Helper()
 	var silent *layer1.TransportError
@@ -463,11 +468,5 @@ func (r *rig) downAtStart(fault embedded.Fault) {
 	}
 	if err := r.follower.Poll(r.t.Context()); !errors.As(err, &silent) {
 		r.t.Errorf("fault %d: poll of a dead L1: %v", fault, err)
-	}
-	r.chain.SetFault(embedded.FaultNone)
-	r.mine(1)
-	r.poll()
-	if got, head := r.rep.cursors().Follow().Latest.Number, r.chain.Head().Number; got != head {
-		r.t.Errorf("fault %d: follow point at %d after the outage, the head is %d", fault, got, head)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
@@ -21,45 +20,10 @@ import (
 
 const depositorKey = 7
 
-// mining calls fn, which waits for its transactions, and mines a block whenever one of them waits: how many blocks there are
-// is not for the machine's pace to say.
-func (r *rig) mining(fn func(ctx context.Context) error) {
-	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- fn(ctx) }()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case err := <-done:
-			if err != nil {
-				r.t.Fatal(err)
-			}
-			return
-		case <-tick.C:
-			if r.waits(ownerKey) || r.waits(depositorKey) {
-				r.mine(1)
-			}
-		}
-	}
-}
-
-// waits says whether a transaction of an account waits for a block.
-func (r *rig) waits(key int) bool {
-	r.t.Helper()
-	pending, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(key), "pending")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return pending > r.nonce(key)
-}
-
 // bank lists ether on the rig's contract, a listed unit being a gwei.
 func (r *rig) bank() *layer1.Contract {
 	c := layer1.NewContract(r.client, r.contract)
-	r.mining(func(ctx context.Context) error {
+	whileMining(r.t, r.chain, func(ctx context.Context) error {
 		_, err := c.Send(ctx, signer(r.t, ownerKey), c.ListTokenOrder(1, [20]byte{}, 9))
 		return err
 	})
@@ -67,7 +31,7 @@ func (r *rig) bank() *layer1.Contract {
 }
 
 func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
-	r.mining(func(ctx context.Context) (err error) {
+	whileMining(r.t, r.chain, func(ctx context.Context) (err error) {
 		amount := new(big.Int).Mul(big.NewInt(gwei), big.NewInt(1e9))
 		index, _, err = c.Deposit(ctx, signer(r.t, depositorKey), [20]byte{}, embedded.DevAddress(depositorKey), amount)
 		return err

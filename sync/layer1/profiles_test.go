@@ -86,7 +86,8 @@ func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 			return next(ctx, q)
 		}
 	})
-	client := newClientWith(t, 4*impatience, r.chain.ChainID(), r.proxy.URL)
+	client := newClient(t, r.chain.ChainID(), r.proxy.URL)
+	client.SetTimeoutForTest(4 * impatience)
 	c = layer1.NewContract(client, r.contract)
 	head := r.inspect(0).Block.Number
 	var widths [2][]uint64

@@ -184,12 +184,7 @@ func signer(t *testing.T, i int) *layer1.KeySigner {
 
 func newClient(t *testing.T, chainID uint64, endpoints ...string) *layer1.Client {
 	t.Helper()
-	return newClientWith(t, patience, chainID, endpoints...)
-}
-
-func newClientWith(t *testing.T, timeout time.Duration, chainID uint64, endpoints ...string) *layer1.Client {
-	t.Helper()
-	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: chainID, Timeout: timeout})
+	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: chainID, Timeout: patience})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -267,35 +262,38 @@ func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d lay
 	return d
 }
 
-// whileMining runs send, which waits for its transactions, while blocks come.
+// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one of them waits.
+// So the number of blocks does not depend on the machine's pace, and the chain still has the states that send reads.
 func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Context) error) {
 	t.Helper()
-	interval := 5 * time.Millisecond
-	if os.Getenv(profileEnv) != "" { // a node keeps 128 states, and they must outlast the pauses of a rate limit
-		interval = 100 * time.Millisecond
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	direct := newClient(t, chain.ChainID(), chain.URL()) // past the quirks: some of them count requests
+	waits := func(key int) bool {
+		account := embedded.DevAddress(key)
+		pending, perr := direct.Nonce(t.Context(), account, "pending")
+		mined, merr := direct.Nonce(t.Context(), account, layer1.Latest)
+		if err := errors.Join(perr, merr); err != nil {
+			t.Fatal(err)
+		}
+		return pending > mined
 	}
-	stop := make(chan struct{})
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for {
-			select {
-			case <-stop:
-				return
-			case <-time.After(interval):
-				if _, err := chain.Mine(1); err != nil {
-					t.Error(err)
-					return
-				}
+	done := make(chan error, 1)
+	go func() { done <- send(ctx) }()
+	for {
+		select {
+		case err := <-done:
+			if err != nil {
+				t.Fatal(err)
+			}
+			return
+		case <-time.After(25 * time.Millisecond):
+		}
+		if waits(ownerKey) || waits(depositorKey) {
+			if _, err := chain.Mine(1); err != nil {
+				t.Fatal(err)
 			}
 		}
-	})
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	err := send(ctx)
-	close(stop)
-	wg.Wait()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -310,9 +308,26 @@ func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	plain := quirk.Before(t, chain.URL())
 	client := newClient(t, chain.ChainID(), plain.URL)
 	r := &rig{t: t, chain: chain, proxy: plain, client: client, contract: deploy(t, chain, client).Contract}
+	r.mine(finalizedDepth) // the contract exists in every block that a follower or a manager looks back to
+	r.indexed()
 	profile(t, plain)
 	r.reset()
 	return r
+}
+
+// indexed waits until the node can say that it lacks a transaction. go-ethereum builds its index of transactions in the
+// background after its first block, and answers with an error until then.
+func (r *rig) indexed() {
+	r.t.Helper()
+	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		_, err := r.client.Receipt(r.t.Context(), [32]byte{})
+		if errors.Is(err, layer1.ErrNotFound) {
+			return
+		}
+		if time.Since(began) > patience {
+			r.t.Fatal(err)
+		}
+	}
 }
 
 // profileEnv names the make of endpoint that stands between every rig and its chain.
@@ -408,18 +423,11 @@ func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*layer
 	return m
 }
 
-// impatiently runs f with managers and a follower whose requests time out soon.
+// impatiently runs f, whose requests must all fail, with a short timeout.
 func (r *rig) impatiently(f func()) {
-	r.t.Helper()
-	patient := r.client
-	use := func(c *layer1.Client) {
-		r.client = c
-		r.follower = r.newFollower()
-		r.failover(nil)
-	}
-	use(newClientWith(r.t, 4*impatience, r.chain.ChainID(), r.proxy.URL))
+	r.client.SetTimeoutForTest(impatience)
+	defer r.client.SetTimeoutForTest(patience)
 	f()
-	use(patient)
 }
 
 func (r *rig) clock() time.Time {

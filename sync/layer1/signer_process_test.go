@@ -202,12 +202,12 @@ func TestSignerDown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.rep.seal(t, 4)
-			at, err := loopback.Listen() // where it comes back: nobody else takes the port in between
+			ports, release, err := loopback.Block() // no other test takes the signer's port while it is dead
 			if err != nil {
 				t.Fatal(err)
 			}
-			_ = at.Close()
-			p := startSigner(t, at.Addr().String())
+			t.Cleanup(func() { _ = release() })
+			p := startSigner(t, fmt.Sprintf("127.0.0.1:%d", ports+1))
 			s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey)})
 			if err != nil {
 				t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -32,11 +31,7 @@ func TestSurvey(t *testing.T) {
 		for _, q := range p.Quirks() {
 			before.With(q)
 		}
-		c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{before.URL}, ChainID: chain.ChainID()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
+		c := newClient(t, chain.ChainID(), before.URL)
 		all.Go(func() {
 			s := c.Survey(t.Context(), [20]byte{1})[0]
 			limit, limited := most[p.Make]

@@ -132,8 +132,13 @@ func TestNoIntentNoSend(t *testing.T) {
 func TestSwallowedAnswer(t *testing.T) {
 	r := newRig(t)
 	r.rep.seal(t, 2)
-	r.setFence(func() error { r.chain.SetFault(embedded.FaultSwallow); return nil })
-	r.impatiently(func() { r.mustCommit(1, 1) })
+	r.setFence(func() error { // the send alone times out, not the reads before it
+		r.chain.SetFault(embedded.FaultSwallow)
+		r.client.SetTimeoutForTest(4 * impatience)
+		return nil
+	})
+	r.mustCommit(1, 1)
+	r.client.SetTimeoutForTest(patience)
 	r.setFence(nil)
 	r.chain.SetFault(embedded.FaultNone)
 	r.mustCommit(2, 2)

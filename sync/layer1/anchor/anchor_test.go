@@ -29,11 +29,12 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 2, FinalizedDepth: 4})
+	// All states: deploy mines 128 blocks in less than a second, and the deployment reads the state of its own block.
+	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 2, FinalizedDepth: 4, AllStates: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func (w *world) verify() {
 
 func (w *world) reader(edit func(*anchor.Config)) *anchor.Reader {
 	w.t.Helper()
-	cfg := anchor.Config{Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Contract: w.contract}
+	cfg := anchor.Config{Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Contract: w.contract, Timeout: time.Minute}
 	if edit != nil {
 		edit(&cfg)
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"os"
 	"strings"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -30,30 +29,26 @@ func startAnvil(ctx context.Context, cfg embedded.Config) (Chain, error) {
 	if err != nil {
 		return nil, err
 	}
-	port, err := freePort()
+	p, err := newProgram(Anvil)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp("", "holdfast-anvil-")
-	if err != nil {
-		return nil, fmt.Errorf("counterpart: %w", err)
-	}
-	p, err := launch(dir, path,
-		"--port", port, "--chain-id", fmt.Sprint(cfg.ChainID), "--slots-in-an-epoch", fmt.Sprint(max(cfg.SafeDepth, 1)),
-		"--no-mining", "--hardfork", "osaka", "--preserve-historical-states", "--cache-path", dir, "--accounts", "1",
-		"--block-base-fee-per-gas", fmt.Sprint(int64(params.GWei)), "--gas-limit", fmt.Sprint(gasLimit))
-	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(dir))
-	}
 	a := &anvil{driver{cfg: cfg, program: p}}
-	if err = a.begin(ctx, "http://127.0.0.1:"+port); err != nil {
+	if err = a.begin(ctx, path); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
 	return a, nil
 }
 
-func (a *anvil) begin(ctx context.Context, url string) error {
-	var err error
+func (a *anvil) begin(ctx context.Context, path string) error {
+	err := a.launch(path,
+		"--port", a.plain, "--chain-id", fmt.Sprint(a.cfg.ChainID), "--slots-in-an-epoch", fmt.Sprint(max(a.cfg.SafeDepth, 1)),
+		"--no-mining", "--hardfork", "osaka", "--preserve-historical-states", "--cache-path", a.dir, "--accounts", "1",
+		"--block-base-fee-per-gas", fmt.Sprint(int64(params.GWei)), "--gas-limit", fmt.Sprint(gasLimit))
+	if err != nil {
+		return err
+	}
+	url := "http://127.0.0.1:" + a.plain
 	if a.node, err = rpc.DialContext(ctx, url); err != nil {
 		return fmt.Errorf("counterpart: anvil: %w", err)
 	}

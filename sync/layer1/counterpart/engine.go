@@ -30,8 +30,9 @@ import (
 type pool interface {
 	// settle waits until every accepted transaction that can be mined is ready for a block.
 	settle() error
-	// takeBack returns once the pool has the encoded transactions of an abandoned branch, as far as it takes them.
-	takeBack(abandoned [][]byte) error
+	// follow returns once the pool has the node's new head, and the encoded transactions of an abandoned branch as far as it
+	// takes them.
+	follow(abandoned [][]byte) error
 }
 
 // consensus does the work of a consensus client for one node.
@@ -59,47 +60,26 @@ type body struct {
 
 var _ embedded.BlobSource = (*consensus)(nil)
 
-// launcher starts a node in dir, which has the files genesis.json and jwt, with ports for JSON-RPC and the Engine API.
-type launcher func(dir, plain, auth string) (*program, error)
-
-// start brings up a node, and the front before it.
-func (c *consensus) start(ctx context.Context, cfg embedded.Config, kind Kind, p pool, run launcher) error {
+// start brings up a node, and the front before it. launch starts the node, whose directory has the files genesis.json and jwt.
+func (c *consensus) start(ctx context.Context, cfg embedded.Config, kind Kind, p pool, launch func() error) (err error) {
 	c.cfg, c.kind, c.pool, c.bodies = cfg, kind, p, map[[32]byte]body{}
-	plain, err := freePort()
-	if err != nil {
+	if c.program, err = newProgram(kind); err != nil {
 		return err
-	}
-	auth, err := freePort()
-	if err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp("", "holdfast-"+string(kind)+"-")
-	if err != nil {
-		return fmt.Errorf("counterpart: %w", err)
 	}
 	var secret [32]byte
 	rand.Read(secret[:])
 	genesis, err := json.Marshal(embedded.Genesis(cfg))
 	if err == nil {
 		err = errors.Join(
-			os.WriteFile(filepath.Join(dir, "genesis.json"), genesis, 0o600),
-			os.WriteFile(filepath.Join(dir, "jwt"), []byte(hexutil.Encode(secret[:])), 0o600),
+			os.WriteFile(filepath.Join(c.dir, "genesis.json"), genesis, 0o600),
+			os.WriteFile(filepath.Join(c.dir, "jwt"), []byte(hexutil.Encode(secret[:])), 0o600),
 		)
 	}
 	if err == nil {
-		c.program, err = run(dir, plain, auth)
-	}
-	if err != nil {
-		return errors.Join(err, os.RemoveAll(dir))
-	}
-	if c.node, err = rpc.Dial("http://127.0.0.1:" + plain); err == nil {
-		c.engine, err = rpc.DialOptions(ctx, "http://127.0.0.1:"+auth, rpc.WithHTTPAuth(node.NewJWTAuth(secret)))
+		err = launch()
 	}
 	if err == nil {
-		err = c.serve("http://127.0.0.1:"+plain, embedded.BeaconAPI(c))
-	}
-	if err == nil {
-		err = c.begin(ctx)
+		err = c.begin(ctx, secret)
 	}
 	if err != nil {
 		return errors.Join(err, c.Close())
@@ -107,13 +87,22 @@ func (c *consensus) start(ctx context.Context, cfg embedded.Config, kind Kind, p
 	return nil
 }
 
-func (c *consensus) begin(ctx context.Context) error {
+func (c *consensus) begin(ctx context.Context, secret [32]byte) (err error) {
+	url := "http://127.0.0.1:" + c.plain
+	if c.node, err = rpc.Dial(url); err != nil {
+		return err
+	}
+	if c.engine, err = rpc.DialOptions(ctx, "http://127.0.0.1:"+c.auth, rpc.WithHTTPAuth(node.NewJWTAuth(secret))); err != nil {
+		return err
+	}
+	if err = c.serve(url, embedded.BeaconAPI(c)); err != nil {
+		return err
+	}
 	for _, server := range []*rpc.Client{c.node, c.engine} { // the second listens a moment after the first
-		if err := c.ready(ctx, server); err != nil {
+		if err = c.ready(ctx, server); err != nil {
 			return err
 		}
 	}
-	var err error
 	if c.head, err = c.BlockAt(0); err != nil {
 		return err
 	}
@@ -183,7 +172,7 @@ func (c *consensus) Mine(n int) (embedded.Block, error) {
 			return embedded.Block{}, err
 		}
 	}
-	return c.head, nil
+	return c.head, c.pool.follow(nil)
 }
 
 // Fork builds a side branch. The node builds blocks only on its head, so the driver moves
@@ -269,7 +258,7 @@ func (c *consensus) adopt(tip embedded.Block) error {
 	if err := c.choose(tip); err != nil {
 		return err
 	}
-	return c.pool.takeBack(abandoned)
+	return c.pool.follow(abandoned)
 }
 
 // build has a block built on the head and hands it over without adopting it.
@@ -279,7 +268,7 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 	seconds := max(c.head.TimeMs/1000+1, time.Now().Unix())
 	attributes := map[string]any{
 		"timestamp": hexutil.Uint64(seconds), "prevRandao": random, "suggestedFeeRecipient": common.Address{},
-		"withdrawals": []any{}, "parentBeaconBlockRoot": common.Hash{},
+		"withdrawals": stamp(), "parentBeaconBlockRoot": common.Hash{},
 	}
 	var transactions any // null: from the pool
 	if !fill {
@@ -306,7 +295,7 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 		built.Requests = []hexutil.Bytes{}
 	}
 	var status engine.PayloadStatusV1
-	if err := c.order(&status, "engine_newPayloadV4", built.Payload, hashes, common.Hash{}, built.Requests); err != nil {
+	if err := call(c.engine, &status, "engine_newPayloadV4", built.Payload, hashes, common.Hash{}, built.Requests); err != nil {
 		return embedded.Block{}, err
 	}
 	if status.Status != engine.VALID {
@@ -317,15 +306,6 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 	defer c.shelf.Unlock()
 	c.bodies[b.Hash] = body{b, payload.ParentHash, payload.Transactions, packed}
 	return b, nil
-}
-
-func (c *consensus) order(result any, method string, args ...any) error {
-	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
-	defer cancel()
-	if err := c.engine.CallContext(ctx, result, method, args...); err != nil {
-		return fmt.Errorf("counterpart: %s: %w", method, err)
-	}
-	return nil
 }
 
 // move makes a block the head and leaves the safe and the finalized block.
@@ -359,7 +339,7 @@ func (c *consensus) choose(to embedded.Block) error {
 func (c *consensus) forkchoice(head embedded.Block, safe, finalized common.Hash) error {
 	var answer engine.ForkChoiceResponse
 	state := engine.ForkchoiceStateV1{HeadBlockHash: head.Hash, SafeBlockHash: safe, FinalizedBlockHash: finalized}
-	if err := c.order(&answer, "engine_forkchoiceUpdatedV3", state, nil); err != nil {
+	if err := call(c.engine, &answer, "engine_forkchoiceUpdatedV3", state, nil); err != nil {
 		return err
 	}
 	if answer.PayloadStatus.Status != engine.VALID {
@@ -374,32 +354,6 @@ func (c *consensus) forkchoice(head embedded.Block, safe, finalized common.Hash)
 	}
 	c.head, c.final = head, cmp.Or(finalized, c.final)
 	return nil
-}
-
-// BlockOfSlot finds the canonical block of a slot.
-func (c *consensus) BlockOfSlot(slot uint64) (number uint64, hash [32]byte, ok bool) {
-	seconds, ok := embedded.TimeOfSlot(slot)
-	if !ok {
-		return 0, hash, false
-	}
-	low, high := uint64(0), c.Head().Number
-	for low <= high {
-		n := low + (high-low)/2
-		b, err := c.BlockAt(n)
-		switch at := uint64(b.TimeMs / 1000); {
-		case err != nil:
-			return 0, hash, false
-		case at == seconds:
-			return n, b.Hash, true
-		case at < seconds:
-			low = n + 1
-		case n == 0:
-			return 0, hash, false
-		default:
-			high = n - 1
-		}
-	}
-	return 0, hash, false
 }
 
 // PackedBlobs of a block that was built here.

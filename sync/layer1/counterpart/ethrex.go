@@ -22,13 +22,13 @@ func startEthrex(ctx context.Context, cfg embedded.Config) (Chain, error) {
 		return nil, err
 	}
 	e := &ethrex{}
-	err = e.start(ctx, cfg, Ethrex, e, func(dir, plain, auth string) (*program, error) {
+	err = e.start(ctx, cfg, Ethrex, e, func() error {
 		if cfg.AllStates {
-			if failed := os.WriteFile(filepath.Join(dir, "all-states"), nil, 0o600); failed != nil {
-				return nil, failed
+			if failed := os.WriteFile(filepath.Join(e.dir, "all-states"), nil, 0o600); failed != nil {
+				return failed
 			}
 		}
-		return launch(dir, path, plain, auth)
+		return e.launch(path, e.plain, e.auth)
 	})
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func startEthrex(ctx context.Context, cfg embedded.Config) (Chain, error) {
 // builds no block with that account's transactions. On a network with builders of other makes, these would include them.
 func (e *ethrex) settle() error { return e.remove("used") }
 
-func (e *ethrex) takeBack(abandoned [][]byte) error {
+func (e *ethrex) follow(abandoned [][]byte) error {
 	for _, raw := range abandoned {
 		if err := e.sendAgain(raw); err != nil {
 			return err

@@ -33,12 +33,40 @@ const (
 	startTimeout = 2 * time.Minute
 )
 
-// program is a running node.
+// Each program has a block of three ports. Tests and outgoing connections take none in this range: the ports of package loopback
+// end below it, and the kernel's own begin above it.
+const firstBlock, blocks = 32_000, 256
+
+// program is a node with its directory and its ports.
 type program struct {
-	cmd   *exec.Cmd
-	dir   string
+	dir string
+	// reserved listens on the first port of the block, so that no other program on the machine gets the other two: plain for
+	// JSON-RPC, and auth for the Engine API.
+	reserved    net.Listener
+	plain, auth string
+
+	cmd   *exec.Cmd     // nil before launch
 	ended chan struct{} // closed when it has ended; why is set then
 	why   error
+}
+
+// newProgram takes a directory and ports for a node. close gives them back.
+func newProgram(kind Kind) (p *program, err error) {
+	p = &program{ended: make(chan struct{})}
+	for _, n := range rand.Perm(blocks) {
+		port := firstBlock + 3*n
+		p.plain, p.auth = strconv.Itoa(port+1), strconv.Itoa(port+2)
+		if p.reserved, err = net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port)); err == nil {
+			break
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("counterpart: find a port: %w", err)
+	}
+	if p.dir, err = os.MkdirTemp("", "holdfast-"+string(kind)+"-"); err != nil {
+		return nil, errors.Join(fmt.Errorf("counterpart: %w", err), p.reserved.Close())
+	}
+	return p, nil
 }
 
 // find looks a program up by an environment variable, or on the PATH.
@@ -53,19 +81,20 @@ func find(env, name string) (string, error) {
 	return filepath.Abs(p)
 }
 
-// launch starts a program whose output goes to dir, which it takes over.
-func launch(dir, path string, args ...string) (*program, error) {
-	out, err := os.Create(filepath.Join(dir, "output"))
+// launch starts the program. Its output goes to its directory.
+func (p *program) launch(path string, args ...string) error {
+	out, err := os.Create(filepath.Join(p.dir, "output"))
 	if err != nil {
-		return nil, fmt.Errorf("counterpart: %w", err)
+		return fmt.Errorf("counterpart: %w", err)
 	}
 	defer out.Close() //nolint:errcheck // the program has its own handle
-	p := &program{cmd: exec.Command(path, args...), dir: dir, ended: make(chan struct{})}
-	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, out, out
-	if err = child.Start(p.cmd, func(why error) { p.why = why; close(p.ended) }); err != nil {
-		return nil, fmt.Errorf("counterpart: start %s: %w", path, err)
+	cmd := exec.Command(path, args...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = p.dir, out, out
+	if err = child.Start(cmd, func(why error) { p.why = why; close(p.ended) }); err != nil {
+		return fmt.Errorf("counterpart: start %s: %w", path, err)
 	}
-	return p, nil
+	p.cmd = cmd
+	return nil
 }
 
 // ready waits until the program answers. If it does not, the error has the program's output.
@@ -91,13 +120,15 @@ func (p *program) ready(ctx context.Context, node *rpc.Client) error {
 }
 
 // close ends the program. If it had ended before, the error has its output.
-func (p *program) close() error {
-	err := p.cmd.Process.Kill()
-	<-p.ended
+func (p *program) close() (err error) {
+	if p.cmd != nil {
+		err = p.cmd.Process.Kill()
+		<-p.ended
+	}
 	if errors.Is(err, os.ErrProcessDone) {
 		err = fmt.Errorf("counterpart: %s had ended: %w", filepath.Base(p.cmd.Path), errors.Join(p.why, p.printed()))
 	}
-	return errors.Join(err, os.RemoveAll(p.dir))
+	return errors.Join(err, os.RemoveAll(p.dir), p.reserved.Close())
 }
 
 // printed returns the program's output as an error.
@@ -107,22 +138,6 @@ func (p *program) printed() error {
 		return err
 	}
 	return fmt.Errorf("it printed: %s", output)
-}
-
-// freePort returns a port on which no program listens, below the range of outgoing connections.
-func freePort() (string, error) {
-	var l net.Listener
-	var err error
-	for range 100 {
-		if l, err = net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(10_000+rand.IntN(22_000))); err == nil {
-			break
-		}
-	}
-	if err != nil {
-		return "", fmt.Errorf("counterpart: find a port: %w", err)
-	}
-	defer l.Close() //nolint:errcheck // nothing was accepted
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port), nil
 }
 
 // driver is the common part of the kinds: the program, the connection to it, the front
@@ -224,10 +239,15 @@ func (d *driver) loop(mine func(int) (embedded.Block, error)) {
 	})
 }
 
+// call asks the node, past the front.
 func (d *driver) call(result any, method string, args ...any) error {
+	return call(d.node, result, method, args...)
+}
+
+func call(server *rpc.Client, result any, method string, args ...any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
-	if err := d.node.CallContext(ctx, result, method, args...); err != nil {
+	if err := server.CallContext(ctx, result, method, args...); err != nil {
 		return fmt.Errorf("counterpart: %s: %w", method, err)
 	}
 	return nil

@@ -77,8 +77,8 @@ func (c *Chain) keepBlobs(number uint64, hash common.Hash, bundle *engine.BlobsB
 
 // BlobSource is a chain whose blobs a Beacon API serves.
 type BlobSource interface {
-	// BlockOfSlot finds the canonical block of a slot.
-	BlockOfSlot(slot uint64) (number uint64, hash [32]byte, ok bool)
+	Head() Block
+	BlockAt(number uint64) (Block, error)
 	// PackedBlobs returns the block's blobs in the encoding of PackBlobs; nil if it has none.
 	PackedBlobs(number uint64, hash [32]byte) []byte
 }
@@ -109,7 +109,7 @@ func serveBlobs(source BlobSource, w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, "could not parse block ID")
 		return
 	}
-	number, hash, ok := source.BlockOfSlot(slot)
+	block, ok := blockOfSlot(source, slot)
 	if !ok {
 		refuse(w, http.StatusNotFound, "no block found at slot "+r.PathValue("slot"))
 		return
@@ -119,7 +119,7 @@ func serveBlobs(source BlobSource, w http.ResponseWriter, r *http.Request) {
 		wanted[common.HexToHash(text)] = true
 	}
 	var blobs [][]byte
-	for record := source.PackedBlobs(number, hash); len(record) >= PackedBlob; record = record[PackedBlob:] {
+	for record := source.PackedBlobs(block.Number, block.Hash); len(record) >= PackedBlob; record = record[PackedBlob:] {
 		if len(wanted) == 0 || wanted[common.Hash(record[:32])] {
 			blobs = append(blobs, record[32:PackedBlob])
 		}
@@ -149,29 +149,15 @@ func (c *Chain) PackedBlobs(number uint64, hash [32]byte) []byte {
 	return record
 }
 
-// TimeOfSlot returns the timestamp of a block in a slot, in seconds since the Unix
-// epoch; ok is false for slots that are too far in the future.
-func TimeOfSlot(slot uint64) (seconds uint64, ok bool) {
-	return genesisTime + slot*slotSeconds, slot <= 1<<40
-}
-
-// BlockOfSlot finds the canonical block of a slot.
-func (c *Chain) BlockOfSlot(slot uint64) (number uint64, hash [32]byte, ok bool) {
-	time, ok := TimeOfSlot(slot)
-	if !ok {
-		return 0, hash, false
-	}
-	bc := c.backend.BlockChain()
-	head := bc.CurrentBlock().Number.Uint64()
-	n := sort.Search(int(head)+1, func(i int) bool {
-		h := bc.GetHeaderByNumber(uint64(i))
-		return h == nil || h.Time >= time
+// blockOfSlot finds the canonical block of a slot.
+func blockOfSlot(source BlobSource, slot uint64) (Block, bool) {
+	slotOf := func(b Block) uint64 { return uint64(b.TimeMs/1000-genesisTime) / slotSeconds }
+	number := sort.Search(int(source.Head().Number)+1, func(n int) bool {
+		b, err := source.BlockAt(uint64(n))
+		return err != nil || slotOf(b) >= slot
 	})
-	h := bc.GetHeaderByNumber(uint64(n))
-	if h == nil || h.Time != time {
-		return 0, hash, false
-	}
-	return h.Number.Uint64(), h.Hash(), true
+	b, err := source.BlockAt(uint64(number))
+	return b, err == nil && slotOf(b) == slot
 }
 
 func answer(w http.ResponseWriter, body any) {

@@ -101,6 +101,9 @@ func Edited(method string, edit func(q Request, result []byte) []byte) Quirk {
 type Endpoint struct {
 	URL string
 	to  string
+	// client does not use the default transport: each httptest.Server closes that one's connections when it ends, and so cuts
+	// requests of other tests.
+	client *http.Client
 
 	mu      sync.Mutex // guards the fields below
 	quirks  []*Quirk   // the last one gets a request first
@@ -111,11 +114,12 @@ type Endpoint struct {
 // Before starts an Endpoint before the one at a URL. It ends with the test.
 func Before(tb testing.TB, to string) *Endpoint {
 	tb.Helper()
-	e := &Endpoint{to: to, asked: map[string]int{}}
+	e := &Endpoint{to: to, client: &http.Client{Transport: &http.Transport{}}, asked: map[string]int{}}
 	s := httptest.NewServer(e)
 	e.URL = s.URL
 	tb.Cleanup(func() {
 		s.Close()
+		e.client.CloseIdleConnections()
 		if refused := e.Refused(); len(refused) > 0 {
 			tb.Errorf("methods that a plain node lacks were called: %v", refused)
 		}
@@ -213,7 +217,7 @@ func (e *Endpoint) forward(ctx context.Context, q Request) *Answer {
 		return nil
 	}
 	post.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(post)
+	resp, err := e.client.Do(post)
 	if err != nil {
 		return nil
 	}
