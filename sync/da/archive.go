@@ -5,6 +5,7 @@ package da
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ import (
 
 // DefaultLimitBytes is the size in bytes of the largest payload, unless a configuration says otherwise.
 const DefaultLimitBytes = 64 << 20
+
+func limitOr(limit int) int { return cmp.Or(limit, DefaultLimitBytes) }
 
 const defaultArchiveTimeout = 2 * time.Minute
 
@@ -86,13 +89,10 @@ func ArchiveDirectory(u *url.URL) (dir string, local bool) {
 
 // NewArchive returns an archive on bucket, which Close closes. It does not sync files: for a directory use OpenArchive.
 func NewArchive(bucket *blob.Bucket, options ArchiveOptions) *Archive {
-	if options.LimitBytes == 0 {
-		options.LimitBytes = DefaultLimitBytes
+	return &Archive{
+		bucket: bucket, codec: options.Codec, limit: limitOr(options.LimitBytes),
+		timeout: cmp.Or(options.Timeout, defaultArchiveTimeout),
 	}
-	if options.Timeout == 0 {
-		options.Timeout = defaultArchiveTimeout
-	}
-	return &Archive{bucket: bucket, codec: options.Codec, limit: options.LimitBytes, timeout: options.Timeout}
 }
 
 // missing says whether err means that a store has no such object. Azure's driver reports the same code when it cannot resolve the

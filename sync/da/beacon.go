@@ -187,39 +187,32 @@ type collection struct {
 	hashes [][32]byte
 	found  []Blob
 	have   []bool
-	left   int
 }
 
 func newCollection(hash BlobHasher, hashes [][32]byte) *collection {
-	return &collection{
-		hash: hash, hashes: hashes, found: make([]Blob, len(hashes)), have: make([]bool, len(hashes)), left: len(hashes),
-	}
+	return &collection{hash: hash, hashes: hashes, found: make([]Blob, len(hashes)), have: make([]bool, len(hashes))}
 }
 
 // take is a seen: it keeps a blob if it is wanted. It ignores blobs with another commitment or another hash, because they belong
 // to other rollups.
-func (c *collection) take(b *Blob, commitment []byte) error {
-	if c.left == 0 || commitment != nil && !slices.Contains(c.hashes, versionedHash(commitment)) {
-		return nil
+func (c *collection) take(b *Blob, commitment []byte) {
+	if !slices.Contains(c.have, false) || commitment != nil && !slices.Contains(c.hashes, versionedHash(commitment)) {
+		return
 	}
 	h, err := c.hash(b)
 	if err != nil {
-		return nil //nolint:nilerr // bytes that are no blob are not the wanted blob
+		return // bytes that are no blob are not the wanted blob
 	}
 	for i := range c.hashes {
 		if c.hashes[i] == h && !c.have[i] {
 			c.found[i], c.have[i] = *b, true
-			c.left--
 		}
 	}
-	return nil
 }
 
 func (c *collection) blobs(host string, slot uint64) ([]Blob, error) {
-	for i, have := range c.have {
-		if !have {
-			return nil, fmt.Errorf("%w: %s gives no blob %x in slot %d", ErrAbsent, host, c.hashes[i], slot)
-		}
+	if i := slices.Index(c.have, false); i >= 0 {
+		return nil, fmt.Errorf("%w: %s gives no blob %x in slot %d", ErrAbsent, host, c.hashes[i], slot)
 	}
 	return c.found, nil
 }

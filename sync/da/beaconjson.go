@@ -46,7 +46,7 @@ func (l *limited) Read(p []byte) (int, error) {
 
 // seen is called with each blob of an answer, which is overwritten afterwards. commitment is the KZG commitment that the answer
 // states for the blob, nil if it states none.
-type seen func(b *Blob, commitment []byte) error
+type seen func(b *Blob, commitment []byte)
 
 // decodeBlobs reads an answer of /eth/v1/beacon/blobs, as raw SSZ or JSON.
 func decodeBlobs(contentType string, body io.Reader, each seen) error {
@@ -66,7 +66,8 @@ func decodeBlobs(contentType string, body io.Reader, each seen) error {
 		if err := unhex(b[:], text); err != nil {
 			return err
 		}
-		return each(&b, nil)
+		each(&b, nil)
+		return nil
 	})
 }
 
@@ -83,9 +84,7 @@ func decodeBlobsSSZ(body io.Reader, each seen) error {
 		case err != nil:
 			return err
 		}
-		if err := each(&b, nil); err != nil {
-			return err
-		}
+		each(&b, nil)
 	}
 }
 
@@ -104,7 +103,8 @@ func decodeSidecars(body io.Reader, each seen) error {
 		if err := errors.Join(unhex(b[:], sidecar.Blob), unhex(commitment[:], sidecar.Commitment)); err != nil {
 			return err
 		}
-		return each(&b, commitment[:])
+		each(&b, commitment[:])
+		return nil
 	})
 }
 

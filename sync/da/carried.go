@@ -84,13 +84,6 @@ func NewBlobs(chain Chain, source BlobSource, limitBytes int) *Blobs {
 	return &Blobs{chain: chain, source: source, limit: limitOr(limitBytes)}
 }
 
-func limitOr(bytes int) int {
-	if bytes == 0 {
-		return DefaultLimitBytes
-	}
-	return bytes
-}
-
 // ID implements Fetcher.
 func (p *Blobs) ID() ProviderID { return ProviderBlob }
 

@@ -18,12 +18,11 @@ func FuzzDecodeBlobs(f *testing.F) {
 	f.Add("application/json; charset=utf-8", []byte(`{"message":"Not found","code":404}`))
 	f.Fuzz(func(t *testing.T, contentType string, body []byte) {
 		n := 0
-		each := func(b *Blob, commitment []byte) error {
+		each := func(b *Blob, commitment []byte) {
 			if commitment != nil {
 				t.Fatal("a commitment out of nothing")
 			}
 			n++
-			return nil
 		}
 		err := decodeBlobs(contentType, bytes.NewReader(body), each)
 		if n > maxBlobsPerAnswer {
@@ -48,16 +47,15 @@ func FuzzDecodeSidecars(f *testing.F) {
 	full := fmt.Sprintf(`{"version":"deneb","data":[{"index":"0","blob":"0x%s","kzg_commitment":"0x%s"}]}`,
 		strings.Repeat("2a", BlobSize), strings.Repeat("c0", 48))
 	n := 0
-	if err := decodeSidecars(strings.NewReader(full), func(*Blob, []byte) error { n++; return nil }); err != nil || n != 1 {
+	if err := decodeSidecars(strings.NewReader(full), func(*Blob, []byte) { n++ }); err != nil || n != 1 {
 		f.Fatalf("%d sidecars, %v", n, err)
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
 		n := 0
-		err := decodeSidecars(bytes.NewReader(body), func(_ *Blob, commitment []byte) error {
+		err := decodeSidecars(bytes.NewReader(body), func(_ *Blob, commitment []byte) {
 			if n++; len(commitment) != 48 {
 				t.Fatalf("commitment of %d bytes", len(commitment))
 			}
-			return nil
 		})
 		if n > len(body)/(2*BlobSize) {
 			t.Fatalf("%d sidecars of %d bytes, %v", n, len(body), err)

@@ -81,12 +81,9 @@ func blobSpan(start, size int) BlobSpan {
 	return BlobSpan{First: uint8(first), Count: uint8(last - first + 1), Offset: uint32(start % BlobCapacity)}
 }
 
-// blobsOf is how many blobs hold size bytes.
-func blobsOf(size int) int { return (size + BlobCapacity - 1) / BlobCapacity }
-
 // fillBlobs lays data over as many blobs as it needs.
 func fillBlobs(data []byte) []Blob {
-	blobs := make([]Blob, blobsOf(len(data)))
+	blobs := make([]Blob, (len(data)+BlobCapacity-1)/BlobCapacity)
 	for i := range blobs {
 		blobs[i].fill(data[i*BlobCapacity : min((i+1)*BlobCapacity, len(data))])
 	}

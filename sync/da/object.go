@@ -76,12 +76,11 @@ func DecodeObject(b []byte, limit int) (Object, error) {
 	if got := sha256.Sum256(body); string(got[:]) != string(sum) {
 		return Object{}, fmt.Errorf("%w: object hashes to %x and says %x", ErrMalformed, got, sum)
 	}
-	body = body[len(objectMagic)+1:]
-	header, err := batch.DecodeHeader(body[:batch.HeaderSize])
+	header, err := DecodeObjectHead(body)
 	if err != nil {
-		return Object{}, fmt.Errorf("%w: %w", ErrMalformed, err)
+		return Object{}, err
 	}
-	envelope, err := DecodeEnvelope(body[batch.HeaderSize:])
+	envelope, err := DecodeEnvelope(body[ObjectHead:])
 	if err != nil {
 		return Object{}, err
 	}

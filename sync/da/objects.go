@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path"
 	"path/filepath"
@@ -81,29 +82,17 @@ func (a *Archive) files(ctx context.Context, prefix string, fn func(Entry) error
 }
 
 // Get reads an object of at most limit bytes. The error is ErrAbsent if there is none of that name.
-func (a *Archive) Get(ctx context.Context, name string, limit int64) (_ []byte, err error) {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	r, err := a.bucket.NewReader(ctx, name, nil)
-	if missing(err) {
-		return nil, fmt.Errorf("%w: archive has no %s", ErrAbsent, name)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("da: open %s: %w", name, withoutURL(err))
-	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	if r.Size() > limit {
-		return nil, fmt.Errorf("%w: %s of %d bytes, at most %d are read", ErrTooLarge, name, r.Size(), limit)
-	}
-	b, err := io.ReadAll(io.LimitReader(r, r.Size()))
-	if err != nil {
-		return nil, fmt.Errorf("da: read %s: %w", name, withoutURL(err))
-	}
-	return b, nil
+func (a *Archive) Get(ctx context.Context, name string, limit int64) ([]byte, error) {
+	return a.readPart(ctx, name, -1, limit)
 }
 
 // Head reads the first n bytes of an object, fewer if it is shorter.
-func (a *Archive) Head(ctx context.Context, name string, n int64) (_ []byte, err error) {
+func (a *Archive) Head(ctx context.Context, name string, n int64) ([]byte, error) {
+	return a.readPart(ctx, name, n, math.MaxInt64)
+}
+
+// readPart reads the first n bytes of an object of at most limit bytes; all of them if n is negative.
+func (a *Archive) readPart(ctx context.Context, name string, n, limit int64) (_ []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	r, err := a.bucket.NewRangeReader(ctx, name, 0, n, nil)
@@ -114,6 +103,12 @@ func (a *Archive) Head(ctx context.Context, name string, n int64) (_ []byte, err
 		return nil, fmt.Errorf("da: open %s: %w", name, withoutURL(err))
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
+	if r.Size() > limit {
+		return nil, fmt.Errorf("%w: %s of %d bytes, at most %d are read", ErrTooLarge, name, r.Size(), limit)
+	}
+	if n < 0 {
+		n = r.Size()
+	}
 	b, err := io.ReadAll(io.LimitReader(r, n))
 	if err != nil {
 		return nil, fmt.Errorf("da: read %s: %w", name, withoutURL(err))

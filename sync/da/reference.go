@@ -42,12 +42,10 @@ func (p ProviderID) String() string {
 // Carried says whether the commit transaction itself carries the provider's envelopes.
 func (p ProviderID) Carried() bool { return p == ProviderBlob || p == ProviderCalldata }
 
-// keccak256 is the EVM's hash over the concatenation of parts.
-func keccak256(parts ...[]byte) (sum [32]byte) {
+// keccak256 is the EVM's hash.
+func keccak256(data []byte) (sum [32]byte) {
 	h := sha3.NewLegacyKeccak256()
-	for _, p := range parts {
-		h.Write(p)
-	}
+	h.Write(data)
 	h.Sum(sum[:0])
 	return sum
 }
@@ -55,11 +53,11 @@ func keccak256(parts ...[]byte) (sum [32]byte) {
 // hashesCommitment is the commitment of a blob reference: keccak256 over the versioned hashes of the span's blobs. The
 // contract computes the same from blobhash.
 func hashesCommitment(hashes [][32]byte) [32]byte {
-	parts := make([][]byte, len(hashes))
-	for i := range hashes {
-		parts[i] = hashes[i][:]
+	var all []byte
+	for _, h := range hashes {
+		all = append(all, h[:]...)
 	}
-	return keccak256(parts...)
+	return keccak256(all)
 }
 
 // encodedSize is the length of the encoded envelope that ref describes.

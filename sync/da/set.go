@@ -4,6 +4,7 @@ package da
 // function of payloads and configuration.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,12 +105,8 @@ func Open(ctx context.Context, config Config, chain Chain, hash BlobHasher) (*Se
 	if config.Primary.Carried() && (chain == nil || hash == nil) {
 		return nil, fmt.Errorf("da: configuration: %s needs an L1", config.Primary)
 	}
-	if config.MaxBlobs == 0 {
-		config.MaxBlobs = MaxBlobs
-	}
-	if config.MaxCalldataBytes == 0 {
-		config.MaxCalldataBytes = defaultCalldataBytes
-	}
+	config.MaxBlobs = cmp.Or(config.MaxBlobs, MaxBlobs)
+	config.MaxCalldataBytes = cmp.Or(config.MaxCalldataBytes, defaultCalldataBytes)
 	config.LimitBytes = limitOr(config.LimitBytes)
 	config.AltDA.Codec, config.AltDA.LimitBytes = config.Codec, config.LimitBytes
 	s := &Set{config: config, hash: hash}

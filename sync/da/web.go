@@ -5,6 +5,7 @@ package da
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,12 +62,8 @@ func newWeb(rawURL string, o WebOptions) (*web, error) {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, errors.New("not an http or https URL")
 	}
-	if o.Timeout == 0 {
-		o.Timeout = defaultTimeout
-	}
-	if o.Pause == 0 {
-		o.Pause = defaultPause
-	}
+	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
+	o.Pause = cmp.Or(o.Pause, defaultPause)
 	if o.Client == nil {
 		o.Client = &http.Client{Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
@@ -125,12 +122,10 @@ func (w *web) do(ctx context.Context, r request, consume func(contentType string
 		if final || attempt == w.options.Retries || ctx.Err() != nil {
 			return err
 		}
-		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return errors.Join(err, ctx.Err())
-		case <-timer.C:
+		case <-time.After(pause):
 		}
 		pause *= 2
 	}

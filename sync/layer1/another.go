@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
@@ -48,13 +49,6 @@ func (f *Follower) named(ctx context.Context, head Block, err error) error {
 // allWrong says whether every endpoint that was asked states another chain id.
 func (c *Client) allWrong(err error) bool {
 	silent, ok := errors.AsType[*TransportError](err)
-	if !ok {
-		return false
-	}
-	for _, cause := range silent.Causes {
-		if _, wrong := errors.AsType[*WrongChainError](cause); !wrong {
-			return false
-		}
-	}
-	return len(silent.Causes) == len(c.endpoints)
+	other := func(cause error) bool { return !is[*WrongChainError](cause) }
+	return ok && len(silent.Causes) == len(c.endpoints) && !slices.ContainsFunc(silent.Causes, other)
 }

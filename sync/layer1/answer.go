@@ -95,8 +95,7 @@ func (e *AnswerError) rejects() bool {
 // unsent says whether the request that ended with err never left this machine.
 func unsent(err error) bool {
 	var op *net.OpError
-	var first *unaskedError
-	return errors.As(err, &first) || errors.As(err, &op) && op.Op == "dial"
+	return is[*unaskedError](err) || errors.As(err, &op) && op.Op == "dial"
 }
 
 // unaskedError is an endpoint that the client did not send the request to, because the endpoint has not stated the expected

@@ -82,7 +82,7 @@ func (m *TxManager) samePool(pending []cursor.Anchor, blobs bool) error {
 		if a.Account != m.signer.Address() {
 			continue
 		}
-		tx, err := decodeAttempt(a.Attempts[len(a.Attempts)-1])
+		tx, err := decodeAttempt(newest(a))
 		if err != nil {
 			return err
 		}
@@ -126,18 +126,15 @@ func (m *TxManager) withSidecar(ctx context.Context, a cursor.Anchor, cancel boo
 	return tx.WithBlobTxSidecar(side), nil
 }
 
-// nothing returns content that only uses a nonce. It carries one empty blob if the
-// transaction to be replaced has blobs, because pools let only another blob
-// transaction replace one.
-func (m *TxManager) nothing(blobs bool) (content, error) {
+// nothing returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor has
+// blobs, because pools let only another blob transaction replace one.
+func (m *TxManager) nothing(like cursor.Anchor) (content, error) {
 	c := content{to: m.signer.Address(), gas: gasCancel}
-	if blobs {
-		var empty da.Blob
-		hash, err := m.cfg.Prover.Hash(&empty)
-		if err != nil {
-			return content{}, err
-		}
-		c.hashes = []common.Hash{hash}
+	tx, err := decodeAttempt(newest(like))
+	if err != nil || !contentOf(tx).blobs() {
+		return c, err
 	}
-	return c, nil
+	hash, err := m.cfg.Prover.Hash(new(da.Blob))
+	c.hashes = []common.Hash{hash}
+	return c, err
 }

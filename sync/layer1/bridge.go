@@ -7,7 +7,6 @@ package layer1
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/big"
 
@@ -188,7 +187,7 @@ func (c *Client) TokenDecimals(ctx context.Context, token [20]byte, at Tag) (dec
 		return etherDecimals, true, nil
 	}
 	out, err := c.Call(ctx, token, tokenCall("decimals()"), at)
-	if _, refused := errors.AsType[*AnswerError](err); refused {
+	if is[*AnswerError](err) {
 		return 0, false, nil // the token has no such method
 	}
 	if err != nil {

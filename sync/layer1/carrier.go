@@ -44,12 +44,9 @@ func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (mined,
 	if err != nil {
 		return mined{}, Block{}, err
 	}
-	block, err := c.client.Block(ctx, AtNumber(event.Block))
+	block, err := c.client.canonical(ctx, event.Block, tx.block)
 	if err != nil {
-		return mined{}, Block{}, err
-	}
-	if block.Hash != tx.block {
-		return mined{}, Block{}, fmt.Errorf("transaction %x: block %d: %w", event.TxHash, event.Block, errMoved)
+		return mined{}, Block{}, fmt.Errorf("transaction %x: %w", event.TxHash, err)
 	}
 	return tx, block, nil
 }

@@ -49,6 +49,15 @@ func (c *Client) Block(ctx context.Context, at Tag) (Block, error) {
 	return b, err
 }
 
+// canonical reads the block of a number again. The error is errMoved if it no longer has this hash.
+func (c *Client) canonical(ctx context.Context, number uint64, hash [32]byte) (Block, error) {
+	b, err := c.Block(ctx, AtNumber(number))
+	if err == nil && b.Hash != hash {
+		return Block{}, fmt.Errorf("block %d: %w", number, errMoved)
+	}
+	return b, err
+}
+
 // readBlock asks for a block by means of ask.
 func readBlock(at Tag, ask asking) (Block, error) {
 	var raw *struct {

@@ -6,6 +6,7 @@ package layer1
 // before the endpoint has stated the expected chain id.
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -53,9 +54,7 @@ func (c *ClientConfig) Validate() error {
 		errs = append(errs, errors.New("no endpoint"))
 	}
 	for i, e := range c.Endpoints {
-		u, err := url.Parse(e)
-		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-			// The URL itself may carry a provider's secret: it is not repeated.
+		if _, ok := webURL(e); !ok {
 			errs = append(errs, fmt.Errorf("endpoint %d is not an http or https URL", i))
 		}
 	}
@@ -69,6 +68,12 @@ func (c *ClientConfig) Validate() error {
 		errs = append(errs, fmt.Errorf("timeout %s is negative", c.Timeout))
 	}
 	return errors.Join(errs...)
+}
+
+// webURL parses an http or https URL. It returns no error, because that would repeat the URL, which may carry a secret.
+func webURL(raw string) (u *url.URL, ok bool) {
+	u, err := url.Parse(raw)
+	return u, err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
 }
 
 // Client talks to the L1 over JSON-RPC with failover between endpoints. It may
@@ -88,9 +93,9 @@ type endpoint struct {
 	rpc     *rpc.Client
 	span    span        // how many blocks one query of logs covers
 	doubted atomic.Bool // the client has turned away from its answers
+	known   atomic.Bool // it has stated the expected chain id since its last transport failure
 
-	mu    sync.Mutex // guards the fields below
-	known bool       // stated the expected chain id since its last transport failure
+	mu    sync.Mutex // guards rests
 	rests time.Time  // until when it wants no requests
 }
 
@@ -100,18 +105,12 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("L1 client configuration: %w", err)
 	}
-	c := &Client{chainID: cfg.ChainID, quorum: cfg.Quorum, timeout: cfg.Timeout, log: cfg.Logger}
-	if c.timeout == 0 {
-		c.timeout = defaultRequestTimeout
-	}
-	if c.log == nil {
-		c.log = slog.New(slog.DiscardHandler)
+	c := &Client{
+		chainID: cfg.ChainID, quorum: cfg.Quorum, timeout: cmp.Or(cfg.Timeout, defaultRequestTimeout), log: orDiscard(cfg.Logger),
 	}
 	for _, raw := range cfg.Endpoints {
-		u, err := url.Parse(raw)
-		if err != nil {
-			return nil, errors.New("L1 client: an endpoint is not a URL")
-		}
+		u, _ := webURL(raw) // Validate has accepted it
+		var err error
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute}
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(strict(&http.Client{Transport: polite{transport, e}})))
@@ -122,6 +121,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	return c, nil
 }
+
+func orDiscard(log *slog.Logger) *slog.Logger { return cmp.Or(log, slog.New(slog.DiscardHandler)) }
 
 // Close releases the connections.
 func (c *Client) Close() {
@@ -137,10 +138,7 @@ func (c *Client) ChainID() uint64 { return c.chainID }
 // other server this machine asks.
 func strict(client *http.Client) *http.Client {
 	c := *client
-	if c.Transport == nil {
-		c.Transport = http.DefaultTransport
-	}
-	c.Transport = bounded{c.Transport}
+	c.Transport = bounded{cmp.Or(c.Transport, http.DefaultTransport)}
 	if c.CheckRedirect == nil {
 		c.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
@@ -281,10 +279,7 @@ func (c *Client) only(ctx context.Context, e *endpoint) asking {
 // identify checks the chain id of an endpoint before its first use and again
 // after each failure: another node may answer there now.
 func (c *Client) identify(ctx context.Context, e *endpoint) error {
-	e.mu.Lock()
-	known := e.known
-	e.mu.Unlock()
-	if known {
+	if e.known.Load() {
 		return nil
 	}
 	var id hexutil.Uint64
@@ -299,9 +294,7 @@ func (c *Client) identify(ctx context.Context, e *endpoint) error {
 	if uint64(id) != c.chainID {
 		return &WrongChainError{Endpoint: e.name, Want: c.chainID, Got: uint64(id)}
 	}
-	e.mu.Lock()
-	e.known = true
-	e.mu.Unlock()
+	e.known.Store(true)
 	return nil
 }
 
@@ -324,9 +317,7 @@ func (e *endpoint) classify(method string, err error) error {
 		answer.Endpoint, answer.Method, answer.Message = e.name, method, e.redact(answer.Message)
 		return answer
 	}
-	e.mu.Lock()
-	e.known = false
-	e.mu.Unlock()
+	e.known.Store(false)
 	if failed {
 		err = httpError(status.StatusCode)
 		if status.StatusCode == http.StatusTooManyRequests || status.StatusCode == http.StatusPaymentRequired {
@@ -339,23 +330,19 @@ func (e *endpoint) classify(method string, err error) error {
 // CheckChain asks every endpoint for its chain id. It returns nil if at least
 // one states the expected one and none states another.
 func (c *Client) CheckChain(ctx context.Context) error {
-	good := 0
 	failed := &TransportError{Method: "eth_chainId"}
 	for _, e := range c.endpoints {
 		askCtx, cancel := context.WithTimeout(ctx, c.timeout)
 		err := c.identify(askCtx, e)
 		cancel()
-		var wrong *WrongChainError
-		switch {
-		case err == nil:
-			good++
-		case errors.As(err, &wrong):
+		if is[*WrongChainError](err) {
 			return err
-		default:
+		}
+		if err != nil {
 			failed.Causes = append(failed.Causes, err)
 		}
 	}
-	if good == 0 {
+	if len(failed.Causes) == len(c.endpoints) {
 		return failed
 	}
 	return nil

@@ -80,12 +80,9 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	if err != nil {
 		return VerifyEvent{}, err
 	}
-	block, err := c.client.Block(ctx, AtNumber(log.BlockNumber))
+	block, err := c.client.canonical(ctx, log.BlockNumber, log.BlockHash)
 	if err != nil {
 		return VerifyEvent{}, err
-	}
-	if block.Hash != log.BlockHash {
-		return VerifyEvent{}, fmt.Errorf("block %d: %w", log.BlockNumber, errMoved)
 	}
 	return VerifyEvent{TxHash: log.TxHash, Block: block.Ref()}, nil
 }

@@ -107,14 +107,8 @@ func readAt[T any](ctx context.Context, c *Contract, block Block, data []byte, u
 	if r, err = read(ctx, c, AtNumber(block.Number), data, unpack); err != nil {
 		return r, err
 	}
-	again, err := c.client.Block(ctx, AtNumber(block.Number))
-	if err != nil {
-		return r, err
-	}
-	if again.Hash != block.Hash {
-		return r, fmt.Errorf("block %d: %w", block.Number, errMoved)
-	}
-	return r, nil
+	_, err = c.client.canonical(ctx, block.Number, block.Hash)
+	return r, err
 }
 
 var errMoved = errors.New("L1: the chain was reorganized while it was read")

@@ -94,10 +94,10 @@ func Deploy(ctx context.Context, client *Client, signer Signer, p DeployParams) 
 	d.Contract, d.Block = r.Contract, r.Block
 	var seen Inspection
 	var last error
-	err = poll(ctx, func(ctx context.Context) (bool, error) {
+	err = poll(ctx, func() bool {
 		seen, last = NewContract(client, d.Contract).Inspect(ctx, 0, AtNumber(d.Block))
 		// The contract is paid for, so an endpoint that fails, or has not seen the receipt's block yet, is asked again.
-		return last == nil || errors.Is(last, ErrNoContract), nil
+		return last == nil || errors.Is(last, ErrNoContract)
 	})
 	if err = errors.Join(err, last); err != nil {
 		return Deployment{}, fmt.Errorf("deploy the contract at %x: %w", d.Contract, &SentError{TxHash: r.TxHash, Err: err})
@@ -188,7 +188,7 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 	var receipt Receipt
 	var last error
 	tried, taken := time.Now(), err == nil
-	err = poll(ctx, func(ctx context.Context) (bool, error) {
+	err = poll(ctx, func() bool {
 		if !taken && time.Since(tried) > resendAfter { // the same transaction again: it can be mined only once
 			taken, tried = client.SendRaw(ctx, raw) == nil, time.Now()
 		}
@@ -201,7 +201,7 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 			// caller's next read must see that block.
 			head, last = client.Block(ctx, Latest)
 		}
-		return last == nil && head.Number >= receipt.Block, nil
+		return last == nil && head.Number >= receipt.Block
 	})
 	if err != nil {
 		return Receipt{}, &SentError{TxHash: tx.Hash(), Err: fmt.Errorf("%w: %w", err, last)}
@@ -225,19 +225,16 @@ func feeCap(baseFee, tip *big.Int) *big.Int {
 	return c.Add(c, tip)
 }
 
-// poll calls check until it is done, fails, or the context ends.
-func poll(ctx context.Context, check func(context.Context) (bool, error)) error {
+// poll calls done until it is true, or the context ends.
+func poll(ctx context.Context, done func() bool) error {
 	ticker := time.NewTicker(deployPoll)
 	defer ticker.Stop()
-	for {
-		done, err := check(ctx)
-		if err != nil || done {
-			return err
-		}
+	for !done() {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-ticker.C:
 		}
 	}
+	return nil
 }

@@ -150,6 +150,12 @@ func (e *StatusError) Error() string {
 	return fmt.Sprintf("L1 transaction %x failed in block %d", e.TxHash, e.Block)
 }
 
+// is says whether err has an error of type E in its chain.
+func is[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
+}
+
 // answered reports whether err is a definite answer of a node. A refusal for the rate of requests is not definite.
 func answered(err error) bool {
 	var a *AnswerError

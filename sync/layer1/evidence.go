@@ -31,21 +31,22 @@ func (f *Follower) anchors(ctx context.Context) error {
 			continue
 		}
 		errs = append(errs, fmt.Errorf("anchor of batches %d to %d at nonce %d: %w", a.First, a.Last, a.Nonce, err))
-		var silent *TransportError
-		if errors.As(err, &silent) || errors.Is(err, errMoved) || ctx.Err() != nil {
+		if is[*TransportError](err) || errors.Is(err, errMoved) || ctx.Err() != nil {
 			break
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// accountNonces has the next nonce of each account, as an endpoint states it at one
+// accountNonce is the next nonce of an account, as an endpoint states it at one
 // block. The follower also looks at the first anchor above it: an endpoint that
 // understates a nonce must not hide an anchor that has landed.
-type accountNonces map[cursor.Account]*struct {
+type accountNonce struct {
 	next   uint64
 	looked bool
 }
+
+type accountNonces map[cursor.Account]*accountNonce
 
 func (f *Follower) anchor(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, nonces accountNonces) error {
 	switch a.Status {
@@ -56,10 +57,7 @@ func (f *Follower) anchor(ctx context.Context, a cursor.Anchor, latest cursor.Bl
 			if err != nil {
 				return err
 			}
-			n = &struct {
-				next   uint64
-				looked bool
-			}{next: next}
+			n = &accountNonce{next: next}
 			nonces[a.Account] = n
 		}
 		if a.Nonce < n.next {
@@ -244,9 +242,6 @@ func (f *Follower) whyFailed(ctx context.Context, attempt cursor.Attempt, accoun
 	}
 	from := common.Address(account)
 	_, err := f.client.callWith(ctx, callArgs{From: &from, To: tx.To(), Data: tx.Data(), BlobHashes: tx.BlobHashes()}, AtNumber(block.Number-1))
-	if err == nil {
-		return unknown
-	}
 	if revert, ok := errors.AsType[*RevertError](f.contract.reason(err)); ok {
 		return unknown + ": " + revert.Error()
 	}

@@ -10,6 +10,7 @@ package layer1
 // point on the same chain lags: that is no reorganization.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,18 +120,14 @@ func NewFollower(cfg FollowerConfig, client *Client, cursors Cursors, record Rec
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("L1 follower configuration: %w", err)
 	}
-	if cfg.StallAfter == 0 {
-		cfg.StallAfter = time.Minute
-	}
+	cfg.StallAfter = cmp.Or(cfg.StallAfter, time.Minute)
+	cfg.Counters = cmp.Or(cfg.Counters, &Counters{})
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Counters == nil {
-		cfg.Counters = &Counters{}
-	}
-	f := &Follower{cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), cursors: cursors, record: record, log: cfg.Logger}
-	if f.log == nil {
-		f.log = slog.New(slog.DiscardHandler)
+	f := &Follower{
+		cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), cursors: cursors, record: record,
+		log: orDiscard(cfg.Logger),
 	}
 	f.status.Progress = cfg.Now()
 	return f, nil
@@ -164,7 +161,9 @@ func (f *Follower) Poll(ctx context.Context) error {
 			}
 			return nil
 		}
-		f.alarmIf(err, ErrFinalityReorg, ErrDeepReorg)
+		if errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) {
+			f.alarm(err)
+		}
 		return err
 	}
 	// One block is enough: if the newest one below the ring that holds an anchor or a deposit is canonical, so are all below it.
@@ -212,15 +211,6 @@ func (f *Follower) alarm(err error) {
 	f.log.Error("L1 alarm", "error", err)
 	if f.cfg.Alarm != nil {
 		f.cfg.Alarm(err)
-	}
-}
-
-func (f *Follower) alarmIf(err error, targets ...error) {
-	for _, t := range targets {
-		if errors.Is(err, t) {
-			f.alarm(err)
-			return
-		}
 	}
 }
 
@@ -422,10 +412,8 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 	if head.Number == 0 {
 		return nil, &waitError{reason: "the chain has no block but its genesis"}
 	}
-	from := ancestor.Number + 1 // without an ancestor this is 1: the genesis block has no transactions
-	if head.Number >= maxNewBlocks && from < head.Number-maxNewBlocks+1 {
-		from = head.Number - maxNewBlocks + 1
-	}
+	// Without an ancestor the first block is 1: the genesis block has no transactions.
+	from := max(ancestor.Number, head.Number-min(head.Number, maxNewBlocks)) + 1
 	var refs []cursor.BlockRef
 	parent := ancestor
 	for n := from; n <= head.Number; n++ {

@@ -4,8 +4,9 @@ package layer1
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
+
+	"github.com/ethereum/go-ethereum/common"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
@@ -23,11 +24,7 @@ const p256Signed = "d1580d2df7f24b6f5e2a861eba2918755c3a7246b7068817e349d8adc66a
 // kzg.Version1 from then on.
 func (c *Client) SidecarVersion(ctx context.Context) (byte, error) {
 	p256Verify := [20]byte{18: 1}
-	input, err := hex.DecodeString(p256Signed)
-	if err != nil {
-		return 0, fmt.Errorf("L1 fork: %w", err)
-	}
-	out, err := c.Call(ctx, p256Verify, input, Latest)
+	out, err := c.Call(ctx, p256Verify, common.FromHex(p256Signed), Latest)
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("L1 fork: %w", err)

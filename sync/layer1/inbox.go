@@ -247,12 +247,6 @@ func (f *Follower) inboxFloor(ctx context.Context, cur *cursor.Cursor, next uint
 
 // still checks that the block of this number still is the observed one, so that reads by number were reads of that block.
 func (f *Follower) still(ctx context.Context, block cursor.BlockRef) error {
-	b, err := f.client.Block(ctx, AtNumber(block.Number))
-	if err != nil {
-		return err
-	}
-	if b.Hash != block.Hash {
-		return fmt.Errorf("block %d: %w", block.Number, errMoved)
-	}
-	return nil
+	_, err := f.client.canonical(ctx, block.Number, block.Hash)
+	return err
 }

@@ -125,7 +125,7 @@ func (c *Client) tooMuch(ctx context.Context, e *endpoint, err error) bool {
 	if answer, ok := errors.AsType[*AnswerError](err); ok {
 		return !answer.limited() && answer.Code != codeNoMethod
 	}
-	if _, long := errors.AsType[*http.MaxBytesError](err); long {
+	if is[*http.MaxBytesError](err) {
 		return true
 	}
 	if unsent(err) {

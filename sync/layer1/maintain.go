@@ -54,7 +54,7 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 		if stale(a) {
 			continue // CancelStale could not cancel it this time
 		}
-		last, err := decodeAttempt(a.Attempts[len(a.Attempts)-1])
+		last, err := decodeAttempt(newest(a))
 		if err != nil {
 			return err
 		}
@@ -131,11 +131,14 @@ func (m *TxManager) forgotten(ctx context.Context, a cursor.Anchor) (bool, error
 	return true, nil
 }
 
+// newest returns an anchor's newest attempt.
+func newest(a cursor.Anchor) cursor.Attempt { return a.Attempts[len(a.Attempts)-1] }
+
 // stale says whether an anchor's newest attempt carries rolled-back content.
 func stale(a cursor.Anchor) bool { return a.Stale && !cancelled(a) }
 
 // cancelled says whether an anchor's newest attempt is a cancellation, which only uses the nonce.
-func cancelled(a cursor.Anchor) bool { return a.Attempts[len(a.Attempts)-1].Cancel }
+func cancelled(a cursor.Anchor) bool { return newest(a).Cancel }
 
 // CancelStale cancels every pending transaction whose content a rollback removed:
 // it replaces it by one that only uses the nonce. It does so at once, because any
@@ -242,7 +245,7 @@ func (m *TxManager) late(open []cursor.Anchor, head uint64) bool {
 	if len(open) == 0 {
 		return false
 	}
-	last := open[0].Attempts[len(open[0].Attempts)-1].TxHash
+	last := newest(open[0]).TxHash
 	if m.oldest.tx != last || head < m.oldest.block {
 		m.oldest.tx, m.oldest.block = last, head
 	}
@@ -251,7 +254,7 @@ func (m *TxManager) late(open []cursor.Anchor, head uint64) bool {
 
 // resend sends an anchor's newest attempt if the node does not have it.
 func (m *TxManager) resend(ctx context.Context, a cursor.Anchor) error {
-	last := a.Attempts[len(a.Attempts)-1]
+	last := newest(a)
 	known, err := m.client.Known(ctx, last.TxHash)
 	if err != nil || known {
 		return err
@@ -283,9 +286,7 @@ func (m *TxManager) replace(ctx context.Context, a cursor.Anchor, last *types.Tr
 // cannotReplace says whether err is a reason to leave one anchor as it is for now
 // and to go on with the others.
 func cannotReplace(err error) bool {
-	var account *AccountError
-	var signer *SignerError
-	return errors.Is(err, ErrFeeCap) || errors.Is(err, ErrNoFunds) || errors.As(err, &account) || errors.As(err, &signer)
+	return errors.Is(err, ErrFeeCap) || errors.Is(err, ErrNoFunds) || is[*AccountError](err) || is[*SignerError](err)
 }
 
 // Retry replaces a pending anchor by the same content with higher fees, without waiting until it is late. It refuses an anchor
@@ -295,11 +296,10 @@ func (m *TxManager) Retry(ctx context.Context, nonce uint64) error {
 	if err != nil {
 		return fmt.Errorf("retry nonce %d: %w", nonce, err)
 	}
-	newest := a.Attempts[len(a.Attempts)-1]
-	if newest.Cancel || a.Stale {
+	if cancelled(a) || a.Stale {
 		return fmt.Errorf("retry nonce %d: it is being cancelled: %w", nonce, ErrNotFound)
 	}
-	last, err := decodeAttempt(newest)
+	last, err := decodeAttempt(newest(a))
 	if err != nil {
 		return err
 	}
@@ -326,11 +326,7 @@ func (m *TxManager) Cancel(ctx context.Context, nonce uint64) error {
 }
 
 func (m *TxManager) cancel(ctx context.Context, a cursor.Anchor) error {
-	last, err := decodeAttempt(a.Attempts[len(a.Attempts)-1])
-	if err != nil {
-		return err
-	}
-	c, err := m.nothing(contentOf(last).blobs())
+	c, err := m.nothing(a)
 	if err != nil {
 		return err
 	}
@@ -464,11 +460,7 @@ func (m *TxManager) held(nonce uint64) bool {
 // plain, as the anchor above the gap, because pools do not take both types from one
 // account.
 func (m *TxManager) fill(ctx context.Context, nonce uint64, above cursor.Anchor) error {
-	tx, err := decodeAttempt(above.Attempts[len(above.Attempts)-1])
-	if err != nil {
-		return err
-	}
-	c, err := m.nothing(contentOf(tx).blobs())
+	c, err := m.nothing(above)
 	if err != nil {
 		return err
 	}

@@ -279,20 +279,17 @@ func agreedOnce[T any](c *Client, at Tag, ask func(*endpoint) (T, error), key fu
 // endpoint invents or hides.
 func (c *Client) NonceRange(ctx context.Context, account [20]byte, at Tag) (least, most uint64, err error) {
 	failed := &TransportError{Method: "eth_getTransactionCount"}
-	good := false
+	var stated []uint64
 	for _, e := range c.endpoints {
 		n, err := readNonce(account, at, c.only(ctx, e))
 		if err != nil {
 			failed.Causes = append(failed.Causes, err)
 			continue
 		}
-		if !good {
-			least = n
-		}
-		least, most, good = min(least, n), max(most, n), true
+		stated = append(stated, n)
 	}
-	if !good {
+	if len(stated) == 0 {
 		return 0, 0, fmt.Errorf("read nonce of %x: %w", account, failed)
 	}
-	return least, most, nil
+	return slices.Min(stated), slices.Max(stated), nil
 }

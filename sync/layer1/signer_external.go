@@ -7,6 +7,7 @@ package layer1
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -18,7 +19,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
+	"sync/atomic"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -48,8 +49,8 @@ type ExternalSigner struct {
 }
 
 func (c *ExternalSigner) host() (string, error) {
-	u, err := url.Parse(c.URL)
-	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
+	u, ok := webURL(c.URL)
+	if !ok {
 		return "", errors.New("external signer: not an http or https URL")
 	}
 	if c.Account == ([20]byte{}) {
@@ -58,21 +59,14 @@ func (c *ExternalSigner) host() (string, error) {
 	return u.Host, nil
 }
 
-func (c *ExternalSigner) http() *http.Client {
-	if c.HTTP != nil {
-		return strict(c.HTTP)
-	}
-	return strict(&http.Client{})
-}
+func (c *ExternalSigner) http() *http.Client { return strict(cmp.Or(c.HTTP, &http.Client{})) }
 
 // Web3Signer signs through Web3Signer's eth1 API: it lists public keys, and signs
 // the Keccak hash of the bytes it is given. It may be used concurrently.
 type Web3Signer struct {
 	cfg  ExternalSigner
 	host string
-
-	mu  sync.Mutex // guards key
-	key string     // the signer's identifier for the account's key; empty until it is known
+	key  atomic.Pointer[string] // the signer's identifier for the account's key; nil until it is known
 }
 
 // NewWeb3Signer makes a signer; it asks nothing yet.
@@ -109,9 +103,7 @@ func (s *Web3Signer) Sign(ctx context.Context, tx *types.Transaction, chainID ui
 	}
 	answer, err := s.ask(ctx, http.MethodPost, "/api/v1/eth1/sign/"+url.PathEscape(key), body)
 	if err != nil {
-		s.mu.Lock()
-		s.key = "" // the signer may have loaded its keys anew: look the identifier up again
-		s.mu.Unlock()
+		s.key.Store(nil) // the signer may have loaded its keys anew: look the identifier up again
 		return nil, err
 	}
 	signature, err := parseSignature(answer)
@@ -127,11 +119,8 @@ func (s *Web3Signer) Sign(ctx context.Context, tx *types.Transaction, chainID ui
 
 // identifier finds the account's key among those that the signer lists.
 func (s *Web3Signer) identifier(ctx context.Context) (string, error) {
-	s.mu.Lock()
-	key := s.key
-	s.mu.Unlock()
-	if key != "" {
-		return key, nil
+	if key := s.key.Load(); key != nil {
+		return *key, nil
 	}
 	answer, err := s.ask(ctx, http.MethodGet, "/api/v1/eth1/publicKeys", nil)
 	if err != nil {
@@ -143,9 +132,7 @@ func (s *Web3Signer) identifier(ctx context.Context) (string, error) {
 	}
 	for _, k := range keys {
 		if address, ok := addressOf(k); ok && address == s.cfg.Account {
-			s.mu.Lock()
-			s.key = k
-			s.mu.Unlock()
+			s.key.Store(&k)
 			return k, nil
 		}
 	}

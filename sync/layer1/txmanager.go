@@ -7,6 +7,7 @@ package layer1
 // a failed send is unknown until the chain shows it.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
+	"github.com/ethereum/go-ethereum/params"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -148,38 +150,18 @@ func NewTxManager(cfg TxConfig, client *Client, signer Signer, cursors Cursors, 
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("L1 transaction manager configuration: %w", err)
 	}
-	if cfg.MaxInFlight == 0 {
-		cfg.MaxInFlight = defaultInFlight
-	}
-	if cfg.ReplaceAfter == 0 {
-		cfg.ReplaceAfter = defaultReplaceAt
-	}
-	if cfg.MaxFeePerGas == nil {
-		cfg.MaxFeePerGas = big.NewInt(500_000_000_000)
-	}
-	if cfg.MaxTipPerGas == nil {
-		cfg.MaxTipPerGas = big.NewInt(50_000_000_000)
-	}
-	if cfg.MaxBlobFeePerGas == nil {
-		cfg.MaxBlobFeePerGas = big.NewInt(100_000_000_000)
-	}
-	if cfg.SignTimeout == 0 {
-		cfg.SignTimeout = defaultSign
-	}
-	if cfg.Prover == nil {
-		cfg.Prover = kzg.NewProver()
-	}
-	if cfg.Counters == nil {
-		cfg.Counters = &Counters{}
-	}
-	m := &TxManager{
+	cfg.MaxInFlight = cmp.Or(cfg.MaxInFlight, defaultInFlight)
+	cfg.ReplaceAfter = cmp.Or(cfg.ReplaceAfter, defaultReplaceAt)
+	cfg.MaxFeePerGas = cmp.Or(cfg.MaxFeePerGas, big.NewInt(500*params.GWei))
+	cfg.MaxTipPerGas = cmp.Or(cfg.MaxTipPerGas, big.NewInt(50*params.GWei))
+	cfg.MaxBlobFeePerGas = cmp.Or(cfg.MaxBlobFeePerGas, big.NewInt(100*params.GWei))
+	cfg.SignTimeout = cmp.Or(cfg.SignTimeout, defaultSign)
+	cfg.Prover = cmp.Or(cfg.Prover, kzg.NewProver())
+	cfg.Counters = cmp.Or(cfg.Counters, &Counters{})
+	return &TxManager{
 		cfg: cfg, client: client, contract: NewContract(client, cfg.Contract), signer: signer,
-		cursors: cursors, record: record, fence: fence, log: cfg.Logger, accepted: map[uint64][32]byte{},
-	}
-	if m.log == nil {
-		m.log = slog.New(slog.DiscardHandler)
-	}
-	return m, nil
+		cursors: cursors, record: record, fence: fence, log: orDiscard(cfg.Logger), accepted: map[uint64][32]byte{},
+	}, nil
 }
 
 // MaxFeePerGas is the hard cap of fees in wei per gas. Any goroutine may call it.
@@ -281,15 +263,11 @@ func (m *TxManager) Commit(ctx context.Context, epoch uint64, headers []batch.He
 		return err
 	}
 	data = append(data, cargo.Tail...)
-	in := cursor.Intent{Epoch: epoch, Kind: cursor.Commit, First: headers[0].Number, Last: headers[len(headers)-1].Number}
-	for i := range headers {
-		in.HeaderHashes = append(in.HeaderHashes, headers[i].Hash())
-	}
 	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerBatch, len(headers), len(data))}
 	for _, h := range cargo.Hashes {
 		c.hashes = append(c.hashes, h)
 	}
-	return m.anchor(ctx, in, c, cargo.Blobs)
+	return m.anchor(ctx, epoch, headers, c, cargo.Blobs)
 }
 
 // Verify anchors the verification of consecutive batches, with one proof for each
@@ -302,12 +280,8 @@ func (m *TxManager) Verify(ctx context.Context, epoch uint64, headers []batch.He
 	if err != nil {
 		return err
 	}
-	in := cursor.Intent{Epoch: epoch, Kind: cursor.Verify, First: headers[0].Number, Last: headers[len(headers)-1].Number}
-	for i := range headers {
-		in.HeaderHashes = append(in.HeaderHashes, headers[i].Hash())
-	}
 	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerProof, len(proofs), len(data))}
-	return m.anchor(ctx, in, c, nil)
+	return m.anchor(ctx, epoch, headers, c, nil)
 }
 
 // gasLimit is the gas limit of a transaction for so many batches, at most the chain's own limit for one transaction.
@@ -316,7 +290,7 @@ func gasLimit(each, batches, bytes int) uint64 {
 }
 
 // anchor signs, records, fences and sends.
-func (m *TxManager) anchor(ctx context.Context, in cursor.Intent, c content, blobs []da.Blob) error {
+func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.Header, c content, blobs []da.Blob) error {
 	cur := m.cursors()
 	pending := m.pending(cur)
 	if len(pending) >= m.cfg.MaxInFlight {
@@ -328,12 +302,17 @@ func (m *TxManager) anchor(ctx context.Context, in cursor.Intent, c content, blo
 	if err := m.samePool(pending, c.blobs()); err != nil {
 		return err
 	}
-	in.Account = m.signer.Address()
 	nonce, outbid, err := m.nonce(ctx, cur)
 	if err != nil {
 		return err
 	}
-	in.Nonce = nonce
+	in := cursor.Intent{
+		Epoch: epoch, Kind: m.cfg.Kind, First: headers[0].Number, Last: headers[len(headers)-1].Number,
+		Account: m.signer.Address(), Nonce: nonce,
+	}
+	for i := range headers {
+		in.HeaderHashes = append(in.HeaderHashes, headers[i].Hash())
+	}
 	if err = cur.NonceFree(in); err != nil {
 		return fmt.Errorf("batches %d to %d: %w", in.First, in.Last, err)
 	}

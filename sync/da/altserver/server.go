@@ -3,6 +3,7 @@ package altserver
 // Invariant of this file: an input under a keccak commitment hashes to that commitment, and a stored input is never replaced.
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -36,12 +37,8 @@ type Server struct {
 
 // New makes an empty server.
 func New(o Options) *Server {
-	if o.MaxInputs == 0 {
-		o.MaxInputs = 4096
-	}
-	if o.MaxBytes == 0 {
-		o.MaxBytes = 64 << 20
-	}
+	o.MaxInputs = cmp.Or(o.MaxInputs, 4096)
+	o.MaxBytes = cmp.Or(o.MaxBytes, 64<<20)
 	s := &Server{options: o, mux: http.NewServeMux(), stored: map[string][]byte{}}
 	s.mux.HandleFunc("POST /put", s.put)
 	s.mux.HandleFunc("POST /put/", s.put)

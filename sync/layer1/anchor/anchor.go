@@ -138,19 +138,14 @@ func (r *Reader) Finality(ctx context.Context, n uint64) (Finality, error) {
 }
 
 func (r *Reader) inspect(ctx context.Context, n uint64, level Level) (layer1.Inspection, error) {
-	tag := layer1.Latest
 	switch level {
-	case Latest:
-	case Safe:
-		tag = layer1.Safe
-	case Finalized:
-		tag = layer1.Finalized
+	case Latest, Safe, Finalized:
 	case None:
 		return layer1.Inspection{}, errors.New("anchor: level none cannot be read")
 	default:
 		return layer1.Inspection{}, fmt.Errorf("anchor: unknown %s", level)
 	}
-	seen, err := r.contract.Inspect(ctx, n, tag)
+	seen, err := r.contract.Inspect(ctx, n, layer1.Tag(level.String())) // a level has the name of its tag
 	// Until the block of the contract's deployment is safe or final, these levels have no contract.
 	if errors.Is(err, layer1.ErrNoFinality) || (level > Latest && errors.Is(err, layer1.ErrNoContract)) {
 		return layer1.Inspection{}, fmt.Errorf("batch %d at %s: %w", n, level, ErrNotAnchored)

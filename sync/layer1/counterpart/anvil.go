@@ -61,11 +61,6 @@ func (a *anvil) begin(ctx context.Context, path string) error {
 			return err
 		}
 	}
-	for _, account := range a.cfg.Fund {
-		if err = a.call(nil, "anvil_setBalance", common.Address(account), (*hexutil.Big)(wealth)); err != nil {
-			return err
-		}
-	}
 	if err = a.serve(url, nil); err != nil {
 		return err
 	}
@@ -79,7 +74,7 @@ func (*anvil) Kind() Kind { return Anvil }
 // Head is the newest block.
 func (a *anvil) Head() embedded.Block {
 	b, err := a.blockAt("latest")
-	if err != nil && a.cfg.Logger != nil {
+	if err != nil {
 		a.cfg.Logger.Error("counterpart cannot read anvil's head", "error", err)
 	}
 	return b
@@ -202,7 +197,7 @@ func (a *anvil) transactions(first, last uint64) ([]hexutil.Bytes, error) {
 
 // DropPending empties the pool.
 func (a *anvil) DropPending() {
-	if err := a.call(nil, "anvil_dropAllTransactions"); err != nil && a.cfg.Logger != nil {
+	if err := a.call(nil, "anvil_dropAllTransactions"); err != nil {
 		a.cfg.Logger.Error("counterpart cannot clear anvil's pool", "error", err)
 	}
 }

@@ -3,9 +3,11 @@ package counterpart
 // A chain returns ErrCannot for an operation that it does not support, and never does something similar instead.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -74,9 +76,8 @@ func Start(ctx context.Context, kind Kind, cfg embedded.Config) (Chain, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("counterpart configuration: %w", err)
 	}
-	if cfg.ChainID == 0 {
-		cfg.ChainID = embedded.DefaultChainID
-	}
+	cfg.ChainID = cmp.Or(cfg.ChainID, embedded.DefaultChainID)
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	switch kind {
 	case Geth:
 		return startGeth(ctx, cfg)

@@ -53,7 +53,7 @@ func (e *ethrex) follow(abandoned [][]byte) error {
 func (e *ethrex) DropPending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if err := e.remove("all"); err != nil && e.cfg.Logger != nil {
+	if err := e.remove("all"); err != nil {
 		e.cfg.Logger.Error("counterpart cannot clear ethrex's pool", "error", err)
 	}
 }

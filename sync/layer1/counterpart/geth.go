@@ -95,7 +95,7 @@ func (g *geth) DropPending() {
 	defer g.mu.Unlock()
 	for _, tip := range []*big.Int{new(big.Int).Lsh(big.NewInt(1), 200), big.NewInt(poolTip)} {
 		var ok bool
-		if err := g.call(&ok, "miner_setGasPrice", (*hexutil.Big)(tip)); err != nil && g.cfg.Logger != nil {
+		if err := g.call(&ok, "miner_setGasPrice", (*hexutil.Big)(tip)); err != nil {
 			g.cfg.Logger.Error("counterpart cannot clear geth's pool", "error", err)
 		}
 	}

@@ -232,7 +232,7 @@ func (d *driver) loop(mine func(int) (embedded.Block, error)) {
 				_, err = mine(1)
 			}
 			d.pace.Unlock()
-			if err != nil && ctx.Err() == nil && d.cfg.Logger != nil {
+			if err != nil && ctx.Err() == nil {
 				d.cfg.Logger.Error("counterpart failed to build a block", "error", err)
 			}
 		}

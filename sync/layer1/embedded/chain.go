@@ -4,6 +4,7 @@ package embedded
 // Adopt. A stalled chain still answers. A faulty endpoint still builds blocks.
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -68,8 +69,6 @@ type Config struct {
 	AllStates bool
 	// DataDir keeps the chain on disk; empty keeps it in memory.
 	DataDir string
-	// Fund lists further accounts that the genesis gives 10,000 ether each.
-	Fund [][20]byte
 	// Logger; nil discards.
 	Logger *slog.Logger
 }
@@ -124,16 +123,9 @@ func Start(ctx context.Context, cfg Config) (*Chain, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("embedded L1 configuration: %w", err)
 	}
-	if cfg.ChainID == 0 {
-		cfg.ChainID = DefaultChainID
-	}
-	if cfg.BlobRetention == 0 {
-		cfg.BlobRetention = 512
-	}
-	c := &Chain{cfg: cfg, log: cfg.Logger}
-	if c.log == nil {
-		c.log = slog.New(slog.DiscardHandler)
-	}
+	cfg.ChainID = cmp.Or(cfg.ChainID, DefaultChainID)
+	cfg.BlobRetention = cmp.Or(cfg.BlobRetention, 512)
+	c := &Chain{cfg: cfg, log: cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))}
 	var lc net.ListenConfig
 	ln, err := lc.Listen(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(cfg.Port)))
 	if err != nil {
@@ -210,9 +202,6 @@ func Genesis(cfg Config) *core.Genesis {
 	for i := range DevKeys {
 		alloc[common.Address(DevAddress(i))] = types.Account{Balance: wealth}
 	}
-	for _, a := range cfg.Fund {
-		alloc[common.Address(a)] = types.Account{Balance: wealth}
-	}
 	return &core.Genesis{
 		Config:     &chain,
 		GasLimit:   60_000_000,
@@ -255,7 +244,7 @@ func (c *Chain) loop(ctx context.Context) {
 		}
 		c.mu.Lock()
 		if !c.stalled && !c.closed {
-			if _, err := c.extend(); err != nil {
+			if err := c.extend(); err != nil {
 				c.log.Error("embedded L1 failed to build a block", "error", err)
 			}
 		}
@@ -301,18 +290,15 @@ func (c *Chain) block(hash common.Hash) Block {
 func (c *Chain) Mine(n int) (Block, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last := c.Head()
 	for range n {
 		if c.closed {
 			return Block{}, ErrClosed
 		}
-		b, err := c.extend()
-		if err != nil {
+		if err := c.extend(); err != nil {
 			return Block{}, err
 		}
-		last = b
 	}
-	return last, nil
+	return c.Head(), nil
 }
 
 // Stall stops (true) or resumes (false) the block loop; the endpoint goes on
@@ -398,13 +384,12 @@ func (c *Chain) Close() error {
 }
 
 // extend builds one block on the head and adopts it. Called with mu held.
-func (c *Chain) extend() (Block, error) {
-	parent := c.backend.BlockChain().CurrentBlock().Hash()
-	tip, err := c.build(parent, true, c.salt)
+func (c *Chain) extend() error {
+	tip, err := c.build(c.backend.BlockChain().CurrentBlock().Hash(), true)
 	if err != nil {
-		return Block{}, err
+		return err
 	}
-	return c.block(tip), c.setHead(tip)
+	return c.setHead(tip)
 }
 
 // fork is Fork with mu held.
@@ -417,14 +402,14 @@ func (c *Chain) fork(parent uint64, length int, fill bool) (Block, error) {
 	tip := h.Hash()
 	for range length {
 		var err error
-		if tip, err = c.build(tip, fill, c.salt); err != nil {
+		if tip, err = c.build(tip, fill); err != nil {
 			return Block{}, err
 		}
 	}
 	return c.block(tip), nil
 }
 
-func (c *Chain) build(parent common.Hash, fill bool, salt uint64) (common.Hash, error) {
+func (c *Chain) build(parent common.Hash, fill bool) (common.Hash, error) {
 	bc := c.backend.BlockChain()
 	if fill {
 		if err := c.backend.TxPool().Sync(); err != nil {
@@ -436,7 +421,7 @@ func (c *Chain) build(parent common.Hash, fill bool, salt uint64) (common.Hash, 
 		return common.Hash{}, fmt.Errorf("build on %x: %w", parent, ErrUnknownBlock)
 	}
 	var random common.Hash
-	binary.BigEndian.PutUint64(random[24:], salt)
+	binary.BigEndian.PutUint64(random[24:], c.salt)
 	block, payload, err := c.backend.Miner().BuildTestingPayload(&miner.BuildPayloadArgs{
 		Parent:      parent,
 		Timestamp:   max(ph.Time+1, uint64(time.Now().Unix())),
