@@ -43,6 +43,7 @@ func (r *rig) pay(to [20]byte, wei *big.Int) {
 // Replacement at the same nonce. What the account cannot pay for is not what its fee keeps from L1: the fee does
 // not rise meanwhile, and a few times what the anchors were to cost is enough to go on.
 func TestNoFunds(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.submitBy(poor(t))
 	r.rep.seal(t, 2)
@@ -67,6 +68,7 @@ func TestNoFunds(t *testing.T) {
 // The contract's owner names another submitter while anchors are in flight, and the old one's funds are gone: nobody can
 // send, replace or cancel them any more. Their batches go out from the new account, rolled-back ones too.
 func TestSubmitterReplaced(t *testing.T) {
+	t.Parallel()
 	for name, rolledBack := range map[string]bool{"as they are": false, "rolled back": true} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -95,6 +97,7 @@ func TestSubmitterReplaced(t *testing.T) {
 
 // What the contract refused from the account before says nothing of this one's: several are in flight at once.
 func TestRefusalsOfAnotherAccount(t *testing.T) {
+	t.Parallel()
 	for _, old := range []int{submitterKey, otherKey} { // whichever address is the higher one
 		r := newRig(t)
 		r.submitBy(signer(t, old))
@@ -122,6 +125,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 // Where the batches of an anchor that was given up have landed otherwise, nobody asks for its receipts until they are final:
 // with proofs that takes hours, and there may be forty of each.
 func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
+	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 100, FinalizedDepth: 100})
 	r.submitBy(poor(t))
 	r.rep.seal(t, 1)
@@ -140,6 +144,7 @@ func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
 // An endpoint that lies about the first nonce of an account is not believed either: an intent above a gap that it invented
 // would have to wait until that is filled.
 func TestFirstNonceLie(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.proxy.With(nonces(func(at string, n uint64) uint64 {

@@ -34,9 +34,7 @@ var errNoPayload = errors.New("no payload")
 // blobs makes new managers that know the blobs' source alone, as after a failover.
 func (r *rig) blobs(edit func(*layer1.TxConfig)) {
 	r.t.Helper()
-	if r.prover == nil {
-		r.prover = kzg.NewProver()
-	}
+	r.prover = prover
 	r.failover(edit)
 }
 
@@ -92,6 +90,7 @@ func decodeRaw(t *testing.T, raw []byte) *types.Transaction {
 // blobs; the cursor holds the transaction without them, and any replica sends the
 // same bytes again after a crash.
 func TestBlobCommit(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 3)
 	r.setFence(func() error { return errCrash })
@@ -124,6 +123,7 @@ func TestBlobCommit(t *testing.T) {
 // Blob replacements double all three fees; a reorganization or a
 // restarted node drops the transaction, and it is sent again with its blobs.
 func TestBlobReplacementAndReorg(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommitBlobs(1, 1)
@@ -162,6 +162,7 @@ func TestBlobReplacementAndReorg(t *testing.T) {
 // Rolled-back content gives way to a cancellation of the blob pool, and
 // that to new content, at one nonce.
 func TestBlobRollback(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommitBlobs(1, 1)
@@ -186,6 +187,7 @@ func TestBlobRollback(t *testing.T) {
 // Blob and plain transactions never share an account: not ours, and
 // where somebody else's are in the way, anchoring waits with an alarm and goes on.
 func TestPoolConflict(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 3)
 	r.mustCommitBlobs(1, 1)
@@ -218,6 +220,7 @@ func TestPoolConflict(t *testing.T) {
 // Both sidecar versions, the chain's fork decides; and before Osaka
 // that is the one with a proof per blob.
 func TestBothSidecarVersions(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 2)
 	var sent []byte
@@ -256,6 +259,7 @@ func TestBothSidecarVersions(t *testing.T) {
 // A blob transaction whose blobs cannot be had is not sent, with an alarm; and
 // it goes out once they can.
 func TestBlobsThatCannotBeHad(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
@@ -290,6 +294,7 @@ func TestBlobsThatCannotBeHad(t *testing.T) {
 // Replacement with a market floor. When blobs become dear, all that is in flight follows at once: one after
 // the other would take the whole patience for each.
 func TestBlobFeeSpike(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommitBlobs(1, 1)
@@ -314,6 +319,7 @@ func TestBlobFeeSpike(t *testing.T) {
 
 // A failed transaction is repeated as a call with its blobs: their want is not taken for the reason.
 func TestReasonOfAFailedBlobTransaction(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommitBlobs(1, 1)

@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
 // wire sends commits and verifications with nothing between it and the chain, and makes the batches they are of.
@@ -30,7 +29,6 @@ type wire struct {
 	client   *layer1.Client
 	contract *layer1.Contract
 	binding  *contract.Holdfast
-	prover   *kzg.Prover
 
 	headers  []batch.Header
 	payloads [][]byte
@@ -44,7 +42,7 @@ func newWire(t *testing.T) *wire {
 	client := newClient(t, chain.ChainID(), chain.URL())
 	return &wire{
 		t: t, chain: chain, client: client, contract: layer1.NewContract(client, deploy(t, chain, client).Contract),
-		binding: contract.NewHoldfast(), prover: kzg.NewProver(),
+		binding: contract.NewHoldfast(),
 	}
 }
 
@@ -109,7 +107,7 @@ func (w *wire) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, 
 	}
 	if len(blobs) > 0 {
 		version, verr := w.client.SidecarVersion(w.t.Context())
-		sidecar, serr := w.prover.Sidecar(w.t.Context(), version, blobs)
+		sidecar, serr := prover.Sidecar(w.t.Context(), version, blobs)
 		if err = errors.Join(verr, serr); err != nil {
 			w.t.Fatal(err)
 		}
@@ -143,7 +141,7 @@ func (w *wire) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, 
 // receipt of a mined transaction, which must have succeeded.
 func (w *wire) receipt(hash common.Hash) *types.Receipt {
 	w.t.Helper()
-	node, err := rpc.DialContext(w.t.Context(), w.chain.URL())
+	node, err := rpc.DialOptions(w.t.Context(), w.chain.URL(), rpc.WithHTTPClient(ownHTTP(w.t)))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -161,8 +159,9 @@ func (w *wire) receipt(hash common.Hash) *types.Receipt {
 // One transaction carries one or more whole batches with their envelopes; they are read back from the
 // transaction that the canonical chain holds, decoded and checked.
 func TestCarriedEnvelopesComeBack(t *testing.T) {
+	t.Parallel()
 	w := newWire(t)
-	beacon, err := da.NewBeacon(da.BeaconConfig{Endpoints: []string{w.chain.BeaconURL()}, SlotIsBlock: w.chain.Kind().SlotIsBlock(), Web: da.WebOptions{Timeout: patience}}, w.prover.Hash)
+	beacon, err := da.NewBeacon(da.BeaconConfig{Endpoints: []string{w.chain.BeaconURL()}, SlotIsBlock: w.chain.Kind().SlotIsBlock(), Web: da.WebOptions{Timeout: patience}}, prover.Hash)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +177,7 @@ func TestCarriedEnvelopesComeBack(t *testing.T) {
 	}
 
 	// Three batches over two blobs: the second envelope lies in both.
-	blobs, err := da.LoadBlobs([]da.Envelope{w.seal(100_000), w.seal(60_000), w.seal(10)}, da.MaxBlobs, w.prover.Hash)
+	blobs, err := da.LoadBlobs([]da.Envelope{w.seal(100_000), w.seal(60_000), w.seal(10)}, da.MaxBlobs, prover.Hash)
 	if err != nil || len(blobs.Refs) != 3 || len(blobs.Blobs) != 2 {
 		t.Fatalf("%d references, %d blobs, %v", len(blobs.Refs), len(blobs.Blobs), err)
 	}

@@ -26,6 +26,7 @@ import (
 // ones had an intent, all is proven in the end, and nothing stays in flight. The
 // one other end is the halt that rolled-back content which has landed brings.
 func TestChaos(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts many chains")
 	}
@@ -405,6 +406,7 @@ func (r *rig) invariants(rt *rapid.T) {
 // Two leaders that both believe they lead share the account: only what is in the
 // cursor can land, and nothing lands twice.
 func TestTwoSelfBelievedLeaders(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 4)
 	other := r.newManager(cursor.Commit, submitterKey, nil)

@@ -50,6 +50,7 @@ func node(t *testing.T, answers map[string]string) (url string, calls *atomic.In
 // A wrong chain id is named, by configuration and answer, before anything else
 // is asked of that endpoint.
 func TestWrongChain(t *testing.T) {
+	t.Parallel()
 	url, calls := node(t, map[string]string{"eth_chainId": `"result":"0x1"`})
 	c := newClient(t, 1337, url)
 	var wrong *layer1.WrongChainError
@@ -77,6 +78,7 @@ func TestWrongChain(t *testing.T) {
 
 // Requests fail over between endpoints and stay with the one that answers.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	a, b := startChain(t, embedded.Config{}), startChain(t, embedded.Config{})
 	if _, err := b.Mine(2); err != nil {
 		t.Fatal(err)
@@ -112,6 +114,7 @@ func TestFailover(t *testing.T) {
 
 // An error answer is definite and does not fail over; being throttled does.
 func TestDefiniteAnswers(t *testing.T) {
+	t.Parallel()
 	const id = `"result":"0x539"`
 	url, _ := node(t, map[string]string{
 		"eth_chainId":               id,
@@ -244,6 +247,7 @@ func TestErrorsHideEndpointSecrets(t *testing.T) {
 
 // A caller's deadline ends a request, whatever the endpoint does.
 func TestContextEndsRequests(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	chain.SetFault(embedded.FaultHang)
 	ctx, cancel := context.WithTimeout(t.Context(), impatience/8)

@@ -140,6 +140,7 @@ var operations = []struct {
 // A crash at every step between intent and record leaves what the next
 // leader finishes, exactly once.
 func TestCrashAtEveryStep(t *testing.T) {
+	t.Parallel()
 	for _, op := range operations {
 		t.Run(op.name, func(t *testing.T) {
 			r := newRig(t)
@@ -177,6 +178,7 @@ func (r *rig) impatient(edit func(*layer1.TxConfig)) {
 // Leadership changes at every step, and the old leader goes on as if
 // nothing had happened: the new one has done all its work meanwhile.
 func TestLeaderChangeAtEveryStep(t *testing.T) {
+	t.Parallel()
 	for _, op := range operations {
 		t.Run(op.name, func(t *testing.T) {
 			r := newRig(t)
@@ -211,6 +213,7 @@ func TestLeaderChangeAtEveryStep(t *testing.T) {
 
 // A follower that dies between two records leaves what the next one finishes.
 func TestFollowerCrashAtEveryStep(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	dying := func(step layer1.Step) {
 		t.Helper()
@@ -251,6 +254,7 @@ func TestFollowerCrashAtEveryStep(t *testing.T) {
 
 // Two leaders that both believe they lead, at every step of each other.
 func TestTwoLeadersInterleaved(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	for _, step := range managerSteps {
 		r.rep.seal(t, 2)

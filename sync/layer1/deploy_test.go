@@ -11,6 +11,7 @@ import (
 // Geth shows a receipt a moment before its block is the head: a deployment is over
 // when the contract can be read there.
 func TestDeployWaitsForTheHead(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	p := quirk.Before(t, chain.URL())
 	genesis := chain.Head()

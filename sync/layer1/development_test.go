@@ -15,6 +15,7 @@ import (
 // issue: on L1 the deployed development verifier takes what develop proves for its program, and nothing else; on a chain
 // that is not for development it is not deployed.
 func TestDevelopmentVerifier(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	client := newClient(t, chain.ChainID(), chain.URL())
 	program := develop.Program([32]byte{0xf0, 1})

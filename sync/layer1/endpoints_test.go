@@ -44,6 +44,7 @@ func states(method, value string) quirk.Quirk {
 // Optional quorum: n of m endpoints must agree on a block's hash. One
 // that lies changes nothing; where no quorum is left, nothing is recorded.
 func TestQuorum(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	var ps [3]*quirk.Endpoint
 	var urls []string
@@ -95,6 +96,7 @@ func TestQuorum(t *testing.T) {
 // Optional quorum. Facts are made of receipts and of the contract's state too: an endpoint that tells the
 // truth about blocks cannot invent either, nor hide them.
 func TestQuorumOfEvidence(t *testing.T) {
+	t.Parallel()
 	for what, lie := range map[string]quirk.Quirk{
 		"a failure": quirk.Edited("eth_getTransactionReceipt", func(_ quirk.Request, receipt []byte) []byte {
 			return bytes.Replace(receipt, []byte(`"status":"0x1"`), []byte(`"status":"0x0"`), 1)
@@ -129,6 +131,7 @@ func TestQuorumOfEvidence(t *testing.T) {
 // A quorum's finality tags are those that so many endpoints have reached; one that
 // has none does not take them back.
 func TestQuorumFinality(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	silent := quirk.Before(t, r.chain.URL())
 	silent.With(tagged(quirk.Result("null")))
@@ -146,6 +149,7 @@ func TestQuorumFinality(t *testing.T) {
 
 // A quorum waits for an endpoint that limits the rate. Otherwise a poll, which has many requests, might never end.
 func TestQuorumUnderARateLimit(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	limited := quirk.Before(t, r.chain.URL())
 	var asked atomic.Int64
@@ -177,6 +181,7 @@ func tagged(answer *quirk.Answer) quirk.Quirk {
 // several kinds, or by the head itself. Following goes on, and nothing is final
 // before a chain says so.
 func TestFinalityTags(t *testing.T) {
+	t.Parallel()
 	for name, answer := range map[string]*quirk.Answer{
 		"null":           quirk.Result("null"),
 		"unknown block":  quirk.Error(-39001, "Unknown block"),
@@ -236,6 +241,7 @@ func (r *rig) stands(p *quirk.Endpoint, at uint64) {
 
 // An L1 endpoint that is behind is left for one that is not.
 func TestLaggingEndpointIsLeft(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	behind := quirk.Before(t, r.chain.URL())
 	r.mine(5)
@@ -269,6 +275,7 @@ func TestLaggingEndpointIsLeft(t *testing.T) {
 
 // A head that stands still makes the follower turn to the next endpoint.
 func TestStalledEndpointIsLeft(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	good := r.chain
 	r.mine(1)
@@ -303,6 +310,7 @@ func TestStalledEndpointIsLeft(t *testing.T) {
 // An endpoint that takes a transaction and keeps it to itself does not stop
 // anchoring: a send goes to all of them.
 func TestSendsReachEveryEndpoint(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	keeper := quirk.Before(t, r.chain.URL())
@@ -320,6 +328,7 @@ func TestSendsReachEveryEndpoint(t *testing.T) {
 
 // Two endpoints of one node both get a blob transaction, but never at the same time.
 func TestBlobsAreSentInTurn(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	var sends, atOnce atomic.Int32
 	var urls []string
@@ -352,6 +361,7 @@ func TestBlobsAreSentInTurn(t *testing.T) {
 // A gateway that sends a transaction to a node twice says that it is known: it was taken, and whoever did it again would pay
 // twice.
 func TestKnownIsNoRefusal(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	for _, code := range []int{-32000, -32603} {
 		mend := r.proxy.With(func(next quirk.Ask) quirk.Ask {
@@ -383,6 +393,7 @@ func TestKnownIsNoRefusal(t *testing.T) {
 
 // What no node takes waits for a node, not for a higher price.
 func TestNobodyToSendTo(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	mend := r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
@@ -431,6 +442,7 @@ func prune(p *quirk.Endpoint, below uint64, answer *quirk.Answer) {
 // blocks nor the receipts are there any more. The contract's state at depth is the
 // evidence for what landed, and nothing goes out twice.
 func TestPrunedHistory(t *testing.T) {
+	t.Parallel()
 	for name, answer := range map[string]*quirk.Answer{
 		"null": quirk.Result("null"), "error": quirk.Error(4444, "pruned history unavailable"),
 	} {
@@ -463,6 +475,7 @@ func TestPrunedHistory(t *testing.T) {
 // A commit lands, the guardian reverts it, and nobody looks before the states of that time are pruned. It had landed all the
 // same: only then does anybody see that it was taken back.
 func TestRevertedWhileNobodyLooked(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -498,6 +511,7 @@ func nonces(change func(at string, n uint64) uint64) quirk.Quirk {
 // An RPC that lies about nonces: too high at the head, too high everywhere, and
 // too low. No batch is lost or doubled, and all goes on by itself.
 func TestNonceLies(t *testing.T) {
+	t.Parallel()
 	t.Run("too high at the head", func(t *testing.T) {
 		r := newRig(t)
 		r.rep.seal(t, 2)
@@ -587,6 +601,7 @@ func TestNonceLies(t *testing.T) {
 
 // An endpoint that keeps no logs serves all else: the next one is asked for what was committed and deposited.
 func TestEndpointWithoutLogsIsLeft(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	index := r.deposit(r.bank(), 1)
 	r.rep.seal(t, 1)
@@ -630,6 +645,7 @@ func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 // A reorganization takes back a foreign use of the account that anchors already
 // stand above: the gap is filled, and what stands above lands.
 func TestReorgOfAForeignUse(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommit(1, 1)
@@ -658,6 +674,7 @@ func TestReorgOfAForeignUse(t *testing.T) {
 // The receipt may belong to any earlier attempt. An endpoint that was left on another branch has one of an
 // attempt that landed there alone: it hides nothing.
 func TestReceiptOfAnotherBranch(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	left := quirk.Before(t, r.chain.URL())
 	r.through(0, r.proxy.URL, left.URL)
@@ -685,6 +702,7 @@ func TestReceiptOfAnotherBranch(t *testing.T) {
 // After a long outage one poll reaches a backend that is stuck on a branch that is gone, and finds the anchor there. The block
 // is final by its number, so no reorganization takes it back: the anchor is looked for anew.
 func TestFoundOnABranchThatIsGone(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.poll()
@@ -715,6 +733,7 @@ func TestFoundOnABranchThatIsGone(t *testing.T) {
 // A foreign transaction took an anchor's nonce, its batch goes out again, lands, and is deep before anybody looks: the
 // contract's state alone does not say which of the two brought it.
 func TestLandedBehindALostAnchor(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
@@ -758,6 +777,7 @@ func spike(p *quirk.Endpoint, times int64) {
 // 100 times below the cap is paid at once; above it nothing new goes out, what is
 // in flight stays, and anchoring goes on when it is over.
 func TestFeeSpike(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 3)
 	r.mustCommit(1, 1)
@@ -799,6 +819,7 @@ func TestFeeSpike(t *testing.T) {
 // A fee cap that no node lets a transaction of many batches pay would leave its nonce taken for good, by what no
 // pool has and nothing may outbid.
 func TestFeesThatNodesLetPay(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 16)
 	market, err := r.client.Block(t.Context(), layer1.Latest)
@@ -814,6 +835,7 @@ func TestFeesThatNodesLetPay(t *testing.T) {
 
 // A deployment is looked at in its receipt's block, which a lagging backend of the endpoint gets later than the receipt.
 func TestDeployBehindALaggingBackend(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	lags := quirk.Before(t, r.chain.URL())
 	var missing int

@@ -15,6 +15,7 @@ import (
 // The estimate of each DA mode is within 10 % of the receipt. If the contract's own costs have changed, the
 // figures to put into package cost are those that this test logs.
 func TestEstimatesAreWithinTenPercent(t *testing.T) {
+	t.Parallel()
 	w := newWire(t)
 	check := func(what string, role int, kind cursor.Kind, first uint64, batches int, data []byte, blobs []da.Blob) {
 		t.Helper()
@@ -72,7 +73,7 @@ func (w *wire) load(mode da.ProviderID, sizes []int) da.Cargo {
 	var err error
 	switch mode {
 	case da.ProviderBlob:
-		cargo, err = da.LoadBlobs(envelopes, da.MaxBlobs, w.prover.Hash)
+		cargo, err = da.LoadBlobs(envelopes, da.MaxBlobs, prover.Hash)
 	case da.ProviderCalldata:
 		cargo, err = da.LoadCalldata(envelopes, 120_000)
 	case da.ProviderArchive, da.ProviderAltDA:
@@ -89,6 +90,7 @@ func (w *wire) load(mode da.ProviderID, sizes []int) da.Cargo {
 
 // The chain states its own prices: whatever schedule its fork has, the next block charges what was read before it.
 func TestFeesAreTheNextBlocks(t *testing.T) {
+	t.Parallel()
 	w := newWire(t)
 	for range 2 {
 		cargo := w.load(da.ProviderBlob, []int{100})

@@ -17,6 +17,7 @@ import (
 // Observations carry latest, safe and finalized, and the ring continues without
 // gaps.
 func TestFollow(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	for range 4 {
 		r.mine(3)
@@ -49,6 +50,7 @@ func TestFollow(t *testing.T) {
 
 // "finalized" answered by an error before first finality is no failure.
 func TestFollowBeforeFinality(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{SafeDepth: 50, FinalizedDepth: 100})
 	skipOn(t, chain, "anvil's genesis is final from the start", counterpart.Anvil)
 	r := &rig{t: t, chain: chain, client: newClient(t, chain.ChainID(), chain.URL()), contract: [20]byte{1}}
@@ -68,6 +70,7 @@ func TestFollowBeforeFinality(t *testing.T) {
 
 // A gap beyond one poll's blocks restarts the ring at the head.
 func TestFollowAfterLongGap(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.poll()
 	r.mine(100)
@@ -81,6 +84,7 @@ func TestFollowAfterLongGap(t *testing.T) {
 // A reorg drops the transaction; the anchor returns to pending, is
 // sent again at the same nonce and is included again.
 func TestReorgDropsTheTransaction(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommit(1, 1)
@@ -116,6 +120,7 @@ func TestReorgDropsTheTransaction(t *testing.T) {
 // A reorg that goes below an anchor at depth takes the committed head back,
 // and it comes again. The new branch is shorter than the old one.
 func TestReorgBelowDepth(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -151,6 +156,7 @@ func (r *rig) anchorBlock(n uint64) uint64 {
 
 // An anchor counts only once enough blocks follow its own.
 func TestDepth(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -172,6 +178,7 @@ func TestDepth(t *testing.T) {
 // A chain that is reorganized between two requests of one poll is not recorded
 // as a mixture of both branches.
 func TestReorgWhileReading(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.poll()
 	before := r.rep.cursors().Follow().Latest
@@ -204,6 +211,7 @@ func TestReorgWhileReading(t *testing.T) {
 
 // Finality moves on although the chain finalizes more blocks during each poll than there were before it.
 func TestFinalityWhileReading(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.poll()
 	r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
@@ -224,6 +232,7 @@ func TestFinalityWhileReading(t *testing.T) {
 
 // What is wrong with one anchor does not keep the others waiting.
 func TestOneBadAnchor(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommit(1, 1)
@@ -250,6 +259,7 @@ func TestOneBadAnchor(t *testing.T) {
 
 // A receipt is success only if the contract's own state agrees.
 func TestReceiptWithoutEffect(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -268,6 +278,7 @@ func TestReceiptWithoutEffect(t *testing.T) {
 // A commit that the guardian takes back in its own block has landed all the same: else it would be waited for, and with it
 // whatever comes next.
 func TestTakenBackInTheSameBlock(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	skipOn(t, r.chain, "anvil orders a block's transactions by their fee caps", counterpart.Anvil)
 	r.rep.seal(t, 1)
@@ -287,6 +298,7 @@ func TestTakenBackInTheSameBlock(t *testing.T) {
 
 // A failed anchor's failure can be reorganized away too.
 func TestReorgOfAFailure(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.setFence(func() error { return errCrash })
@@ -317,6 +329,7 @@ func TestReorgOfAFailure(t *testing.T) {
 // An endpoint that lags on the same chain is no reorg, and what it says of
 // finality never takes anything back.
 func TestLaggingEndpointIsNoReorg(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(5)
 	r.poll()
@@ -344,6 +357,7 @@ func TestLaggingEndpointIsNoReorg(t *testing.T) {
 
 // A reorg deeper than finality halts and alarms.
 func TestReorgBelowFinality(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(10)
 	r.poll()
@@ -363,6 +377,7 @@ func TestReorgBelowFinality(t *testing.T) {
 
 // Without finality, a chain that shares nothing with the ring is named as such.
 func TestDeepReorg(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{SafeDepth: 500, FinalizedDepth: 500})
 	skipOn(t, chain, "anvil's genesis is final from the start", counterpart.Anvil)
 	r := &rig{t: t, chain: chain, client: newClient(t, chain.ChainID(), chain.URL()), contract: [20]byte{1}}
@@ -380,6 +395,7 @@ func TestDeepReorg(t *testing.T) {
 // A watchdog alarms when the head stands still, once per stall, and
 // an outage counts as standing still.
 func TestWatchdog(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(1)
 	r.poll()
@@ -424,6 +440,7 @@ func TestWatchdog(t *testing.T) {
 // An L1 that is down at start, or dies in between, is waited for; while
 // it is down nothing is recorded, and afterwards everything goes on by itself.
 func TestOutages(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []embedded.Fault{embedded.FaultRefuse, embedded.FaultHang, embedded.FaultUnavailable} {
 		r := newRig(t)
 		r.rep.seal(t, 3)

@@ -9,6 +9,7 @@ import (
 
 // Both sidecar versions, and the chain's fork decides.
 func TestSidecarVersionIsTheForks(t *testing.T) {
+	t.Parallel()
 	answering := func(answer string) string {
 		url, _ := node(t, map[string]string{"eth_chainId": `"result":"0x539"`, "eth_call": answer})
 		return url

@@ -42,6 +42,7 @@ func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
 // The cursor gets every deposit once, with what the contract lists; a reorganization
 // rewinds it, and what is mined again comes back under the same hash.
 func TestDepositsAreRecorded(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	if n, known, err := r.client.TokenDecimals(t.Context(), [20]byte{}, layer1.Latest); n != 18 || !known || err != nil {
@@ -90,6 +91,7 @@ func TestDepositsAreRecorded(t *testing.T) {
 // An endpoint that leaves logs out, or whose logs are of another queue, is found out by the contract's own state: nothing
 // is recorded.
 func TestLogsThatLackDeposits(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -137,6 +139,7 @@ func TestLogsThatLackDeposits(t *testing.T) {
 
 // A crash between two events of one queue leaves it resumable; the refusals of the cursor name what is wrong.
 func TestRecordingDepositsIsResumable(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -163,6 +166,7 @@ func TestRecordingDepositsIsResumable(t *testing.T) {
 // A reorganization that no parent hash has shown replaced a recorded deposit, or moved it to another block: its own block
 // shows it, and the queue is recorded anew.
 func TestMissedReorgOfADeposit(t *testing.T) {
+	t.Parallel()
 	for name, replaced := range map[string]bool{"another amount": true, "another block": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOn(t, embedded.Config{SafeDepth: 150, FinalizedDepth: 150})
@@ -197,6 +201,7 @@ func TestMissedReorgOfADeposit(t *testing.T) {
 // Every halt has an exit, and what waiting heals is no halt. A backend on another branch has not got the newest
 // deposit; only if it still lacks it at depth is the queue another one.
 func TestQueueOfAnotherBranch(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -221,6 +226,7 @@ func TestQueueOfAnotherBranch(t *testing.T) {
 // Endpoints refuse queries of logs for their range or for the length of the answer, each by limits of its own: deposits
 // and batches are found all the same.
 func TestQueriesOfLogsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	for name, refusal := range map[string]*quirk.Answer{
 		"range":    quirk.Error(-32602, "block range is too wide"),
 		"results":  quirk.Error(-32005, "query returned more than 10000 results"),

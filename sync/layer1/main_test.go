@@ -8,23 +8,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 )
 
-// TestMain serves as an external signer where that is asked for, and keeps the chaos property short unless the caller asks for more with
-// -rapid.checks: every run of it starts a chain.
+// TestMain serves as an external signer where that is asked for. Unless the caller says otherwise, it keeps the chaos property
+// short, because every run of it starts a chain, and runs more tests at a time than there are processors, because they wait for
+// receipts and rate limits. Tests against a program, or through a profile, run one at a time: several such suites share a machine.
 func TestMain(m *testing.M) {
 	if address := os.Getenv(signerEnv); address != "" {
 		serveSigner(address)
 	}
-	flag.Parse()
-	asked := false
-	flag.Visit(func(f *flag.Flag) { asked = asked || f.Name == "rapid.checks" })
-	checks := "10"
-	if os.Getenv(counterpart.KindEnv)+os.Getenv(profileEnv) != "" { // each run takes longer
-		checks = "3"
+	defaults := map[string]string{"rapid.checks": "10", "test.parallel": "4"}
+	if os.Getenv(counterpart.KindEnv)+os.Getenv(profileEnv) != "" {
+		defaults = map[string]string{"rapid.checks": "3", "test.parallel": "1"}
 	}
-	if !asked {
-		if err := flag.Set("rapid.checks", checks); err != nil {
+	for name, value := range defaults {
+		if err := flag.Set(name, value); err != nil {
 			panic(err)
 		}
 	}
+	flag.Parse()
 	os.Exit(m.Run())
 }

@@ -26,6 +26,7 @@ import (
 
 // Anchors land, deposits are found, and a history is read whole behind the endpoints of every make.
 func TestProfiles(t *testing.T) {
+	t.Parallel()
 	if os.Getenv(counterpart.KindEnv)+os.Getenv(profileEnv) != "" {
 		t.Skip("the profiles' answers stand before the embedded chain")
 	}
@@ -158,6 +159,7 @@ func TestRefusedKeyIsLeft(t *testing.T) {
 
 // Every make of node answers a call at a block that it lacks, and none of the answers passes for silence or for a result.
 func TestCallAtAnUnknownBlock(t *testing.T) {
+	t.Parallel()
 	null, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":null}`)
 	for _, url := range []string{startChain(t, embedded.Config{}).URL(), null} {
 		_, err := newClient(t, 1337, url).Call(t.Context(), [20]byte{1}, nil, layer1.AtNumber(1000))
@@ -224,6 +226,7 @@ func TestDefiniteRefusals(t *testing.T) {
 
 // One endpoint's word about the tip is held against what recent blocks paid.
 func TestTipBeyondRecentBlocks(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.proxy.With(states("eth_maxPriorityFeePerGas", "0x2c3ce1ec00")) // 190 gwei
@@ -237,6 +240,7 @@ func TestTipBeyondRecentBlocks(t *testing.T) {
 
 // reth counts what blobs may cost towards the ether that a transaction may cost at most.
 func TestBlobsCountTowardsTheMostThatNodesTake(t *testing.T) {
+	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 16)
 	market, err := r.client.Block(t.Context(), layer1.Latest)
@@ -259,6 +263,7 @@ var timestamp = regexp.MustCompile(`"timestamp":"0x[0-9a-f]+"`)
 
 // A chain that began anew, another network and a contract that is gone are named as that, and no longer when the chain is back.
 func TestAnotherChain(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)

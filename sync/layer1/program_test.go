@@ -15,6 +15,7 @@ import (
 // Issue 5, proofs: what the contract has scheduled for a program version is read as it is, so that a configuration that says
 // otherwise is noticed before a wei is spent.
 func TestProgramIsReadAsScheduled(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	client := newClient(t, chain.ChainID(), chain.URL())
 	owner := signer(t, ownerKey)

@@ -55,6 +55,7 @@ func (r *rig) onChain() {
 // shorter branches, with the transactions dropped or included again elsewhere: one
 // poll takes the cursor back, and everything comes again.
 func TestReorgOfEveryDepth(t *testing.T) {
+	t.Parallel()
 	const final = 12
 	r := newRigOn(t, embedded.Config{SafeDepth: final / 2, FinalizedDepth: final})
 	r.mine(final)
@@ -105,6 +106,7 @@ func (r *rig) switchBranch(depth uint64, length int, fill bool) error {
 // begins within three blocks, and everything is consistent again at the chain's
 // own rate. The test reports what it saw.
 func TestReorgOfDepth30(t *testing.T) {
+	t.Parallel()
 	const depth = 30
 	r := newRigOn(t, embedded.Config{SafeDepth: 32, FinalizedDepth: 40})
 	r.mine(40)
@@ -158,6 +160,7 @@ func TestReorgOfDepth30(t *testing.T) {
 // Between the ring's end and finality: a reorganization that the ring does not
 // reach goes back to the finalized block.
 func TestReorgBeyondTheRing(t *testing.T) {
+	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
 	r.mine(100)
 	r.poll() // the ring holds 64 blocks, finality is below it
@@ -201,6 +204,7 @@ func (r *rig) followBlindly() {
 // A reorganization during an outage so long that the ring begins anew shows in no
 // parent hash: an anchor's own block does.
 func TestReorgDuringALongOutage(t *testing.T) {
+	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 150, FinalizedDepth: 150})
 	r.mine(150)
 	r.poll()
@@ -228,6 +232,7 @@ func TestReorgDuringALongOutage(t *testing.T) {
 // An L1 may finalize nothing for days. What waits for that, or cannot be read back meanwhile, is not asked for again
 // at each poll: there would soon be more of it than a poll has time for.
 func TestPollsWithoutFinality(t *testing.T) {
+	t.Parallel()
 	for name, unreadable := range map[string]error{"committed": nil, "unreadable": errors.New("the server is gone")} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOn(t, embedded.Config{SafeDepth: 1000, FinalizedDepth: 1000})
@@ -265,6 +270,7 @@ func TestPollsWithoutFinality(t *testing.T) {
 // A poll whose requests reach backends on two branches records nothing: neither the new head nor that the followed blocks
 // are gone, which would take back what stands on them.
 func TestBackendsOnTwoBranches(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(5)
 	r.poll()
@@ -289,6 +295,7 @@ func TestBackendsOnTwoBranches(t *testing.T) {
 
 // A backend that has the finalized block and none of the followed ones is far behind: what stands on those is not gone.
 func TestBackendBehindTheRing(t *testing.T) {
+	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
 	r.mine(100)
 	r.poll() // the ring holds 64 blocks, finality is below it
@@ -305,6 +312,7 @@ func TestBackendBehindTheRing(t *testing.T) {
 
 // An endpoint whose head lies below the finalized block is left, on whichever branch it is.
 func TestEndpointBelowFinality(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(10)
 	r.poll()
@@ -325,6 +333,7 @@ func TestEndpointBelowFinality(t *testing.T) {
 
 // A leader dies when all that was followed is taken back. The next one leaves an endpoint whose head is not even there.
 func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
+	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
 	r.mine(200)
 	r.poll()
@@ -354,6 +363,7 @@ func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 // blocks to the followed ones but what an endpoint says of one of those, and a backend may be stuck on a branch that is gone:
 // what stood there alone is not final because later blocks are.
 func TestStuckBackendAfterALongOutage(t *testing.T) {
+	t.Parallel()
 	for name, prepare := range map[string]func(r *rig) uint64{ // returns the first block that goes
 		"a verified batch": func(r *rig) uint64 {
 			r.rep.seal(t, 1)
@@ -401,6 +411,7 @@ func TestStuckBackendAfterALongOutage(t *testing.T) {
 // Deeper than finality: a halt with a named exit; and an endpoint that
 // merely lied is left by it.
 func TestFinalityReorgNamesItsExit(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.mine(10)
 	r.poll()
@@ -422,6 +433,7 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 // Issue 4: after an L1 outage of any length anchoring resumes within two poll
 // intervals.
 func TestResumeAfterOutage(t *testing.T) {
+	t.Parallel()
 	for _, blocks := range []int{0, 1, 63, 64, 65, 300} {
 		r := newRigOn(t, embedded.Config{SafeDepth: 3, FinalizedDepth: 6})
 		r.rep.seal(t, 4)
@@ -467,6 +479,7 @@ func TestResumeAfterOutage(t *testing.T) {
 // A blob is fetched and decoded after inclusion before its batch counts
 // as committed.
 func TestUnreadableCommitDoesNotCount(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	unreadable, asked := errors.New("the blob is not there"), 0
@@ -500,6 +513,7 @@ func TestUnreadableCommitDoesNotCount(t *testing.T) {
 // A DA provider that hangs delays a poll once, not once for each commit that waits to be read back: deposits and
 // reorganizations are found by the same polls.
 func TestBehindAnUnreadableCommitNothingIsRead(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 3)
 	unreadable, asked := errors.New("the server hangs"), []uint64{}
@@ -553,6 +567,7 @@ func (r *rig) drain(n int, inFlight int, wait func()) (blocks int) {
 // stop-and-wait. Blocks are the clock; with HOLDFAST_PIPELINE=1 they come by
 // themselves each second.
 func TestPipelineAgainstStopAndWait(t *testing.T) {
+	t.Parallel()
 	cfg := embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}
 	r := newRigOn(t, cfg)
 	wait, batches := func() { r.mine(1) }, 16

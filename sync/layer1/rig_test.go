@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -48,6 +49,18 @@ var (
 	genesisRoot = [32]byte{} // the empty state's: what a first commit costs depends on it
 	lineage     = [16]byte{0xaa, 1}
 )
+
+// prover serves all tests: many of them send the same blobs, and the proofs of one take most of a second.
+var prover = kzg.NewProver()
+
+// ownHTTP is a client with connections of its own. Each httptest.Server closes those of the default transport when it ends, and
+// so cuts requests of tests that run beside it.
+func ownHTTP(t *testing.T) *http.Client {
+	t.Helper()
+	c := &http.Client{Transport: &http.Transport{}}
+	t.Cleanup(c.CloseIdleConnections)
+	return c
+}
 
 // replicated stands for the replicated state machine: it takes events in their
 // encoded form, as the Raft log would bring them.

@@ -226,6 +226,7 @@ func (c *longChain) checkDeposit(r *layer1.Contract, i uint64) {
 // On a chain of ten million blocks, behind an endpoint that gives the logs of ten at a time and takes a millisecond for each,
 // a history, a deposit and a batch of long ago are found without going through all blocks.
 func TestHistoryOfALongChain(t *testing.T) {
+	t.Parallel()
 	t.Run("all states", func(t *testing.T) {
 		c := newLongChain(t, 10_000_000, 0)
 		r := c.reader()
@@ -248,6 +249,7 @@ func TestHistoryOfALongChain(t *testing.T) {
 
 // A hint that leads past a commit costs time and changes no result, also where a reverted commit of that number was read.
 func TestWrongHints(t *testing.T) {
+	t.Parallel()
 	c := newLongChain(t, 3000, 128)
 	c.commits = []uint64{100, 1000, 2000}
 	for _, reverted := range []map[uint64]uint64{nil, {101: 2}} {
@@ -265,6 +267,7 @@ func TestWrongHints(t *testing.T) {
 
 // With a commit in every tenth block all logs are read. HOLDFAST_SCAN_BLOCKS sets the chain's length, for a measurement.
 func TestScanOfEveryBlock(t *testing.T) {
+	t.Parallel()
 	head, err := strconv.ParseUint(cmp.Or(os.Getenv("HOLDFAST_SCAN_BLOCKS"), "5000"), 10, 64)
 	if err != nil {
 		t.Fatal(err)
@@ -285,6 +288,7 @@ func busyChain(t *testing.T, head uint64) *longChain {
 
 // Concurrent queries of which some are refused leave no block out, in either direction.
 func TestScanUnderARateLimit(t *testing.T) {
+	t.Parallel()
 	c := busyChain(t, 2000)
 	var asked atomic.Int64
 	r := c.reader(quirk.Instead(func(q quirk.Request) *quirk.Answer {

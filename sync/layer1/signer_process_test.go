@@ -198,6 +198,7 @@ func (r *rig) signWith(s layer1.Signer, timeout time.Duration) {
 // dead or stopped nothing is recorded that cannot be sent, what is in flight is
 // kept alive, and anchoring goes on when it is back.
 func TestSignerDown(t *testing.T) {
+	t.Parallel()
 	for name, open := range external {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -208,7 +209,7 @@ func TestSignerDown(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = release() })
 			p := startSigner(t, fmt.Sprintf("127.0.0.1:%d", ports+1))
-			s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey)})
+			s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey), HTTP: ownHTTP(t)})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -330,6 +331,7 @@ func (l liar) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (
 // A signer that changes a transaction, or signs with another key, is refused
 // before anything is recorded.
 func TestLyingSigner(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	for name, l := range map[string]liar{

@@ -10,6 +10,7 @@ import (
 
 // A survey finds what each make of endpoint gives, and takes no limit of requests for a lack.
 func TestSurvey(t *testing.T) {
+	t.Parallel()
 	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 1, FinalizedDepth: 2})
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,7 @@ func committed(n uint64) func(cursor.Heads) bool {
 // Several in flight in order, bounded; commit, verification and
 // finality move the heads, each with its own account.
 func TestPipeline(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	const n = 20
 	r.rep.seal(t, n)
@@ -67,6 +68,7 @@ func TestPipeline(t *testing.T) {
 // The intent is recorded with the signed bytes; another replica
 // sends exactly these after a crash before the send.
 func TestCrashBetweenIntentAndSend(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 3)
 	r.setFence(func() error { return errCrash })
@@ -101,6 +103,7 @@ func TestCrashBetweenIntentAndSend(t *testing.T) {
 // A crash after the send and before anything else was recorded: the next
 // leader neither sends twice nor takes another nonce.
 func TestCrashAfterSend(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -115,6 +118,7 @@ func TestCrashAfterSend(t *testing.T) {
 
 // An intent that could not be recorded is not sent.
 func TestNoIntentNoSend(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.rep.fail = errors.New("not the leader")
@@ -130,6 +134,7 @@ func TestNoIntentNoSend(t *testing.T) {
 // A failed send is unknown. The node takes the transaction and never
 // answers; nothing is doubled.
 func TestSwallowedAnswer(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.setFence(func() error { // the send alone times out, not the reads before it
@@ -163,6 +168,7 @@ func attemptFees(t *testing.T, a cursor.Attempt) (tip, fee *big.Int) {
 // Replacement at the same nonce with the protocol's minimum bumps,
 // recorded before it is sent.
 func TestReplacement(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.mustCommit(1, 1)
@@ -192,6 +198,7 @@ func TestReplacement(t *testing.T) {
 
 // The receipt may belong to an earlier attempt.
 func TestEarlierAttemptLands(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -215,6 +222,7 @@ func TestEarlierAttemptLands(t *testing.T) {
 
 // A hard fee cap. Beyond it the anchor stays alive and alarms.
 func TestFeeCap(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -250,6 +258,7 @@ func TestFeeCap(t *testing.T) {
 // A receipt without status 1 is not success. The nonce is consumed, the
 // batch goes out again at the next one, and the reason is told.
 func TestStatusZero(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.setFence(func() error { return errCrash })
@@ -300,6 +309,7 @@ func TestStatusZero(t *testing.T) {
 
 // What a verifier behind the contract refuses is told by its name, and costs no intent.
 func TestVerifierRefuses(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -316,6 +326,7 @@ func TestVerifierRefuses(t *testing.T) {
 // A verification that takes more gas than its transaction may have, as after a fork that makes proofs dearer, fails on L1
 // each time and pays for it: it is rehearsed with that gas, and not sent again.
 func TestTooLittleGasIsNotPaidFor(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	whileMining(t, r.chain, func(ctx context.Context) error {
 		// An adapter that takes every proof, and 800,000 gas for its memory.
@@ -350,6 +361,7 @@ func TestTooLittleGasIsNotPaidFor(t *testing.T) {
 // Pools refuse transactions above 128 KiB, and chains those with more gas than 2^24 (EIP-7825). What no node
 // would take must not be recorded: it would hold its nonce for good.
 func TestNothingThatNoNodeTakes(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	const n = 40
 	r.rep.seal(t, n)
@@ -376,6 +388,7 @@ func TestNothingThatNoNodeTakes(t *testing.T) {
 // A backlog of batches whose envelopes ride in call data goes out, as many at a time as a transaction can carry together
 // with their headers.
 func TestManyBatchesInCalldata(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	const n = 64
 	r.rep.seal(t, n)
@@ -398,6 +411,7 @@ func TestManyBatchesInCalldata(t *testing.T) {
 
 // An unexpected use of our nonce is an alert, and heals.
 func TestForeignNonce(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 2)
 	r.setFence(func() error { return errCrash })
@@ -442,6 +456,7 @@ func TestForeignNonce(t *testing.T) {
 // What is in flight behind an anchor that failed fails with it, once: batches that come meanwhile must not be sent into the
 // same fate, or each pays twice from then on.
 func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	round := func() { // several polls and one batch a block
 		r.rep.seal(t, 1)
@@ -495,6 +510,7 @@ func (r *rig) rollBack(to uint64) {
 // nonce, outbidding it and its cancellation, and the old content is never sent
 // again.
 func TestRolledBackContentGivesItsNonce(t *testing.T) {
+	t.Parallel()
 	r := rolledBack(t)
 	old := r.anchorAt(1).Attempts[0]
 	r.chain.DropPending()
@@ -523,6 +539,7 @@ func TestRolledBackContentGivesItsNonce(t *testing.T) {
 // nonce from it on is cancelled at once; where the cancellation lands before new
 // content, that waits for its finality and takes a new nonce.
 func TestRolledBackWhileInTheMempool(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 4)
 	for n := uint64(1); n <= 4; n++ {
@@ -555,6 +572,7 @@ func TestRolledBackWhileInTheMempool(t *testing.T) {
 // The rollback is known, and nobody may sign or pay: the old content is
 // not sent again all the same.
 func TestStaleContentIsNeverSent(t *testing.T) {
+	t.Parallel()
 	r := rolledBack(t)
 	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
 	r.chain.DropPending()
@@ -571,6 +589,7 @@ func TestStaleContentIsNeverSent(t *testing.T) {
 // After a rollback every nonce in flight is cancelled. A cancellation that was lost on its way is sent again,
 // also while anchoring is halted and nothing else is looked after.
 func TestLostCancellation(t *testing.T) {
+	t.Parallel()
 	r := rolledBack(t)
 	r.setFence(func() error { r.chain.SetFault(embedded.FaultUnavailable); return nil })
 	if err := r.commits.CancelStale(t.Context()); err != nil {
@@ -590,6 +609,7 @@ func TestLostCancellation(t *testing.T) {
 // No fault stops anchoring for good. Rolled-back content that no cancellation may outbid, because its fees are at
 // the cap or it was replaced as often as can be, is cancelled all the same once the pool has forgotten it.
 func TestForgottenContentIsCancelled(t *testing.T) {
+	t.Parallel()
 	for name, prepare := range map[string]func(r *rig){
 		"fees at the cap": func(r *rig) {
 			_, fee := attemptFees(r.t, r.anchorAt(0).Attempts[0])
@@ -622,6 +642,7 @@ func TestForgottenContentIsCancelled(t *testing.T) {
 
 // A nonce without new content can be used up by a cancellation.
 func TestCancel(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
@@ -645,6 +666,7 @@ func TestCancel(t *testing.T) {
 
 // The start-up check names what is wrong: role, chain, contract.
 func TestCheck(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	if err := r.commits.Check(t.Context()); err != nil {
 		t.Errorf("a manager that can anchor: %v", err)
@@ -665,6 +687,7 @@ func TestCheck(t *testing.T) {
 // The gas limits leave room at every size of an anchor, and the figures are
 // shown with -v.
 func TestGas(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	next := uint64(1)
 	for _, n := range []uint64{1, 1, 4, 16} {

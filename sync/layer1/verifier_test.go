@@ -14,6 +14,7 @@ import (
 // issue: of each proof system, the verifier that is deployed under the published key takes the real proof for its program
 // through the adapter, and neither a changed one nor another program's.
 func TestDeployedVerifiersTakeRealProofs(t *testing.T) {
+	t.Parallel()
 	all := specimen.All(t)
 	chain := startChain(t, embedded.Config{})
 	client := newClient(t, chain.ChainID(), chain.URL())
