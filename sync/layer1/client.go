@@ -110,9 +110,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	}
 	for _, raw := range cfg.Endpoints {
 		u, _ := webURL(raw) // Validate has accepted it
-		var err error
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute}
+		var err error
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(strict(&http.Client{Transport: polite{transport, e}})))
 		if err != nil {
 			return nil, fmt.Errorf("L1 client: endpoint %s: %w", u.Host, withoutURL(err))

@@ -2,7 +2,7 @@
 // over the Engine API, and anvil. It is for tests and development; the holdfast binary
 // does not import it.
 //
-// Each L1 is a process of its own, with a data directory of its own, on free ports of
+// Each L1 is a process of its own, with a data directory of its own, on reserved ports of
 // the loopback interface. It ends with Close, or with the process that started it.
 // Before each stands a front that serves JSON-RPC and the Beacon API on one URL. The
 // front can be put into the faults of package embedded. So a test treats every [Chain]
@@ -15,6 +15,9 @@
 // reorganization it chooses the head of a side branch that it handed over before. Neither
 // node rewinds below its finalized block: that is [ErrCannot]. Engine API:
 // https://github.com/ethereum/execution-apis/tree/main/src/engine.
+//
+// Geth's pool follows a new head in the background. Mine, Reorg and Adopt return when its pool of plain transactions has. To
+// see that, each block has one withdrawal, to an account that nothing else uses.
 //
 // Ethrex publishes libraries and no program as crates, so the directory ethrex has a
 // small one over them. Ethrex forgets the transactions of an abandoned branch. This
