@@ -161,7 +161,9 @@ func (w *wire) receipt(hash common.Hash) *types.Receipt {
 func TestCarriedEnvelopesComeBack(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
-	beacon, err := da.NewBeacon(da.BeaconConfig{Endpoints: []string{w.chain.BeaconURL()}, SlotIsBlock: w.chain.Kind().SlotIsBlock(), Web: da.WebOptions{Timeout: patience}}, prover.Hash)
+	beacon, err := da.NewBeacon(da.BeaconConfig{
+		Endpoints: []string{w.chain.BeaconURL()}, SlotIsBlock: w.chain.Kind().SlotIsBlock(), Web: da.WebOptions{Timeout: patience},
+	}, prover.Hash)
 	if err != nil {
 		t.Fatal(err)
 	}

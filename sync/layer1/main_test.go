@@ -10,7 +10,7 @@ import (
 
 // TestMain serves as an external signer where that is asked for. Unless the caller says otherwise, it keeps the chaos property
 // short, because every run of it starts a chain, and runs more tests at a time than there are processors, because they wait for
-// receipts and rate limits. Tests against a program, or through a profile, run one at a time: several such suites share a machine.
+// receipts and rate limits. Tests against a program, or through a profile, run one at a time: such suites share a machine.
 func TestMain(m *testing.M) {
 	if address := os.Getenv(signerEnv); address != "" {
 		serveSigner(address)

@@ -275,7 +275,7 @@ func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d lay
 	return d
 }
 
-// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one of them waits.
+// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one waits.
 // So the number of blocks does not depend on the machine's pace, and the chain still has the states that send reads.
 func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Context) error) {
 	t.Helper()

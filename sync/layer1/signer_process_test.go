@@ -209,7 +209,9 @@ func TestSignerDown(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = release() })
 			p := startSigner(t, fmt.Sprintf("127.0.0.1:%d", ports+1))
-			s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey), HTTP: ownHTTP(t)})
+			s, err := open(layer1.ExternalSigner{
+				URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey), HTTP: ownHTTP(t),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -34,7 +34,9 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute})
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{chain.URL()}, ChainID: chain.ChainID(), Timeout: time.Minute,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +135,9 @@ func (w *world) verify() {
 
 func (w *world) reader(edit func(*anchor.Config)) *anchor.Reader {
 	w.t.Helper()
-	cfg := anchor.Config{Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Contract: w.contract, Timeout: time.Minute}
+	cfg := anchor.Config{
+		Endpoints: []string{w.chain.URL()}, ChainID: w.chain.ChainID(), Contract: w.contract, Timeout: time.Minute,
+	}
 	if edit != nil {
 		edit(&cfg)
 	}
