@@ -50,6 +50,7 @@ func node(t *testing.T, answers map[string]string) (url string, calls *atomic.In
 // A wrong chain id is named, by configuration and answer, before anything else
 // is asked of that endpoint.
 func TestWrongChain(t *testing.T) {
+	t.Parallel()
 	url, calls := node(t, map[string]string{"eth_chainId": `"result":"0x1"`})
 	c := newClient(t, 1337, url)
 	var wrong *layer1.WrongChainError
@@ -77,11 +78,12 @@ func TestWrongChain(t *testing.T) {
 
 // Requests fail over between endpoints and stay with the one that answers.
 func TestFailover(t *testing.T) {
+	t.Parallel()
 	a, b := startChain(t, embedded.Config{}), startChain(t, embedded.Config{})
 	if _, err := b.Mine(2); err != nil {
 		t.Fatal(err)
 	}
-	c := newClientWith(t, 4*impatience, 1337, a.URL(), b.URL())
+	c := newClient(t, 1337, a.URL(), b.URL())
 	height := func(want uint64) {
 		t.Helper()
 		got, err := c.Block(t.Context(), layer1.Latest)
@@ -91,6 +93,9 @@ func TestFailover(t *testing.T) {
 	}
 	height(0)
 	for _, fault := range []embedded.Fault{embedded.FaultRefuse, embedded.FaultUnavailable, embedded.FaultHang} {
+		if fault == embedded.FaultHang { // the endpoint that works must answer within this time too
+			c.SetTimeoutForTest(10 * impatience)
+		}
 		a.SetFault(fault)
 		height(2)
 		a.SetFault(embedded.FaultNone)
@@ -109,6 +114,7 @@ func TestFailover(t *testing.T) {
 
 // An error answer is definite and does not fail over; being throttled does.
 func TestDefiniteAnswers(t *testing.T) {
+	t.Parallel()
 	const id = `"result":"0x539"`
 	url, _ := node(t, map[string]string{
 		"eth_chainId":               id,
@@ -217,7 +223,9 @@ func TestMalformedAnswers(t *testing.T) {
 
 // An URL may carry a provider's secret: no error repeats it.
 func TestErrorsHideEndpointSecrets(t *testing.T) {
-	c := newClient(t, 1337, "http://user:hunter2@127.0.0.1:1/v3/sesame")
+	cuts := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	t.Cleanup(cuts.Close)
+	c := newClient(t, 1337, "http://user:hunter2@"+cuts.Listener.Addr().String()+"/v3/sesame")
 	_, err := c.Block(t.Context(), layer1.Latest)
 	if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "sesame") {
 		t.Errorf("got %v", err)
@@ -239,6 +247,7 @@ func TestErrorsHideEndpointSecrets(t *testing.T) {
 
 // A caller's deadline ends a request, whatever the endpoint does.
 func TestContextEndsRequests(t *testing.T) {
+	t.Parallel()
 	chain := startChain(t, embedded.Config{})
 	chain.SetFault(embedded.FaultHang)
 	ctx, cancel := context.WithTimeout(t.Context(), impatience/8)

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ethereum/go-ethereum/common/hexutil"
 
@@ -21,45 +20,10 @@ import (
 
 const depositorKey = 7
 
-// mining calls fn, which waits for its transactions, and mines a block whenever one of them waits: how many blocks there are
-// is not for the machine's pace to say.
-func (r *rig) mining(fn func(ctx context.Context) error) {
-	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- fn(ctx) }()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case err := <-done:
-			if err != nil {
-				r.t.Fatal(err)
-			}
-			return
-		case <-tick.C:
-			if r.waits(ownerKey) || r.waits(depositorKey) {
-				r.mine(1)
-			}
-		}
-	}
-}
-
-// waits says whether a transaction of an account waits for a block.
-func (r *rig) waits(key int) bool {
-	r.t.Helper()
-	pending, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(key), "pending")
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return pending > r.nonce(key)
-}
-
 // bank lists ether on the rig's contract, a listed unit being a gwei.
 func (r *rig) bank() *layer1.Contract {
 	c := layer1.NewContract(r.client, r.contract)
-	r.mining(func(ctx context.Context) error {
+	whileMining(r.t, r.chain, func(ctx context.Context) error {
 		_, err := c.Send(ctx, signer(r.t, ownerKey), c.ListTokenOrder(1, [20]byte{}, 9))
 		return err
 	})
@@ -67,7 +31,7 @@ func (r *rig) bank() *layer1.Contract {
 }
 
 func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
-	r.mining(func(ctx context.Context) (err error) {
+	whileMining(r.t, r.chain, func(ctx context.Context) (err error) {
 		amount := new(big.Int).Mul(big.NewInt(gwei), big.NewInt(1e9))
 		index, _, err = c.Deposit(ctx, signer(r.t, depositorKey), [20]byte{}, embedded.DevAddress(depositorKey), amount)
 		return err
@@ -78,6 +42,7 @@ func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
 // The cursor gets every deposit once, with what the contract lists; a reorganization
 // rewinds it, and what is mined again comes back under the same hash.
 func TestDepositsAreRecorded(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	if n, known, err := r.client.TokenDecimals(t.Context(), [20]byte{}, layer1.Latest); n != 18 || !known || err != nil {
@@ -126,6 +91,7 @@ func TestDepositsAreRecorded(t *testing.T) {
 // An endpoint that leaves logs out, or whose logs are of another queue, is found out by the contract's own state: nothing
 // is recorded.
 func TestLogsThatLackDeposits(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -173,6 +139,7 @@ func TestLogsThatLackDeposits(t *testing.T) {
 
 // A crash between two events of one queue leaves it resumable; the refusals of the cursor name what is wrong.
 func TestRecordingDepositsIsResumable(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -199,6 +166,7 @@ func TestRecordingDepositsIsResumable(t *testing.T) {
 // A reorganization that no parent hash has shown replaced a recorded deposit, or moved it to another block: its own block
 // shows it, and the queue is recorded anew.
 func TestMissedReorgOfADeposit(t *testing.T) {
+	t.Parallel()
 	for name, replaced := range map[string]bool{"another amount": true, "another block": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOn(t, embedded.Config{SafeDepth: 150, FinalizedDepth: 150})
@@ -233,6 +201,7 @@ func TestMissedReorgOfADeposit(t *testing.T) {
 // Every halt has an exit, and what waiting heals is no halt. A backend on another branch has not got the newest
 // deposit; only if it still lacks it at depth is the queue another one.
 func TestQueueOfAnotherBranch(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	c := r.bank()
 	r.deposit(c, 5)
@@ -257,6 +226,7 @@ func TestQueueOfAnotherBranch(t *testing.T) {
 // Endpoints refuse queries of logs for their range or for the length of the answer, each by limits of its own: deposits
 // and batches are found all the same.
 func TestQueriesOfLogsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	for name, refusal := range map[string]*quirk.Answer{
 		"range":    quirk.Error(-32602, "block range is too wide"),
 		"results":  quirk.Error(-32005, "query returned more than 10000 results"),

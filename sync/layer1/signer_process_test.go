@@ -198,17 +198,20 @@ func (r *rig) signWith(s layer1.Signer, timeout time.Duration) {
 // dead or stopped nothing is recorded that cannot be sent, what is in flight is
 // kept alive, and anchoring goes on when it is back.
 func TestSignerDown(t *testing.T) {
+	t.Parallel()
 	for name, open := range external {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			r.rep.seal(t, 4)
-			at, err := loopback.Listen() // where it comes back: nobody else takes the port in between
+			ports, release, err := loopback.Block() // no other test takes the signer's port while it is dead
 			if err != nil {
 				t.Fatal(err)
 			}
-			_ = at.Close()
-			p := startSigner(t, at.Addr().String())
-			s, err := open(layer1.ExternalSigner{URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey)})
+			t.Cleanup(func() { _ = release() })
+			p := startSigner(t, fmt.Sprintf("127.0.0.1:%d", ports+1))
+			s, err := open(layer1.ExternalSigner{
+				URL: "http://" + p.address, Account: embedded.DevAddress(submitterKey), HTTP: ownHTTP(t),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -330,6 +333,7 @@ func (l liar) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (
 // A signer that changes a transaction, or signs with another key, is refused
 // before anything is recorded.
 func TestLyingSigner(t *testing.T) {
+	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	for name, l := range map[string]liar{

@@ -4,13 +4,13 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
 // A survey finds what each make of endpoint gives, and takes no limit of requests for a lack.
 func TestSurvey(t *testing.T) {
+	t.Parallel()
 	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 1, FinalizedDepth: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -32,11 +32,7 @@ func TestSurvey(t *testing.T) {
 		for _, q := range p.Quirks() {
 			before.With(q)
 		}
-		c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{before.URL}, ChainID: chain.ChainID()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
+		c := newClient(t, chain.ChainID(), before.URL)
 		all.Go(func() {
 			s := c.Survey(t.Context(), [20]byte{1})[0]
 			limit, limited := most[p.Make]
