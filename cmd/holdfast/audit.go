@@ -56,7 +56,7 @@ func (a *app) followAudit(ctx context.Context, after uint64) error {
 	for first := true; ; first = false {
 		resp, err := a.audit(ctx, after, 0)
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // an interrupt is how following ends
 		}
 		if err != nil {
 			return err

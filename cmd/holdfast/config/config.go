@@ -123,8 +123,8 @@ type RPC struct {
 	KeepaliveTimeout time.Duration `yaml:"keepalive_timeout"`
 	// FillHistory is how many recent fills the replica keeps, for watchers that resume.
 	FillHistory int `yaml:"fill_history"`
-	// MaxRate bounds the calls and stream messages that one identity may send per second; 0 for no limit. It has an effect
-	// only with TLS, because callers have no identity without it.
+	// MaxRate bounds the calls and stream messages that one identity may send per second; 0 for no limit. Each order on a
+	// shared stream counts as a call. It has an effect only with TLS, because callers have no identity without it.
 	MaxRate int `yaml:"max_rate"`
 	// MaxByteRate bounds the bytes that one identity may send per second; 0 for no limit.
 	MaxByteRate int `yaml:"max_byte_rate"`

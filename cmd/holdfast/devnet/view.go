@@ -175,7 +175,7 @@ func (r *run) drain(ctx context.Context) (bool, error) {
 			shown = time.Now()
 		}
 		if sleep(ctx, drainEvery) != nil {
-			return false, nil //nolint:nilerr // the time of the drain is over
+			return false, nil // the time of the drain is over
 		}
 	}
 }
