@@ -7,6 +7,7 @@ GOFLAGS ?= -buildvcs=false
 TOOL     = $(GO) tool -modfile=.tools/go.mod
 # Without CI: no slow tests, no vet, which lint has, and two packages for each core, because the tests of clusters mostly wait.
 QUICK    = -skip "^($$(grep ^Test .ci/slow | paste -sd '|' -))$$" -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+CASES ?= 2000
 FUZZTIME ?= 20s
 BENCHTIME ?= 1s
 DURATION ?= 60s
@@ -17,8 +18,10 @@ VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unkn
 
 export GOFLAGS
 export CGO_ENABLED ?= 0
+# Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
+export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy test-alerts soak-deploy runbooks soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -67,6 +70,10 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
+
+properties: ## the packages with property tests, with CASES new cases of each; a failure prints its seed
+	RAPID_SEED=0 RAPID_CHECKS=$(CASES) $(GO) test -count 1 -timeout 0 \
+		$$(git grep -l pgregory.net/rapid -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'

@@ -54,7 +54,7 @@
 //
 // TestFailover measures the time from SIGKILL of the leader to the first
 // accepted write and prints one line; HOLDFAST_FAILOVER_ROUNDS says how often
-// (3 without it). HOLDFAST_PROCESS_SEED repeats a mixed sequence. If
+// (3 without it). HOLDFAST_SIM_SEED chooses another mixed sequence. If
 // HOLDFAST_PROCESS_KEEP names a directory, configurations, data and logs of each
 // test are copied there when it ends.
 package process

@@ -7,13 +7,12 @@ package process_test
 
 import (
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
+	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
 )
 
 // faultLength is how long a pause or a partition lasts: many election timeouts.
@@ -106,21 +105,17 @@ func TestMixedFaults(t *testing.T) {
 	if testing.Short() {
 		steps = 2
 	}
-	seed := uint64(time.Now().UnixNano())
-	if s := os.Getenv("HOLDFAST_PROCESS_SEED"); s != "" {
-		var err error
-		seed, err = strconv.ParseUint(s, 10, 64)
-		must(t, err)
-	}
-	t.Logf("HOLDFAST_PROCESS_SEED=%d", seed)
+	seed, _, err := seeds.Chosen(1)
+	must(t, err)
+	t.Logf("%s=%d", seeds.One, seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	names := []string{"kill", "pause", "partition", "silence"}
 	kinds := []fault{killed, paused, partitioned, silenced}
 	c := newCluster(t, options{relays: true})
 	l := newLoad(c, seed)
 	l.awaitProgress()
-	for range steps {
-		kind := random.IntN(len(kinds))
+	order := append(random.Perm(len(kinds)), random.IntN(len(kinds))) // every seed has every kind
+	for _, kind := range order[:steps] {
 		victim := c.awaitLeader()
 		if random.IntN(3) == 0 {
 			victim = c.replicas[random.IntN(len(c.replicas))]

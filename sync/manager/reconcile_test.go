@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -452,13 +453,19 @@ func TestAfterAnyReconciliationsTheLayersAgree(t *testing.T) {
 	r := newReconcilingRig(t, true)
 	r.committed(150)
 	r.committed(50) // two batches at least: one can be reverted and one stays
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed, _, failed := seeds.Chosen(1)
+	if failed != nil {
+		t.Fatal(failed)
+	}
+	t.Logf("%s=%d", seeds.One, seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	for step := range steps {
+	var order []int
+	for len(order) < steps {
+		order = append(order, random.Perm(4)...) // every seed has every kind
+	}
+	for step, what := range order[:steps] {
 		heads := r.leader().machine.Cursor().Heads()
 		keep := heads.Sealed - min(heads.Sealed-heads.Finalized-1, uint64(random.IntN(2)))
-		what := random.IntN(4)
 		t.Logf("step %d: %d at batch %d", step, what, keep)
 		switch what {
 		case 0:
