@@ -49,6 +49,7 @@ type peerSet struct {
 // peerClient is a connection to a peer.
 type peerClient struct {
 	peerv1.PeerServiceClient
+	addr string
 	conn *grpc.ClientConn // nil in a simulated network
 }
 
@@ -76,22 +77,25 @@ func newPeerSet(cfg Config, members *addressBook, id *identity) *peerSet {
 	if cfg.Seams.DialPeer != nil {
 		p.dial = func(node, addr string) (*peerClient, error) {
 			c, err := cfg.Seams.DialPeer(node, addr)
-			return &peerClient{PeerServiceClient: c}, err
+			return &peerClient{PeerServiceClient: c, addr: addr}, err
 		}
 	}
 	return p
 }
 
-// client returns the peer's client; connecting happens in the background.
+// client returns a client of the peer's present address; connecting happens in the background.
 func (p *peerSet) client(id string) (*peerClient, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c := p.clients[id]; c != nil {
-		return c, nil
-	}
 	addr, ok := p.addr(id)
 	if !ok {
 		return nil, fmt.Errorf("cluster: no address for peer %q", id)
+	}
+	if old := p.clients[id]; old != nil {
+		if old.addr == addr {
+			return old, nil
+		}
+		_ = old.close() // a replica that is no member has no link, whose end would have closed it
 	}
 	c, err := p.dial(id, addr)
 	if err != nil {
@@ -116,7 +120,7 @@ func dialTCP(id *identity, addr string) (*peerClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &peerClient{PeerServiceClient: peerv1.NewPeerServiceClient(conn), conn: conn}, nil
+	return &peerClient{PeerServiceClient: peerv1.NewPeerServiceClient(conn), addr: addr, conn: conn}, nil
 }
 
 // renew calls a peer whose last call timed out, over its connection and over a new one. If only the new one answers, it
@@ -127,8 +131,7 @@ func (p *peerSet) renew(id string, call func(*peerClient) error) bool {
 	if err != nil {
 		return false
 	}
-	addr, _ := p.addr(id)
-	fresh, err := p.dial(id, addr)
+	fresh, err := p.dial(id, old.addr)
 	if err != nil {
 		return false
 	}

@@ -28,11 +28,8 @@ func TestMain(m *testing.M) {
 	if os.Getenv(parentEnv) == "" {
 		os.Exit(m.Run())
 	}
-	cmd := exec.Command("cat")
+	cmd := exec.Command("sh", "-c", "while sleep 1 >/dev/null; do :; done") // reads nothing, so no pipe of the parent ends it
 	cmd.Stdout = os.Stdout
-	if _, err := cmd.StdinPipe(); err != nil { // not ours: it shall not end because that does
-		panic(err)
-	}
 	if err := child.Start(cmd, func(error) {}); err != nil {
 		panic(err)
 	}
