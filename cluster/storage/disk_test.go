@@ -131,6 +131,24 @@ func TestFailedWriteStopsIntakeUntilATrialSucceeds(t *testing.T) {
 	}
 }
 
+// Compaction of a log that the writer has just emptied replaces nothing: it needs no room, and lets no entry past the guard.
+func TestCompactionOfAnEmptiedLog(t *testing.T) {
+	v := &volume{}
+	v.free.Store(plenty)
+	g := NewDiskGuard(Config{DataDir: t.TempDir(), DiskReserve: testReserve, LogBudget: 1 << 30, Seams: Seams{Space: v.space}})
+	log := &guardedLog{LogStore: raft.NewInmemStore(), guard: g}
+	for _, free := range []uint64{plenty, 0} {
+		v.free.Store(free)
+		if err := log.DeleteRange(1, 40); err != nil {
+			t.Errorf("with %d bytes free: %v", free, err)
+		}
+	}
+	g.Look()
+	if err := log.StoreLog(&raft.Log{Index: 51, Data: []byte("entry")}); !errors.Is(err, ErrDiskFull) {
+		t.Errorf("an entry for a full disk: %v", err)
+	}
+}
+
 var errBroken = errors.New("input/output error")
 
 type brokenLog struct{ raft.LogStore }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -17,7 +18,7 @@ type guardedLog struct {
 	raft.LogStore
 	guard     *DiskGuard
 	keep      *Keeper
-	replacing bool // the end of the log was deleted, and the next write replaces it; used by the writer alone
+	replacing atomic.Bool // the end of the log was deleted, and the next write replaces it
 }
 
 func (l *guardedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
@@ -27,10 +28,10 @@ func (l *guardedLog) StoreLogs(entries []*raft.Log) error {
 	for _, e := range entries {
 		sum += len(e.Data)
 	}
-	if err := l.guard.take(sum); err != nil && !l.replacing {
+	if err := l.guard.take(sum); err != nil && !l.replacing.Load() {
 		return err
 	}
-	l.replacing = false
+	l.replacing.Store(false)
 	if err := l.LogStore.StoreLogs(entries); err != nil {
 		l.guard.failed(err)
 		return err
@@ -45,11 +46,11 @@ func (l *guardedLog) StoreLogs(entries []*raft.Log) error {
 // replacement is written, Raft takes the deleted entries for the end of its log, and would refuse the leader's entries
 // for ever.
 //
-// Compaction runs beside the writer and never deletes the end. While there is room, it leaves the entries that a member
-// still needs.
+// Compaction runs beside the writer and keeps the end. While there is room, it leaves the entries that a member still
+// needs. It may find the log empty, because the writer removes all entries that do not continue to a leader's snapshot.
 func (l *guardedLog) DeleteRange(first, last uint64) error {
 	end, err := l.LastIndex()
-	if err != nil {
+	if err != nil || end == 0 {
 		return err
 	}
 	replacing := last >= end
@@ -66,7 +67,7 @@ func (l *guardedLog) DeleteRange(first, last uint64) error {
 		return err
 	}
 	if replacing {
-		l.replacing = true
+		l.replacing.Store(true)
 	}
 	l.guard.deleted(first, last)
 	return nil

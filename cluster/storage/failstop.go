@@ -60,8 +60,8 @@ func NoRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is
 type failStopLog struct {
 	raft.LogStore
 	stop          *failStop
-	transactional bool // a write for which the store finds no room leaves it as it was
-	cut           bool // the end of the log was deleted, and its replacement is not written yet; used by the writer alone
+	transactional bool        // a write for which the store finds no room leaves it as it was
+	cut           atomic.Bool // the end of the log was deleted, and its replacement is not written yet
 }
 
 func (l *failStopLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
@@ -72,11 +72,11 @@ func (l *failStopLog) StoreLogs(entries []*raft.Log) error {
 	}
 	err := l.LogStore.StoreLogs(entries)
 	if err == nil {
-		l.cut = false
+		l.cut.Store(false)
 		return nil
 	}
 	// Raft takes the deleted entries for the end of its log until others are written.
-	if NoRoom(err) && l.transactional && !l.cut && l.endsBefore(entries[0].Index) {
+	if NoRoom(err) && l.transactional && !l.cut.Load() && l.endsBefore(entries[0].Index) {
 		return err
 	}
 	return l.stop.fail(fmt.Sprintf("entries from %d on to the log", entries[0].Index), err)
@@ -96,7 +96,7 @@ func (l *failStopLog) DeleteRange(first, last uint64) error {
 	err := l.LogStore.DeleteRange(first, last)
 	if err == nil {
 		if end { // compaction, which runs beside the writer, keeps the end
-			l.cut = true
+			l.cut.Store(true)
 		}
 		return nil
 	}

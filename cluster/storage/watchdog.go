@@ -114,7 +114,7 @@ func (l *watchedLog) DeleteRange(first, last uint64) error {
 	if err == nil {
 		err = l.LogStore.DeleteRange(first, last)
 	}
-	if err == nil && first > begin { // deleted from the end; entries deleted from the beginning are in a snapshot
+	if err == nil && begin != 0 && first > begin { // deleted from the end; entries deleted from the beginning are in a snapshot
 		l.config.cut(first)
 	}
 	return err
