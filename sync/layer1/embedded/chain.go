@@ -290,15 +290,37 @@ func (c *Chain) block(hash common.Hash) Block {
 func (c *Chain) Mine(n int) (Block, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.closed {
+		return Block{}, ErrClosed
+	}
+	c.awaitPromotions()
 	for range n {
-		if c.closed {
-			return Block{}, ErrClosed
-		}
 		if err := c.extend(); err != nil {
 			return Block{}, err
 		}
 	}
 	return c.Head(), nil
+}
+
+// promotionLimit bounds awaitPromotions: a transaction that arrived together with a new head stays queued for a block.
+const promotionLimit = time.Second
+
+// awaitPromotions waits until the pool offers every accepted transaction that continues its account's nonces. Geth's pool
+// promotes them after it has answered. Its Sync is no such wait: it leaves a transaction queued whose predecessor is pending.
+func (c *Chain) awaitPromotions() {
+	pool := c.backend.TxPool()
+	promotable := func() bool {
+		_, queued := pool.Content()
+		for account, txs := range queued {
+			if len(txs) > 0 && txs[0].Nonce() == pool.PoolNonce(account) {
+				return true
+			}
+		}
+		return false
+	}
+	for began := time.Now(); promotable() && time.Since(began) < promotionLimit; {
+		time.Sleep(time.Millisecond)
+	}
 }
 
 // Stall stops (true) or resumes (false) the block loop; the endpoint goes on
@@ -317,6 +339,9 @@ func (c *Chain) Fork(parent uint64, length int, fill bool) (Block, error) {
 	defer c.mu.Unlock()
 	if c.closed {
 		return Block{}, ErrClosed
+	}
+	if fill {
+		c.awaitPromotions()
 	}
 	return c.fork(parent, length, fill)
 }

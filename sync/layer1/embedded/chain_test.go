@@ -160,30 +160,13 @@ func TestLoopAndStall(t *testing.T) {
 func TestDropPendingHolds(t *testing.T) {
 	t.Parallel()
 	c := start(t, embedded.Config{})
-	secret := embedded.DevKey(0)
-	key, err := crypto.ToECDSA(secret[:])
-	if err != nil {
-		t.Fatal(err)
-	}
-	tx, err := types.SignNewTx(key, types.LatestSignerForChainID(new(big.Int).SetUint64(c.ChainID())), &types.DynamicFeeTx{
-		ChainID: new(big.Int).SetUint64(c.ChainID()), GasTipCap: big.NewInt(1e9), GasFeeCap: big.NewInt(1e11), Gas: 21_000, To: &common.Address{1},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	raw, err := tx.MarshalBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	tx := pay(t, c, 0)
 	known := func() bool {
 		a, err := call(t.Context(), c.URL(), fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"eth_getTransactionByHash","params":[%q]}`, tx.Hash()))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return a.Error == nil && string(a.Result) != "null" // an unknown one may also be told as "indexing is in progress"
-	}
-	if _, err := call(t.Context(), c.URL(), fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"eth_sendRawTransaction","params":["0x%x"]}`, raw)); err != nil {
-		t.Fatal(err)
 	}
 	if !known() {
 		t.Fatal("the transaction is not in the pool")
@@ -192,6 +175,38 @@ func TestDropPendingHolds(t *testing.T) {
 	for end := time.Now().Add(11 * time.Second); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
 		if known() {
 			t.Fatal("a transaction that was dropped is back")
+		}
+	}
+}
+
+// pay sends a payment from the first development account.
+func pay(t *testing.T, c *embedded.Chain, nonce uint64) *types.Transaction {
+	t.Helper()
+	secret, id := embedded.DevKey(0), new(big.Int).SetUint64(c.ChainID())
+	tx := types.MustSignNewTx(crypto.ToECDSAUnsafe(secret[:]), types.LatestSignerForChainID(id), &types.DynamicFeeTx{
+		ChainID: id, Nonce: nonce, GasTipCap: big.NewInt(1e9), GasFeeCap: big.NewInt(1e11), Gas: 21_000, To: &common.Address{1},
+	})
+	raw, err := tx.MarshalBinary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := call(t.Context(), c.URL(), fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"eth_sendRawTransaction","params":["0x%x"]}`, raw))
+	if err != nil || a.Error != nil {
+		t.Fatal(err, a.Error)
+	}
+	return tx
+}
+
+// Mine takes every transaction that the endpoint has accepted, also one that follows a pending one.
+func TestMineTakesAllThatWasAccepted(t *testing.T) {
+	c := start(t, embedded.Config{})
+	count := fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"method":"eth_getTransactionCount","params":["0x%x","latest"]}`, embedded.DevAddress(0))
+	for nonce := uint64(0); nonce < 200; nonce += 2 {
+		pay(t, c, nonce)
+		pay(t, c, nonce+1)
+		mine(t, c, 1)
+		if a, err := call(t.Context(), c.URL(), count); err != nil || string(a.Result) != fmt.Sprintf(`"%#x"`, nonce+2) {
+			t.Fatalf("%s of %d transactions are mined: %v", a.Result, nonce+2, err)
 		}
 	}
 }
