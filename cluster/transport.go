@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -10,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// Every Raft message passes a transport, in both directions. It changes four things that hashicorp/raft does.
+// Every Raft message passes a transport, in both directions. It changes five things that hashicorp/raft does.
 //
 //   - A follower commits entries only up to the last one that the leader's message compares with its log. Raft would commit
 //     up to the end of the follower's log, and a returning leader's log can end in entries that were never committed.
@@ -19,6 +20,7 @@ import (
 //     leaves at the first answer that is no success. The network's pipeline takes no request while nobody reads answers, so
 //     that a sender in AppendEntries would wait for ever: the leader keeps its heartbeats, replicates nothing to this
 //     follower, and cannot be closed (hashicorp/raft #612).
+//   - A member gets a vote although this replica has not learned of its promotion yet (candidateID).
 //   - No heartbeat is at work after Close. Raft's shutdown does not wait for the fast path, and the stores are closed next.
 
 // Wire is a network between replicas, as Raft uses it.
@@ -43,13 +45,15 @@ type transport struct {
 // follower answers a transport's questions about its replica.
 type follower struct {
 	in        func(term uint64) bool // whether it follows in a term
+	servers   func() []raft.Server   // of its newest configuration
 	snapshots *storage.ConfigWatch
 }
 
 // follow is called when Raft has started. Before, nothing takes the fast path.
 func (t *transport) follow(r *raft.Raft, snapshots *storage.ConfigWatch) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
-	t.node.Store(&follower{in, snapshots})
+	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
+	t.node.Store(&follower{in, servers, snapshots})
 }
 
 // newTransport takes over the messages that arrive on the wire, until Close. Raft sends at most full entries in a request.
@@ -79,14 +83,40 @@ func (t *transport) deliver(rpc raft.RPC) {
 		rpc.Respond(nil, err)
 		return
 	}
-	if q, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+	switch q := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
 		t.led(q)
 		rpc.Command = t.safe(q)
+	case *raft.RequestPreVoteRequest:
+		own := *q
+		own.ID, rpc.Command = t.candidateID(q.ID), &own
+	case *raft.RequestVoteRequest:
+		own := *q
+		own.ID, rpc.Command = t.candidateID(q.ID), &own
 	}
 	select {
 	case t.incoming <- rpc:
 	case <-t.done:
 	}
+}
+
+// candidateID returns the id under which Raft sees a candidate: a voter's, if the candidate is a member without a vote here.
+//
+// Raft refuses such a candidate. If this replica missed the promotion and the leader is gone, neither of the two could then be
+// elected, although they are a majority. A vote does not depend on the voter's configuration (Ongaro's thesis, section 4.1).
+// Raft uses the id for this check alone, and records the vote by address. A member that missed its own demotion still gets
+// no vote, because its log is behind.
+func (t *transport) candidateID(id []byte) []byte {
+	n := t.node.Load()
+	if n == nil {
+		return id
+	}
+	servers := n.servers()
+	voteless := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == string(id) && s.Suffrage != raft.Voter })
+	if voter := slices.IndexFunc(servers, func(s raft.Server) bool { return s.Suffrage == raft.Voter }); voteless && voter >= 0 {
+		return []byte(servers[voter].ID)
+	}
+	return id
 }
 
 // safe returns the request as Raft may take it: a copy if something changes, because the sender may still use its own.
