@@ -43,18 +43,18 @@ var mutants = []mutant{
 		"return nobody, nil":             "",
 	}},
 	{"a log that cannot rotate does not end the process", "storage/failstop.go", map[string]string{
-		`"github.com/hashicorp/raft"`:                 `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
-		"NoRoom(err) && l.transactional && !l.cut &&": "errors.Is(err, raftwal.ErrSealed) || NoRoom(err) && l.transactional && !l.cut &&",
+		`"github.com/hashicorp/raft"`:                        `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
+		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "errors.Is(err, raftwal.ErrSealed) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
 	}},
 	{"the log's end is deleted without room for its replacement", "storage/disklog.go", map[string]string{
-		"err = l.guard.take(0)": "",
-		" && !l.replacing":      "",
+		"err = l.guard.take(0)":   "",
+		" && !l.replacing.Load()": "",
 	}},
 	{"`meta.json` is believed", "storage/snapshotfiles.go", map[string]string{
 		"(summed bool, err error) {": "(summed bool, err error) { return true, nil",
 	}},
 	{"a write that fails after it took effect does not end the process", "storage/failstop.go", map[string]string{
-		"NoRoom(err) && l.transactional && !l.cut &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut &&",
+		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
 	}},
 	{"a silent connection is not replaced", "peers.go", map[string]string{
 		"if silent {": "if silent && false {",

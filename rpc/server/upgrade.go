@@ -64,10 +64,18 @@ func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.A
 			return nil, err
 		}
 	}
-	if _, err := u.propose(ctx, command.TypeActivate, a.Append(nil)); err != nil {
-		return nil, err
+	for {
+		_, err := u.propose(ctx, command.TypeActivate, a.Append(nil))
+		if err == nil {
+			return &pb.ActivateResponse{Activation: activationProto(a)}, nil
+		}
+		// The caller named no batch, and the one that was chosen has begun meanwhile: take the next one.
+		next := u.cfg.Machine.Status().Open.Number + 1
+		if req.GetAtBatch() != 0 || next <= a.AtBatch || reasonOf(err) != wire.ReasonRefused {
+			return nil, err
+		}
+		a.AtBatch = next
 	}
-	return &pb.ActivateResponse{Activation: activationProto(a)}, nil
 }
 
 // mayExecute checks that a new program version can come into use. The leader's program must contain it, so the minimum
