@@ -88,7 +88,7 @@ var mutants = []mutant{
 		"!n.follow.keepsUp(id)":       "false",
 	}},
 	{"new addresses are ignored", "addresses.go", map[string]string{
-		"err = json.Unmarshal(raw, &b.moved)": "_ = raw",
+		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",
 	}},
 	{"a process does not look for another of its name", "testimony.go", map[string]string{
 		"addr := ty.answersElsewhere()": `addr := ""`,
