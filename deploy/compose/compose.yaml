@@ -14,7 +14,7 @@ x-replica: &replica
   volumes: ["cluster:/var/lib/holdfast"]
   environment: &environment
     HOLDFAST_ENDPOINTS: node1:7101,node2:7101,node3:7101
-    # Well-known keys of every anvil: whoever reads this can spend from them.
+    # Well-known keys of every anvil: anybody can spend from them.
     SUBMITTER_KEY: ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80
     PROVER_KEY: 59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d
   depends_on:

@@ -65,7 +65,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # For commands in the pod: they ask this replica, which passes on what is the leader's.
+            # For commands in the pod: they ask this replica, which forwards calls that only the leader answers.
             - name: HOLDFAST_ENDPOINTS
               value: $(POD_NAME).{{ include "holdfast.domain" . }}:7101
             {{- if .Values.tls.enabled }}
@@ -86,7 +86,7 @@ spec:
             - {name: rpc, containerPort: 7101}
             - {name: http, containerPort: 7201}
           lifecycle:
-            preStop: # what leads hands over while it still answers everybody; SIGTERM comes when this has ended
+            preStop: # a leader hands over while it still answers calls; SIGTERM comes afterwards
               exec:
                 command: [/usr/bin/holdfast, leader, transfer, --if-leader, --timeout, 20s]
           startupProbe: # a large state takes its time to be read

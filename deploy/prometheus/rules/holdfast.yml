@@ -75,7 +75,7 @@ groups:
             logs, then restart them one after another.
           runbook_url: deploy/runbooks/HoldfastChecksStopped.md
       - alert: HoldfastAuditDisagreement
-        # By the leader's record of what the others say, or by a replica's own word.
+        # Either the leader's record of the other replicas shows it, or a replica reports it itself.
         expr: >-
           max by (job) (holdfast_verdict{layers="audit",finding="divergent"}) == 1
           or

@@ -1,6 +1,6 @@
 // Command dragonboat is one member of the bare store on dragonboat, for the comparison in the module above. It is a
 // module of its own because dragonboat needs a pebble that is older than go-ethereum's. The service that it serves is
-// described there, in store.go.
+// described there, in peers/store.go.
 package main
 
 // A member ends with its context.
