@@ -1,26 +1,28 @@
-// Package durable puts files into their places whole or not at all.
+// Package durable replaces files atomically: after a crash a file has its old content or its new one, never a part.
 //
-// A file is written beside its place, under a name that ends in [Suffix], synced, and renamed
-// into it. Then the directory is synced, so that the name lasts as well. A reader finds the
-// old content or the new under the name, at any moment and after any crash. Pillai et al.,
-// "All File Systems Are Not Created Equal", 2014, say why each of the steps is needed.
+//	removed, err := durable.Sweep(dir) // at the start
+//	err = durable.WriteFile(filepath.Join(dir, "VERSION"), []byte("2"), 0o600)
 //
-// # What it assumes
+// The package's example runs this.
 //
-// A rename within a directory is atomic, and data lasts once fsync has returned.
+// # Duties of the caller
 //
-// # The caller's duties
+//   - Call [Sweep] on a directory at the start, before the first write: a crash can leave temporary files.
+//   - Give no other file in that directory a name that ends in [Suffix].
+//   - Expect either content after an error. The new one may not survive a crash then. All errors are the file system's.
 //
-// A crash can leave files with the suffix. So the owner of a directory sweeps it at the start
-// ([Sweep]), before it writes anything there. Nothing else may give a file of such a
-// directory a name that ends in the suffix.
+// Files may be written concurrently, also under one name: the last rename wins.
 //
-// # Errors
+// # A write, and where it may crash
 //
-// All errors are the file system's. After an error the name has the old content or the new
-// one, and the new one may not survive a crash.
+//  1. [Write] writes a temporary file beside the target, and syncs it. A crash leaves the old content, and a file for Sweep.
+//  2. It renames the temporary file. A reader now finds the new content; a crash leaves the old or the new one.
+//  3. It syncs the directory, and returns. The new content now survives a crash.
 //
-// # Concurrency
+// This assumes that a rename within a directory is atomic, and that data lasts once fsync has returned.
 //
-// Files may be written at the same time, also under one name: the last one stays.
+// # Why not os.WriteFile
+//
+// It truncates the file first and syncs nothing, so a reader or a crash can find half of the content. Pillai et al., "All
+// File Systems Are Not Created Equal", 2014, say why each of the steps is needed.
 package durable

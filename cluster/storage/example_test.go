@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
+// Seed makes a data directory with one snapshot, and OpenOffline reads it without a node.
 func Example() {
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {

@@ -1,12 +1,20 @@
 // Package simulation runs whole clusters in simulated time: the real state machine and the real cluster node over an
-// in-memory network that drops, delays, reorders and duplicates messages. Every fifth seed has five replicas, the others
-// three; every second one keeps a short log. Random faults (faults.go) take turns with scenes (scenes.go), which stage
-// the faults of cluster/README.md. That page has the commands and the table of mutants.
+// in-memory network that drops, delays, reorders and duplicates messages.
+//
+//	go test ./jepsen/simulation -v -run Seeds -seed 12   # one seed, with the replicas' logs
+//
+// cluster/README.md has the other commands and the table of mutants. A caller of [Run] must be inside a testing/synctest
+// bubble.
+//
+// # A run
+//
+// Every fifth seed has five replicas, the others three; every second one keeps a short log. Random faults (faults.go) take
+// turns with scenes (scenes.go), which stage the faults of cluster/README.md.
 //
 // Client sessions retry, the leader seals and anchors, and the zkVM layer now and then states a
 // wrong root first. A scripted L1 has reorganizations and outages, and its contract takes deposits and pays
 // withdrawals. In every third seed a deposit is credited one block after its own, so that a reorganization that
-// orphans it rolls the cluster back. The package must run inside a testing/synctest bubble.
+// orphans it rolls the cluster back.
 //
 // # What is checked
 //
