@@ -111,11 +111,11 @@ func (b *addressBook) now(id, addr string) string {
 	return addr
 }
 
-// checkAddresses returns an error if raft.peers gives this node the stored address of another member: the others would
+// checkOwnAddress returns an error if raft.peers gives this node the stored address of another member: the others would
 // take this replica for two.
-func (n *Node) checkAddresses() error {
-	self := n.self()
-	for _, m := range n.book.remembered {
+func (b *addressBook) checkOwnAddress() error {
+	self := b.static[b.self]
+	for _, m := range b.remembered {
 		if m.ID != self.ID && m.Addr == self.Addr {
 			return fmt.Errorf("cluster: raft.peers has %s at %s, where the stored configuration has %s; if the members have moved, "+
 				"stop all of them and run `holdfast members readdress --config FILE` for each", self.ID, self.Addr, m.ID)
@@ -124,11 +124,31 @@ func (n *Node) checkAddresses() error {
 	return nil
 }
 
-// compareAddresses logs an error if raft.peers has other addresses than the stored configuration, and repeats it until
+func (b *addressBook) hasMoved() bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return len(b.moved) > 0
+}
+
+func (b *addressBook) settle() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.moved = nil
+}
+
+// addressMigration carries a change of the members' addresses through: it reports that one is due, commits the addresses
+// that Readdress noted, and removes the note.
+type addressMigration struct {
+	node *Node
+	book *addressBook
+}
+
+// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until
 // there is a leader.
-func (n *Node) compareAddresses() {
-	changed := moves(n.book.remembered, n.cfg.Peers)
-	if len(changed) == 0 || len(n.book.remembered) < 2 {
+func (am *addressMigration) reportMismatch() {
+	n := am.node
+	changed := moves(am.book.remembered, n.cfg.Peers)
+	if len(changed) == 0 || len(am.book.remembered) < 2 {
 		return
 	}
 	var stored, configured []string
@@ -148,12 +168,13 @@ func (n *Node) compareAddresses() {
 	}
 }
 
-// commitAddresses commits the members' new addresses to Raft's configuration. It runs while this node leads.
-func (n *Node) commitAddresses(ctx context.Context) {
+// commit commits the members' new addresses to Raft's configuration. It runs while this node leads.
+func (am *addressMigration) commit(ctx context.Context) {
+	n := am.node
 	for id, s := range n.servers() {
-		addr := n.book.now(id, string(s.Address))
+		addr := am.book.now(id, string(s.Address))
 		for ctx.Err() == nil && addr != string(s.Address) {
-			_, err := n.change(ctx, 0, func(prev uint64) raft.IndexFuture {
+			_, err := n.reconfig.commit(ctx, 0, func(prev uint64) raft.IndexFuture {
 				if s.Suffrage == raft.Voter { // for a voter, this changes only its address
 					return n.raft.AddVoter(s.ID, raft.ServerAddress(addr), prev, enqueueTimeout)
 				}
@@ -169,13 +190,14 @@ func (n *Node) commitAddresses(ctx context.Context) {
 	}
 }
 
-// forgetMoves removes the note of new addresses once the committed configuration has the same addresses.
-func (n *Node) forgetMoves() {
-	if !n.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
+// finish removes the note of new addresses once the committed configuration has the same addresses.
+func (am *addressMigration) finish() {
+	n := am.node
+	if !am.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
 	for id, s := range n.servers() {
-		if n.book.now(id, string(s.Address)) != string(s.Address) {
+		if am.book.now(id, string(s.Address)) != string(s.Address) {
 			return
 		}
 	}
@@ -183,17 +205,5 @@ func (n *Node) forgetMoves() {
 		n.logger.Warn("the note of new addresses stays", slog.Any("error", err))
 		return
 	}
-	n.book.settle()
-}
-
-func (b *addressBook) hasMoved() bool {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return len(b.moved) > 0
-}
-
-func (b *addressBook) settle() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.moved = nil
+	am.book.settle()
 }

@@ -149,15 +149,17 @@ func TestOneMemberMoves(t *testing.T) {
 
 // A replica whose own address is another member's in the stored configuration would be taken for both.
 func TestAnotherMembersAddressIsRefused(t *testing.T) {
-	dir := t.TempDir()
-	peers := []Peer{{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"}}
-	n := &Node{cfg: Config{NodeID: "a", DataDir: dir, Peers: []Peer{{ID: "a", Addr: "127.0.0.1:2"}, {ID: "b", Addr: "127.0.0.1:1"}, peers[2]}}, book: newBook(Config{})}
-	n.book.remembered = peers
-	if err := n.checkAddresses(); err == nil || !strings.Contains(err.Error(), "readdress") {
+	stored := []Peer{{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"}}
+	check := func(configured ...Peer) error {
+		book := newBook(Config{NodeID: "a", Peers: configured})
+		book.remembered = stored
+		return book.checkOwnAddress()
+	}
+	err := check(Peer{ID: "a", Addr: "127.0.0.1:2"}, Peer{ID: "b", Addr: "127.0.0.1:1"}, stored[2])
+	if err == nil || !strings.Contains(err.Error(), "readdress") {
 		t.Errorf("%v", err)
 	}
-	n.cfg.Peers = peers
-	if err := n.checkAddresses(); err != nil {
+	if err = check(stored...); err != nil {
 		t.Error(err)
 	}
 }

@@ -39,7 +39,7 @@ func (n *Node) SetAudit(a *Audit) {
 		mine.Leader, _ = n.Leader()
 		a = &mine
 	}
-	n.audit.Store(a)
+	n.statuses.audit.Store(a)
 }
 
 // Audits returns the other replicas' audits of a term, sorted by node. It leaves out replicas that have been silent for
@@ -76,6 +76,3 @@ func auditFromProto(node string, p *peerv1.Audit) Audit {
 
 // bounded makes s valid UTF-8 and cuts it to maxAuditText bytes.
 func bounded(s string) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), maxAuditText) }
-
-// Replicas returns how many replicas vote.
-func (n *Node) Replicas() int { return len(n.voters()) }

@@ -38,10 +38,6 @@ type Beginning struct {
 // beginAgain is how often a leader that waits looks at the voters.
 const beginAgain = time.Second
 
-// heardOfLate is how old a replica's newest status may be. A replica whose status is
-// older counts as silent.
-const heardOfLate = 5 * time.Second
-
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
 // one was restored instead. ErrHistoryExists ends the process, because only an operator
 // can decide how to go on.
@@ -86,7 +82,7 @@ func (ls *leadership) beginning() Beginning {
 		if id == n.cfg.NodeID {
 			continue
 		}
-		heard, ok := n.heardLately(id)
+		heard, ok := n.statuses.recent(id)
 		switch {
 		case !ok:
 			b.Silent = append(b.Silent, id)

@@ -73,7 +73,7 @@ func BenchmarkFailover(b *testing.B) {
 		stopped := l.node
 		l.setNode(nil) // clients see a dead process at once
 		start := time.Now()
-		stopped.isClosing.Store(true)
+		stopped.shutdown.begun.Store(true)
 		stopped.raft.Shutdown()
 		if err := stopped.mux.close(); err != nil { // what the kernel does
 			b.Fatal(err)

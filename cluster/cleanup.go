@@ -4,9 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"time"
-
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // A voter that has been silent for long still counts towards the majority that
@@ -14,16 +11,22 @@ import (
 // one at a time, under the rules of Remove. It never leaves fewer than
 // CleanUpVoters voters.
 
-// cleanUp runs while this node leads.
-func (n *Node) cleanUp(ctx context.Context) {
+// voterCleanup removes dead voters during one leadership.
+type voterCleanup struct {
+	node  *Node
+	began time.Time // of the leadership; silence counts from here at the earliest
+}
+
+// run runs while this node leads.
+func (vc *voterCleanup) run(ctx context.Context) {
+	n := vc.node
 	if n.cfg.CleanUpAfter <= 0 {
 		return
 	}
-	began := time.Now()
 	for ctx.Err() == nil {
 		sleep(ctx, n.cfg.ExchangeInterval)
-		if id, since := n.deadVoter(began); id != "" {
-			if err := n.bury(ctx, id, since); err != nil && ctx.Err() == nil {
+		if id, since := vc.deadVoter(); id != "" {
+			if err := vc.remove(ctx, id, since); err != nil && ctx.Err() == nil {
 				n.logger.WarnContext(ctx, "dead voter not removed", slog.String("voter", id), slog.Any("error", err))
 				sleep(ctx, n.cfg.CleanUpAfter)
 			}
@@ -34,13 +37,14 @@ func (n *Node) cleanUp(ctx context.Context) {
 // deadVoter returns the voter that has been silent for longest, if that is longer
 // than CleanUpAfter. The leader counts from the beginning of its own leadership at
 // the earliest.
-func (n *Node) deadVoter(began time.Time) (id string, silent time.Duration) {
+func (vc *voterCleanup) deadVoter() (id string, silent time.Duration) {
+	n := vc.node
 	voters := n.voters()
 	if len(voters) <= n.cfg.CleanUpVoters {
 		return "", 0
 	}
 	for _, v := range voters {
-		at := began
+		at := vc.began
 		if h, ok := n.peers.lastHeard(v); ok && h.at.After(at) {
 			at = h.at
 		}
@@ -51,13 +55,14 @@ func (n *Node) deadVoter(began time.Time) (id string, silent time.Duration) {
 	return id, silent
 }
 
-// bury records the removal in the audit trail, then removes the voter.
-func (n *Node) bury(ctx context.Context, id string, silent time.Duration) error {
+// remove records the removal in the audit trail, then removes the voter.
+func (vc *voterCleanup) remove(ctx context.Context, id string, silent time.Duration) error {
+	n := vc.node
 	prev := n.stores.Config.Index()
-	if err := n.checkWithout(id, false); err != nil {
+	if err := n.reconfig.checkWithout(id, false); err != nil {
 		return err
 	}
-	if err := n.recordAction(ctx, "cluster.CleanUp", id+" was silent for "+silent.Round(time.Second).String()); err != nil {
+	if err := n.proposer.recordAction(ctx, "cluster.CleanUp", id+" was silent for "+silent.Round(time.Second).String()); err != nil {
 		return err
 	}
 	if _, err := n.Remove(ctx, id, prev, false); err != nil {
@@ -65,12 +70,4 @@ func (n *Node) bury(ctx context.Context, id string, silent time.Duration) error 
 	}
 	n.logger.WarnContext(ctx, "dead voter removed", slog.String("voter", id), slog.Duration("silent", silent))
 	return nil
-}
-
-// recordAction records an action of this leader in the audit trail, before the
-// leader takes it.
-func (n *Node) recordAction(ctx context.Context, method, subject string) error {
-	action := cursor.OperatorAction{Who: "node/" + n.cfg.NodeID, Method: method, Subject: subject}
-	_, err := n.propose(ctx, command.TypeCursor, cursor.Append(nil, action))
-	return err
 }

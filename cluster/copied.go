@@ -63,7 +63,7 @@ func (ty *testimony) askVoters() {
 	defer ty.awaited.Store(nil)
 	leads := map[string]bool{} // by replica that has answered
 	for careful := ty.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
-		for id, resp := range n.askAll(proveLimit) {
+		for id, resp := range n.statuses.askAll(proveLimit) {
 			leads[id] = resp.GetStatus().GetLeader()
 		}
 		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")

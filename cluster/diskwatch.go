@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -166,7 +165,7 @@ func (w *diskWatch) judgeRoom(own string) *DiskError {
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
 			roomy++
-		} else if h, ok := n.heardLately(id); ok && h.GetDiskRefuses() == "" {
+		} else if h, ok := n.statuses.recent(id); ok && h.GetDiskRefuses() == "" {
 			roomy++
 		} else if ok {
 			short = fmt.Sprintf("%s has none: %s", id, h.GetDiskRefuses())
@@ -190,14 +189,6 @@ func (w *diskWatch) room() *DiskError {
 	return w.noRoom.Load()
 }
 
-func (n *Node) heardLately(id string) (*peerv1.NodeStatus, bool) {
-	h, ok := n.peers.lastHeard(id)
-	if !ok || time.Since(h.at) > heardOfLate {
-		return nil, false
-	}
-	return h.status, true
-}
-
 // betterPlaced returns the voter with the longest log among those that have room, a disk that is not slow, and no
 // snapshot to install. It is empty if there is none. It is also empty if too few of the other voters have room,
 // because their leader would refuse transitions as well.
@@ -206,7 +197,7 @@ func (w *diskWatch) betterPlaced() (best string) {
 	voters := n.voters()
 	fit, longest := 0, uint64(0)
 	for _, id := range voters {
-		h, ok := n.heardLately(id)
+		h, ok := n.statuses.recent(id)
 		if id == n.cfg.NodeID || !ok || h.GetDiskRefuses() != "" {
 			continue
 		}

@@ -89,7 +89,7 @@ func (n *Node) Execute(ctx context.Context, node string, batch uint64, sealed [3
 func (n *Node) Reachable() []string {
 	var out []string
 	for _, id := range n.voters() {
-		if h, ok := n.peers.lastHeard(id); ok && time.Since(h.at) < n.lately() {
+		if h, ok := n.peers.lastHeard(id); ok && time.Since(h.at) < n.statuses.presenceLimit() {
 			out = append(out, id)
 		}
 	}
@@ -120,7 +120,7 @@ func (n *Node) serveExecution(ctx context.Context, index, batch uint64, sealed [
 	defer context.AfterFunc(n.life, cancel)()
 	defer cancel()
 	done := make(chan struct{})
-	n.spawn(func() {
+	n.tasks.spawn(func() {
 		defer close(done)
 		if n.life.Err() != nil {
 			err = ErrClosed

@@ -137,7 +137,7 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 		eventually(tb, r.id+" to take part", func() bool {
 			r.node.links.mu.Lock()
 			defer r.node.links.mu.Unlock()
-			return !r.node.standsAside() && len(r.node.links.byID) == n-1
+			return !r.node.entrance.standsAside() && len(r.node.links.byID) == n-1
 		})
 	}
 	if n > 1 {
@@ -153,7 +153,7 @@ func (g *group) elect(r *replica) {
 	term := r.node.Term()
 	eventually(g.t, "an election", func() bool {
 		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node.raft.State() != raft.Follower })
-		return begun || r.node.Term() > term || r.node.timeoutNow(r.node.network, r.node.servers()[r.id]) == nil
+		return begun || r.node.Term() > term || timeoutNow(r.node.network, r.node.self(), r.node.servers()[r.id]) == nil
 	})
 }
 
@@ -213,12 +213,12 @@ func (g *group) crash(r *replica) {
 	if n == nil {
 		return
 	}
-	n.isClosing.Store(true)
+	n.shutdown.begun.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	n.closeOnce.Do(func() { n.closeErr = n.stop(ctx) })
-	if n.closeErr != nil {
-		g.t.Errorf("crash %s: %v", r.id, n.closeErr)
+	n.shutdown.once.Do(func() { n.shutdown.err = n.shutdown.stop(ctx) })
+	if n.shutdown.err != nil {
+		g.t.Errorf("crash %s: %v", r.id, n.shutdown.err)
 	}
 	r.setNode(nil)
 }

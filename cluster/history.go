@@ -84,7 +84,8 @@ func (h history) leaves(other history) uint64 {
 }
 
 // committed returns Raft's commit index, and the history up to it.
-func (n *Node) committed() (uint64, history) {
+func (ty *testimony) committed() (uint64, history) {
+	n := ty.node
 	index := n.raft.CommitIndex()
 	return index, n.memory.history().through(index, n.stores.SnapshotEnd(), n.stores.Log)
 }
@@ -103,7 +104,7 @@ func (ty *testimony) compareHistory(id string, theirs history) {
 // does not answer, its last status counts.
 func (ty *testimony) mayFollow(leader string, snapshot bool) error {
 	if snapshot && len(ty.node.memory.history()) > 0 {
-		ty.node.ask(leader, proveLimit)
+		ty.node.statuses.ask(leader, proveLimit)
 	}
 	fork, _ := ty.forks.Load(leader)
 	if lost, ok := fork.(*CommittedError); ok {

@@ -1,17 +1,13 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -40,6 +36,11 @@ type entrance struct {
 	empty     atomic.Uint64 // number of the directory while a history may begin with it, else 0
 	refill    atomic.Pointer[storage.RefillRecord]
 	greeted   chan struct{} // signalled when another replica's status has changed
+}
+
+// standsAside reports whether this replica takes no Raft message.
+func (en *entrance) standsAside() bool {
+	return en.uninvited.Load() || en.node.testimony.unproven.Load()
 }
 
 // awaitInvitation asks the other replicas until this one may take part.
@@ -115,7 +116,7 @@ func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited st
 	n := en.node
 	heard = map[string]*peerv1.NodeStatus{}
 	voter := false
-	for id, resp := range n.askAll(exchangeTimeout) {
+	for id, resp := range n.statuses.askAll(exchangeTimeout) {
 		heard[id] = resp.GetStatus()
 		voter = voter || resp.GetVoter()
 		if resp.GetInvited() {
@@ -126,51 +127,6 @@ func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited st
 		err = en.forgot()
 	}
 	return heard, invited, err
-}
-
-// askAll exchanges the status with every replica that this one knows of, side by side. It returns the answers by id.
-func (n *Node) askAll(limit time.Duration) map[string]*peerv1.ExchangeResponse {
-	answers := map[string]*peerv1.ExchangeResponse{}
-	var mu sync.Mutex // guards answers
-	var asked sync.WaitGroup
-	for _, id := range n.book.others() {
-		asked.Go(func() {
-			if resp := n.ask(id, limit); resp != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				answers[id] = resp
-			}
-		})
-	}
-	asked.Wait()
-	return answers
-}
-
-// ask exchanges the status with one replica; nil without an answer.
-func (n *Node) ask(id string, limit time.Duration) *peerv1.ExchangeResponse {
-	ctx, cancel := context.WithTimeout(n.life, limit)
-	defer cancel()
-	client, err := n.peers.client(id)
-	if err != nil {
-		return nil
-	}
-	resp, err := n.exchangeWith(ctx, id, client)
-	if err != nil {
-		n.peers.forget(id) // otherwise the client would go on dialling a peer that does not know this node yet
-		return nil
-	}
-	return resp
-}
-
-// invites reports whether this node invites a replica: this node leads, and a committed
-// change made the replica a member without a vote. voter reports whether this node leads
-// and the replica has a vote.
-func (n *Node) invites(id string) (invited, voter bool) {
-	s, ok := n.servers()[id]
-	if !ok || !n.IsLeader() {
-		return false, false
-	}
-	return s.Suffrage != raft.Voter && n.stores.Config.Index() <= n.raft.CommitIndex(), s.Suffrage == raft.Voter
 }
 
 // gathering finds a moment at which all replicas were empty. If the same directory is

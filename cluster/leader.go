@@ -54,7 +54,7 @@ func (n *Node) RunDuties(duties func(ctx context.Context, term uint64) error, li
 func (ls *leadership) run() {
 	n := ls.node
 	hint := make(chan struct{}, 1)
-	n.spawn(func() {
+	n.tasks.spawn(func() {
 		for {
 			select {
 			case <-ls.notify:
@@ -96,7 +96,7 @@ type tenure struct {
 func (ls *leadership) beginTenure(term uint64) *tenure {
 	ctx, cancel := context.WithCancel(ls.node.life)
 	t := &tenure{term: term, cancel: cancel, done: make(chan struct{})}
-	ls.node.spawn(func() {
+	ls.node.tasks.spawn(func() {
 		defer close(t.done)
 		ls.lead(ctx, term)
 	})
@@ -143,9 +143,10 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
 	n.roots.weighAll()
 	var beside sync.WaitGroup
-	beside.Go(func() { n.cleanUp(ctx) })
-	beside.Go(func() { n.refillOthers(ctx) })
-	beside.Go(func() { n.commitAddresses(ctx) })
+	cleanup, refills := &voterCleanup{node: n, began: time.Now()}, &refiller{node: n, began: time.Now()}
+	beside.Go(func() { cleanup.run(ctx) })
+	beside.Go(func() { refills.run(ctx) })
+	beside.Go(func() { n.migration.commit(ctx) })
 	defer beside.Wait()
 	var spec dutySpec
 	select {
@@ -182,7 +183,7 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 		// the time as it is.
 		marker := command.TermMarker{TermHint: term, Node: n.cfg.NodeID, TimeMs: n.machine.Status().ClockMs}
 		attempt, cancel := context.WithTimeout(ctx, markerTimeout)
-		result, err := n.propose(attempt, command.TypeTermMarker, marker.Append(nil))
+		result, err := n.proposer.propose(attempt, command.TypeTermMarker, marker.Append(nil))
 		cancel()
 		switch {
 		case err == nil && result.Err != nil:
@@ -212,9 +213,9 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	if g.Lineage == ([16]byte{}) {
 		_, _ = rand.Read(g.Lineage[:]) // never fails
 	}
-	n.awaitClocks(ctx)
+	n.clock.awaitVoters(ctx, n.statuses.presenceLimit())
 	g.TimeMs = n.TimeMs()
-	result, err := n.propose(ctx, command.TypeGenesis, g.Append(nil))
+	result, err := n.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))
 	if err != nil {
 		return fmt.Errorf("cluster: genesis: %w", err)
 	}
@@ -226,7 +227,8 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 
 // diskHung gives leadership up. Raft's own goroutine waits for the disk, and its heartbeats would go on until the process
 // has ended.
-func (n *Node) diskHung(err error) {
+func (ls *leadership) diskHung(err error) {
+	n := ls.node
 	n.follow.muted.Store(true)
 	n.ready.Store(0)
 	n.fatal(err)

@@ -5,6 +5,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // For each other member, this replica exchanges statuses, sends roots and keeps a
@@ -69,14 +72,47 @@ func (ls *linkSet) connect(p Peer) *link {
 	n := ls.node
 	ctx, cancel := context.WithCancel(n.life)
 	l := &link{addr: p.Addr, roots: make(chan Root, pushQueue), end: cancel}
-	n.spawn(func() { ls.exchange(ctx, p.ID) })
+	n.tasks.spawn(func() { ls.exchange(ctx, p.ID) })
 	if n.cfg.Seals != nil {
-		n.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
+		n.tasks.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
 	}
 	if n.mux != nil {
-		n.spawn(func() { n.leaderWatch.keepVigil(ctx, p) })
+		n.tasks.spawn(func() { n.leaderWatch.keepVigil(ctx, p) })
 	}
 	return l
+}
+
+// exchange keeps one peer's status fresh until ctx ends.
+func (ls *linkSet) exchange(life context.Context, id string) {
+	n := ls.node
+	tick := time.NewTicker(n.cfg.ExchangeInterval)
+	defer tick.Stop()
+	call := func(client *peerClient) error {
+		ctx, cancel := context.WithTimeout(life, exchangeTimeout)
+		defer cancel()
+		asked := time.Now()
+		resp, err := n.statuses.exchange(ctx, id, client)
+		if err == nil {
+			n.clock.hear(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
+		}
+		if resp.GetRemoved() {
+			ls.leave(id)
+		}
+		return err
+	}
+	silent := false
+	for {
+		if silent {
+			silent = !n.peers.renew(id, call)
+		} else if client, err := n.peers.client(id); err == nil {
+			silent = status.Code(call(client)) == codes.DeadlineExceeded
+		}
+		select {
+		case <-tick.C:
+		case <-life.Done():
+			return
+		}
+	}
 }
 
 // followMembers keeps the links, and the files and states that depend on the
@@ -92,7 +128,7 @@ func (ls *linkSet) followMembers() {
 			ls.refresh()
 			n.entrance.regain()
 			ls.rememberMembers()
-			n.forgetMoves()
+			n.migration.finish()
 		case <-n.done:
 			return
 		}

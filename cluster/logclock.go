@@ -199,35 +199,35 @@ func (n *Node) TimeMs() int64 { return n.clock.stamp() }
 // HearL1 takes the time of L1's newest block, in Unix milliseconds, and when this replica first saw that block.
 func (n *Node) HearL1(unixMs int64, seen time.Time) { n.clock.hearL1(unixMs, seen) }
 
-// awaitClocks waits until all voters' clocks are known, because a history begins at their time. It does not wait long for
-// silent replicas, nor for replicas of an older version, which do not report their clocks.
-func (n *Node) awaitClocks(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, n.lately())
+// awaitVoters waits until all voters' clocks are known, because a history begins at their time. It waits at most limit for
+// silent replicas, and for replicas of an older version, which do not report their clocks.
+func (c *logClock) awaitVoters(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for !n.clock.known() && ctx.Err() == nil {
+	for !c.known() && ctx.Err() == nil {
 		sleep(ctx, markerBackoff)
 	}
 }
 
-// watchClock compares the clocks once a second. It logs when this replica's clock begins to differ from the others', and
+// watchSkew compares the clocks once a second. It logs when this replica's clock begins to differ from the others', and
 // when it agrees with them again.
-func (n *Node) watchClock() {
+func (c *logClock) watchSkew(done <-chan struct{}, logger *slog.Logger) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for off := false; ; {
 		select {
 		case <-tick.C:
-		case <-n.done:
+		case <-done:
 			return
 		}
-		skew := n.clock.status().Skew
+		skew := c.status().Skew
 		if now := skew.Abs() > skewLimit; now == off {
 			continue
 		}
 		if off = !off; off {
-			n.logger.Warn("this replica's clock differs from the other voters': set it right, the log does not follow it", slog.Duration("ahead", skew))
+			logger.Warn("this replica's clock differs from the other voters': set it right, the log does not follow it", slog.Duration("ahead", skew))
 		} else {
-			n.logger.Info("this replica's clock agrees with the other voters' again")
+			logger.Info("this replica's clock agrees with the other voters' again")
 		}
 	}
 }

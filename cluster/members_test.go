@@ -294,12 +294,12 @@ func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 		synctest.Wait() // between two exchanges: what the test says stands meanwhile
 		installing, ctx := g.followers(leader)[0], bounded60(t)
 		for _, r := range g.followers(leader) {
-			leader.node.hear(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
+			leader.node.statuses.receive(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
 		}
 		if _, err := leader.node.Remove(ctx, installing.id, 0, true); !errors.Is(err, ErrMembership) {
 			t.Fatalf("it was removed: %v", err)
 		}
-		leader.node.hear(&peerv1.NodeStatus{Node: installing.id, Version: 1})
+		leader.node.statuses.receive(&peerv1.NodeStatus{Node: installing.id, Version: 1})
 		if _, err := leader.node.Remove(ctx, installing.id, 0, false); err != nil {
 			t.Fatal(err)
 		}

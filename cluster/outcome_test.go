@@ -30,7 +30,7 @@ func TestClassification(t *testing.T) {
 			{types.ErrCorrupt, nil},
 			{errors.New("disk full"), nil},
 		} {
-			got := n.classify(c.err)
+			got := n.proposer.classify(c.err)
 			if c.definite == nil && (!errors.As(got, &unknown) || errors.Is(got, ErrNotApplied) || !errors.Is(got, c.err)) {
 				t.Errorf("%v: %v, want unknown", c.err, got)
 			}

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
-	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -205,91 +202,4 @@ func (p *peerSet) close() error {
 	}
 	clear(p.clients)
 	return errors.Join(errs...)
-}
-
-// exchange keeps one peer's status fresh until ctx ends.
-func (ls *linkSet) exchange(life context.Context, id string) {
-	n := ls.node
-	tick := time.NewTicker(n.cfg.ExchangeInterval)
-	defer tick.Stop()
-	call := func(client *peerClient) error {
-		ctx, cancel := context.WithTimeout(life, exchangeTimeout)
-		defer cancel()
-		asked := time.Now()
-		resp, err := n.exchangeWith(ctx, id, client)
-		if err == nil {
-			n.clock.hear(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
-		}
-		if resp.GetRemoved() {
-			ls.leave(id)
-		}
-		return err
-	}
-	silent := false
-	for {
-		if silent {
-			silent = !n.peers.renew(id, call)
-		} else if client, err := n.peers.client(id); err == nil {
-			silent = status.Code(call(client)) == codes.DeadlineExceeded
-		}
-		select {
-		case <-tick.C:
-		case <-life.Done():
-			return
-		}
-	}
-}
-
-// Exchange serves the peer service.
-func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
-	n, said := s.node, req.GetStatus()
-	if said.GetNode() == n.cfg.NodeID {
-		return n.testimony.meetDouble(said), nil
-	}
-	n.testimony.recall(said.GetNode(), req.GetRemembered())
-	before, known := n.peers.lastHeard(said.GetNode())
-	if n.hear(said); !known || saysOther(before.status, said) {
-		signal(n.entrance.greeted) // only after a change: otherwise two waiting replicas would ask each other in turns without a pause
-	}
-	resp := &peerv1.ExchangeResponse{Remembered: n.memory.promise(said.GetNode())}
-	resp.Invited, resp.Voter = n.invites(said.GetNode())
-	if resp.Invited && said.GetWaiting() { // a former leader may not know that the vote was given back since
-		_, err := n.ConfirmLeadership(ctx)
-		resp.Invited = err == nil
-	}
-	resp.Removed = !said.GetWaiting() && n.removed(ctx, said.GetNode())
-	resp.Status = n.nodeStatus() // taken last, so that its commit index covers the change that took the vote
-	return resp, nil
-}
-
-// saysOther reports whether a status changed in a field that a waiting replica acts on.
-func saysOther(before, now *peerv1.NodeStatus) bool {
-	return before.GetLeader() != now.GetLeader() || before.GetWaiting() != now.GetWaiting() ||
-		before.GetEmptyDirectory() != now.GetEmptyDirectory() || !slices.Equal(before.GetBeganWith(), now.GetBeganWith())
-}
-
-func (n *Node) nodeStatus() *peerv1.NodeStatus {
-	position := n.machine.Position()
-	return &peerv1.NodeStatus{
-		Node:           n.cfg.NodeID,
-		Lineage:        position.Lineage[:],
-		Term:           n.raft.CurrentTerm(),
-		LastIndex:      n.raft.LastIndex(),
-		CommitIndex:    n.raft.CommitIndex(),
-		AppliedIndex:   n.machine.AppliedIndex(),
-		Leader:         n.IsLeader(),
-		LastWriteUs:    n.stores.Writes.LastUs.Load(),
-		Audit:          n.audit.Load().proto(),
-		RpcAddress:     n.self().RPCAddr,
-		Installing:     n.stores.Config.Installing(),
-		Version:        n.version(),
-		Waiting:        n.entrance.uninvited.Load(),
-		Refill:         n.entrance.refill.Load().WantsVote(),
-		EmptyDirectory: n.entrance.empty.Load(),
-		BeganWith:      n.dir.Began(),
-		DiskRefuses:    n.disk.Refuses(), SlowestWriteUs: n.space.slowestUs.Load(),
-		WallClockMs: n.clock.wall().UnixMilli(),
-		Process:     n.testimony.process, Unproven: n.testimony.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.testimony.problem(),
-		History: n.memory.history(),
-	}
 }

@@ -122,7 +122,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 			need, left = need-1, left-1
 			continue
 		}
-		n.spawn(func() { answers <- rb.askTerm(ctx, id, term) })
+		n.tasks.spawn(func() { answers <- rb.askTerm(ctx, id, term) })
 	}
 	var errs []error
 	for need > 0 {
@@ -161,18 +161,6 @@ func (rb *readBarriers) askTerm(ctx context.Context, id string, term uint64) err
 		return fmt.Errorf("cluster: %s is at term %d, beyond %d", id, resp.GetTerm(), term)
 	}
 	return nil
-}
-
-// voters returns the ids of the voting members of the newest configuration.
-func (n *Node) voters() []string {
-	var ids []string
-	f := n.raft.GetConfiguration()
-	for _, s := range f.Configuration().Servers {
-		if s.Suffrage == raft.Voter {
-			ids = append(ids, string(s.ID))
-		}
-	}
-	return ids
 }
 
 // ConfirmTerm serves the peer service. A replica that may have forgotten a vote

@@ -1,13 +1,8 @@
 package cluster
 
 import (
-	"context"
 	"errors"
-	"io/fs"
 	"log/slog"
-	"path/filepath"
-	"syscall"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -20,14 +15,6 @@ import (
 // one member at a time, and always keeps a majority of voters that hold what they acknowledged. Without such a majority
 // no replica leads, and nothing happens.
 
-const (
-	// refillWait is how long the leader waits for one member to catch up before it
-	// looks at the others again.
-	refillWait = time.Minute
-	// refillBackoff is how long the leader waits after a refusal.
-	refillBackoff = 5 * time.Second
-)
-
 // noteRefill writes the record, or removes it if r is nil. A node without a directory keeps it in the stable store.
 func (en *entrance) noteRefill(r *storage.RefillRecord) error {
 	n := en.node
@@ -39,43 +26,6 @@ func (en *entrance) noteRefill(r *storage.RefillRecord) error {
 	default:
 		return n.dir.WriteRefill(r)
 	}
-}
-
-// refillable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
-// that this process may not use, is not damaged.
-func (n *Node) refillable(err error) bool {
-	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
-		return false
-	}
-	for _, passing := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission} {
-		if errors.Is(err, passing) {
-			return false
-		}
-	}
-	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.book.others()) > 0 && n.machine.AppliedIndex() == 0
-}
-
-// startOver sets the stores aside because of cause, and opens Raft with empty ones.
-func (n *Node) startOver(hlog *raftLogger, cause error) error {
-	if n.stores != nil {
-		err := n.stores.Close()
-		n.stores = nil
-		if err != nil {
-			return errors.Join(cause, err)
-		}
-	}
-	r, err := n.dir.SetAside(cause)
-	if err != nil {
-		return err
-	}
-	aside := filepath.Join(n.dir.Path, r.Aside)
-	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
-	n.entrance.refill.Store(r)
-	if err = n.openRaft(hlog); err != nil {
-		return err
-	}
-	n.damaged = append(n.damaged, aside)
-	return nil
 }
 
 // forgot notes that the leader knows this replica, which holds nothing, as a voter.
@@ -161,50 +111,6 @@ func (en *entrance) regain() {
 	n.logger.Info("filled by the other replicas", slog.Bool("voter", r.Voter))
 }
 
-// refillOthers looks after members that lost their stores, while this node leads.
-func (n *Node) refillOthers(ctx context.Context) {
-	began := time.Now()
-	for ctx.Err() == nil {
-		sleep(ctx, n.cfg.ExchangeInterval)
-		for id, s := range n.servers() {
-			if err := n.refillMember(ctx, id, s.Suffrage, began); err != nil && ctx.Err() == nil {
-				n.logger.WarnContext(ctx, "member not refilled yet", slog.String("member", id), slog.Any("error", err))
-				sleep(ctx, refillBackoff)
-			}
-		}
-	}
-}
-
-// refillMember takes the vote of a member that lost its stores, or gives it back to one that is filled. It ignores a
-// status from before this node led, which may be out of date.
-func (n *Node) refillMember(ctx context.Context, id string, suffrage raft.ServerSuffrage, began time.Time) error {
-	h, ok := n.peers.lastHeard(id)
-	if !ok || !h.at.After(began) || time.Since(h.at) > n.lately() || !h.status.GetRefill() {
-		return nil
-	}
-	switch {
-	case suffrage == raft.Voter && h.status.GetWaiting():
-		if err := n.checkWithout(id, false); err != nil {
-			return err
-		}
-		if err := n.recordAction(ctx, "cluster.Refill", id+" lost what it held"); err != nil {
-			return err
-		}
-		if _, err := n.Demote(ctx, id, 0, false); err != nil {
-			return err
-		}
-		n.logger.WarnContext(ctx, "a member lost its stores: its vote is taken until it is filled", slog.String("member", id))
-	case suffrage != raft.Voter && !h.status.GetWaiting():
-		limited, cancel := context.WithTimeout(ctx, refillWait)
-		defer cancel()
-		if _, err := n.Promote(limited, id, 0, false, nil); err != nil {
-			return err
-		}
-		n.logger.InfoContext(ctx, "a member was filled and has its vote back", slog.String("member", id))
-	}
-	return nil
-}
-
 // disown ends this replica's part in the group until a leader has taken its vote and filled it.
 func (en *entrance) disown(reason string) {
 	n := en.node
@@ -222,5 +128,5 @@ func (en *entrance) disown(reason string) {
 	if err := en.noteRefill(&r); err != nil { // the next start finds the same again
 		n.logger.Warn("the reason for the refill was not noted", slog.Any("error", err))
 	}
-	n.spawn(en.awaitInvitation)
+	n.tasks.spawn(en.awaitInvitation)
 }

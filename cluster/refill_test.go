@@ -87,7 +87,7 @@ func (g *group) filled(t *testing.T, victim *replica) {
 		}
 	}()
 	eventually(t, victim.id+" to be filled", func() bool {
-		if victim.node.standsAside() { // it may not know yet that it has to be filled, and the leader may not either
+		if victim.node.entrance.standsAside() { // it may not know yet that it has to be filled, and the leader may not either
 			return false
 		}
 		_, err := os.Stat(filepath.Join(victim.cfg.DataDir, refillFile))
@@ -323,7 +323,7 @@ func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
 	eventually(t, "the invitation", func() bool { return !victim.node.entrance.uninvited.Load() })
-	if s := victim.node.nodeStatus(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
+	if s := victim.node.statuses.own(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
 		t.Errorf("it says of itself %v", s)
 	}
 	g.equal()
@@ -458,7 +458,7 @@ func TestWhatIsNotDamage(t *testing.T) {
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
 		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, book: newBook(cfg), machine: newLedger()}
-		if got := n.refillable(c.err); got != c.want {
+		if got := (&opener{node: n}).refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}
 	}

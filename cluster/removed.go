@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"time"
@@ -16,20 +15,6 @@ const removedQuiet = 365 * 24 * time.Hour
 
 // errNotMember says that a member refused a connection because this replica is no member.
 var errNotMember = errors.New("cluster: this replica is no member there")
-
-// removed reports whether a replica is no member of the committed configuration. It is true only on a leader that a
-// majority has confirmed.
-func (n *Node) removed(ctx context.Context, id string) bool {
-	gone := func() bool {
-		_, member := n.servers()[id]
-		return !member && n.IsLeader() && n.stores.Config.Index() <= n.raft.CommitIndex()
-	}
-	if !gone() {
-		return false
-	}
-	_, err := n.ConfirmLeadership(ctx)
-	return err == nil && gone()
-}
 
 // leave ends this replica's links and elections after it was removed. by is the source of that news.
 func (ls *linkSet) leave(by string) {

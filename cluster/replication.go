@@ -44,7 +44,7 @@ var errMuted = errors.New("cluster: this replica's disk does not answer, so it n
 
 func newReplication(n *Node) *replication {
 	return &replication{
-		Wire: n.network, last: n.stores.LastIndex, at: n.book.now, limit: max(n.lately(), n.cfg.HeartbeatTimeout),
+		Wire: n.network, last: n.stores.LastIndex, at: n.book.now, limit: max(n.statuses.presenceLimit(), n.cfg.HeartbeatTimeout),
 		members: map[raft.ServerID]*progress{},
 	}
 }

@@ -248,7 +248,7 @@ func (rx *rootExchange) weighAll() {
 // once runs fn in a goroutine, unless it did so before for the same what.
 func (rx *rootExchange) once(what string, fn func()) {
 	if _, again := rx.acted.LoadOrStore(what, nil); !again {
-		rx.node.spawn(fn)
+		rx.node.tasks.spawn(fn)
 	}
 }
 
@@ -265,7 +265,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 				TimeMs: n.TimeMs(),
 			}
 			ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
-			result, err := n.propose(ctx, command.TypeHalt, h.Append(nil))
+			result, err := n.proposer.propose(ctx, command.TypeHalt, h.Append(nil))
 			cancel()
 			if err == nil && result.Err == nil {
 				return
@@ -295,7 +295,7 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	q := command.Quarantine{Node: r.Node, Batch: r.Batch, Evidence: evidence, TimeMs: n.TimeMs()}
 	ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
 	defer cancel()
-	result, err := n.propose(ctx, command.TypeQuarantine, q.Append(nil))
+	result, err := n.proposer.propose(ctx, command.TypeQuarantine, q.Append(nil))
 	if err == nil {
 		err = result.Err
 	}

@@ -80,7 +80,7 @@ func (n *Node) Status() Status {
 		if p.ID == n.cfg.NodeID {
 			continue
 		}
-		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.problem(p.ID)}
+		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.health.problem(p.ID)}
 		if h, ok := n.peers.lastHeard(p.ID); ok {
 			ps.Heard, ps.SinceContact = true, time.Since(h.at)
 			ps.Term, ps.LastIndex, ps.AppliedIndex = h.status.GetTerm(), h.status.GetLastIndex(), h.status.GetAppliedIndex()

@@ -80,7 +80,7 @@ func (s *story) ask(d *datadriven.TestData) string {
 func (s *story) act(d *datadriven.TestData, r *replica) {
 	switch d.Cmd {
 	case "kill":
-		if err := errors.Join(r.node.memory.update(r.node.committed()), r.node.memory.write()); err != nil {
+		if err := errors.Join(r.node.memory.update(r.node.testimony.committed()), r.node.memory.write()); err != nil {
 			d.Fatalf(s.t, "%v", err)
 		}
 		s.g.crash(r)

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -117,7 +115,7 @@ func newCommitter(n *Node) *committer {
 func (n *Node) Submit(ctx context.Context, subs []command.Submission, acks []command.Ack) ([]session.Receipt, fsm.Position, error) {
 	out := make(chan Outcome, 1)
 	c := &call{ctx: ctx, subs: subs, acks: acks, done: func(o Outcome) { out <- o }}
-	if err := n.submit(c); err != nil {
+	if err := n.commits.submit(c); err != nil {
 		return nil, fsm.Position{}, err
 	}
 	var o Outcome
@@ -140,17 +138,54 @@ func (n *Node) Submit(ctx context.Context, subs []command.Submission, acks []com
 // wait longer has to watch ctx as well. Calls of one goroutine are applied in the order in which they were made, unless one
 // of them fails. The slices belong to the node until done is called.
 func (n *Node) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(Outcome)) error {
-	return n.submit(&call{ctx: ctx, subs: subs, acks: acks, done: done})
+	return n.commits.submit(&call{ctx: ctx, subs: subs, acks: acks, done: done})
 }
 
-func (n *Node) submit(c *call) error {
+// submit admits a call and queues it.
+func (cm *committer) submit(c *call) error {
 	if c.ctx.Err() != nil {
 		return fmt.Errorf("%w: %w", ErrNotApplied, context.Cause(c.ctx))
 	}
-	if err := n.admit(len(c.subs), len(c.acks)); err != nil {
+	if err := cm.admit(len(c.subs), len(c.acks)); err != nil {
 		return err
 	}
-	return n.commits.enqueue(c)
+	return cm.enqueue(c)
+}
+
+// admit counts the submissions as admitted, or says why it refuses them.
+func (cm *committer) admit(subs, acks int) error {
+	n := cm.node
+	if n.closing() {
+		return ErrClosed
+	}
+	if subs+acks > n.cfg.MaxEntryCount {
+		return &TooLargeError{What: "transitions", Size: subs + acks, Limit: n.cfg.MaxEntryCount}
+	}
+	if !n.accepting() {
+		return n.notLeader()
+	}
+	if e := n.space.room(); e != nil {
+		return e
+	}
+	if lag := cm.lag(); lag > maxLag {
+		return &OverloadError{RetryAfter: cm.retryAfter(), Reason: "the state machine lags behind the log"}
+	}
+	if cm.admitted.Add(int64(subs)) > int64(n.cfg.MaxInFlight) {
+		cm.admitted.Add(-int64(subs))
+		return &OverloadError{RetryAfter: cm.retryAfter(), Reason: "too many transitions in flight"}
+	}
+	if err := n.intake.admit(backlogOf(n.machine.Cursor()), subs, time.Now()); err != nil {
+		cm.admitted.Add(-int64(subs))
+		return err
+	}
+	return nil
+}
+
+// lag returns how many entries are committed and not applied here.
+func (cm *committer) lag() uint64 {
+	n := cm.node
+	commit, applied := n.raft.CommitIndex(), n.machine.AppliedIndex()
+	return commit - min(commit, applied)
 }
 
 func (cm *committer) enqueue(c *call) error {
@@ -179,40 +214,6 @@ func (cm *committer) enqueue(c *call) error {
 func (cm *committer) finish(c *call, o Outcome) {
 	cm.admitted.Add(-int64(len(c.subs)))
 	c.done(o)
-}
-
-// admit counts the submissions as admitted, or says why it refuses them.
-func (n *Node) admit(subs, acks int) error {
-	if n.closing() {
-		return ErrClosed
-	}
-	if subs+acks > n.cfg.MaxEntryCount {
-		return &TooLargeError{What: "transitions", Size: subs + acks, Limit: n.cfg.MaxEntryCount}
-	}
-	if !n.accepting() {
-		return n.notLeader()
-	}
-	if e := n.space.room(); e != nil {
-		return e
-	}
-	if lag := n.lag(); lag > maxLag {
-		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the state machine lags behind the log"}
-	}
-	if n.commits.admitted.Add(int64(subs)) > int64(n.cfg.MaxInFlight) {
-		n.commits.admitted.Add(-int64(subs))
-		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "too many transitions in flight"}
-	}
-	if err := n.intake.admit(backlogOf(n.machine.Cursor()), subs, time.Now()); err != nil {
-		n.commits.admitted.Add(-int64(subs))
-		return err
-	}
-	return nil
-}
-
-// lag returns how many entries are committed and not applied here.
-func (n *Node) lag() uint64 {
-	commit, applied := n.raft.CommitIndex(), n.machine.AppliedIndex()
-	return commit - min(commit, applied)
 }
 
 func (cm *committer) retryAfter() time.Duration {
@@ -358,7 +359,7 @@ func (cm *committer) encode(group []*call) []byte {
 // settle gives the entries in flight their outcomes, in order. Raft answers them in that order too.
 func (cm *committer) settle() {
 	for f := range cm.flights {
-		result, err := cm.node.await(context.Background(), f.future)
+		result, err := cm.node.proposer.await(context.Background(), f.future)
 		cm.pending.Add(-1)
 		cm.observe(time.Since(f.start))
 		cm.share(f.group, result, err)
@@ -411,83 +412,6 @@ func (cm *committer) refuse(err error) {
 			cm.finish(c, Outcome{Err: err})
 		}
 	}
-}
-
-// Propose commits one command other than an entry and returns the state machine's result. If the state machine refuses the
-// command, the result's Err says why.
-func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	if !n.accepting() {
-		return nil, n.refusal()
-	}
-	if e := n.space.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
-		return nil, e // the duties' small commands still have room until the floor
-	}
-	return n.propose(ctx, t, body)
-}
-
-func (n *Node) propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	frame := command.EncodeFrame(nil, t, body)
-	if len(frame) > n.cfg.MaxEntryBytes {
-		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: n.cfg.MaxEntryBytes}
-	}
-	n.handover.awaitRelease(ctx)
-	timeout := enqueueTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = max(min(timeout, time.Until(deadline)), time.Nanosecond)
-	}
-	return n.await(ctx, n.raft.Apply(frame, timeout))
-}
-
-// answerOf delivers a future's error. Nobody waits for its goroutine: Raft drops futures when it shuts down.
-func answerOf(future raft.Future) <-chan error {
-	answered := make(chan error, 1)
-	go func() { answered <- future.Error() }()
-	return answered
-}
-
-// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
-func (n *Node) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
-	select {
-	case err := <-answerOf(future):
-		if err != nil {
-			return nil, n.classify(err)
-		}
-	case <-ctx.Done():
-		return nil, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.done:
-		return nil, &UnknownOutcomeError{Cause: ErrClosed}
-	}
-	// A panicking state machine still answers; only its own result counts.
-	result, ok := future.Response().(*fsm.Result)
-	if !ok || result == nil {
-		return nil, &UnknownOutcomeError{Cause: fmt.Errorf("cluster: the state machine answered %T", future.Response())}
-	}
-	if err := n.machine.Fatal(); err != nil {
-		return nil, &UnknownOutcomeError{Cause: err}
-	}
-	return result, nil
-}
-
-// classify says what an error of Raft's Apply means for the caller.
-func (n *Node) classify(err error) error {
-	switch {
-	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return errors.Join(n.notLeader(), fmt.Errorf("%w: %w", ErrNotApplied, err))
-	case errors.Is(err, raft.ErrEnqueueTimeout):
-		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the log does not take more"}
-	case errors.Is(err, raft.ErrAbortedByRestore), errors.Is(err, storage.ErrDiskFull):
-		return fmt.Errorf("%w: %w", ErrNotApplied, err)
-	default:
-		return &UnknownOutcomeError{Cause: err}
-	}
-}
-
-// refusal is the definite error of a node that takes no writes.
-func (n *Node) refusal() error {
-	if n.closing() {
-		return ErrClosed
-	}
-	return n.notLeader()
 }
 
 // signal wakes a receiver that has not been woken yet.

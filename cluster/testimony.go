@@ -37,23 +37,6 @@ const (
 
 var errUnproven = errors.New("cluster: this replica has not asked the others yet what they remember of it")
 
-// bearWitness puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores are
-// known to be whole.
-func (n *Node) bearWitness() (err error) {
-	if n.memory, err = openMemory(n.stores.Stable); err != nil {
-		return err
-	}
-	if n.dir == nil {
-		n.entrance.refill.Store(n.memory.refill())
-	}
-	n.network.witness.Store(&witness{memory: n.memory, aside: n.standsAside, mayVote: n.entrance.mayVote, mayFollow: n.testimony.mayFollow})
-	n.stores.Log = &keptLog{LogStore: n.stores.Log, node: n}
-	return n.stores.Gate(n.dir, n.entrance.mayVote)
-}
-
-// standsAside reports whether this replica takes no Raft message.
-func (n *Node) standsAside() bool { return n.entrance.uninvited.Load() || n.testimony.unproven.Load() }
-
 // prove asks the others what they remember of this replica. From then on the replica takes part, unless another one
 // remembers a promise that this one forgot.
 func (ty *testimony) prove() {
@@ -129,17 +112,6 @@ func (ty *testimony) meetDouble(said *peerv1.NodeStatus) *peerv1.ExchangeRespons
 
 // doubleNoted is for how long after its last call another process counts as running.
 const doubleNoted = 5 * doublePause
-
-// exchangeWith exchanges statuses with another replica. Each of the two also tells what it remembers of the other.
-func (n *Node) exchangeWith(ctx context.Context, id string, client peerv1.PeerServiceClient) (*peerv1.ExchangeResponse, error) {
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: n.nodeStatus(), Remembered: n.memory.promise(id)})
-	if err != nil {
-		return nil, err //nolint:wrapcheck // its callers drop it or look at its code
-	}
-	n.hear(resp.GetStatus())
-	n.testimony.recall(id, resp.GetRemembered())
-	return resp, nil
-}
 
 // recall takes the promises that another replica remembers of this one. If this replica forgot one of them, it takes no
 // part any more.

@@ -388,7 +388,7 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
 	n := &Node{cfg: cfg, mux: &mux{}, book: newBook(cfg), life: t.Context(), machine: newLedger()}
 	n.testimony = &testimony{node: n}
-	n.peers = newPeerSet(cfg, n.book, &identity{node: "a", lineage: n.lineage})
+	n.peers = newPeerSet(cfg, n.book, &identity{node: "a", lineage: (&lineageGuard{node: n}).current})
 	if at := n.testimony.answersElsewhere(); at != "" {
 		t.Errorf("a replica that cannot call its own address waits for %s", at)
 	}

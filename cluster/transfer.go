@@ -107,8 +107,8 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 			if err != nil {
 				why = "does not answer: " + err.Error()
 			} else {
-				n.hear(s)
-				why = n.absence(id)
+				n.statuses.receive(s)
+				why = n.health.absence(id)
 			}
 			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())
@@ -137,7 +137,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		return err
 	}
 	told := make(chan error, 1)
-	go func() { told <- n.timeoutNow(n.follow, n.servers()[id]) }() // bounded by Raft's transport
+	go func() { told <- timeoutNow(n.follow, n.self(), n.servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()
@@ -164,8 +164,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 }
 
 // timeoutNow tells a member to stand for election at once.
-func (n *Node) timeoutNow(via Wire, to raft.Server) error {
-	self := n.self()
+func timeoutNow(via Wire, self Peer, to raft.Server) error {
 	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}
 	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
 }
@@ -199,7 +198,7 @@ func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.nodeStatus()})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.statuses.own()})
 	return resp.GetStatus(), err
 }
 

@@ -98,7 +98,7 @@ func (lw *leaderWatch) succeed(gone Peer) {
 			continue
 		}
 		asked++
-		n.spawn(func() {
+		n.tasks.spawn(func() {
 			resp, err := lw.askGone(ctx, id, gone.ID, term)
 			answers <- answer{
 				heard: err == nil, gone: resp.GetGone(),
@@ -120,7 +120,7 @@ func (lw *leaderWatch) succeed(gone Peer) {
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
 	self := raft.Server{ID: raft.ServerID(n.cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
-	if err := n.timeoutNow(n.network, self); err != nil {
+	if err := timeoutNow(n.network, n.self(), self); err != nil {
 		n.logger.Warn("not standing for election", slog.Any("error", err))
 	}
 }
@@ -151,7 +151,7 @@ func (s *peerServer) LeaderGone(ctx context.Context, req *peerv1.LeaderGoneReque
 		return resp, nil
 	}
 	if resp.Gone = refused(ctx, peer.Addr); resp.Gone {
-		n.spawn(func() { n.leaderWatch.succeed(peer) })
+		n.tasks.spawn(func() { n.leaderWatch.succeed(peer) })
 	}
 	return resp, nil
 }

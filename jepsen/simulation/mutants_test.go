@@ -56,7 +56,7 @@ var mutants = []mutant{
 	{"a write that fails after it took effect does not end the process", "storage/failstop.go", map[string]string{
 		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
 	}},
-	{"a silent connection is not replaced", "peers.go", map[string]string{
+	{"a silent connection is not replaced", "links.go", map[string]string{
 		"if silent {": "if silent && false {",
 	}},
 	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
@@ -83,7 +83,7 @@ var mutants = []mutant{
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
 		"n.follow.muted.Store(true)\n\tn.ready.Store(0)": "",
 	}},
-	{"a member is healthy if its status arrives", "members.go", map[string]string{
+	{"a member is healthy if its status arrives", "health.go", map[string]string{
 		"return n.follow.silence(id)": "",
 		"!n.follow.keepsUp(id)":       "false",
 	}},

@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// The stores are closed last, and only after Raft and all goroutines of the node have ended.
+
+// shutdown closes a node, once.
+type shutdown struct {
+	node    *Node
+	begun   atomic.Bool
+	leaving context.Context //nolint:containedctx // ends when Raft begins to stop, before the node's life
+	leave   context.CancelFunc
+	once    sync.Once
+	err     error // result of the first Close
+}
+
+// Close hands leadership over, stops and releases everything. If ctx ends before, it returns with
+// goroutines running and the stores open; only the end of the process ends these. Later calls return
+// the first one's result.
+func (n *Node) Close(ctx context.Context) error {
+	s := n.shutdown
+	s.once.Do(func() { s.err = s.run(ctx) })
+	return s.err
+}
+
+// run refuses new writes, hands leadership over, waits for the pending entries, and stops the node.
+func (s *shutdown) run(ctx context.Context) error {
+	n := s.node
+	s.begun.Store(true)
+	signal(n.commits.wake)
+	if n.raft.State() == raft.Leader && len(n.voters()) > 1 && !n.follow.muted.Load() {
+		transfer, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
+		if err := n.TransferLeadership(transfer, ""); err != nil {
+			n.logger.Warn("leadership not handed over at close", slog.Any("error", err))
+		}
+		cancel()
+	}
+	s.drain(ctx)
+	return s.stop(ctx)
+}
+
+// drain waits for the entries that Raft has, as long as they get outcomes.
+func (s *shutdown) drain(ctx context.Context) {
+	n := s.node
+	ctx, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
+	defer cancel()
+	for n.commits.pending.Load() > 0 && ctx.Err() == nil {
+		sleep(ctx, time.Millisecond)
+	}
+}
+
+// stop ends Raft and all goroutines, and releases the stores.
+func (s *shutdown) stop(ctx context.Context) error {
+	n := s.node
+	s.leave()
+	raftDown := make(chan error, 1)
+	go func() { raftDown <- n.raft.Shutdown().Error() }()
+	var err error
+	select {
+	case err = <-raftDown:
+	case <-ctx.Done():
+		err = fmt.Errorf("cluster: close: %w", context.Cause(ctx))
+	}
+	n.end()
+	if n.grpc != nil {
+		n.grpc.Stop()
+	}
+	select {
+	case <-n.tasks.stop():
+	case <-ctx.Done():
+		return errors.Join(err, fmt.Errorf("cluster: close: %w", context.Cause(ctx)))
+	}
+	if err != nil {
+		return err // Raft still runs on the stores
+	}
+	return s.release()
+}
+
+// release closes the resources that Open acquired.
+func (s *shutdown) release() error {
+	n := s.node
+	var errs []error
+	if n.peers != nil {
+		errs = append(errs, n.peers.close())
+	}
+	if n.network != nil {
+		errs = append(errs, n.network.Close())
+	}
+	if n.mux != nil {
+		errs = append(errs, n.mux.close())
+	} else if n.cfg.Listener != nil {
+		errs = append(errs, n.cfg.Listener.Close())
+	}
+	if n.stores != nil {
+		errs = append(errs, n.stores.Close())
+	}
+	return errors.Join(append(errs, n.dir.Close())...)
+}
+
+// taskGroup counts the goroutines that Close waits for.
+type taskGroup struct {
+	mu      sync.Mutex // guards the fields below; nothing blocks under it
+	stopped bool       // no more goroutines are counted
+	wg      sync.WaitGroup
+}
+
+// spawn starts a goroutine that Close waits for.
+func (g *taskGroup) spawn(fn func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.stopped {
+		go fn() // finds everything ended, and so ends
+		return
+	}
+	g.wg.Go(fn)
+}
+
+// stop counts no more goroutines. The channel is closed when the counted ones have returned.
+func (g *taskGroup) stop() <-chan struct{} {
+	g.mu.Lock()
+	g.stopped = true
+	g.mu.Unlock()
+	idle := make(chan struct{})
+	go func() { g.wg.Wait(); close(idle) }()
+	return idle
+}

@@ -1,0 +1,295 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"syscall"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message before
+// the stores are checked. A failed open releases everything that it acquired.
+
+// Open starts a replica. It returns before there is a leader. The caller must
+// Close the node; the machine must be fresh and belongs to the node until then.
+func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger) (_ *Node, err error) {
+	if err = cfg.Validate(); err != nil {
+		return nil, err
+	}
+	n := newNode(ctx, cfg.WithDefaults(), machine, logger)
+	defer func() {
+		if err != nil {
+			n.end()
+			err = errors.Join(err, n.shutdown.release())
+		}
+	}()
+	o := &opener{node: n, raftLog: newRaftLogger(n.logger)}
+	if err := o.open(ctx); err != nil {
+		return nil, err
+	}
+	o.start()
+	return n, nil
+}
+
+// opener acquires a new node's resources and starts its goroutines. It lives for one call of Open.
+type opener struct {
+	node    *Node
+	raftLog *raftLogger
+}
+
+// open acquires all resources; shutdown.release gives back those that were acquired.
+func (o *opener) open(ctx context.Context) (err error) {
+	n := o.node
+	cfg := n.cfg
+	if cfg.DataDir != "" {
+		if n.dir, err = storage.OpenDirectory(cfg.storageConfig()); err != nil {
+			return err
+		}
+		n.cfg.LogStore = n.dir.LogStore() // the configuration may leave it open
+		for _, left := range n.dir.Swept {
+			n.logger.Info("left-over file removed", slog.String("path", left))
+		}
+		r, rerr := n.dir.Refill()
+		if rerr != nil {
+			return rerr
+		}
+		n.entrance.refill.Store(r)
+		if err = n.book.recall(n.dir); err != nil {
+			return err
+		}
+		if err = n.book.checkOwnAddress(); err != nil {
+			return err
+		}
+	}
+	n.id = &identity{
+		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.current, foreign: n.lineage.refusedBy,
+		member: func(id string) bool { _, ok := n.book.peer(id); return ok },
+		at:     n.book.idAt, tls: cfg.TLS, uninvited: n.entrance.standsAside,
+	}
+	n.entrance.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
+	n.testimony.unproven.Store(true)
+	n.testimony.process = draw()
+	n.peers = newPeerSet(cfg, n.book, n.id)
+	if err = o.openNetwork(ctx); err != nil {
+		return err
+	}
+	if err = o.openRaft(); err != nil && o.refillable(err) {
+		return o.startOver(err)
+	}
+	return err
+}
+
+// openNetwork listens for Raft and the peer service, unless the caller gave a transport.
+func (o *opener) openNetwork(ctx context.Context) error {
+	n := o.node
+	if n.cfg.Seams.Transport != nil {
+		n.network = newTransport(n.cfg.Seams.Transport, maxAppendEntries)
+		return nil
+	}
+	listener := n.cfg.Listener
+	if listener == nil {
+		var err error
+		if listener, err = (&net.ListenConfig{}).Listen(ctx, "tcp", n.cfg.Bind); err != nil {
+			return fmt.Errorf("cluster: listen for Raft and the peer service on %s: %w", n.cfg.Bind, err)
+		}
+	}
+	n.mux = newMux(listener, n.id, func(remote string, err error) {
+		if !n.closing() && !errors.Is(err, errUninvited) { // a node that waits has said so once
+			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
+		}
+	})
+	wire := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream:  &streamLayer{muxListener: newMuxListener(n.mux, n.mux.raft), advertise: n.self().Addr, patience: n.cfg.TransferIdleLimit, leaving: n.shutdown.leaving},
+		MaxPool: 3, Timeout: n.cfg.TransportTimeout, Logger: o.raftLog,
+		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
+	})
+	wire.TimeoutScale = restoreScale
+	n.network = newTransport(wire, maxAppendEntries)
+	n.grpc = grpc.NewServer(peerOptions()...)
+	peerv1.RegisterPeerServiceServer(n.grpc, n.PeerServer())
+	return nil
+}
+
+// openRaft opens the stores and starts Raft on them.
+func (o *opener) openRaft() (err error) {
+	n := o.node
+	cfg := n.cfg
+	n.disk = storage.NewDiskGuard(cfg.storageConfig())
+	if n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.keep, &n.network.terms, n.machine.SnapshotIndex, o.raftLog); err != nil {
+		return err
+	}
+	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
+		return err
+	}
+	if err = o.installGuards(); err != nil {
+		return err
+	}
+	rc := cfg.raftConfig()
+	rc.Logger, rc.NotifyCh = o.raftLog, n.leadership.notify
+	remembers, err := o.bootstrap(rc)
+	if err != nil {
+		return err
+	}
+	n.follow = newReplication(n)
+	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.follow)
+	if err != nil {
+		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
+	}
+	if n.damaged, err = n.stores.Started(n.raft, cfg.DataDir); err != nil {
+		return err
+	}
+	n.network.follow(n.raft, n.stores.Config)
+	n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
+	n.entrance.uninvited.Store(!remembers)
+	for _, path := range n.damaged {
+		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
+	}
+	return nil
+}
+
+// installGuards puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores are
+// known to be whole.
+func (o *opener) installGuards() (err error) {
+	n := o.node
+	if n.memory, err = openMemory(n.stores.Stable); err != nil {
+		return err
+	}
+	if n.dir == nil {
+		n.entrance.refill.Store(n.memory.refill())
+	}
+	n.network.witness.Store(&witness{memory: n.memory, aside: n.entrance.standsAside, mayVote: n.entrance.mayVote, mayFollow: n.testimony.mayFollow})
+	n.stores.Log = &keptLog{LogStore: n.stores.Log, node: n}
+	return n.stores.Gate(n.dir, n.entrance.mayVote)
+}
+
+// bootstrap writes the static configuration into empty stores if no other replica can hold a history.
+// Otherwise it leaves them empty, and awaitInvitation decides. It reports whether this replica
+// remembers its promises, or never made any.
+func (o *opener) bootstrap(rc *raft.Config) (remembers bool, err error) {
+	n := o.node
+	exists, err := raft.HasExistingState(n.stores.Log, n.stores.Stable, n.stores.Snapshots)
+	if err != nil {
+		return false, fmt.Errorf("%w: read state: %w", storage.ErrDamagedLog, err)
+	}
+	if !exists {
+		if n.dir.Initialized() {
+			return false, fmt.Errorf("%w: %s was in use and its stores are empty", storage.ErrDamagedLog, n.dir.Path)
+		}
+		if n.cfg.Join || n.entrance.refill.Load() != nil {
+			return false, nil
+		}
+		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
+			number, failed := n.dir.Number()
+			if failed != nil {
+				return false, failed
+			}
+			n.entrance.empty.Store(number)
+			return false, nil
+		}
+		founders := storage.Voters(n.cfg.Peers)
+		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, founders); err != nil {
+			return false, fmt.Errorf("cluster: bootstrap: %w", err)
+		}
+	}
+	reach, err := n.stores.Reach()
+	if err != nil {
+		return false, err
+	}
+	if reach == 0 { // it was invited and got no further
+		return !n.cfg.Join && n.entrance.refill.Load() == nil, nil
+	}
+	r := n.entrance.refill.Load()
+	return r == nil || !r.Forgot || r.Since != 0, n.dir.SetInitialized()
+}
+
+// refillable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
+// that this process may not use, is not damaged.
+func (o *opener) refillable(err error) bool {
+	n := o.node
+	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
+		return false
+	}
+	for _, passing := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission} {
+		if errors.Is(err, passing) {
+			return false
+		}
+	}
+	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.book.others()) > 0 && n.machine.AppliedIndex() == 0
+}
+
+// startOver sets the stores aside because of cause, and opens Raft with empty ones.
+func (o *opener) startOver(cause error) error {
+	n := o.node
+	if n.stores != nil {
+		err := n.stores.Close()
+		n.stores = nil
+		if err != nil {
+			return errors.Join(cause, err)
+		}
+	}
+	r, err := n.dir.SetAside(cause)
+	if err != nil {
+		return err
+	}
+	aside := filepath.Join(n.dir.Path, r.Aside)
+	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
+	n.entrance.refill.Store(r)
+	if err = o.openRaft(); err != nil {
+		return err
+	}
+	n.damaged = append(n.damaged, aside)
+	return nil
+}
+
+// start starts the goroutines that run beside Raft.
+func (o *opener) start() {
+	n := o.node
+	if n.grpc != nil {
+		n.tasks.spawn(func() {
+			if err := n.grpc.Serve(newMuxListener(n.mux, n.mux.grpc)); err != nil && !n.closing() {
+				n.fatal(fmt.Errorf("cluster: peer service: %w", err))
+			}
+		})
+	}
+	n.tasks.spawn(n.leadership.run)
+	n.tasks.spawn(n.commits.run)
+	n.tasks.spawn(n.commits.settle)
+	n.tasks.spawn(n.lineage.learn)
+	n.tasks.spawn(func() { n.stores.Writes.Run(n.life, n.cfg.DiskHangLimit, n.leadership.diskHung) })
+	n.tasks.spawn(n.space.run)
+	n.tasks.spawn(func() { n.clock.watchSkew(n.done, n.logger) })
+	n.tasks.spawn(n.migration.reportMismatch)
+	n.tasks.spawn(func() {
+		if err := n.stores.MarkLog(n.life, n.raft.CommitIndex); err != nil {
+			n.fatal(err)
+		}
+	})
+	n.links.refresh() // first, because a root is offered once, to the links that exist
+	if n.cfg.Seals != nil {
+		n.tasks.spawn(n.roots.run)
+	}
+	n.tasks.spawn(n.links.followMembers)
+	if n.entrance.uninvited.Load() {
+		n.tasks.spawn(n.entrance.awaitInvitation)
+	}
+	n.tasks.spawn(n.testimony.prove)
+	n.tasks.spawn(func() { n.dir.Watch(n.life, n.fatal) })
+	n.tasks.spawn(func() {
+		if err := n.memory.keep(n.life, n.testimony.committed); err != nil {
+			n.fatal(err)
+		}
+	})
+	if n.mux != nil {
+		n.tasks.spawn(n.links.greetConfigured)
+	}
+}

@@ -1,0 +1,159 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+)
+
+// Replicas tell each other their status at a fixed interval, and whenever one needs a fresh answer. Each exchange also carries
+// the promises that the two remember of each other (promises.go).
+
+// heardOfLate is how old a replica's newest status may be. A replica whose status is
+// older counts as silent.
+const heardOfLate = 5 * time.Second
+
+// statusExchange makes this replica's status, and passes the statuses of the others to the parts that act on them.
+type statusExchange struct {
+	node  *Node
+	audit atomic.Pointer[Audit] // this replica's newest audit of the leader's record of L1
+}
+
+// own returns this replica's status.
+func (sx *statusExchange) own() *peerv1.NodeStatus {
+	n := sx.node
+	position := n.machine.Position()
+	return &peerv1.NodeStatus{
+		Node:           n.cfg.NodeID,
+		Lineage:        position.Lineage[:],
+		Term:           n.raft.CurrentTerm(),
+		LastIndex:      n.raft.LastIndex(),
+		CommitIndex:    n.raft.CommitIndex(),
+		AppliedIndex:   n.machine.AppliedIndex(),
+		Leader:         n.IsLeader(),
+		LastWriteUs:    n.stores.Writes.LastUs.Load(),
+		Audit:          sx.audit.Load().proto(),
+		RpcAddress:     n.self().RPCAddr,
+		Installing:     n.stores.Config.Installing(),
+		Version:        n.cfg.Seams.Version,
+		Waiting:        n.entrance.uninvited.Load(),
+		Refill:         n.entrance.refill.Load().WantsVote(),
+		EmptyDirectory: n.entrance.empty.Load(),
+		BeganWith:      n.dir.Began(),
+		DiskRefuses:    n.disk.Refuses(), SlowestWriteUs: n.space.slowestUs.Load(),
+		WallClockMs: n.clock.wall().UnixMilli(),
+		Process:     n.testimony.process, Unproven: n.testimony.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.testimony.problem(),
+		History: n.memory.history(),
+	}
+}
+
+// receive takes a peer's status. If the peer leads and its version is more than one
+// away from this replica's, this replica's process ends.
+func (sx *statusExchange) receive(s *peerv1.NodeStatus) {
+	n := sx.node
+	if s.GetUnproven() { // the process may be another one than the member's
+		return
+	}
+	n.memory.heard(s.GetNode(), s.GetBiography())
+	n.testimony.compareHistory(s.GetNode(), s.GetHistory())
+	n.peers.hear(s, n.machine.AppliedIndex())
+	n.book.hear(s.GetNode(), s.GetRpcAddress())
+	if err := checkVersion(s.GetNode(), n.cfg.Seams.Version, s.GetVersion()); err != nil && s.GetLeader() {
+		n.fatal(err)
+	}
+}
+
+// exchange exchanges statuses with another replica. Each of the two also tells what it remembers of the other.
+func (sx *statusExchange) exchange(ctx context.Context, id string, client peerv1.PeerServiceClient) (*peerv1.ExchangeResponse, error) {
+	n := sx.node
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: sx.own(), Remembered: n.memory.promise(id)})
+	if err != nil {
+		return nil, err //nolint:wrapcheck // its callers drop it or look at its code
+	}
+	sx.receive(resp.GetStatus())
+	n.testimony.recall(id, resp.GetRemembered())
+	return resp, nil
+}
+
+// ask exchanges the status with one replica; nil without an answer.
+func (sx *statusExchange) ask(id string, limit time.Duration) *peerv1.ExchangeResponse {
+	n := sx.node
+	ctx, cancel := context.WithTimeout(n.life, limit)
+	defer cancel()
+	client, err := n.peers.client(id)
+	if err != nil {
+		return nil
+	}
+	resp, err := sx.exchange(ctx, id, client)
+	if err != nil {
+		n.peers.forget(id) // otherwise the client would go on dialling a peer that does not know this node yet
+		return nil
+	}
+	return resp
+}
+
+// askAll exchanges the status with every replica that this one knows of, side by side. It returns the answers by id.
+func (sx *statusExchange) askAll(limit time.Duration) map[string]*peerv1.ExchangeResponse {
+	n := sx.node
+	answers := map[string]*peerv1.ExchangeResponse{}
+	var mu sync.Mutex // guards answers
+	var asked sync.WaitGroup
+	for _, id := range n.book.others() {
+		asked.Go(func() {
+			if resp := sx.ask(id, limit); resp != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				answers[id] = resp
+			}
+		})
+	}
+	asked.Wait()
+	return answers
+}
+
+// recent returns a peer's newest status, unless it is older than heardOfLate.
+func (sx *statusExchange) recent(id string) (*peerv1.NodeStatus, bool) {
+	n := sx.node
+	h, ok := n.peers.lastHeard(id)
+	if !ok || time.Since(h.at) > heardOfLate {
+		return nil, false
+	}
+	return h.status, true
+}
+
+// presenceLimit returns how old the newest status of a replica may be that counts as present.
+func (sx *statusExchange) presenceLimit() time.Duration {
+	return 2*sx.node.cfg.ExchangeInterval + exchangeTimeout
+}
+
+// Exchange serves the peer service.
+func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
+	n, said := s.node, req.GetStatus()
+	if said.GetNode() == n.cfg.NodeID {
+		return n.testimony.meetDouble(said), nil
+	}
+	n.testimony.recall(said.GetNode(), req.GetRemembered())
+	before, known := n.peers.lastHeard(said.GetNode())
+	if n.statuses.receive(said); !known || saysOther(before.status, said) {
+		signal(n.entrance.greeted) // only after a change: otherwise two waiting replicas would ask each other in turns without a pause
+	}
+	resp := &peerv1.ExchangeResponse{Remembered: n.memory.promise(said.GetNode())}
+	resp.Invited, resp.Voter = n.reconfig.invites(said.GetNode())
+	if resp.Invited && said.GetWaiting() { // a former leader may not know that the vote was given back since
+		_, err := n.ConfirmLeadership(ctx)
+		resp.Invited = err == nil
+	}
+	resp.Removed = !said.GetWaiting() && n.reconfig.removed(ctx, said.GetNode())
+	resp.Status = n.statuses.own() // taken last, so that its commit index covers the change that took the vote
+	return resp, nil
+}
+
+// saysOther reports whether a status changed in a field that a waiting replica acts on.
+func saysOther(before, now *peerv1.NodeStatus) bool {
+	return before.GetLeader() != now.GetLeader() || before.GetWaiting() != now.GetWaiting() ||
+		before.GetEmptyDirectory() != now.GetEmptyDirectory() || !slices.Equal(before.GetBeganWith(), now.GetBeganWith())
+}
