@@ -59,22 +59,22 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	b := newBook(Config{})
-	if err = b.recall(d); err != nil {
+	b := newAddressBook(Config{})
+	if err = b.load(d); err != nil {
 		return nil, err
 	}
-	if len(b.remembered) == 0 {
+	if len(b.stored) == 0 {
 		return nil, fmt.Errorf("cluster: %s does not name the members: start the replica once with this program", dir)
 	}
 	to := map[string]string{}
-	for _, m := range b.remembered {
+	for _, m := range b.stored {
 		i := slices.IndexFunc(peers, func(p Peer) bool { return p.ID == m.ID })
 		if i < 0 {
 			return nil, fmt.Errorf("cluster: %s is a member, at %s, and raft.peers does not name it", m.ID, m.Addr)
 		}
 		to[m.ID] = peers[i].Addr
 	}
-	if changed = moves(b.remembered, peers); len(changed) == 0 {
+	if changed = moves(b.stored, peers); len(changed) == 0 {
 		return nil, nil
 	}
 	if err = durable.WriteJSON(filepath.Join(dir, addressesFile), to); err != nil {
@@ -83,8 +83,8 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 	return changed, nil
 }
 
-// recallMoves reads the addresses that Readdress noted.
-func (b *addressBook) recallMoves(d *storage.Directory) error {
+// loadMoves reads the addresses that Readdress noted.
+func (b *addressBook) loadMoves(d *storage.Directory) error {
 	raw, err := os.ReadFile(filepath.Join(d.Path, addressesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -95,14 +95,14 @@ func (b *addressBook) recallMoves(d *storage.Directory) error {
 	if err != nil {
 		return fmt.Errorf("cluster: read %s: %w; remove the file and run `holdfast members readdress` again", addressesFile, err)
 	}
-	for i, p := range b.remembered {
-		b.remembered[i].Addr = b.now(p.ID, p.Addr)
+	for i, p := range b.stored {
+		b.stored[i].Addr = b.current(p.ID, p.Addr)
 	}
 	return nil
 }
 
-// now returns the present address of a member that has the address addr in Raft's configuration.
-func (b *addressBook) now(id, addr string) string {
+// current returns the present address of a member that has the address addr in Raft's configuration.
+func (b *addressBook) current(id, addr string) string {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	if to := b.moved[id]; to != "" {
@@ -114,8 +114,8 @@ func (b *addressBook) now(id, addr string) string {
 // checkOwnAddress returns an error if raft.peers gives this node the stored address of another member: the others would
 // take this replica for two.
 func (b *addressBook) checkOwnAddress() error {
-	self := b.static[b.self]
-	for _, m := range b.remembered {
+	self := b.configured[b.self]
+	for _, m := range b.stored {
 		if m.ID != self.ID && m.Addr == self.Addr {
 			return fmt.Errorf("cluster: raft.peers has %s at %s, where the stored configuration has %s; if the members have moved, "+
 				"stop all of them and run `holdfast members readdress --config FILE` for each", self.ID, self.Addr, m.ID)
@@ -130,7 +130,7 @@ func (b *addressBook) hasMoved() bool {
 	return len(b.moved) > 0
 }
 
-func (b *addressBook) settle() {
+func (b *addressBook) clearMoves() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.moved = nil
@@ -143,12 +143,12 @@ type addressMigration struct {
 	book *addressBook
 }
 
-// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until
-// there is a leader.
+// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until there
+// is a leader.
 func (am *addressMigration) reportMismatch() {
 	n := am.node
-	changed := moves(am.book.remembered, n.cfg.Peers)
-	if len(changed) == 0 || len(am.book.remembered) < 2 {
+	changed := moves(am.book.stored, n.cfg.Peers)
+	if len(changed) == 0 || len(am.book.stored) < 2 {
 		return
 	}
 	var stored, configured []string
@@ -172,7 +172,7 @@ func (am *addressMigration) reportMismatch() {
 func (am *addressMigration) commit(ctx context.Context) {
 	n := am.node
 	for id, s := range n.servers() {
-		addr := am.book.now(id, string(s.Address))
+		addr := am.book.current(id, string(s.Address))
 		for ctx.Err() == nil && addr != string(s.Address) {
 			_, err := n.reconfig.commit(ctx, 0, func(prev uint64) raft.IndexFuture {
 				if s.Suffrage == raft.Voter { // for a voter, this changes only its address
@@ -197,7 +197,7 @@ func (am *addressMigration) finish() {
 		return
 	}
 	for id, s := range n.servers() {
-		if am.book.now(id, string(s.Address)) != string(s.Address) {
+		if am.book.current(id, string(s.Address)) != string(s.Address) {
 			return
 		}
 	}
@@ -205,5 +205,5 @@ func (am *addressMigration) finish() {
 		n.logger.Warn("the note of new addresses stays", slog.Any("error", err))
 		return
 	}
-	am.book.settle()
+	am.book.clearMoves()
 }

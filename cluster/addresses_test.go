@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// move gives replicas new addresses, which each one's configuration then has. They are stopped.
+// move gives stopped replicas new addresses, and puts these into every replica's configuration.
 func (g *group) move(moved ...*replica) {
 	g.t.Helper()
 	peers := append([]Peer(nil), g.replicas[0].cfg.Peers...)
@@ -39,19 +39,19 @@ func (g *group) move(moved ...*replica) {
 	}
 }
 
-// written is a log that a test reads while it is written.
-type written struct {
+// logBuffer is a log that a test reads while it is written.
+type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (w *written) Write(p []byte) (int, error) {
+func (w *logBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.buf.Write(p)
 }
 
-func (w *written) has(s string) bool {
+func (w *logBuffer) has(s string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return strings.Contains(w.buf.String(), s)
@@ -67,24 +67,24 @@ func TestAllMembersMove(t *testing.T) {
 	if _, err := c.next(ctx); err != nil {
 		t.Fatal(err)
 	}
-	g.equal()
+	g.awaitEqual()
 	lineage := g.replicas[0].ledger.Position().Lineage
 	for _, r := range g.replicas { // the file follows the members within a moment
-		if err := deadlineDo(t, func() bool { _, err := os.Stat(filepath.Join(r.cfg.DataDir, membersFile)); return err == nil }); err != nil {
+		if err := poll(t, func() bool { _, err := os.Stat(filepath.Join(r.cfg.DataDir, membersFile)); return err == nil }); err != nil {
 			t.Fatal(err)
 		}
 		g.crash(r)
 	}
 	g.move(g.replicas...)
 
-	said := &written{}
+	said := &logBuffer{}
 	first := g.replicas[0]
 	first.cfg.Seals, first.cfg.OnFatal = nil, func(error) {}
 	node, err := Open(ctx, first.cfg, newLedger(), slog.New(slog.NewTextHandler(said, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := deadlineDo(t, func() bool { return said.has("raft.peers has other addresses") && said.has("readdress") }); err != nil {
+	if err := poll(t, func() bool { return said.has("raft.peers has other addresses") && said.has("readdress") }); err != nil {
 		t.Error(err)
 	}
 	if _, err := Readdress(first.cfg.DataDir, first.cfg.Peers); !errors.Is(err, storage.ErrLocked) {
@@ -104,12 +104,12 @@ func TestAllMembersMove(t *testing.T) {
 	if _, err := c.next(ctx); err != nil {
 		t.Fatal(err)
 	}
-	g.equal()
+	g.awaitEqual()
 	if got := g.replicas[0].ledger.Position().Lineage; got != lineage || g.replicas[0].ledger.count() != 2 {
 		t.Errorf("lineage %x instead of %x", got, lineage)
 	}
 	for _, r := range g.replicas {
-		if err := deadlineDo(t, func() bool {
+		if err := poll(t, func() bool {
 			_, err := os.Stat(filepath.Join(r.cfg.DataDir, addressesFile))
 			return errors.Is(err, fs.ErrNotExist)
 		}); err != nil {
@@ -129,7 +129,7 @@ func TestOneMemberMoves(t *testing.T) {
 	g := newTCP(t, 3, steady)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	l := g.tolerant(t)
+	l := g.healthyLeader(t)
 	moved := g.followers(l)[0]
 	g.crash(moved)
 	g.move(moved)
@@ -141,8 +141,8 @@ func TestOneMemberMoves(t *testing.T) {
 	if _, err := (&client{g: g, session: 1}).next(ctx); err != nil {
 		t.Fatal(err)
 	}
-	g.equal()
-	if err := deadlineDo(t, func() bool { m := g.leader().node.Membership(); return m.Tolerance() == 1 }); err != nil {
+	g.awaitEqual()
+	if err := poll(t, func() bool { m := g.leader().node.Membership(); return m.Tolerance() == 1 }); err != nil {
 		t.Errorf("%v: %+v", err, l.node.Membership())
 	}
 }
@@ -151,8 +151,8 @@ func TestOneMemberMoves(t *testing.T) {
 func TestAnotherMembersAddressIsRefused(t *testing.T) {
 	stored := []Peer{{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"}}
 	check := func(configured ...Peer) error {
-		book := newBook(Config{NodeID: "a", Peers: configured})
-		book.remembered = stored
+		book := newAddressBook(Config{NodeID: "a", Peers: configured})
+		book.stored = stored
 		return book.checkOwnAddress()
 	}
 	err := check(Peer{ID: "a", Addr: "127.0.0.1:2"}, Peer{ID: "b", Addr: "127.0.0.1:1"}, stored[2])

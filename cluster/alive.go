@@ -10,7 +10,7 @@ func (n *Node) Alive(ctx context.Context) error {
 		return nil
 	}
 	answered := make(chan struct{})
-	go func() { // nobody waits for it: a loop that hangs never answers
+	go func() { // never waited for: a loop that hangs does not answer
 		_ = n.raft.VerifyLeader().Error() // any answer will do: a follower's is that it does not lead
 		_ = n.machine.Unfinalized()       // waits for an entry that is being applied
 		close(answered)

@@ -10,13 +10,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
-// stuck is a state machine that answers nothing until it is released.
-type stuck struct {
+// stuckLedger is a state machine that answers nothing until it is released.
+type stuckLedger struct {
 	*ledger
 	released chan struct{}
 }
 
-func (s *stuck) Unfinalized() []fsm.SealInfo {
+func (s *stuckLedger) Unfinalized() []fsm.SealInfo {
 	<-s.released
 	return s.ledger.Unfinalized()
 }
@@ -37,14 +37,14 @@ func TestAlive(t *testing.T) {
 			}
 		}
 		for _, r := range g.followers(lead) {
-			g.net.separate(lead.id, r.id, true)
+			g.net.partition(lead.id, r.id, true)
 		}
 		if err := alive(lead); err != nil {
 			t.Errorf("%s, alone: %v", lead.id, err)
 		}
 		hung := g.followers(lead)[0]
 		released := make(chan struct{})
-		hung.wrap = func(l *ledger) Machine { return &stuck{l, released} }
+		hung.wrap = func(l *ledger) Machine { return &stuckLedger{l, released} }
 		g.crash(hung)
 		g.restart(hung)
 		if err := alive(hung); !errors.Is(err, context.DeadlineExceeded) {

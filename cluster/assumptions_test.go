@@ -11,22 +11,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// What the package comment says of hashicorp/raft, raft-boltdb and raft-wal, where no other test would notice a change.
+// These tests pin the package comment's assumptions about the libraries, where no other test would notice a change.
 
-// record is the order in which Raft changes its stores.
-type record struct {
+// callLog is the order in which Raft changes its stores.
+type callLog struct {
 	mu    sync.Mutex
 	calls []string
 }
 
-func (r *record) add(format string, args ...any) {
+func (r *callLog) add(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.calls = append(r.calls, fmt.Sprintf(format, args...))
 }
 
 // take returns the calls since the last time.
-func (r *record) take() []string {
+func (r *callLog) take() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	calls := r.calls
@@ -36,7 +36,7 @@ func (r *record) take() []string {
 
 type recordedLog struct {
 	raft.LogStore
-	*record
+	*callLog
 }
 
 func (l *recordedLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
@@ -53,11 +53,11 @@ func (l *recordedLog) DeleteRange(first, last uint64) error {
 
 type recordedStable struct {
 	*raft.InmemStore
-	*record
+	*callLog
 }
 
 func (s *recordedStable) Set(key, value []byte) error {
-	if string(key) != string(memoryKey) {
+	if string(key) != string(promisesKey) {
 		s.add("set %s", key)
 	}
 	return s.InmemStore.Set(key, value)
@@ -70,11 +70,11 @@ func (s *recordedStable) SetUint64(key []byte, value uint64) error {
 	return s.InmemStore.SetUint64(key, value)
 }
 
-// Raft deletes the end of its log only right before it writes what replaces it, and writes its term before its vote.
+// Raft deletes the end of its log only right before it writes the replacement, and writes its term before its vote.
 func TestRaftChangesItsStoresInThisOrder(t *testing.T) {
 	t.Parallel()
-	calls := &record{}
-	_, r, b, c, end := alone(t, func(cfg *Config) {
+	calls := &callLog{}
+	_, r, b, c, end := newWithFakePeers(t, func(cfg *Config) {
 		if cfg.NodeID == "a" {
 			cfg.Seams.Stable = &recordedStable{raft.NewInmemStore(), calls}
 			cfg.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { return &recordedLog{s, calls} }

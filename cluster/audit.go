@@ -46,7 +46,7 @@ func (n *Node) SetAudit(a *Audit) {
 // longer than auditAge.
 func (n *Node) Audits(term uint64) []Audit {
 	var out []Audit
-	for _, p := range n.book.peers() {
+	for _, p := range n.addresses.peers() {
 		h, ok := n.peers.lastHeard(p.ID)
 		if !ok || time.Since(h.at) > auditAge {
 			continue
@@ -63,16 +63,16 @@ func (a *Audit) proto() *peerv1.Audit {
 		return nil
 	}
 	return &peerv1.Audit{
-		Term: a.Term, Leader: a.Leader, Agrees: a.Agrees, What: bounded(a.What), Batch: a.Batch, Block: a.Block, Detail: bounded(a.Detail),
+		Term: a.Term, Leader: a.Leader, Agrees: a.Agrees, What: clipAuditText(a.What), Batch: a.Batch, Block: a.Block, Detail: clipAuditText(a.Detail),
 	}
 }
 
 func auditFromProto(node string, p *peerv1.Audit) Audit {
 	return Audit{
-		Node: node, Term: p.GetTerm(), Leader: bounded(p.GetLeader()), Agrees: p.GetAgrees(), What: bounded(p.GetWhat()),
-		Batch: p.GetBatch(), Block: p.GetBlock(), Detail: bounded(p.GetDetail()),
+		Node: node, Term: p.GetTerm(), Leader: clipAuditText(p.GetLeader()), Agrees: p.GetAgrees(), What: clipAuditText(p.GetWhat()),
+		Batch: p.GetBatch(), Block: p.GetBlock(), Detail: clipAuditText(p.GetDetail()),
 	}
 }
 
-// bounded makes s valid UTF-8 and cuts it to maxAuditText bytes.
-func bounded(s string) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), maxAuditText) }
+// clipAuditText makes s valid UTF-8 and cuts it to maxAuditText bytes.
+func clipAuditText(s string) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), maxAuditText) }

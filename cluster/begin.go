@@ -32,11 +32,11 @@ type Beginning struct {
 	Index   uint64   // that the leader's state machine has applied
 	Empty   []string // voters that answered and hold no history either
 	Holding []string // voters that hold a history, of some lineage
-	Silent  []string // voters that have not answered within heardOfLate
+	Silent  []string // voters that have not answered within maxStatusAge
 }
 
-// beginAgain is how often a leader that waits looks at the voters.
-const beginAgain = time.Second
+// beginInterval is how often a leader that waits looks at the voters.
+const beginInterval = time.Second
 
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
 // one was restored instead. ErrHistoryExists ends the process, because only an operator
@@ -55,7 +55,7 @@ func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
 				said = err.Error()
 				n.logger.WarnContext(ctx, "no history is begun yet", slog.Any("error", err))
 			}
-			sleep(ctx, beginAgain)
+			sleep(ctx, beginInterval)
 			if ctx.Err() != nil {
 				return false, context.Cause(ctx)
 			}

@@ -69,13 +69,13 @@ func BenchmarkFailover(b *testing.B) {
 	c := &client{g: g, session: 1}
 	for b.Loop() {
 		l := g.leader()
-		g.equal()
+		g.awaitEqual()
 		stopped := l.node
 		l.setNode(nil) // clients see a dead process at once
 		start := time.Now()
 		stopped.shutdown.begun.Store(true)
 		stopped.raft.Shutdown()
-		if err := stopped.mux.close(); err != nil { // what the kernel does
+		if err := stopped.mux.close(); err != nil { // as the kernel does
 			b.Fatal(err)
 		}
 		if _, err := c.next(context.Background()); err != nil {

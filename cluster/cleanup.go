@@ -17,7 +17,7 @@ type voterCleanup struct {
 	began time.Time // of the leadership; silence counts from here at the earliest
 }
 
-// run runs while this node leads.
+// run looks for a dead voter once in each ExchangeInterval, until ctx ends.
 func (vc *voterCleanup) run(ctx context.Context) {
 	n := vc.node
 	if n.cfg.CleanUpAfter <= 0 {
@@ -62,7 +62,8 @@ func (vc *voterCleanup) remove(ctx context.Context, id string, silent time.Durat
 	if err := n.reconfig.checkWithout(id, false); err != nil {
 		return err
 	}
-	if err := n.proposer.recordAction(ctx, "cluster.CleanUp", id+" was silent for "+silent.Round(time.Second).String()); err != nil {
+	subject := id + " was silent for " + silent.Round(time.Second).String()
+	if err := n.proposer.recordAction(ctx, "cluster.CleanUp", subject); err != nil {
 		return err
 	}
 	if _, err := n.Remove(ctx, id, prev, false); err != nil {

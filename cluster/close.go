@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The stores are closed last, and only after Raft and all goroutines of the node have ended.
+// The stores are closed only after Raft and all goroutines of the node have ended.
 
 // shutdown closes a node, once.
 type shutdown struct {
@@ -38,7 +38,7 @@ func (s *shutdown) run(ctx context.Context) error {
 	n := s.node
 	s.begun.Store(true)
 	signal(n.commits.wake)
-	if n.raft.State() == raft.Leader && len(n.voters()) > 1 && !n.follow.muted.Load() {
+	if n.raft.State() == raft.Leader && len(n.voters()) > 1 && !n.replication.muted.Load() {
 		transfer, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 		if err := n.TransferLeadership(transfer, ""); err != nil {
 			n.logger.Warn("leadership not handed over at close", slog.Any("error", err))
@@ -49,7 +49,7 @@ func (s *shutdown) run(ctx context.Context) error {
 	return s.stop(ctx)
 }
 
-// drain waits for the entries that Raft has, as long as they get outcomes.
+// drain waits for the entries that Raft has, for CloseTimeout at most.
 func (s *shutdown) drain(ctx context.Context) {
 	n := s.node
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
@@ -119,7 +119,7 @@ func (g *taskGroup) spawn(fn func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.stopped {
-		go fn() // finds everything ended, and so ends
+		go fn() // the node's context has ended, so fn returns at once
 		return
 	}
 	g.wg.Go(fn)

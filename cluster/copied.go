@@ -26,8 +26,8 @@ var fileKey = []byte("HoldfastFile")
 
 // stableFile returns the identity of the stable store's file, and the one that is noted in it. Either may be unknown, and
 // is empty then.
-func (ty *testimony) stableFile() (is, noted string) {
-	n := ty.node
+func (ac *amnesiaCheck) stableFile() (is, noted string) {
+	n := ac.node
 	if n.dir == nil {
 		return "", ""
 	}
@@ -36,41 +36,41 @@ func (ty *testimony) stableFile() (is, noted string) {
 }
 
 // mayBeCopy reports whether this replica must hear all voters before it takes part.
-func (ty *testimony) mayBeCopy() bool {
-	is, noted := ty.stableFile()
+func (ac *amnesiaCheck) mayBeCopy() bool {
+	is, noted := ac.stableFile()
 	copied := is != "" && noted != "" && is != noted
-	return ty.node.cfg.AwaitVoters == AwaitAlways || ty.node.cfg.AwaitVoters != AwaitNever && copied
+	return ac.node.cfg.AwaitVoters == AwaitAlways || ac.node.cfg.AwaitVoters != AwaitNever && copied
 }
 
 // adoptFiles makes a copy durable, which cp and rsync do not, and notes that the directory is no copy from now on.
-func (ty *testimony) adoptFiles() error {
-	is, noted := ty.stableFile()
+func (ac *amnesiaCheck) adoptFiles() error {
+	is, noted := ac.stableFile()
 	if is == "" || is == noted {
 		return nil
 	}
 	if noted != "" {
-		if err := durable.SyncTree(ty.node.dir.Path); err != nil {
+		if err := durable.SyncTree(ac.node.dir.Path); err != nil {
 			return fmt.Errorf("cluster: sync the copied data directory: %w", err)
 		}
 	}
-	_ = ty.node.stores.Stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
+	_ = ac.node.stores.Stable.Set(fileKey, []byte(is)) // without room on the disk, the next start does this again
 	return nil
 }
 
-// askVoters asks the other replicas what they remember of this one: once, or until enough have answered if it may be a copy.
-func (ty *testimony) askVoters() {
-	n := ty.node
-	defer ty.awaited.Store(nil)
+// askVoters asks the other replicas for their records of this one: once, or until enough have answered if it may be a copy.
+func (ac *amnesiaCheck) askVoters() {
+	n := ac.node
+	defer ac.awaited.Store(nil)
 	leads := map[string]bool{} // by replica that has answered
-	for careful := ty.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
-		for id, resp := range n.statuses.askAll(proveLimit) {
+	for waitForAll := ac.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
+		for id, resp := range n.statuses.askAll(askLimit) {
 			leads[id] = resp.GetStatus().GetLeader()
 		}
 		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")
-		if !careful || silent == "" || n.entrance.uninvited.Load() {
+		if !waitForAll || silent == "" || n.gate.uninvited.Load() {
 			return
 		}
-		if ty.awaited.Swap(&silent) == nil {
+		if ac.awaited.Swap(&silent) == nil {
 			n.logger.Warn("the data directory may be an older copy: this replica takes no part until the other voters have answered; "+
 				"start them, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
 		}
@@ -78,7 +78,7 @@ func (ty *testimony) askVoters() {
 }
 
 // missingVoters returns the voters that a copy still has to hear. None is missing once a leader and a majority without
-// the copy have answered: each commit that the copy took part in has a witness among them.
+// the copy have answered: each commit that the copy took part in is known to one of them.
 func missingVoters(self string, voters []string, leads map[string]bool) (silent []string) {
 	heard := 0
 	for _, id := range voters {

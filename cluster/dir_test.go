@@ -24,9 +24,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// single opens one replica on a real disk and returns it with its leadership
-// taken and some transitions written.
-func single(t *testing.T, store string) (*group, *replica) {
+// newSingleReplica opens one replica on a real disk. It returns when the replica leads and has committed 50 transitions.
+func newSingleReplica(t *testing.T, store string) (*group, *replica) {
 	t.Helper()
 	g := newTCP(t, 1, func(c *Config) { c.LogStore = store })
 	r := g.leader()
@@ -109,12 +108,12 @@ func TestDamagedStores(t *testing.T) {
 		},
 	}
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
-		g, r := single(t, store)
+		g, r := newSingleReplica(t, store)
 		mark := func() bool {
 			v, err := r.node.stores.Stable.GetUint64(logMarkKey)
 			return err == nil && v >= 50
 		}
-		if err := deadlineDo(t, mark); err != nil {
+		if err := poll(t, mark); err != nil {
 			t.Fatal(err)
 		}
 		g.crash(r)
@@ -175,7 +174,7 @@ func glob(t *testing.T, pattern string) []string {
 // and untouched by the refusal.
 func TestForeignDirectories(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
 	g.crash(r)
 	version := filepath.Join(r.cfg.DataDir, versionFile)
 	before, err := os.ReadFile(version)
@@ -207,8 +206,8 @@ func TestForeignDirectories(t *testing.T) {
 	g.leader()
 }
 
-// Bad input: a directory of another lineage among healthy members. Its Raft
-// state must never mix with theirs, and it is the stranger that stops.
+// Bad input: a directory of another lineage among healthy members. Its Raft state never mixes with theirs, and only the
+// foreign replica stops.
 func TestForeignReplicaIsKeptOut(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, steady)
@@ -273,7 +272,7 @@ func TestForeignReplicaIsKeptOut(t *testing.T) {
 // Bad input: a directory in use, a port in use, plaintext beyond loopback.
 func TestResourcesInUse(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
 	second := &replica{id: r.id, cfg: r.cfg}
 	second.cfg.Bind = "127.0.0.1:0"
 	if err := mustFail(t, g, second); !errors.Is(err, storage.ErrLocked) || !strings.Contains(err.Error(), fmt.Sprintf("process %d", os.Getpid())) {
@@ -284,7 +283,7 @@ func TestResourcesInUse(t *testing.T) {
 	if err := mustFail(t, g, third); !errors.Is(err, syscall.EADDRINUSE) || !strings.Contains(err.Error(), r.cfg.Bind) {
 		t.Errorf("port in use: %v", err)
 	}
-	// The failed open released what it had taken.
+	// The failed open released its resources.
 	third.cfg.Bind = "127.0.0.1:0"
 	if err := g.tryOpen(third); err != nil {
 		t.Errorf("open after a failed one: %v", err)
@@ -318,10 +317,10 @@ func TestValidateReportsEverything(t *testing.T) {
 	}
 }
 
-// facts 14: left-over temporary snapshots and files are swept at start.
+// A start removes left-over temporary snapshots and files.
 func TestTemporaryFilesAreSwept(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
 	if err := r.node.raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
@@ -350,7 +349,7 @@ func TestTemporaryFilesAreSwept(t *testing.T) {
 // The hello is refused unless it is whole and from a member.
 func TestStrangersAreRefused(t *testing.T) {
 	t.Parallel()
-	_, r := single(t, storage.StoreBoltDB)
+	_, r := newSingleReplica(t, storage.StoreBoltDB)
 	good := hello{kind: kindRaft, cluster: clusterID("holdfast"), node: "a"}
 	for name, h := range map[string][]byte{
 		"http":            []byte("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n"),
@@ -395,10 +394,10 @@ func FuzzReadHello(f *testing.F) {
 	})
 }
 
-// A VERSION file of another layout is named, and one that is not whole is never guessed at.
+// Open reports a VERSION file of another layout, and refuses a damaged one.
 func TestVersionFile(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
 	g.crash(r)
 	path := filepath.Join(r.cfg.DataDir, versionFile)
 	whole, err := os.ReadFile(path)
@@ -430,11 +429,11 @@ func TestVersionFile(t *testing.T) {
 	g.open(r)
 }
 
-// MoveLog: the node has all entries in the other store, also after a move that was interrupted; the same back.
+// After MoveLog the node has all entries in the other store, in both directions, and also after an interrupted move.
 func TestMoveLog(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
-	r.cfg.LogStore = "" // what the directory says
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
+	r.cfg.LogStore = "" // the directory's store
 	dir := r.cfg.DataDir
 	for _, store := range []string{storage.StoreWAL, storage.StoreBoltDB, storage.StoreWAL} {
 		g.crash(r)

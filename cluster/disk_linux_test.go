@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// Writes are refused before any of the cluster's own fails, no
-// process ends, reads go on, a snapshot leaves nothing behind, and everything comes back when the room does. It mounts
-// small file systems, and so runs where HOLDFAST_TMPFS says so.
+// While real file systems fill up, the leader refuses transitions before a write to a disk fails. No process ends, reads go
+// on, and a refused snapshot leaves no file. Writes resume when there is room again. The test mounts small file systems, so
+// it runs only with HOLDFAST_TMPFS set.
 func TestFullFileSystems(t *testing.T) {
 	if os.Getenv("HOLDFAST_TMPFS") == "" {
 		t.Skip("HOLDFAST_TMPFS is not set: mounts tmpfs, as root")
@@ -61,7 +61,7 @@ func fillFileSystems(t *testing.T, store string) {
 	}
 	eventually(t, "writes to be refused", func() bool { return isDisk(submit()) })
 	t.Log(submit())
-	for _, r := range g.replicas { // somebody else takes the rest
+	for _, r := range g.replicas { // another program takes the rest
 		fill(t, r, 0)
 	}
 	eventually(t, "the floor to be noticed", func() bool { return leader.node.disk.Status().Full })
@@ -71,7 +71,7 @@ func fillFileSystems(t *testing.T, store string) {
 	if left, err := filepath.Glob(filepath.Join(leader.cfg.DataDir, snapshotsDir, "*"+durable.Suffix)); err != nil || len(left) > 0 {
 		t.Errorf("left over: %v %v", left, err)
 	}
-	if _, err := leader.node.ReadBarrier(bounded60(t)); err != nil {
+	if _, err := leader.node.ReadBarrier(oneMinute(t)); err != nil {
 		t.Errorf("no reads on full disks: %v", err)
 	}
 	if err := leader.node.stores.Log.StoreLog(&raft.Log{Index: 1 << 40}); !errors.Is(err, storage.ErrDiskFull) {
@@ -88,14 +88,14 @@ func fillFileSystems(t *testing.T, store string) {
 		}
 	}
 	freed := time.Now()
-	if _, err := c.next(bounded60(t)); err != nil {
+	if _, err := c.next(oneMinute(t)); err != nil {
 		t.Fatalf("there is room again: %v", err)
 	}
 	t.Logf("writes came back %v after the room", time.Since(freed).Round(time.Millisecond))
-	g.equal()
+	g.awaitEqual()
 }
 
-// fill leaves so many bytes of a replica's file system.
+// fill fills a replica's file system until leave bytes are free.
 func fill(t *testing.T, r *replica, leave uint64) {
 	t.Helper()
 	on, err := storage.FileSystemOf(r.cfg.DataDir)

@@ -35,7 +35,7 @@ func volumes(vs map[string]*volume) func(*Config) {
 	}
 }
 
-// A leader without room hands over to a voter that has some, and stays follower until it is asked.
+// A leader without room hands over to a voter that has some. It stays a follower when its room comes back.
 func TestLeaderWithoutRoomHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		vs := map[string]*volume{}
@@ -51,7 +51,7 @@ func TestLeaderWithoutRoomHandsOver(t *testing.T) {
 		if _, err := c.next(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		g.equal() // the first one still follows
+		g.awaitEqual() // the first one still follows
 		vs[first.id].free.Store(plenty)
 		time.Sleep(time.Minute)
 		if now := g.leader(); now != second {
@@ -63,8 +63,8 @@ func TestLeaderWithoutRoomHandsOver(t *testing.T) {
 	})
 }
 
-// Without room on a majority writes are refused with a definite error and reads go on; when
-// the room comes back, so do writes.
+// While a majority lacks room, the leader refuses writes with a definite error and reads go on. Writes resume with the
+// room.
 func TestNoRoomRefusesWritesAndReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		vs := map[string]*volume{}
@@ -106,7 +106,7 @@ func TestNoRoomRefusesWritesAndReturns(t *testing.T) {
 		if err := submit(); err != nil {
 			t.Fatalf("there is room again, and a write gets %v", err)
 		}
-		g.equal()
+		g.awaitEqual()
 	})
 }
 
@@ -125,7 +125,7 @@ func TestBelowTheFloorOnlyVotesAreWritten(t *testing.T) {
 		if _, err := c.next(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		g.equal()
+		g.awaitEqual()
 		before := leader.node.Status().LastIndex
 		for _, v := range vs {
 			v.free.Store(1)
@@ -151,11 +151,11 @@ func TestBelowTheFloorOnlyVotesAreWritten(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.open(leader)
-		g.equal()
+		g.awaitEqual()
 	})
 }
 
-// A leader whose disk is slow hands over to a voter whose is not, and none does if all are.
+// A leader with a slow disk hands over to a voter with a fast one. It stays if all disks are slow.
 func TestSlowDiskHandsOver(t *testing.T) {
 	for name, all := range map[string]bool{"one": false, "all": true} {
 		t.Run(name, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestLogBudget(t *testing.T) {
 		if most < budget/2 {
 			t.Errorf("the log never held more than %d bytes: nothing was tried", most)
 		}
-		g.equal()
+		g.awaitEqual()
 	})
 }
 
@@ -247,11 +247,11 @@ func TestLogBudget(t *testing.T) {
 type slowSnapshots struct{ raft.SnapshotStore }
 
 func (s slowSnapshots) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, configured uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	time.Sleep(3 * trimAgain)
+	time.Sleep(3 * trimPause)
 	return s.SnapshotStore.Create(version, index, term, c, configured, trans)
 }
 
-// However long a snapshot takes that cuts the log, behind it as many entries are kept as before.
+// The number of trailing entries returns to its usual value, however long the snapshot takes that cuts the log.
 func TestTheLogIsCutShortOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		vs := map[string]*volume{}
@@ -272,7 +272,7 @@ func TestTheLogIsCutShortOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(10 * trimAgain)
+		time.Sleep(10 * trimPause)
 		if now := node.raft.ReloadableConfig(); now != usual {
 			t.Errorf("%+v has become %+v", usual, now)
 		}

@@ -19,32 +19,32 @@ import (
 
 const (
 	diskInterval = 500 * time.Millisecond
-	// slowLooks is after how many looks in a row with a slow write a disk counts as slow.
-	slowLooks = 4
-	// shortLooks is after how many looks in a row without room a leader hands over. By then it has heard whether
+	// slowPolls is the number of polls in a row with a slow write after which a disk counts as slow.
+	slowPolls = 4
+	// shortPolls is the number of polls in a row without room after which a leader hands over. By then it has heard whether
 	// the others have room.
-	shortLooks = 4
-	// slowMemory is for how many looks the slowest write is remembered.
-	slowMemory = 10
-	// yieldAgain is the pause after an attempt to hand leadership over.
-	yieldAgain = 10 * time.Second
+	shortPolls = 4
+	// peakWindow is the number of polls for which the slowest write is remembered.
+	peakWindow = 10
+	// yieldPause is the pause after an attempt to hand leadership over.
+	yieldPause = 10 * time.Second
 	yieldLimit = 3 * time.Second
-	// trimAgain is the pause after a snapshot that was taken because of the log's size.
-	trimAgain   = 10 * time.Second
+	// trimPause is the pause after a snapshot that was taken because of the log's size.
+	trimPause   = 10 * time.Second
 	minTrailing = 128
 	diskRetry   = time.Second
 )
 
-// diskWatch looks at the disk in a loop. Other goroutines use only its atomic fields.
+// diskWatch polls the disk in a loop. Other goroutines use only its atomic fields.
 type diskWatch struct {
 	node       *Node
 	noRoom     atomic.Pointer[DiskError] // why transitions are refused for want of room, if they are
 	slowestUs  atomic.Uint64             // of the latest writes to the log
 	stalledFor atomic.Int64              // how long this leader has committed none of the waiting entries, in nanoseconds
 
-	peaks   []time.Duration // slowest writes, of the newest looks
-	slow    int             // looks in a row at which the disk was slow
-	short   int             // looks in a row at which there was no room
+	peaks   []time.Duration // slowest writes, of the newest polls
+	slow    int             // polls in a row at which the disk was slow
+	short   int             // polls in a row at which there was no room
 	yielded time.Time       // when the newest attempt to hand over was made
 	trimmed time.Time       // when a snapshot was last taken because of the log's size
 	cutting atomic.Bool     // a snapshot is being taken that keeps fewer entries behind it
@@ -52,12 +52,12 @@ type diskWatch struct {
 	stalled stall
 }
 
-// run looks at the disk until the node closes.
+// run polls the disk until the node closes.
 func (w *diskWatch) run() {
 	tick := time.NewTicker(diskInterval)
 	defer tick.Stop()
 	for {
-		w.look(time.Now())
+		w.poll(time.Now())
 		select {
 		case <-tick.C:
 		case <-w.node.done:
@@ -66,7 +66,7 @@ func (w *diskWatch) run() {
 	}
 }
 
-func (w *diskWatch) look(now time.Time) {
+func (w *diskWatch) poll(now time.Time) {
 	n := w.node
 	d := n.disk.Look()
 	if w.short++; d.Refuses == "" {
@@ -82,9 +82,9 @@ func (w *diskWatch) look(now time.Time) {
 	w.measure()
 	w.trimLog(d, now)
 	w.noRoom.Store(w.judgeRoom(d.Refuses))
-	if why := w.unfit(d, now); why != "" && now.Sub(w.yielded) >= yieldAgain {
+	if why := w.whyYield(d, now); why != "" && now.Sub(w.yielded) >= yieldPause {
 		err := n.Yield(n.life, why)
-		if !errors.Is(err, errNobodyBetter) {
+		if !errors.Is(err, errNoSuccessor) {
 			w.yielded = now
 			if err != nil {
 				n.logger.Warn("leadership was not handed over", slog.String("why", why), slog.Any("error", err))
@@ -93,7 +93,7 @@ func (w *diskWatch) look(now time.Time) {
 	}
 }
 
-// measure takes the slowest write since the last look.
+// measure takes the slowest write since the last poll.
 func (w *diskWatch) measure() {
 	n := w.node
 	ended := n.stores.Writes.Peak()
@@ -105,14 +105,14 @@ func (w *diskWatch) measure() {
 		w.slow = 0
 	}
 	w.peaks = append(w.peaks, peak)
-	if len(w.peaks) > slowMemory {
+	if len(w.peaks) > peakWindow {
 		w.peaks = slices.Delete(w.peaks, 0, 1)
 	}
 	w.slowestUs.Store(uint64(slices.Max(w.peaks).Microseconds()))
 }
 
-// unfit says why this leader should hand over; empty if it should not, or if this replica does not lead.
-func (w *diskWatch) unfit(d storage.Disk, now time.Time) string {
+// whyYield says why this leader should hand over; empty if it should not, or if this replica does not lead.
+func (w *diskWatch) whyYield(d storage.Disk, now time.Time) string {
 	n := w.node
 	if n.raft.State() != raft.Leader {
 		w.stalled = stall{}
@@ -122,9 +122,9 @@ func (w *diskWatch) unfit(d storage.Disk, now time.Time) string {
 	idle := w.stalled.look(n.raft.CurrentTerm(), n.raft.CommitIndex(), n.raft.LastIndex(), now)
 	w.stalledFor.Store(int64(idle))
 	switch {
-	case w.short >= shortLooks:
+	case w.short >= shortPolls:
 		return d.Refuses
-	case w.slow >= slowLooks:
+	case w.slow >= slowPolls:
 		return fmt.Sprintf("writes to its log take %v", slices.Max(w.peaks))
 	case idle >= n.cfg.StallLimit:
 		return fmt.Sprintf("nothing was committed for %v", idle)
@@ -181,7 +181,7 @@ func (w *diskWatch) judgeRoom(own string) *DiskError {
 }
 
 // room returns why transitions are refused for want of room; nil if they are not. It asks the guard first, because
-// the disk may have filled since the loop looked.
+// the disk may have filled since the last poll.
 func (w *diskWatch) room() *DiskError {
 	if own := w.node.disk.Refuses(); own != "" {
 		return w.judgeRoom(own)
@@ -189,10 +189,10 @@ func (w *diskWatch) room() *DiskError {
 	return w.noRoom.Load()
 }
 
-// betterPlaced returns the voter with the longest log among those that have room, a disk that is not slow, and no
+// bestSuccessor returns the voter with the longest log among those that have room, a disk that is not slow, and no
 // snapshot to install. It is empty if there is none. It is also empty if too few of the other voters have room,
 // because their leader would refuse transitions as well.
-func (w *diskWatch) betterPlaced() (best string) {
+func (w *diskWatch) bestSuccessor() (best string) {
 	n := w.node
 	voters := n.voters()
 	fit, longest := 0, uint64(0)
@@ -213,14 +213,14 @@ func (w *diskWatch) betterPlaced() (best string) {
 	return best
 }
 
-// errNobodyBetter says that this leader found no voter to hand over to.
-var errNobodyBetter = errors.New("cluster: no other voter reports a disk that has room and is not slow")
+// errNoSuccessor says that this leader found no voter to hand over to.
+var errNoSuccessor = errors.New("cluster: no other voter reports a disk that has room and is not slow")
 
 // Yield hands leadership to the voter that is best placed, and logs why.
 func (n *Node) Yield(ctx context.Context, why string) error {
-	to := n.space.betterPlaced()
+	to := n.diskWatch.bestSuccessor()
 	if to == "" {
-		return errNobodyBetter
+		return errNoSuccessor
 	}
 	n.logger.WarnContext(ctx, "handing leadership over", slog.String("to", to), slog.String("why", why))
 	ctx, cancel := context.WithTimeout(ctx, yieldLimit)
@@ -232,7 +232,7 @@ func (n *Node) Yield(ctx context.Context, why string) error {
 // the newest entries as fit into a quarter of the budget, but at least minTrailing.
 func (w *diskWatch) trimLog(d storage.Disk, now time.Time) {
 	n := w.node
-	if d.Log < d.LogBudget/2 || now.Sub(w.trimmed) < trimAgain || n.disk == nil {
+	if d.Log < d.LogBudget/2 || now.Sub(w.trimmed) < trimPause || n.disk == nil {
 		return
 	}
 	if !w.cutting.CompareAndSwap(false, true) {
@@ -249,7 +249,7 @@ func (w *diskWatch) trimLog(d storage.Disk, now time.Time) {
 	}
 	n.logger.Info("the log is cut to its budget", slog.Uint64("log_bytes", d.Log), slog.Uint64("trailing_entries", short.TrailingLogs))
 	future := n.raft.Snapshot()
-	go func() { // nobody waits for this goroutine: Raft drops futures when it shuts down
+	go func() { // never waited for: Raft drops futures when it shuts down
 		defer w.cutting.Store(false)
 		err := future.Error()
 		if errors.Is(err, raft.ErrNothingNewToSnapshot) {

@@ -21,6 +21,8 @@
 //   - Call [Node.ConfirmLeadership] immediately before each effect outside the
 //     cluster; the duties' context alone may end too late.
 //
+// All methods of Node may be called concurrently, Close included.
+//
 // # What it is
 //
 // A [Node] owns a data directory, one TCP listener, a hashicorp/raft instance
@@ -30,6 +32,16 @@
 // leader's duties in a context that ends with leadership. There is no second
 // election and no second term: Raft's term is the only one. Package [storage] has the directory and the stores.
 //
+// Node holds the shared resources, and each job belongs to one of its parts:
+//
+//	open, close      opener (open.go), shutdown (close.go)
+//	writes           intake, committer (submit.go), proposer (propose.go), logClock
+//	reads            readBarriers (read.go)
+//	leadership       leadership (leader.go), handover (transfer.go), leaderWatch, diskWatch
+//	other members    addressBook, linkSet (links.go), statusExchange, rootExchange (roots.go)
+//	membership       healthCheck (health.go), reconfigurer, voterCleanup (cleanup.go), refiller, addressMigration
+//	taking part      joinGate, amnesiaCheck (amnesia.go), promiseRecord (promises.go), lineageGuard (lineage.go)
+//
 // # A submission, and where a replica may die
 //
 //   - The leader dies before it proposes the entry: the transitions were not applied, and never will be.
@@ -37,55 +49,7 @@
 //   - It dies after a majority has the entry on disk: the entry is committed, and the next leader applies it. The caller repeats
 //     session and sequence, and gets the first receipt.
 //   - A follower dies: the others go on. It reads its log at the start, and gets the rest from the leader. If its log or its
-//     votes are damaged, it takes part only when that is safe (see Emptied replicas, Older copies).
-//
-// # Why not plain hashicorp/raft
-//
-// Its own parts would be simpler: VerifyLeader for reads, its transfer of leadership, its stores. Each can lose or invent an
-// acknowledged write, or stop the cluster, when disks and networks fail in ways that they do. README.md lists these faults.
-//
-// # What it assumes
-//
-//   - fsync is durable, and a vote that was written stays written. A replica
-//     that restarts with empty, damaged or older stores has forgotten its votes. It takes no
-//     Raft message until that is safe (see Emptied replicas, Older copies).
-//   - The network may lose, delay, reorder and duplicate; clocks may differ.
-//     Safety never depends on a clock, and the log's time on no single one (see Time).
-//   - A plaintext listener trusts every process that reaches it. So plaintext is refused
-//     beyond loopback unless the configuration allows it.
-//     With [Config.TLS] every connection is mutual TLS (package mtls), and a
-//     node is the one that its certificate names.
-//   - Members do not guard against each other: a member may send any Raft
-//     message, but calls of the peer service only in its own name (claim.go).
-//
-// # What it assumes about Raft and the stores
-//
-// hashicorp/raft is used as it comes. Everything that it sends, receives and writes passes a
-// layer of this package, and README.md lists the faults that the layers prevent. They rest on
-// the following. A test fails when a newer version of a library behaves otherwise.
-//
-//   - Raft compares no entry when a request names none before its own, and commits up to the
-//     index that the request names (TestAFollowerCommitsOnlyWhatWasCompared,
-//     TestASnapshotWithinAnUncommittedEnd).
-//   - Only heartbeats take Raft's fast path, and Raft's main goroutine handles a heartbeat that
-//     does not (TestAHeartbeatTakesNoTermBack, TestHeartbeatsPassABusyReplica).
-//   - Raft writes its term before it votes, then the vote's term, then its candidate. It deletes
-//     the end of its log only right before it writes the replacement, from one goroutine
-//     (TestRaftChangesItsStoresInThisOrder).
-//   - Raft acknowledges no entry and gives no vote when the write failed
-//     (TestAFailedWriteThatTookEffectEndsTheProcess, TestAVoteIsOnDiskWholeOrNotAtAll).
-//   - Raft accepts that a compaction deletes less than it asked for, and sends a snapshot when
-//     an entry is gone (TestAFollowerThatRestoresSlowlyCatchesUp).
-//   - bbolt leaves a file as it was when it finds no room, and goes on when there is some
-//     (TestBoltGoesOnAfterItFoundNoRoom). raft-boltdb commits a transaction when it opens, which
-//     makes a half-written one durable (TestRaftBoltCommitsWhenItOpens).
-//   - raft-wal takes the room of a whole segment at once (TestRaftWALTakesASegmentAtOnce), and
-//     returns ErrSealed from the first failure to make one on
-//     (TestALogThatCannotRotateEndsTheProcess).
-//   - raft-wal still reads deleted entries from its newest file, so that a follower often needs no
-//     snapshot (TestRaftWALReadsDeletedEntries).
-//   - A snapshot is a directory TERM-INDEX-MILLISECONDS with meta.json and state.bin, whose name
-//     ends in .tmp until it is whole (TestNoClaimOfASnapshotIsBelieved).
+//     votes are damaged, it takes part only when that is safe (see Emptied replicas, Amnesia).
 //
 // # Outcomes
 //
@@ -118,7 +82,7 @@
 // of the budget. At the whole budget it refuses transitions. Up to half of the budget the leader keeps the entries that a
 // member needs while it restores a snapshot.
 //
-// A leader hands over as well when a write to its log took [Config.DiskSlowLimit] or longer in each of four looks, or when
+// A leader hands over as well when a write to its log took [Config.DiskSlowLimit] or longer in each of four polls, or when
 // it has committed none of the waiting entries for [Config.StallLimit]. It hands over to a voter whose disk has room and is
 // not slow, and stays if there is none. A connection ends when no byte of a message moves for [Config.TransferIdleLimit].
 //
@@ -127,7 +91,7 @@
 // The state machine's time is the newest timestamp in the log, and never goes back. The leader makes every timestamp
 // ([Node.TimeMs]): it counts on from the log's time by its monotonic clock, and steers towards the median of the voters'
 // wall clocks, which the voters report to each other. A log that is behind runs up to 288 times faster, a day in five
-// minutes, and one that is ahead at half speed. L1's blocks are a further witness: if L1 contradicts the voters' clocks,
+// minutes, and one that is ahead at half speed. L1's blocks are a further source: if L1 contradicts the voters' clocks,
 // the log's time decides between them.
 //
 // # Transfers
@@ -152,22 +116,22 @@
 //
 // # Membership
 //
-// Raft's newest configuration names the members. [Config.Peers] only begins it, and tells a
-// node that joins where to find it. Status, roots and vigils between two members follow it.
+// Raft's newest configuration names the members. [Config.Peers] only begins it, and tells a node that joins where to find
+// it. The exchange of statuses and roots, and the liveness connections, follow it.
 //
 // A change names the configuration index that its caller saw. Unless it is forced, a change leaves a majority of voters
 // that answer. No change removes a replica that installs a snapshot. A member is healthy if the leader replicates to it and
-// its disk has room, whatever others hear of it. The leader tells a removed replica that it is no member, and the replica
+// its disk has room, whatever its status says. The leader tells a removed replica that it is no member, and the replica
 // then calls no other. [Readdress] lets members find each other that have all moved. A node gets a vote after a short round
 // of catching up (Ongaro's thesis, section 4.2.1). Replicas whose state machines are more than one version apart do not
 // work together.
 //
 // # Emptied replicas
 //
-// A replica with empty stores may have the name of a voter, and has forgotten its promises.
-// Two emptied replicas of three would be a majority: their new log, of a higher term, would remove
-// the entries that the third one holds. So an emptied replica takes no Raft message, and
-// confirms no term to a reader, until one of two things is true (invitation.go).
+// A replica with empty stores may have the name of a voter, and has forgotten its promises: its votes and the entries that
+// it acknowledged. Two emptied replicas of three would be a majority: their new log, of a higher term, would remove the
+// entries that the third one holds. So an emptied replica takes no Raft message, and confirms no term to a reader, until
+// one of two things is true (joingate.go).
 //
 // First: the leader has taken its vote, and that change is committed. A replica whose stores are
 // damaged sets them aside and comes back like this by itself; so does one whose directory
@@ -185,30 +149,26 @@
 // Afek et al., 1993), and tells the others with which directories it began. It waits for silent
 // members, unless [Config.BeginWithoutSilent] is set.
 //
-// # Older copies
+// # Amnesia
 //
-// A disk that comes back from an older copy has forgotten promises as well, and does not show
-// it. So members remember what each of them acknowledged, and in which run of its process. A
-// replica asks them before it takes part, and with each exchange of status. If one of them remembers
-// more than the replica's own disk, the replica is filled like an emptied one. If a majority
-// forgot, no replica leads (memory.go has the argument). A process takes no part while another one
-// answers at its member's address under the same name. A node whose data directory is
-// deleted or replaced ends (storage/home.go). A replica whose files were copied waits for all voters, because
-// the one that remembers may be down (copied.go).
+// A disk that comes back from an older copy has forgotten promises as well, and does not show it. So members record which
+// entries each of them acknowledged, and in which run of its process (promises.go has the argument). A replica asks them
+// before it takes part, and with each exchange of status (amnesia.go). If one of them remembers more than the replica's own
+// disk, the replica is filled like an emptied one. If a majority forgot, no replica leads. A process takes no part while a
+// clone answers at its member's address under the same name. A node whose data directory is deleted or replaced ends
+// (storage/dirwatch.go). A replica whose files were copied waits for all voters, because the one that remembers may be down
+// (copied.go).
 //
 // # Timeouts
 //
 // A short heartbeat timeout finds a dead leader soon, but also deposes one that is only busy. So dead processes are found
 // in another way than all other failures.
 //
-// A dead process: its kernel closes its connections and refuses new ones. Each
-// node keeps a vigil, an idle connection, to every other. When the leader's
-// breaks, the node dials again; if it is refused, it asks the other voters
-// whether they are refused as well. If a majority of all voters is, the one
-// with the longest log (then the smallest id) sends itself Raft's TimeoutNow
-// and is elected. That takes a few round trips and the election's three small
-// synced writes, and no timer. A single node with a broken path to the leader
-// deposes nobody.
+// A dead process: its kernel closes its connections and refuses new ones. Each node holds an idle liveness connection to
+// every other (leaderwatch.go). When the leader's breaks, the node dials again; if it is refused, it asks the other voters
+// whether they are refused as well. If a majority of all voters is, the one with the longest log (then the smallest id)
+// sends itself Raft's TimeoutNow and is elected. That takes a few round trips and the election's three small synced writes,
+// and no timer. A single node with a broken path to the leader starts no election.
 //
 // Everything else (a host that is gone, a partition, a paused process) is
 // noticed by Raft's own timers: a follower starts an election when a timer,
@@ -231,7 +191,7 @@
 //
 // Every connection begins with a hello, all integers big-endian:
 //
-//	kind u8 ('R' Raft, 'G' gRPC, 'V' vigil) | version u8 = 1 | cluster 16 | lineage 16 |
+//	kind u8 ('R' Raft, 'G' gRPC, 'V' liveness) | version u8 = 1 | cluster 16 | lineage 16 |
 //	length u8 | node id
 //
 // where cluster is the start of the SHA-256 of the cluster's name, and a lineage
@@ -243,7 +203,51 @@
 // listener is answered with status 5. The listener keeps a limited number of connections that have not said hello; beyond
 // it, the oldest is closed.
 //
-// # Concurrency
+// # Why not plain hashicorp/raft
 //
-// All methods of Node may be called concurrently, Close included.
+// Its own parts would be simpler: VerifyLeader for reads, its transfer of leadership, its stores. Each can lose or invent an
+// acknowledged write, or stop the cluster, when disks and networks fail in ways that they do. README.md lists these faults.
+//
+// # What it assumes
+//
+//   - fsync is durable, and a vote that was written stays written. A replica
+//     that restarts with empty, damaged or older stores has forgotten its votes. It takes no
+//     Raft message until that is safe (see Emptied replicas, Amnesia).
+//   - The network may lose, delay, reorder and duplicate; clocks may differ.
+//     Safety never depends on a clock, and the log's time on no single one (see Time).
+//   - A plaintext listener trusts every process that reaches it. So plaintext is refused
+//     beyond loopback unless the configuration allows it.
+//     With [Config.TLS] every connection is mutual TLS (package mtls), and a
+//     node is the one that its certificate names.
+//   - Members do not guard against each other: a member may send any Raft
+//     message, but calls of the peer service only in its own name (peerauth.go).
+//
+// # What it assumes about Raft and the stores
+//
+// hashicorp/raft is used as it comes. Everything that it sends, receives and writes passes a
+// layer of this package, and README.md lists the faults that the layers prevent. They rest on
+// the following. A test fails when a newer version of a library behaves otherwise.
+//
+//   - Raft compares no entry when a request names none before its own, and commits up to the
+//     index that the request names (TestAFollowerCommitsOnlyWhatWasCompared,
+//     TestASnapshotWithinAnUncommittedEnd).
+//   - Only heartbeats take Raft's fast path, and Raft's main goroutine handles a heartbeat that
+//     does not (TestAHeartbeatTakesNoTermBack, TestHeartbeatsPassABusyReplica).
+//   - Raft writes its term before it votes, then the vote's term, then its candidate. It deletes
+//     the end of its log only right before it writes the replacement, from one goroutine
+//     (TestRaftChangesItsStoresInThisOrder).
+//   - Raft acknowledges no entry and gives no vote when the write failed
+//     (TestAFailedWriteThatTookEffectEndsTheProcess, TestAVoteIsOnDiskWholeOrNotAtAll).
+//   - Raft accepts that a compaction deletes less than it asked for, and sends a snapshot when
+//     an entry is gone (TestAFollowerThatRestoresSlowlyCatchesUp).
+//   - bbolt leaves a file as it was when it finds no room, and goes on when there is some
+//     (TestBoltGoesOnAfterItFoundNoRoom). raft-boltdb commits a transaction when it opens, which
+//     makes a half-written one durable (TestRaftBoltCommitsWhenItOpens).
+//   - raft-wal takes the room of a whole segment at once (TestRaftWALTakesASegmentAtOnce), and
+//     returns ErrSealed from the first failure to make one on
+//     (TestALogThatCannotRotateEndsTheProcess).
+//   - raft-wal still reads deleted entries from its newest file, so that a follower often needs no
+//     snapshot (TestRaftWALReadsDeletedEntries).
+//   - A snapshot is a directory TERM-INDEX-MILLISECONDS with meta.json and state.bin, whose name
+//     ends in .tmp until it is whole (TestNoClaimOfASnapshotIsBelieved).
 package cluster

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// stating is an executor that gives one answer, made of what it is asked for.
-func stating(node string, spoil func(*Execution)) ExecuteFunc {
+// fakeExecutor answers each request with a fixed result, which spoil may change.
+func fakeExecutor(node string, spoil func(*Execution)) ExecuteFunc {
 	return func(_ context.Context, batch uint64, sealed [32]byte) (Execution, error) {
 		e := Execution{Node: node, Batch: batch, Sealed: sealed, Root: [32]byte{1}, HeaderHash: [32]byte{2}, JournalHash: [32]byte{3}, Detail: "d"}
 		if spoil != nil {
@@ -24,8 +24,8 @@ func stating(node string, spoil func(*Execution)) ExecuteFunc {
 	}
 }
 
-// Issue 5.1: execution on any replica. A statement comes back as it was made, and speaks of what was asked for; whoever
-// has no executor says so.
+// The leader gets another replica's statement unchanged, and refuses one about another batch, header or node. A replica
+// without an executor says so.
 func TestExecutionsAreAskedOfOthers(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, nil)
@@ -34,7 +34,7 @@ func TestExecutionsAreAskedOfOthers(t *testing.T) {
 	if _, err := l.node.Execute(t.Context(), f[0].id, 1, [32]byte{9}); err == nil || !strings.Contains(err.Error(), "executes nothing") {
 		t.Fatalf("without an executor: %v", err)
 	}
-	f[0].node.ServeExecutions(stating(f[0].id, nil))
+	f[0].node.ServeExecutions(fakeExecutor(f[0].id, nil))
 	e, err := l.node.Execute(t.Context(), f[0].id, 7, [32]byte{9})
 	want := Execution{Node: f[0].id, Batch: 7, Sealed: [32]byte{9}, Root: [32]byte{1}, HeaderHash: [32]byte{2}, JournalHash: [32]byte{3}, Detail: "d"}
 	if err != nil || e != want {
@@ -46,9 +46,9 @@ func TestExecutionsAreAskedOfOthers(t *testing.T) {
 		"another's name": func(e *Execution) { e.Node = f[1].id },
 		"a long detail":  func(e *Execution) { e.Detail = strings.Repeat("x", cursor.MaxDetail+1) },
 	} {
-		f[1].node.ServeExecutions(stating(f[1].id, spoil))
+		f[1].node.ServeExecutions(fakeExecutor(f[1].id, spoil))
 		if what == "another's name" {
-			f[1].node.ServeExecutions(stating(f[0].id, nil))
+			f[1].node.ServeExecutions(fakeExecutor(f[0].id, nil))
 		}
 		if _, err := l.node.Execute(t.Context(), f[1].id, 7, [32]byte{9}); err == nil {
 			t.Errorf("%s: accepted", what)
@@ -111,7 +111,7 @@ func TestAnExecutionEndsWithItsCaller(t *testing.T) {
 	}
 	go ask(t.Context())
 	<-begun
-	g.crash(f) // waits for what the node has spawned
+	g.crash(f) // waits for the node's goroutines
 	select {
 	case <-ended:
 	default:

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// fatalOf waits for what ends a replica's process.
+// fatalOf waits for the error that ends a replica's process.
 func fatalOf(t *testing.T, r *replica) error {
 	t.Helper()
 	var err error
@@ -27,16 +27,16 @@ func fatalOf(t *testing.T, r *replica) error {
 	return err
 }
 
-// lateLog writes one batch of ten entries, and says that it failed.
-type lateLog struct {
+// lateFailingLog writes one batch of ten entries, and says that it failed.
+type lateFailingLog struct {
 	raft.LogStore
 	err   error
 	armed atomic.Bool
 }
 
-func (l *lateLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
+func (l *lateFailingLog) StoreLog(e *raft.Log) error { return l.StoreLogs([]*raft.Log{e}) }
 
-func (l *lateLog) StoreLogs(entries []*raft.Log) error {
+func (l *lateFailingLog) StoreLogs(entries []*raft.Log) error {
 	err := l.LogStore.StoreLogs(entries)
 	if err == nil && len(entries) == 10 && l.armed.CompareAndSwap(true, false) {
 		return l.err
@@ -51,8 +51,8 @@ func TestAFailedWriteThatTookEffectEndsTheProcess(t *testing.T) {
 	for name, cause := range map[string]error{"input/output error": syscall.EIO, "no room": syscall.ENOSPC} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			late := &lateLog{err: cause}
-			g, r, b, c, end := alone(t, func(cfg *Config) {
+			late := &lateFailingLog{err: cause}
+			g, r, b, c, end := newWithFakePeers(t, func(cfg *Config) {
 				if cfg.NodeID == "a" {
 					cfg.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { late.LogStore = s; return late }
 				}
@@ -91,7 +91,7 @@ type dyingStable struct {
 var errDead = errors.New("the process is dead")
 
 func (s *dyingStable) live(key []byte) bool {
-	if bytes.Equal(key, memoryKey) || bytes.Equal(key, logMarkKey) { // timers write these, at any moment
+	if bytes.Equal(key, promisesKey) || bytes.Equal(key, logMarkKey) { // timers write these, at any moment
 		return s.left.Load() >= 0
 	}
 	return s.left.Add(-1) >= 0
@@ -119,7 +119,7 @@ func TestAVoteIsOnDiskWholeOrNotAtAll(t *testing.T) {
 	for writes := range int64(4) { // the term, and the two records of the vote
 		stable := &dyingStable{InmemStore: raft.NewInmemStore()}
 		stable.left.Store(plentyOfWrites)
-		g, r, b, c, end := alone(t, func(cfg *Config) {
+		g, r, b, c, end := newWithFakePeers(t, func(cfg *Config) {
 			if cfg.NodeID == "a" {
 				cfg.Seams.Stable = stable
 			}
@@ -142,11 +142,11 @@ func TestAVoteIsOnDiskWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-// Half a vote, as an older release may have left it, is a vote for nobody.
+// Half a vote, as an older release may have left it, counts for no candidate.
 func TestHalfAVoteOfAnOlderReleaseIsNotGiven(t *testing.T) {
 	t.Parallel()
 	stable := raft.NewInmemStore()
-	g, r, b, c, end := alone(t, func(cfg *Config) {
+	g, r, b, c, end := newWithFakePeers(t, func(cfg *Config) {
 		if cfg.NodeID == "a" {
 			cfg.Seams.Stable = stable
 		}

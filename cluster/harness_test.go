@@ -72,8 +72,8 @@ type group struct {
 	mu sync.Mutex // guards replicas where a test changes them beside clients
 }
 
-// become changes who the replicas are.
-func (g *group) become(replicas ...*replica) {
+// setReplicas replaces the group's replicas.
+func (g *group) setReplicas(replicas ...*replica) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.replicas = replicas
@@ -87,13 +87,13 @@ func (g *group) members() []*replica {
 
 func ids(n int) []string { return []string{"a", "b", "c", "d", "e"}[:n] }
 
-// busy are the timeouts for a machine that runs much beside, whose disk is slow and not hung. A leader seldom loses its place
-// by them, but it may: a test that keeps a leader in a variable needs steady.
+// busy sets timeouts for a loaded machine, whose disk is slow but not hung. A leader seldom loses leadership under them,
+// but it may: a test that keeps a leader in a variable needs steady.
 func busy(c *Config) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.DiskHangLimit = time.Second, 0, time.Minute
 }
 
-// steady are timeouts by which a leader stays one. An election that waits for a timer then takes as long.
+// steady sets timeouts so long that a leader keeps leading. An election that waits for a timer then takes as long.
 func steady(c *Config) {
 	c.HeartbeatTimeout, c.TransportTimeout, c.DiskSlowLimit = 10*time.Second, 10*time.Second, time.Minute
 }
@@ -125,7 +125,7 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 		r := &replica{id: id}
 		r.cfg = Config{NodeID: id, DataDir: tb.TempDir(), Bind: peers[i].Addr, Peers: peers, Listener: listeners[i]}
 		if busy(&r.cfg); n == 1 {
-			r.cfg.HeartbeatTimeout = 50 * time.Millisecond // nobody deposes it, and each start waits for this timer
+			r.cfg.HeartbeatTimeout = 50 * time.Millisecond // it has no rival, and each start waits for this timer
 		}
 		if tune != nil {
 			tune(&r.cfg)
@@ -137,7 +137,7 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 		eventually(tb, r.id+" to take part", func() bool {
 			r.node.links.mu.Lock()
 			defer r.node.links.mu.Unlock()
-			return !r.node.entrance.standsAside() && len(r.node.links.byID) == n-1
+			return !r.node.gate.excluded() && len(r.node.links.byID) == n-1
 		})
 	}
 	if n > 1 {
@@ -207,7 +207,7 @@ func (g *group) tryOpen(r *replica) error {
 	return nil
 }
 
-// crash stops a replica without any farewell.
+// crash stops a replica without a transfer of leadership.
 func (g *group) crash(r *replica) {
 	n := r.node
 	if n == nil {
@@ -229,7 +229,7 @@ func (g *group) restart(r *replica) {
 	g.open(r)
 }
 
-// leader waits for a replica that takes writes and is none of those.
+// leader waits for a replica that takes writes, other than those in not.
 func (g *group) leader(not ...*replica) *replica {
 	g.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -253,13 +253,14 @@ func (g *group) handOver(r *replica) {
 	g.t.Helper()
 	eventually(g.t, r.id+" to lead", func() bool {
 		if l := g.leader(); l != r {
-			_ = l.node.TransferLeadership(g.t.Context(), r.id) // or the next look tries again
+			_ = l.node.TransferLeadership(g.t.Context(), r.id) // or the next poll tries again
 		}
 		return r.node.IsLeader()
 	})
 }
 
-// restartBusy starts a replica of a steady group again with short timers, so that it stands for election if nobody stops it.
+// restartBusy starts a replica of a steady group again with short timers, so that it stands for election unless a leader
+// reaches it.
 func (g *group) restartBusy(r *replica) {
 	g.t.Helper()
 	busy(&r.cfg)
@@ -310,8 +311,8 @@ func (c *client) next(ctx context.Context) (uint64, error) {
 	}
 }
 
-// equal waits until all replicas hold the same.
-func (g *group) equal() {
+// awaitEqual waits until all replicas have the same index, root and lineage.
+func (g *group) awaitEqual() {
 	g.t.Helper()
 	deadline := time.Now().Add(time.Minute)
 	for {
@@ -359,8 +360,8 @@ func (m *mesh) join(id string, n *Node) {
 	m.nodes[id] = n
 }
 
-// separate cuts or mends both directions between two members.
-func (m *mesh) separate(a, b string, cut bool) {
+// partition cuts or restores both directions between two members.
+func (m *mesh) partition(a, b string, cut bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.cut[[2]string{a, b}], m.cut[[2]string{b, a}] = cut, cut
@@ -520,8 +521,8 @@ func newMeshGroup(tb testing.TB, n int, tune func(*Config)) *group {
 
 func (g *group) String() string { return fmt.Sprintf("%d replicas", len(g.replicas)) }
 
-// tolerant returns the leader of three once it replicates to both others.
-func (g *group) tolerant(t *testing.T) *replica {
+// healthyLeader returns the leader of three once it replicates to both others.
+func (g *group) healthyLeader(t *testing.T) *replica {
 	t.Helper()
 	l := g.leader()
 	eventually(t, "all to be healthy", func() bool { m := l.node.Membership(); return m.Tolerance() == 1 })

@@ -67,7 +67,7 @@ type healthCheck struct{ node *Node }
 
 func (hc *healthCheck) member(s raft.Server, leader string) Member {
 	n := hc.node
-	p, _ := n.book.peer(string(s.ID))
+	p, _ := n.addresses.peer(string(s.ID))
 	m := Member{PeerStatus: PeerStatus{Peer: p, Voter: s.Suffrage == raft.Voter, Leader: p.ID == leader}}
 	m.Addr = string(s.Address)
 	if p.ID == n.cfg.NodeID {
@@ -87,11 +87,11 @@ func (hc *healthCheck) member(s raft.Server, leader string) Member {
 }
 
 // problem says why a member does not count for a majority, in words that follow its name; it is empty if the member does.
-// The leader goes by whether it replicates to the member, a follower by what it hears.
+// The leader goes by whether it replicates to the member, a follower by the member's status.
 func (hc *healthCheck) problem(id string) string {
 	n := hc.node
 	if id == n.cfg.NodeID {
-		return cmp.Or(hc.absence(id), n.testimony.problem())
+		return cmp.Or(hc.absence(id), n.amnesia.problem())
 	}
 	h, _ := n.peers.lastHeard(id)
 	if why := cmp.Or(hc.absence(id), h.status.GetMemoryProblem()); why != "" {
@@ -100,7 +100,7 @@ func (hc *healthCheck) problem(id string) string {
 	switch lag := h.applied - min(h.applied, h.status.GetAppliedIndex()); {
 	case lag > maxLag:
 		return fmt.Sprintf("is %d entries behind", lag)
-	case n.raft.State() == raft.Leader && !n.follow.keepsUp(id):
+	case n.raft.State() == raft.Leader && !n.replication.keepsUp(id):
 		return "answers the leader, and its log does not keep up"
 	}
 	return ""
@@ -128,7 +128,7 @@ func (hc *healthCheck) absence(id string) string {
 	case status.GetDiskRefuses() != "":
 		return "has no room on its disk: " + status.GetDiskRefuses()
 	case id != n.cfg.NodeID && n.raft.State() == raft.Leader:
-		return n.follow.silence(id)
+		return n.replication.silence(id)
 	}
 	return ""
 }

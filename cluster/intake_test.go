@@ -48,7 +48,8 @@ func TestIntakeSlowsBeyondALimit(t *testing.T) {
 	}
 }
 
-// unexecuted is a cursor of one sealed batch of 100 transitions, which nobody has executed, and more in the open batch.
+// unexecuted returns a cursor with one sealed, unexecuted batch of 100 transitions. Further applied ones are in the open
+// batch.
 func unexecuted(applied uint64) *cursor.Cursor {
 	c := cursor.New()
 	c.SetApplied(applied)
@@ -56,7 +57,7 @@ func unexecuted(applied uint64) *cursor.Cursor {
 	return c
 }
 
-// Lag counts from the first sealed transition that a layer has not reached; what is only open is no layer's lag.
+// A layer's backlog begins at the first sealed transition that it has not reached. The open batch alone is no backlog.
 func TestBacklog(t *testing.T) {
 	open := cursor.New()
 	open.SetApplied(50)
@@ -75,7 +76,7 @@ func TestBacklog(t *testing.T) {
 	}
 }
 
-// A group larger than the rate is taken, and paid for by the wait of the next.
+// Intake admits a group that exceeds the rate, and the next call waits for it.
 func TestIntakeTakesLargeGroups(t *testing.T) {
 	in := newIntake(Config{MaxUnexecuted: 1, SlowRate: 100})
 	h, now := backlog{unexecuted: 5}, time.Unix(1000, 0)
@@ -90,7 +91,7 @@ func TestIntakeTakesLargeGroups(t *testing.T) {
 	}
 }
 
-// Announced by a typed error, and over by itself when the layer has caught up; nothing leaks.
+// Slowed intake returns an OverloadError, ends when the layer has caught up, and leaks no admissions.
 func TestSlowedIntakeOfANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, func(c *Config) { c.MaxUnexecuted, c.SlowRate = 150, 10 })

@@ -141,7 +141,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 		return
 	}
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
-	n.roots.weighAll()
+	n.roots.evaluateAll()
 	var beside sync.WaitGroup
 	cleanup, refills := &voterCleanup{node: n, began: time.Now()}, &refiller{node: n, began: time.Now()}
 	beside.Go(func() { cleanup.run(ctx) })
@@ -229,7 +229,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 // has ended.
 func (ls *leadership) diskHung(err error) {
 	n := ls.node
-	n.follow.muted.Store(true)
+	n.replication.muted.Store(true)
 	n.ready.Store(0)
 	n.fatal(err)
 }

@@ -27,7 +27,7 @@ type ledger struct {
 	onSeal func(fsm.SealInfo)
 	gate   chan struct{} // if set, entries wait until it is closed
 
-	cursor atomic.Pointer[cursor.Cursor] // what Cursor says, if set
+	cursor atomic.Pointer[cursor.Cursor] // returned by Cursor, if set
 
 	mu      sync.Mutex
 	changed chan struct{}
@@ -222,7 +222,7 @@ func (l *ledger) Position() fsm.Position {
 
 func (l *ledger) Fatal() error { return nil }
 
-// read returns what fn makes of the state.
+// read calls fn with the ledger's state, under its lock.
 func read[T any](l *ledger, fn func(s *ledgerState) T) T {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,12 +10,11 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// For each other member, this replica exchanges statuses, sends roots and keeps a
-// vigil. It does so exactly while the other replica is a member, at the address in
-// the newest configuration.
+// For each other member, this replica exchanges statuses, sends roots and holds a liveness connection. It does so exactly
+// while the other replica is a member, at the address in the newest configuration.
 
-// linkInterval is the time between two looks at the configuration. A follower
-// learns of a change only from its log: Raft reports it to nobody but the leader.
+// linkInterval is the time between two polls of the configuration. Raft reports a change only to the leader, so a follower
+// has to poll.
 const linkInterval = 100 * time.Millisecond
 
 // link controls the goroutines that serve one other member.
@@ -28,9 +27,9 @@ type link struct {
 // linkSet keeps one link for each other member, and none once this replica was removed.
 type linkSet struct {
 	node       *Node
-	left       atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
-	remembered []Peer                    // content of the MEMBERS file; used by followMembers alone
-	unnoted    bool                      // the log has said that the file cannot be written; used by followMembers alone
+	removedAt  atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
+	saved      []Peer                    // content of the MEMBERS file; used by followMembers alone
+	saveFailed bool                      // the log has said that the file cannot be written; used by followMembers alone
 	mu         sync.Mutex                // guards byID and refusals; nothing blocks under it
 	byID       map[string]*link
 	refusals   map[string]bool // members that refuse this replica because it is no member
@@ -41,15 +40,15 @@ func (ls *linkSet) refresh() {
 	n := ls.node
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	changed := n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	if !changed && ls.byID != nil || ls.left.Load() != nil {
+	changed := n.addresses.configure(n.raft.GetConfiguration().Configuration().Servers)
+	if !changed && ls.byID != nil || ls.removedAt.Load() != nil {
 		return
 	}
 	if ls.byID == nil {
 		ls.byID = map[string]*link{}
 	}
 	now := map[string]Peer{}
-	for _, p := range n.book.members() {
+	for _, p := range n.addresses.members() {
 		if p.ID != n.cfg.NodeID {
 			now[p.ID] = p
 		}
@@ -77,7 +76,7 @@ func (ls *linkSet) connect(p Peer) *link {
 		n.tasks.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
 	}
 	if n.mux != nil {
-		n.tasks.spawn(func() { n.leaderWatch.keepVigil(ctx, p) })
+		n.tasks.spawn(func() { n.leaderWatch.watchPeer(ctx, p) })
 	}
 	return l
 }
@@ -124,10 +123,10 @@ func (ls *linkSet) followMembers() {
 	for {
 		select {
 		case <-tick.C:
-			ls.comeBack()
+			ls.rejoin()
 			ls.refresh()
-			n.entrance.regain()
-			ls.rememberMembers()
+			n.gate.finishRefill()
+			ls.saveMembers()
 			n.migration.finish()
 		case <-n.done:
 			return
@@ -144,26 +143,26 @@ func (ls *linkSet) offerRoot(r Root) {
 	}
 }
 
-// greetPause is the time between two attempts to reach the configured peers.
-const greetPause = 250 * time.Millisecond
+// lineagePause is the time between two attempts to reach the configured peers.
+const lineagePause = 250 * time.Millisecond
 
-// greetConfigured asks the configured peers for their lineage as long as no leader
+// probeLineage asks the configured peers for their lineage as long as no leader
 // is known. The directory may belong to another cluster, and the members that its
 // log names would then be those of that cluster.
-func (ls *linkSet) greetConfigured() {
+func (ls *linkSet) probeLineage() {
 	n := ls.node
-	for n.life.Err() == nil && !n.entrance.uninvited.Load() {
+	for n.life.Err() == nil && !n.gate.uninvited.Load() {
 		for _, p := range n.cfg.Peers {
-			if member, _ := n.book.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
+			if member, _ := n.addresses.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it
 			}
-			ctx, cancel := context.WithTimeout(n.life, vigilDial)
-			if conn, err := n.id.dial(ctx, kindVigil, p.Addr); err == nil {
+			ctx, cancel := context.WithTimeout(n.life, livenessDial)
+			if conn, err := n.id.dial(ctx, kindLiveness, p.Addr); err == nil {
 				_ = conn.Close()
 			}
 			cancel()
 		}
-		sleep(n.life, greetPause)
+		sleep(n.life, lineagePause)
 		if id, _ := n.Leader(); id != "" {
 			return
 		}

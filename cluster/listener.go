@@ -26,7 +26,7 @@ const (
 	helloVersion  = 1
 	kindRaft      = 'R'
 	kindGRPC      = 'G'
-	kindVigil     = 'V'
+	kindLiveness  = 'V'
 	tlsHandshake  = 22 // first byte of a TLS connection
 	helloFixed    = 1 + 1 + 16 + 16 + 1
 	helloDeadline = 3 * time.Second
@@ -80,7 +80,7 @@ func readHello(r io.Reader) (hello, error) {
 	if h.kind == tlsHandshake {
 		return hello{}, errors.New("cluster: the peer speaks TLS and this node has no credentials")
 	}
-	if h.kind != kindRaft && h.kind != kindGRPC && h.kind != kindVigil {
+	if h.kind != kindRaft && h.kind != kindGRPC && h.kind != kindLiveness {
 		return hello{}, fmt.Errorf("cluster: connection begins with byte %#x, which is no kind of hello", h.kind)
 	}
 	if fixed[1] != helloVersion {
@@ -97,7 +97,7 @@ func readHello(r io.Reader) (hello, error) {
 	return h, nil
 }
 
-// identity is what a node says of itself in a hello, and how it checks the hello of a peer.
+// identity makes a node's own hello, and checks the hellos of its peers.
 type identity struct {
 	node    string
 	cluster string
@@ -113,8 +113,8 @@ type identity struct {
 	foreign func(peer string, err *storage.ForeignError)
 }
 
-// judge returns the answer to a hello and, if it is a refusal, why.
-func (id *identity) judge(h hello) (uint8, error) {
+// checkHello returns the answer to a hello and, if it is a refusal, why.
+func (id *identity) checkHello(h hello) (uint8, error) {
 	ours := id.lineage()
 	switch {
 	case h.cluster != clusterID(id.cluster):
@@ -150,7 +150,7 @@ func (id *identity) dial(ctx context.Context, kind byte, addr string) (_ net.Con
 	if err = conn.SetDeadline(deadline); err != nil {
 		return nil, err
 	}
-	if conn, err = id.prove(ctx, conn, addr); err != nil {
+	if conn, err = id.dialTLS(ctx, conn, addr); err != nil {
 		return nil, err
 	}
 	ours := id.lineage()
@@ -180,9 +180,9 @@ func (id *identity) dial(ctx context.Context, kind byte, addr string) (_ net.Con
 	}
 }
 
-// prove authenticates both ends by TLS if this node has credentials. With an error it returns the connection
+// dialTLS authenticates both ends by TLS if this node has credentials. With an error it returns the connection
 // that the caller must close.
-func (id *identity) prove(ctx context.Context, raw net.Conn, addr string) (net.Conn, error) {
+func (id *identity) dialTLS(ctx context.Context, raw net.Conn, addr string) (net.Conn, error) {
 	if id.tls == nil {
 		return raw, nil
 	}
@@ -197,8 +197,8 @@ func (id *identity) prove(ctx context.Context, raw net.Conn, addr string) (net.C
 	return conn, nil
 }
 
-// meet is the accepting side of prove. It also returns the name in the peer's certificate.
-func (id *identity) meet(ctx context.Context, raw net.Conn) (net.Conn, string, error) {
+// acceptTLS is the accepting side of dialTLS. It also returns the name in the peer's certificate.
+func (id *identity) acceptTLS(ctx context.Context, raw net.Conn) (net.Conn, string, error) {
 	conn, peer, err := id.tls.Accept(ctx, raw, peerProtocol, mtls.IsAnyNode)
 	if err != nil {
 		return raw, "", fmt.Errorf("cluster: %w", err)
@@ -208,21 +208,21 @@ func (id *identity) meet(ctx context.Context, raw net.Conn) (net.Conn, string, e
 
 // mux accepts on one listener and hands connections over by their kind.
 type mux struct {
-	inner  net.Listener
-	id     *identity
-	refuse func(remote string, err error)
-	raft   chan net.Conn
-	grpc   chan net.Conn
-	lobby  *mtls.Lobby
-	life   context.Context //nolint:containedctx // the mux's own, ends with close
-	end    context.CancelFunc
-	wg     sync.WaitGroup
+	inner      net.Listener
+	id         *identity
+	refuse     func(remote string, err error)
+	raft       chan net.Conn
+	grpc       chan net.Conn
+	handshakes *mtls.Lobby
+	life       context.Context //nolint:containedctx // the mux's own, ends with close
+	end        context.CancelFunc
+	wg         sync.WaitGroup
 }
 
 func newMux(inner net.Listener, id *identity, refuse func(string, error)) *mux {
 	m := &mux{
 		inner: inner, id: id, refuse: refuse, raft: make(chan net.Conn), grpc: make(chan net.Conn),
-		lobby: mtls.NewLobby(maxHandshakes),
+		handshakes: mtls.NewLobby(maxHandshakes),
 	}
 	m.life, m.end = context.WithCancel(context.Background())
 	m.wg.Go(m.run)
@@ -240,7 +240,7 @@ func (m *mux) run() {
 			sleep(m.life, 50*time.Millisecond) // out of descriptors, most likely
 			continue
 		}
-		leave := m.lobby.Enter(conn)
+		leave := m.handshakes.Enter(conn)
 		m.wg.Go(func() { m.admit(conn, leave) })
 	}
 }
@@ -250,15 +250,15 @@ func (m *mux) run() {
 func (m *mux) admit(raw net.Conn, leave func()) {
 	stop := context.AfterFunc(m.life, func() { _ = raw.Close() })
 	defer stop()
-	conn, h, err := m.greet(raw)
+	conn, h, err := m.answerHello(raw)
 	leave()
 	if err != nil {
 		m.refuse(raw.RemoteAddr().String(), err)
 		_ = conn.Close()
 		return
 	}
-	if h.kind == kindVigil {
-		m.wg.Go(func() { endure(m.life, conn) })
+	if h.kind == kindLiveness {
+		m.wg.Go(func() { holdOpen(m.life, conn) })
 		return
 	}
 	to := m.raft
@@ -272,15 +272,15 @@ func (m *mux) admit(raw net.Conn, leave func()) {
 	}
 }
 
-// greet reads and answers the hello. The caller goes on with the connection that greet returns, or closes it.
-func (m *mux) greet(raw net.Conn) (conn net.Conn, h hello, err error) {
+// answerHello reads and answers the hello. The caller goes on with the connection that answerHello returns, or closes it.
+func (m *mux) answerHello(raw net.Conn) (conn net.Conn, h hello, err error) {
 	conn = raw
 	if err = raw.SetDeadline(time.Now().Add(helloDeadline)); err != nil {
 		return conn, h, err
 	}
 	var proven string
 	if m.id.tls != nil {
-		if conn, proven, err = m.id.meet(m.life, raw); err != nil {
+		if conn, proven, err = m.id.acceptTLS(m.life, raw); err != nil {
 			if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
 				_, werr := raw.Write(append([]byte{helloNeedsTLS}, make([]byte, 16)...))
 				err = errors.Join(fmt.Errorf("%w: the peer sent plaintext to a listener with TLS", ErrPlaintext), werr)
@@ -293,7 +293,7 @@ func (m *mux) greet(raw net.Conn) (conn net.Conn, h hello, err error) {
 	}
 	status := helloOtherVersion
 	if err == nil {
-		status, err = m.id.judge(h)
+		status, err = m.id.checkHello(h)
 	}
 	if err == nil && m.id.tls != nil && h.node != proven {
 		status, err = helloNotMember, fmt.Errorf("cluster: %w: the certificate of node %q says hello as %q", mtls.ErrIdentity, proven, h.node)
@@ -310,8 +310,8 @@ type namedConn struct {
 	node string
 }
 
-// endure keeps a vigil's connection open until either end closes it, or ctx ends.
-func endure(ctx context.Context, conn net.Conn) {
+// holdOpen keeps a liveness connection open until either end closes it, or ctx ends.
+func holdOpen(ctx context.Context, conn net.Conn) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	_, _ = io.Copy(io.Discard, conn)
@@ -363,7 +363,7 @@ func (l *muxListener) Addr() net.Addr { return l.mux.inner.Addr() }
 type streamLayer struct {
 	*muxListener
 	advertise string
-	patience  time.Duration   // how long nothing may move in the middle of a message
+	idleLimit time.Duration   // how long nothing may move in the middle of a message
 	leaving   context.Context //nolint:containedctx // ends when Raft begins to stop, which ends all calls
 }
 
@@ -373,7 +373,7 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &incomingConn{Conn: conn, limit: s.patience}, nil
+	return &incomingConn{Conn: conn, limit: s.idleLimit}, nil
 }
 
 func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
@@ -383,7 +383,7 @@ func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (n
 	if err != nil {
 		return nil, err
 	}
-	return &outgoingConn{Conn: endWith(s.leaving, conn), limit: s.patience}, nil
+	return &outgoingConn{Conn: endWith(s.leaving, conn), limit: s.idleLimit}, nil
 }
 
 // Addr is the address at which the members know this node, not the one that it is bound to.

@@ -23,8 +23,8 @@ const (
 	catchUpSpeed = 288
 	// slowDown divides the speed of the log's time while it is ahead.
 	slowDown = 2
-	// clockMemory is how long a voter's clock counts after it was read.
-	clockMemory = 10 * time.Second
+	// clockExpiry is how long a voter's clock counts after it was read.
+	clockExpiry = 10 * time.Second
 	// clockInterval is how often the clocks are compared.
 	clockInterval = 250 * time.Millisecond
 	// l1Tolerance is how far L1's clock, as its newest block shows it, may be from the voters' before it counts. A block's
@@ -55,7 +55,7 @@ type logClock struct {
 	log    reading // the newest timestamp
 	agreed reading // by the voters, when they were last compared
 	l1     reading // time of L1's newest block, when that was first seen
-	l1Goes bool    // L1's newest two blocks were seen as far apart as their times are: this replica sees L1 live
+	l1Live bool    // L1's newest two blocks were seen as far apart as their times are: this replica sees L1 live
 	skew   time.Duration
 }
 
@@ -88,7 +88,7 @@ func (c *logClock) hearL1(unixMs int64, seen time.Time) {
 	if seen.Equal(c.l1.at) || unixMs == 0 {
 		return
 	}
-	c.l1Goes = c.l1.unixNs != 0 && time.Duration(block.unixNs-c.l1.on(seen)).Abs() <= l1Tolerance
+	c.l1Live = c.l1.unixNs != 0 && time.Duration(block.unixNs-c.l1.on(seen)).Abs() <= l1Tolerance
 	c.l1 = block
 }
 
@@ -98,7 +98,7 @@ func (c *logClock) hearL1(unixMs int64, seen time.Time) {
 func (c *logClock) withL1(voters int64, now time.Time) int64 {
 	l1, log := c.l1.on(now), c.log.on(now)
 	switch {
-	case !c.l1Goes || now.Sub(c.l1.at) > l1Tolerance || c.log.unixNs == 0:
+	case !c.l1Live || now.Sub(c.l1.at) > l1Tolerance || c.log.unixNs == 0:
 		return voters
 	case time.Duration(voters-l1).Abs() <= l1Tolerance || time.Duration(log-l1) > l1Tolerance:
 		return voters
@@ -114,12 +114,12 @@ func (c *logClock) withL1(voters int64, now time.Time) int64 {
 func (c *logClock) stamp() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.look(time.Now()) / int64(time.Millisecond)
+	return c.advance(time.Now()) / int64(time.Millisecond)
 }
 
-// look brings the log's time up to now and returns it. Every replica looks all the time, so that a new leader knows how
-// much time has passed since the newest entry. mu is held.
-func (c *logClock) look(now time.Time) int64 {
+// advance brings the log's time up to now and returns it. Every replica calls it all the time, so that a new leader knows
+// how much time has passed since the newest entry. mu is held.
+func (c *logClock) advance(now time.Time) int64 {
 	provisional := c.log.unixNs == 0 // without the log's time, the agreed time may be that of one clock
 	if applied := c.applied() * int64(time.Millisecond); applied > c.log.unixNs {
 		c.log = reading{unixNs: applied, at: now}
@@ -130,12 +130,12 @@ func (c *logClock) look(now time.Time) int64 {
 	if c.log.unixNs == 0 { // a log that begins, or one of which nothing is applied yet
 		return c.agreed.on(now)
 	}
-	c.log = reading{unixNs: lean(c.log.unixNs, int64(now.Sub(c.log.at)), c.agreed.on(now)), at: now}
+	c.log = reading{unixNs: steer(c.log.unixNs, int64(now.Sub(c.log.at)), c.agreed.on(now)), at: now}
 	return c.log.unixNs
 }
 
-// lean returns the log's next time, when elapsed has passed since last and the log steers towards goal.
-func lean(last, elapsed, goal int64) int64 {
+// steer returns the log's next time, when elapsed has passed since last and the log steers towards goal.
+func steer(last, elapsed, goal int64) int64 {
 	switch ahead := last + elapsed - goal; {
 	case ahead > 0:
 		return max(goal, last+elapsed/slowDown)
@@ -152,7 +152,7 @@ func (c *logClock) compare(now time.Time) {
 	own, voters := c.wall().UnixNano(), c.voters()
 	clocks := []int64{own}
 	for _, id := range voters {
-		if r, ok := c.heard[id]; ok && id != c.self && now.Sub(r.at) <= clockMemory {
+		if r, ok := c.heard[id]; ok && id != c.self && now.Sub(r.at) <= clockExpiry {
 			clocks = append(clocks, r.on(now))
 		}
 	}
@@ -189,7 +189,7 @@ func (c *logClock) status() Clock {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	log := c.look(now)
+	log := c.advance(now)
 	return Clock{Skew: c.skew, Lead: time.Duration(log - c.agreed.on(now))}
 }
 
@@ -199,8 +199,8 @@ func (n *Node) TimeMs() int64 { return n.clock.stamp() }
 // HearL1 takes the time of L1's newest block, in Unix milliseconds, and when this replica first saw that block.
 func (n *Node) HearL1(unixMs int64, seen time.Time) { n.clock.hearL1(unixMs, seen) }
 
-// awaitVoters waits until all voters' clocks are known, because a history begins at their time. It waits at most limit for
-// silent replicas, and for replicas of an older version, which do not report their clocks.
+// awaitVoters waits until all voters' clocks are known, because a history begins at their time. It waits at most limit: a
+// replica may be silent, or of an older version, which does not report its clock.
 func (c *logClock) awaitVoters(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

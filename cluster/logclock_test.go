@@ -9,18 +9,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// offClock is a wall clock that a test moves.
-type offClock struct{ ahead atomic.Int64 }
+// skewedClock is a wall clock that a test moves.
+type skewedClock struct{ ahead atomic.Int64 }
 
-func (c *offClock) now() time.Time           { return time.Now().Add(time.Duration(c.ahead.Load())) }
-func (c *offClock) set(offset time.Duration) { c.ahead.Store(int64(offset)) }
+func (c *skewedClock) now() time.Time           { return time.Now().Add(time.Duration(c.ahead.Load())) }
+func (c *skewedClock) set(offset time.Duration) { c.ahead.Store(int64(offset)) }
 
 // newClockGroup opens replicas whose clocks a test moves, by id.
-func newClockGroup(t *testing.T, n int) (*group, map[string]*offClock) {
+func newClockGroup(t *testing.T, n int) (*group, map[string]*skewedClock) {
 	t.Helper()
-	clocks := map[string]*offClock{}
+	clocks := map[string]*skewedClock{}
 	for _, id := range ids(n) {
-		clocks[id] = &offClock{}
+		clocks[id] = &skewedClock{}
 	}
 	return newMeshGroup(t, n, func(c *Config) { c.Seams.Clock = clocks[c.NodeID].now }), clocks
 }
@@ -71,7 +71,7 @@ func TestTheLogFollowsNoSingleClock(t *testing.T) {
 func TestAMinorityOfClocksMovesNoLog(t *testing.T) {
 	for _, x := range []struct{ voters, known int }{{3, 1}, {5, 1}, {5, 2}, {3, 2}, {5, 3}} {
 		synctest.Test(t, func(t *testing.T) {
-			wrong, begun := &offClock{}, time.Now()
+			wrong, begun := &skewedClock{}, time.Now()
 			wrong.set(25 * time.Hour)
 			c := &logClock{
 				self: "a", wall: wrong.now, heard: map[string]reading{}, voters: func() []string { return ids(x.voters) }, applied: begun.UnixMilli,
@@ -97,7 +97,7 @@ func TestAMinorityOfClocksMovesNoLog(t *testing.T) {
 func TestAStartingReplicasClockMovesNoLog(t *testing.T) {
 	for _, voters := range [][]string{ids(3), nil} {
 		synctest.Test(t, func(t *testing.T) {
-			wrong, applied := &offClock{}, int64(0)
+			wrong, applied := &skewedClock{}, int64(0)
 			wrong.set(25 * time.Hour)
 			c := &logClock{
 				self: "a", wall: wrong.now, heard: map[string]reading{}, voters: func() []string { return voters }, applied: func() int64 { return applied },
@@ -117,7 +117,7 @@ func TestAStartingReplicasClockMovesNoLog(t *testing.T) {
 // A history does not begin with the time of one clock.
 func TestAHistoryBeginsAtTheMajoritysTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		wrong := &offClock{}
+		wrong := &skewedClock{}
 		wrong.set(25 * time.Hour)
 		g := newMeshGroup(t, 3, func(c *Config) {
 			if c.NodeID == "a" {
@@ -162,8 +162,8 @@ func TestALogThatIsAheadHeals(t *testing.T) {
 	})
 }
 
-// One replica has nobody to ask. A jump of its clock by 25 hours is followed, and takes minutes: a client that goes on
-// submitting keeps its session, which expires after a day.
+// A single replica has only its own clock. The log's time follows a jump of 25 hours over several minutes, so a client that
+// goes on submitting keeps its session, which expires after a day.
 func TestAJumpEndsNoSessionInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, clocks := newClockGroup(t, 1)
@@ -184,14 +184,14 @@ func TestAJumpEndsNoSessionInUse(t *testing.T) {
 	})
 }
 
-// Of two clocks the one counts that the log's time speaks for.
+// Of two clocks that differ, the one that agrees with the log's time counts.
 func TestTheLogDecidesBetweenTwoClocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g, clocks := newClockGroup(t, 3)
 		c, leader := &client{g: g, session: 1}, g.leader()
 		logAhead(t, g, c)
 		g.crash(g.followers(leader)[0])
-		time.Sleep(2 * clockMemory)
+		time.Sleep(2 * clockExpiry)
 		clocks[leader.id].set(time.Hour)
 		for range 10 {
 			time.Sleep(time.Second)

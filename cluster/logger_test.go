@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// What Raft repeats while a replica is away is one line a minute for each replica and cause, with its number.
+// A warning that Raft repeats is logged once a minute for each peer and cause, with the number of repetitions.
 func TestRaftsRepeatedWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer

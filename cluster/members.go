@@ -156,7 +156,7 @@ func (n *Node) Replace(ctx context.Context, r Replacement, progress func(CatchUp
 	}
 	old, member := n.servers()[r.ID]
 	if r.NewAddr == "" {
-		switch p, known := n.book.peer(r.ID); {
+		switch p, known := n.addresses.peer(r.ID); {
 		case member:
 			r.NewAddr = string(old.Address)
 		case known:

@@ -20,29 +20,29 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// small makes logs short, so that whoever comes later gets a snapshot.
-func small(c *Config) {
+// shortLog makes logs short, so that a replica that joins later gets a snapshot.
+func shortLog(c *Config) {
 	c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 16, 8, 50*time.Millisecond
-	c.LogStore = storage.StoreBoltDB // raft-wal still finds deleted entries in its newest file, so that nobody needs a snapshot
+	c.LogStore = storage.StoreBoltDB // raft-wal still finds deleted entries in its newest file, so no follower needs a snapshot
 	c.ExchangeInterval = 50 * time.Millisecond
 }
 
-func bounded60(t *testing.T) context.Context {
+func oneMinute(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// flow submits until it is stopped, and counts what was acknowledged.
-type flow struct {
+// load submits until it is stopped, and counts the acknowledged transitions.
+type load struct {
 	acknowledged atomic.Int64
 	stop         func()
 }
 
-func (g *group) flow(t *testing.T) *flow {
+func (g *group) startLoad(t *testing.T) *load {
 	t.Helper()
-	f, ctx := &flow{}, context.WithoutCancel(t.Context())
+	f, ctx := &load{}, context.WithoutCancel(t.Context())
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	for session := range uint64(2) {
@@ -60,8 +60,8 @@ func (g *group) flow(t *testing.T) *flow {
 	return f
 }
 
-// more waits until 50 more were acknowledged.
-func (f *flow) more(t *testing.T) {
+// awaitProgress waits until 50 more were acknowledged.
+func (f *load) awaitProgress(t *testing.T) {
 	t.Helper()
 	until := f.acknowledged.Load() + 50
 	eventually(t, "the flow to go on", func() bool { return f.acknowledged.Load() >= until })
@@ -95,28 +95,28 @@ func (g *group) joiner(id string, members []Peer, tune func(*Config)) *replica {
 	return r
 }
 
-// A member whose disk is gone is replaced under load: its vote goes first, it comes back as a
-// new member, catches up by a snapshot, and only then votes again; then the cluster stands on its vote.
+// Invariant 11: a member whose disk is gone is replaced under load. It loses its vote, comes back as a new member, catches
+// up by a snapshot, and only then votes again. Afterwards the cluster commits with its vote.
 func TestReplaceAnEmptiedMember(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, all(steady, small))
+	g := newTCP(t, 3, all(steady, shortLog))
 	leader := g.leader()
 	victim, other := g.followers(leader)[0], g.followers(leader)[1]
-	f := g.flow(t)
-	f.more(t)
+	f := g.startLoad(t)
+	f.awaitProgress(t)
 	g.crash(victim)
 	if err := os.RemoveAll(victim.cfg.DataDir); err != nil {
 		t.Fatal(err)
 	}
 	victim.cfg.Join = true
 	g.open(victim)
-	f.more(t)
+	f.awaitProgress(t)
 	if index, term := victim.ledger.AppliedIndex(), victim.node.Term(); index != 0 || term != 0 {
 		t.Fatalf("%s applied %d and is at term %d before it was invited: it may vote", victim.id, index, term)
 	}
 	seen := leader.node.Membership().Index
 	var told []CatchUp
-	index, err := leader.node.Replace(bounded60(t), Replacement{ID: victim.id, Seen: seen}, func(c CatchUp) { told = append(told, c) })
+	index, err := leader.node.Replace(oneMinute(t), Replacement{ID: victim.id, Seen: seen}, func(c CatchUp) { told = append(told, c) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,12 +126,12 @@ func TestReplaceAnEmptiedMember(t *testing.T) {
 	if m := leader.node.Membership(); m.Index != index || index <= seen {
 		t.Errorf("configuration %d, was %d, replaced by %d", m.Index, seen, index)
 	}
-	f.more(t)
+	f.awaitProgress(t)
 	g.crash(other) // from here on nothing commits without the replaced one
-	f.more(t)
+	f.awaitProgress(t)
 	g.open(other)
 	f.stop()
-	g.equal()
+	g.awaitEqual()
 	eventually(t, "everybody to be well", func() bool {
 		m := leader.node.Membership()
 		voters, healthy := m.Voters()
@@ -144,16 +144,17 @@ func TestReplaceAnEmptiedMember(t *testing.T) {
 	eventually(t, "the restarted one to follow", func() bool { return victim.ledger.AppliedIndex() >= leader.ledger.AppliedIndex() })
 }
 
-// Add as non-voter, wait until caught up, promote; the others learn where it is, it may lead, and it can go again.
+// A replica is added as a nonvoter, catches up and is promoted. The others learn its address, it leads, and it is removed
+// again.
 func TestAddPromoteLeadRemove(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, all(steady, small))
+	g := newTCP(t, 3, all(steady, shortLog))
 	leader := g.leader()
-	f := g.flow(t)
-	f.more(t)
-	d := g.joiner("d", leader.cfg.Peers, all(steady, small))
+	f := g.startLoad(t)
+	f.awaitProgress(t)
+	d := g.joiner("d", leader.cfg.Peers, all(steady, shortLog))
 	addr := d.cfg.Bind
-	ctx := bounded60(t)
+	ctx := oneMinute(t)
 	seen := leader.node.Membership().Index
 	index, err := leader.node.AddNonvoter(ctx, "d", addr, seen)
 	if err != nil {
@@ -174,15 +175,15 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	if _, err := leader.node.Promote(ctx, "d", index, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	g.become(append(slices.Clip(g.replicas), d)...)
+	g.setReplicas(append(slices.Clip(g.replicas), d)...)
 	for _, r := range g.replicas {
 		eventually(t, r.id+" to know d", func() bool {
-			p, ok := r.node.book.peer("d")
+			p, ok := r.node.addresses.peer("d")
 			return ok && p.RPCAddr == "rpc-d" && len(r.node.voters()) == 4
 		})
 	}
 	g.handOver(d)
-	f.more(t)
+	f.awaitProgress(t)
 	eventually(t, "the former leader to name d", func() bool {
 		id, rpc := leader.node.Leader()
 		return id == "d" && rpc == "rpc-d"
@@ -200,10 +201,10 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	if _, err := leader.node.Remove(ctx, "d", 0, false); err != nil {
 		t.Fatal(err)
 	}
-	g.become(g.replicas[:3]...)
-	f.more(t)
+	g.setReplicas(g.replicas[:3]...)
+	f.awaitProgress(t)
 	f.stop()
-	g.equal()
+	g.awaitEqual()
 	if m := leader.node.Membership(); len(m.Members) != 3 {
 		t.Errorf("members %+v", m.Members)
 	}
@@ -215,34 +216,34 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 // A member is replaced by one of another name and address, which votes before the old one goes.
 func TestReplaceByAnother(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, all(steady, small))
+	g := newTCP(t, 3, all(steady, shortLog))
 	leader := g.leader()
 	old := g.followers(leader)[0]
-	f := g.flow(t)
-	f.more(t)
-	d := g.joiner("d", leader.cfg.Peers, all(steady, small))
+	f := g.startLoad(t)
+	f.awaitProgress(t)
+	d := g.joiner("d", leader.cfg.Peers, all(steady, shortLog))
 	g.crash(old)
-	if _, err := leader.node.Replace(bounded60(t), Replacement{ID: old.id, NewID: "d", NewAddr: d.cfg.Bind}, nil); err != nil {
+	if _, err := leader.node.Replace(oneMinute(t), Replacement{ID: old.id, NewID: "d", NewAddr: d.cfg.Bind}, nil); err != nil {
 		t.Fatal(err)
 	}
 	servers := leader.node.servers()
 	if _, still := servers[old.id]; still || len(servers) != 3 || servers["d"].Suffrage != raft.Voter {
 		t.Errorf("the servers are %v", servers)
 	}
-	g.become(leader, g.followers(leader)[1], d)
-	f.more(t)
+	g.setReplicas(leader, g.followers(leader)[1], d)
+	f.awaitProgress(t)
 	f.stop()
-	g.equal()
+	g.awaitEqual()
 }
 
-// Refuses what would lose quorum unless forced, and names what is missing.
+// The leader refuses a change that would lose quorum unless it is forced, and names the missing voters.
 func TestNoChangeLosesQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newMeshGroup(t, 3, small)
+		g := newMeshGroup(t, 3, shortLog)
 		leader := g.leader()
 		well, dead := g.followers(leader)[0], g.followers(leader)[1]
 		g.crash(dead)
-		ctx := bounded60(t)
+		ctx := oneMinute(t)
 		eventually(t, "the dead one to be missed", func() bool {
 			m := leader.node.Membership()
 			_, healthy := m.Voters()
@@ -286,13 +287,13 @@ func TestNoChangeLosesQuorum(t *testing.T) {
 	})
 }
 
-// Never one that is still installing a snapshot, not even by force.
+// The leader never removes a replica that installs a snapshot, not even by force.
 func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
 		leader := g.leader()
-		synctest.Wait() // between two exchanges: what the test says stands meanwhile
-		installing, ctx := g.followers(leader)[0], bounded60(t)
+		synctest.Wait() // between two exchanges: the injected statuses stay meanwhile
+		installing, ctx := g.followers(leader)[0], oneMinute(t)
 		for _, r := range g.followers(leader) {
 			leader.node.statuses.receive(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
 		}
@@ -306,14 +307,14 @@ func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 	})
 }
 
-// One version of difference is supported, more is refused at join.
+// A replica may join with a state machine that is one version away, and is refused beyond that.
 func TestOneVersionOfDifference(t *testing.T) {
 	t.Parallel()
 	versioned := func(v uint32) func(*Config) {
-		return func(c *Config) { steady(c); small(c); c.Seams.Version = v }
+		return func(c *Config) { steady(c); shortLog(c); c.Seams.Version = v }
 	}
 	g := newTCP(t, 3, versioned(2))
-	leader, ctx := g.leader(), bounded60(t)
+	leader, ctx := g.leader(), oneMinute(t)
 	for i, v := range []uint32{1, 3, 4} {
 		id := []string{"p", "q", "r"}[i]
 		d := g.joiner(id, leader.cfg.Peers, versioned(v))
@@ -340,10 +341,10 @@ func TestOneVersionOfDifference(t *testing.T) {
 	}
 }
 
-// Optional cleanup of dead servers with a minimum quorum.
+// With CleanUpAfter the leader removes dead voters, down to CleanUpVoters.
 func TestDeadVotersAreCleanedUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := newMeshGroup(t, 5, func(c *Config) { small(c); c.CleanUpAfter = 20 * time.Second })
+		g := newMeshGroup(t, 5, func(c *Config) { shortLog(c); c.CleanUpAfter = 20 * time.Second })
 		leader := g.leader()
 		rest := g.followers(leader)
 		for i, dead := range rest[:2] {
@@ -373,14 +374,14 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 	})
 }
 
-// A replica that was removed while it was down is told so, says it once, and calls nobody any more; added again it takes
-// part.
+// A replica that was removed while it was down learns that, and stops calling the others. It takes part when it is added
+// again.
 func TestARemovedReplicaIsTold(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, steady)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	l := g.tolerant(t)
+	l := g.healthyLeader(t)
 	gone := g.followers(l)[0]
 	g.crash(gone)
 	if _, err := l.node.Remove(ctx, gone.id, 0, false); err != nil {
@@ -393,13 +394,15 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 		defer gone.node.links.mu.Unlock()
 		return len(gone.node.links.byID)
 	}
-	eventually(t, "it to be told, and to end its links", func() bool { return gone.node.links.left.Load() != nil && calls() == 0 })
+	eventually(t, "it to be told, and to end its links", func() bool {
+		return gone.node.links.removedAt.Load() != nil && calls() == 0
+	})
 	if _, err := gone.node.ReadBarrier(ctx); !errors.As(err, new(*NotLeaderError)) {
 		t.Errorf("a linearizable read there: %v", err)
 	}
-	gone.node.book.configure(nil) // the next look finds a change, as when the news came before the entry was looked at
+	gone.node.addresses.configure(nil) // refresh then finds a change, as if the news had come before the entry
 	gone.node.links.refresh()
-	if links := calls(); links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedQuiet {
+	if links := calls(); links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedTimeout {
 		t.Errorf("it still calls %d members", links)
 	}
 	if _, err := l.node.AddNonvoter(ctx, gone.id, gone.cfg.Bind, 0); err != nil {
@@ -408,11 +411,11 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	if _, err := l.node.Promote(ctx, gone.id, 0, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := deadlineDo(t, func() bool { return gone.node.links.left.Load() == nil }); err != nil {
+	if err := poll(t, func() bool { return gone.node.links.removedAt.Load() == nil }); err != nil {
 		t.Error("it does not take itself for a member again")
 	}
 	if now := l.node.Term(); now != term {
 		t.Errorf("it caused an election: term %d after %d", now, term)
 	}
-	g.equal()
+	g.awaitEqual()
 }

@@ -25,24 +25,24 @@ import (
 
 // Mutual TLS; peer identity checked against membership.
 
-// vault issues credentials of one authority.
-type vault struct {
+// testCA issues credentials of one authority.
+type testCA struct {
 	t         testing.TB
 	authority *mtls.Authority
 	cluster   string
 	dir       string
 }
 
-func newVault(tb testing.TB) *vault {
+func newTestCA(tb testing.TB) *testCA {
 	tb.Helper()
 	a, err := mtls.NewAuthority("holdfast", time.Now(), time.Hour)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &vault{t: tb, authority: a, cluster: "holdfast", dir: tb.TempDir()}
+	return &testCA{t: tb, authority: a, cluster: "holdfast", dir: tb.TempDir()}
 }
 
-func (v *vault) of(kind mtls.Kind, name string) *mtls.Store {
+func (v *testCA) of(kind mtls.Kind, name string) *mtls.Store {
 	v.t.Helper()
 	dir := filepath.Join(v.dir, string(kind), name)
 	v.issue(dir, kind, name, time.Hour)
@@ -53,7 +53,7 @@ func (v *vault) of(kind mtls.Kind, name string) *mtls.Store {
 	return s
 }
 
-func (v *vault) issue(dir string, kind mtls.Kind, name string, life time.Duration) {
+func (v *testCA) issue(dir string, kind mtls.Kind, name string, life time.Duration) {
 	v.t.Helper()
 	cert, key, err := v.authority.Issue(mtls.Request{
 		Identity:  mtls.Identity{Cluster: v.cluster, Kind: kind, Name: name},
@@ -67,11 +67,11 @@ func (v *vault) issue(dir string, kind mtls.Kind, name string, life time.Duratio
 	}
 }
 
-func withTLS(v *vault) func(*Config) {
+func withTLS(v *testCA) func(*Config) {
 	return func(c *Config) { c.TLS = v.of(mtls.Node, c.NodeID) }
 }
 
-// commit commits one transition as the client, at whoever leads.
+// commit commits one transition as the client, at the present leader.
 func (c *client) commit(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -85,7 +85,7 @@ func (c *client) commit(t *testing.T) {
 // that is gone is replaced.
 func TestClusterOverTLS(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, withTLS(newVault(t)))
+	g := newTCP(t, 3, withTLS(newTestCA(t)))
 	c := &client{g: g, session: 1}
 	c.commit(t)
 	g.crash(g.leader())
@@ -94,7 +94,7 @@ func TestClusterOverTLS(t *testing.T) {
 
 // Config: a certificate of another node, or of another cluster, is not this node's.
 func TestCertificateMustBeOfThisNode(t *testing.T) {
-	v := newVault(t)
+	v := newTestCA(t)
 	c := Config{
 		NodeID: "a", DataDir: t.TempDir(), Bind: "0.0.0.0:0", Peers: []Peer{{ID: "a", Addr: "127.0.0.1:1"}},
 		OnFatal: func(error) {}, TLS: v.of(mtls.Node, "b"),
@@ -116,25 +116,25 @@ func TestCertificateMustBeOfThisNode(t *testing.T) {
 	}
 }
 
-// gate is one listener with TLS and what dials it.
-type gate struct {
+// testListener is one peer listener with TLS, and the helpers that dial it.
+type testListener struct {
 	t       *testing.T
-	vault   *vault
+	ca      *testCA
 	mux     *mux
 	addr    string
 	refused chan error
 }
 
-func newGate(t *testing.T, members ...string) *gate {
+func newTestListener(t *testing.T, members ...string) *testListener {
 	t.Helper()
-	v := newVault(t)
-	return v.gate(t, v.of(mtls.Node, "a"), members...)
+	v := newTestCA(t)
+	return v.listen(t, v.of(mtls.Node, "a"), members...)
 }
 
-// gate is a listener with the credentials, or without any.
-func (v *vault) gate(t *testing.T, own *mtls.Store, members ...string) *gate {
+// listen is a listener with the credentials, or without any.
+func (v *testCA) listen(t *testing.T, own *mtls.Store, members ...string) *testListener {
 	t.Helper()
-	g := &gate{t: t, vault: v, refused: make(chan error, 256)}
+	g := &testListener{t: t, ca: v, refused: make(chan error, 256)}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func (v *vault) gate(t *testing.T, own *mtls.Store, members ...string) *gate {
 	return g
 }
 
-func (g *gate) identity(node string, own *mtls.Store, members ...string) *identity {
+func (g *testListener) identity(node string, own *mtls.Store, members ...string) *identity {
 	return &identity{
 		node: node, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{1} }, tls: own,
 		member:  func(id string) bool { return slices.Contains(members, id) },
@@ -155,11 +155,11 @@ func (g *gate) identity(node string, own *mtls.Store, members ...string) *identi
 }
 
 // attempt dials as node with the credentials and says how both ends took it.
-func (g *gate) attempt(node string, own *mtls.Store) (dialed, refused error) {
+func (g *testListener) attempt(node string, own *mtls.Store) (dialed, refused error) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), time.Minute)
 	defer cancel()
-	conn, err := g.identity(node, own, "a").dial(ctx, kindVigil, g.addr)
+	conn, err := g.identity(node, own, "a").dial(ctx, kindLiveness, g.addr)
 	if err == nil {
 		_ = conn.Close()
 		return nil, nil
@@ -172,20 +172,20 @@ func (g *gate) attempt(node string, own *mtls.Store) (dialed, refused error) {
 }
 
 func TestAttemptsAtTheRaftListener(t *testing.T) {
-	g := newGate(t, "a", "b", "c")
-	if dialed, refused := g.attempt("b", g.vault.of(mtls.Node, "b")); dialed != nil || refused != nil {
+	g := newTestListener(t, "a", "b", "c")
+	if dialed, refused := g.attempt("b", g.ca.of(mtls.Node, "b")); dialed != nil || refused != nil {
 		t.Fatalf("a member: %v, %v", dialed, refused)
 	}
-	stranger := newVault(t)
+	stranger := newTestCA(t)
 	for _, c := range []struct {
 		name, node string
 		own        *mtls.Store
 		refusal    error
 		says       string
 	}{
-		{"a node that says hello as another", "c", g.vault.of(mtls.Node, "b"), mtls.ErrIdentity, `node "b" says hello as "c"`},
-		{"a client's certificate", "b", g.vault.of(mtls.Client, "b"), mtls.ErrIdentity, "no replica"},
-		{"a node that is no member", "z", g.vault.of(mtls.Node, "z"), nil, "not a member"},
+		{"a node that says hello as another", "c", g.ca.of(mtls.Node, "b"), mtls.ErrIdentity, `node "b" says hello as "c"`},
+		{"a client's certificate", "b", g.ca.of(mtls.Client, "b"), mtls.ErrIdentity, "no replica"},
+		{"a node that is no member", "z", g.ca.of(mtls.Node, "z"), nil, "not a member"},
 		{"another authority", "b", stranger.of(mtls.Node, "b"), nil, ""},
 		{"plaintext", "b", nil, ErrPlaintext, ""},
 	} {
@@ -203,10 +203,10 @@ func TestAttemptsAtTheRaftListener(t *testing.T) {
 	}
 }
 
-// A node that dials an address finds there the member of that address, or nobody.
+// A dial succeeds only if the member of that address answers.
 func TestDialKnowsWhomItWants(t *testing.T) {
-	g := newGate(t, "a", "b")
-	id := g.identity("b", g.vault.of(mtls.Node, "b"), "a")
+	g := newTestListener(t, "a", "b")
+	id := g.identity("b", g.ca.of(mtls.Node, "b"), "a")
 	id.at = func(string) (string, bool) { return "c", true }
 	if _, err := id.dial(t.Context(), kindRaft, g.addr); !errors.Is(err, mtls.ErrIdentity) {
 		t.Errorf("another node answers at the address: %v", err)
@@ -217,10 +217,10 @@ func TestDialKnowsWhomItWants(t *testing.T) {
 	}
 }
 
-// A peer with TLS tells a listener without from one that does not answer.
+// A plaintext listener refuses a peer with TLS, and says why.
 func TestTLSToAPlaintextListener(t *testing.T) {
-	g := newVault(t).gate(t, nil, "a", "b")
-	_, refused := g.attempt("b", g.vault.of(mtls.Node, "b"))
+	g := newTestCA(t).listen(t, nil, "a", "b")
+	_, refused := g.attempt("b", g.ca.of(mtls.Node, "b"))
 	if refused == nil || !strings.Contains(refused.Error(), "speaks TLS and this node has no credentials") {
 		t.Errorf("refused with %v", refused)
 	}
@@ -228,7 +228,7 @@ func TestTLSToAPlaintextListener(t *testing.T) {
 
 // Slow-loris: connections that say nothing do not keep a member out.
 func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
-	g := newGate(t, "a", "b")
+	g := newTestListener(t, "a", "b")
 	var silent []net.Conn
 	for range 2 * maxHandshakes {
 		c, err := net.Dial("tcp", g.addr)
@@ -237,11 +237,11 @@ func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
 		}
 		silent = append(silent, c)
 	}
-	if dialed, _ := g.attempt("b", g.vault.of(mtls.Node, "b")); dialed != nil {
+	if dialed, _ := g.attempt("b", g.ca.of(mtls.Node, "b")); dialed != nil {
 		t.Errorf("a member: %v", dialed)
 	}
 	// Those that had to make room are closed.
-	if _, err := io.Copy(io.Discard, silent[0]); err == nil && g.mux.lobby.Evicted() == 0 {
+	if _, err := io.Copy(io.Discard, silent[0]); err == nil && g.mux.handshakes.Evicted() == 0 {
 		t.Error("nobody had to make room")
 	}
 	for _, c := range silent {
@@ -252,7 +252,7 @@ func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
 // The peer service: a call speaks for the node of its connection alone.
 func TestCallsSpeakForTheirConnection(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, withTLS(newVault(t)))
+	g := newTCP(t, 3, withTLS(newTestCA(t)))
 	a, b := g.replicas[0], g.replicas[1]
 	conn, err := grpc.NewClient("passthrough:///"+a.cfg.Peers[0].Addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -285,7 +285,7 @@ func TestCallsSpeakForTheirConnection(t *testing.T) {
 	}
 }
 
-// Every message of the peer service says of whom it is.
+// Every request of the peer service names its caller.
 func TestEveryPeerCallHasAClaim(t *testing.T) {
 	d, err := protoregistry.GlobalFiles.FindDescriptorByName("holdfast.peer.v1.PeerService")
 	if err != nil {
@@ -301,17 +301,16 @@ func TestEveryPeerCallHasAClaim(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, ok := claimed(kind.New().Interface()); !ok {
-			t.Errorf("%s: claim.go does not know for whom a %s speaks", m.FullName(), m.Input().Name())
+		if _, ok := callerOf(kind.New().Interface()); !ok {
+			t.Errorf("%s: peerauth.go does not know for whom a %s speaks", m.FullName(), m.Input().Name())
 		}
 	}
 }
 
-// A reload under way changes nobody's mind: a broken file keeps the old
-// certificate, a good one is used from the next connection on.
+// After all replicas have reloaded their certificates, new connections work and the cluster survives a failover.
 func TestClusterGoesOnThroughReloads(t *testing.T) {
 	t.Parallel()
-	v := newVault(t)
+	v := newTestCA(t)
 	g := newTCP(t, 3, withTLS(v))
 	c := &client{g: g, session: 1}
 	c.commit(t)
@@ -321,6 +320,6 @@ func TestClusterGoesOnThroughReloads(t *testing.T) {
 			t.Fatal(changed, err)
 		}
 	}
-	g.crash(g.leader()) // what is left dials anew
+	g.crash(g.leader()) // the others dial anew
 	c.commit(t)
 }

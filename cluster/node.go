@@ -36,21 +36,21 @@ const notifyBuffer = 1024
 
 // Node is one open replica. It holds the resources that all parts share. Each part has one job, and the state for it.
 type Node struct {
-	cfg     Config
-	logger  *slog.Logger
-	machine Machine
-	dir     *storage.Directory // nil without a data directory
-	stores  *storage.Stores
-	raft    *raft.Raft
-	book    *addressBook
-	id      *identity
-	mux     *mux // nil with a transport of the caller's
-	grpc    *grpc.Server
-	network *transport
-	follow  *replication // network, as Raft uses it
-	peers   *peerSet
-	memory  *memory
-	disk    *storage.DiskGuard // nil in memory
+	cfg         Config
+	logger      *slog.Logger
+	machine     Machine
+	dir         *storage.Directory // nil without a data directory
+	stores      *storage.Stores
+	raft        *raft.Raft
+	addresses   *addressBook
+	id          *identity
+	mux         *mux // nil with a transport of the caller's
+	grpc        *grpc.Server
+	network     *transport
+	replication *replication // network, as Raft uses it
+	peers       *peerSet
+	promises    *promiseRecord
+	disk        *storage.DiskGuard // nil in memory
 
 	// Writes and reads.
 	intake   *intake
@@ -63,7 +63,7 @@ type Node struct {
 	leadership  *leadership
 	handover    *handover
 	leaderWatch *leaderWatch
-	space       *diskWatch
+	diskWatch   *diskWatch
 
 	// The other members.
 	links     *linkSet
@@ -74,9 +74,9 @@ type Node struct {
 	roots     *rootExchange
 
 	// Whether this replica may take part.
-	entrance  *entrance
-	testimony *testimony
-	lineage   *lineageGuard
+	gate    *joinGate
+	amnesia *amnesiaCheck
+	lineage *lineageGuard
 
 	execute     atomic.Pointer[ExecuteFunc]
 	ready       atomic.Uint64 // term in which writes are taken, 0 if none
@@ -95,21 +95,21 @@ type Node struct {
 func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger) *Node {
 	n := &Node{
 		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
-		book: newBook(cfg),
+		addresses: newAddressBook(cfg),
 	}
 	n.life, n.end = context.WithCancel(context.WithoutCancel(ctx))
 	n.shutdown = &shutdown{node: n}
 	n.shutdown.leaving, n.shutdown.leave = context.WithCancel(n.life)
 	n.done = n.life.Done()
 	n.commits, n.intake, n.clock = newCommitter(n), newIntake(cfg), newLogClock(n)
-	n.roots = &rootExchange{node: n, claims: newRootBook()}
+	n.roots = &rootExchange{node: n, claims: newClaimTable()}
 	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
-	n.entrance = &entrance{node: n, greeted: make(chan struct{}, 1)}
-	n.testimony, n.leaderWatch = &testimony{node: n}, &leaderWatch{node: n}
+	n.gate = &joinGate{node: n, statusChanged: make(chan struct{}, 1)}
+	n.amnesia, n.leaderWatch = &amnesiaCheck{node: n}, &leaderWatch{node: n}
 	n.links = &linkSet{node: n, refusals: map[string]bool{}}
-	n.space, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
+	n.diskWatch, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
 	n.proposer, n.reconfig, n.health = &proposer{node: n}, &reconfigurer{node: n}, &healthCheck{node: n}
-	n.statuses, n.migration = &statusExchange{node: n}, &addressMigration{node: n, book: n.book}
+	n.statuses, n.migration = &statusExchange{node: n}, &addressMigration{node: n, book: n.addresses}
 	n.lineage = &lineageGuard{node: n, foreign: map[string]bool{}}
 	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.spawn}
 	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.spawn}
@@ -148,7 +148,7 @@ func (n *Node) refusal() error {
 // Leader returns the leader's id and public address, empty if none is known.
 func (n *Node) Leader() (id, rpcAddr string) {
 	_, server := n.raft.LeaderWithID()
-	peer, _ := n.book.peer(string(server))
+	peer, _ := n.addresses.peer(string(server))
 	return string(server), peer.RPCAddr
 }
 

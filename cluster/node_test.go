@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// After a crash of the leader nothing acknowledged is lost, and an
-// unknown outcome is resolved by a retry with the same session and sequence.
+// Invariants 6 and 8: a crash of the leader loses no acknowledged transition, and a retry with the same session and
+// sequence resolves an unknown outcome.
 func TestFailoverLosesNothing(t *testing.T) {
 	t.Parallel()
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
@@ -59,7 +59,7 @@ func TestFailoverLosesNothing(t *testing.T) {
 			t.Logf("new leader after %v", time.Since(crashed))
 			wg.Wait()
 			g.open(old)
-			g.equal()
+			g.awaitEqual()
 			for i := range acked {
 				for k, index := range acked[i] {
 					for _, r := range g.replicas {
@@ -80,7 +80,7 @@ func TestFailoverLosesNothing(t *testing.T) {
 				g.open(r)
 			}
 			g.leader()
-			g.equal()
+			g.awaitEqual()
 			if after := g.replicas[0].ledger.Position(); after.Root != before.Root || after.Lineage != before.Lineage {
 				t.Fatalf("state after a crash of all: %+v, before %+v", after, before)
 			}
@@ -88,12 +88,11 @@ func TestFailoverLosesNothing(t *testing.T) {
 	}
 }
 
-// Graceful shutdown transfers leadership, and what was admitted has
-// an outcome.
+// Close transfers leadership, and every admitted call gets a definite outcome.
 func TestCloseTransfersLeadership(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, steady)
-	old := g.tolerant(t)
+	old := g.healthyLeader(t)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	outcomes := make(chan Outcome, 100)
@@ -172,7 +171,7 @@ func TestOneReplica(t *testing.T) {
 	})
 }
 
-// Admission is bounded, and overload is typed with a hint.
+// Admission is bounded. Beyond the limit a caller gets an OverloadError that says when to retry.
 func TestOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, func(c *Config) { c.MaxInFlight, c.MaxEntryCount = 16, 4 })
@@ -222,7 +221,7 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// submit.go: entries keep their distance, unless whoever is likely to come has come.
+// Entries are EntryGap apart, unless the usual number of callers waits already (submit.go).
 func TestDistanceOfEntries(t *testing.T) {
 	const gap = time.Second
 	synctest.Test(t, func(t *testing.T) {
@@ -346,14 +345,14 @@ func TestCallerLeavesTheQueue(t *testing.T) {
 	})
 }
 
-// facts, "Outcome of Apply": a call that was not handed over is definitely not
-// applied when its caller leaves; one that was is unknown.
+// When its caller leaves, a call that Raft does not have yet is definitely not applied. The outcome of one that Raft has is
+// unknown.
 func TestOutcomeOfACallerThatLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
 		l := g.leader()
 		for _, f := range g.followers(l) {
-			g.net.separate(l.id, f.id, true)
+			g.net.partition(l.id, f.id, true)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer cancel()
@@ -368,7 +367,7 @@ func TestOutcomeOfACallerThatLeaves(t *testing.T) {
 		if !errors.Is(err, ErrNotApplied) || errors.As(err, &unknown) {
 			t.Fatalf("never handed over: %v", err)
 		}
-		// Cut off, the leader steps down by its lease; what it had is unknown or
+		// Cut off, the leader steps down by its lease; its calls are unknown or
 		// definitely refused, never applied silently.
 		_, _, err = l.node.Submit(t.Context(), []command.Submission{submission(1, 3)}, nil)
 		var not *NotLeaderError
@@ -376,7 +375,7 @@ func TestOutcomeOfACallerThatLeaves(t *testing.T) {
 			t.Fatalf("leadership lost: %v", err)
 		}
 		for _, f := range g.followers(l) {
-			g.net.separate(l.id, f.id, false)
+			g.net.partition(l.id, f.id, false)
 		}
 		g.leader()
 		time.Sleep(time.Second)
@@ -386,8 +385,7 @@ func TestOutcomeOfACallerThatLeaves(t *testing.T) {
 	})
 }
 
-// facts 7: the duties' context ends with leadership, and duties never overlap
-// across terms, whichever way leadership goes.
+// The duties' context ends with leadership, and duties never overlap across terms, however leadership moves.
 func TestDutiesNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
@@ -436,7 +434,7 @@ func TestDutiesNeverOverlap(t *testing.T) {
 	})
 }
 
-// 1, 3 or 5 nodes. Five go on without two, and stop without three.
+// Five replicas go on without two, and stop without three.
 func TestFiveReplicas(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 5, nil)
@@ -476,7 +474,7 @@ func TestFiveReplicas(t *testing.T) {
 	if err := next(); err != nil {
 		t.Fatal(err)
 	}
-	g.equal()
+	g.awaitEqual()
 }
 
 // A duty that does not return within its limit takes the process
@@ -524,9 +522,8 @@ func (s *hangingStore) StoreLogs(l []*raft.Log) error {
 	return s.LogStore.StoreLogs(l)
 }
 
-// facts 10: a log write that does not return keeps heartbeats going; the
-// watchdog ends them, and another replica takes over while this one is still
-// stopping.
+// Heartbeats go on while a write to the log hangs. The watchdog ends them, and another replica takes over while this one is
+// still stopping.
 func TestHungDiskEndsLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disks := map[string]*hangingStore{}

@@ -63,23 +63,23 @@ func (o *opener) open(ctx context.Context) (err error) {
 		if rerr != nil {
 			return rerr
 		}
-		n.entrance.refill.Store(r)
-		if err = n.book.recall(n.dir); err != nil {
+		n.gate.refill.Store(r)
+		if err = n.addresses.load(n.dir); err != nil {
 			return err
 		}
-		if err = n.book.checkOwnAddress(); err != nil {
+		if err = n.addresses.checkOwnAddress(); err != nil {
 			return err
 		}
 	}
 	n.id = &identity{
 		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.current, foreign: n.lineage.refusedBy,
-		member: func(id string) bool { _, ok := n.book.peer(id); return ok },
-		at:     n.book.idAt, tls: cfg.TLS, uninvited: n.entrance.standsAside,
+		member: func(id string) bool { _, ok := n.addresses.peer(id); return ok },
+		at:     n.addresses.idAt, tls: cfg.TLS, uninvited: n.gate.excluded,
 	}
-	n.entrance.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
-	n.testimony.unproven.Store(true)
-	n.testimony.process = draw()
-	n.peers = newPeerSet(cfg, n.book, n.id)
+	n.gate.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
+	n.amnesia.pending.Store(true)
+	n.amnesia.process = randomID()
+	n.peers = newPeerSet(cfg, n.addresses, n.id)
 	if err = o.openNetwork(ctx); err != nil {
 		return err
 	}
@@ -108,9 +108,12 @@ func (o *opener) openNetwork(ctx context.Context) error {
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})
+	stream := &streamLayer{
+		muxListener: newMuxListener(n.mux, n.mux.raft), advertise: n.self().Addr,
+		idleLimit: n.cfg.TransferIdleLimit, leaving: n.shutdown.leaving,
+	}
 	wire := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  &streamLayer{muxListener: newMuxListener(n.mux, n.mux.raft), advertise: n.self().Addr, patience: n.cfg.TransferIdleLimit, leaving: n.shutdown.leaving},
-		MaxPool: 3, Timeout: n.cfg.TransportTimeout, Logger: o.raftLog,
+		Stream: stream, MaxPool: 3, Timeout: n.cfg.TransportTimeout, Logger: o.raftLog,
 		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
 	})
 	wire.TimeoutScale = restoreScale
@@ -125,7 +128,9 @@ func (o *opener) openRaft() (err error) {
 	n := o.node
 	cfg := n.cfg
 	n.disk = storage.NewDiskGuard(cfg.storageConfig())
-	if n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.keep, &n.network.terms, n.machine.SnapshotIndex, o.raftLog); err != nil {
+	n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.retention, &n.network.terms,
+		n.machine.SnapshotIndex, o.raftLog)
+	if err != nil {
 		return err
 	}
 	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
@@ -140,17 +145,17 @@ func (o *opener) openRaft() (err error) {
 	if err != nil {
 		return err
 	}
-	n.follow = newReplication(n)
-	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.follow)
+	n.replication = newReplication(n)
+	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.replication)
 	if err != nil {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
 	}
 	if n.damaged, err = n.stores.Started(n.raft, cfg.DataDir); err != nil {
 		return err
 	}
-	n.network.follow(n.raft, n.stores.Config)
-	n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	n.entrance.uninvited.Store(!remembers)
+	n.network.attach(n.raft, n.stores.Config)
+	n.addresses.configure(n.raft.GetConfiguration().Configuration().Servers)
+	n.gate.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
 	}
@@ -161,15 +166,17 @@ func (o *opener) openRaft() (err error) {
 // known to be whole.
 func (o *opener) installGuards() (err error) {
 	n := o.node
-	if n.memory, err = openMemory(n.stores.Stable); err != nil {
+	if n.promises, err = openPromiseRecord(n.stores.Stable); err != nil {
 		return err
 	}
 	if n.dir == nil {
-		n.entrance.refill.Store(n.memory.refill())
+		n.gate.refill.Store(n.promises.refill())
 	}
-	n.network.witness.Store(&witness{memory: n.memory, aside: n.entrance.standsAside, mayVote: n.entrance.mayVote, mayFollow: n.testimony.mayFollow})
-	n.stores.Log = &keptLog{LogStore: n.stores.Log, node: n}
-	return n.stores.Gate(n.dir, n.entrance.mayVote)
+	n.network.hooks.Store(&transportHooks{
+		promises: n.promises, excluded: n.gate.excluded, mayVote: n.gate.mayVote, mayFollow: n.amnesia.mayFollow,
+	})
+	n.stores.Log = &committedGuard{LogStore: n.stores.Log, node: n}
+	return n.stores.Gate(n.dir, n.gate.mayVote)
 }
 
 // bootstrap writes the static configuration into empty stores if no other replica can hold a history.
@@ -185,7 +192,7 @@ func (o *opener) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		if n.dir.Initialized() {
 			return false, fmt.Errorf("%w: %s was in use and its stores are empty", storage.ErrDamagedLog, n.dir.Path)
 		}
-		if n.cfg.Join || n.entrance.refill.Load() != nil {
+		if n.cfg.Join || n.gate.refill.Load() != nil {
 			return false, nil
 		}
 		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
@@ -193,7 +200,7 @@ func (o *opener) bootstrap(rc *raft.Config) (remembers bool, err error) {
 			if failed != nil {
 				return false, failed
 			}
-			n.entrance.empty.Store(number)
+			n.gate.empty.Store(number)
 			return false, nil
 		}
 		founders := storage.Voters(n.cfg.Peers)
@@ -206,9 +213,9 @@ func (o *opener) bootstrap(rc *raft.Config) (remembers bool, err error) {
 		return false, err
 	}
 	if reach == 0 { // it was invited and got no further
-		return !n.cfg.Join && n.entrance.refill.Load() == nil, nil
+		return !n.cfg.Join && n.gate.refill.Load() == nil, nil
 	}
-	r := n.entrance.refill.Load()
+	r := n.gate.refill.Load()
 	return r == nil || !r.Forgot || r.Since != 0, n.dir.SetInitialized()
 }
 
@@ -224,7 +231,7 @@ func (o *opener) refillable(err error) bool {
 			return false
 		}
 	}
-	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.book.others()) > 0 && n.machine.AppliedIndex() == 0
+	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.addresses.others()) > 0 && n.machine.AppliedIndex() == 0
 }
 
 // startOver sets the stores aside because of cause, and opens Raft with empty ones.
@@ -243,7 +250,7 @@ func (o *opener) startOver(cause error) error {
 	}
 	aside := filepath.Join(n.dir.Path, r.Aside)
 	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
-	n.entrance.refill.Store(r)
+	n.gate.refill.Store(r)
 	if err = o.openRaft(); err != nil {
 		return err
 	}
@@ -266,7 +273,7 @@ func (o *opener) start() {
 	n.tasks.spawn(n.commits.settle)
 	n.tasks.spawn(n.lineage.learn)
 	n.tasks.spawn(func() { n.stores.Writes.Run(n.life, n.cfg.DiskHangLimit, n.leadership.diskHung) })
-	n.tasks.spawn(n.space.run)
+	n.tasks.spawn(n.diskWatch.run)
 	n.tasks.spawn(func() { n.clock.watchSkew(n.done, n.logger) })
 	n.tasks.spawn(n.migration.reportMismatch)
 	n.tasks.spawn(func() {
@@ -279,17 +286,17 @@ func (o *opener) start() {
 		n.tasks.spawn(n.roots.run)
 	}
 	n.tasks.spawn(n.links.followMembers)
-	if n.entrance.uninvited.Load() {
-		n.tasks.spawn(n.entrance.awaitInvitation)
+	if n.gate.uninvited.Load() {
+		n.tasks.spawn(n.gate.awaitInvitation)
 	}
-	n.tasks.spawn(n.testimony.prove)
+	n.tasks.spawn(n.amnesia.run)
 	n.tasks.spawn(func() { n.dir.Watch(n.life, n.fatal) })
 	n.tasks.spawn(func() {
-		if err := n.memory.keep(n.life, n.testimony.committed); err != nil {
+		if err := n.promises.run(n.life, n.amnesia.committed); err != nil {
 			n.fatal(err)
 		}
 	})
 	if n.mux != nil {
-		n.tasks.spawn(n.links.greetConfigured)
+		n.tasks.spawn(n.links.probeLineage)
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// facts, "Outcome of Apply", 1: which errors of Raft are definite. What is not
-// known to be definite is unknown.
+// Only the listed errors of Raft's Apply are definite. After any other one the outcome is unknown.
 func TestClassification(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMeshGroup(t, 1, nil).leader().node

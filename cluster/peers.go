@@ -20,8 +20,8 @@ import (
 
 const (
 	exchangeTimeout = time.Second
-	// secondChance is how much longer than a new connection an old one may take to answer.
-	secondChance = 250 * time.Millisecond
+	// oldConnGrace is how much longer than a new connection an old one may take to answer.
+	oldConnGrace = 250 * time.Millisecond
 )
 
 // peerServer serves the peer service for its node.
@@ -40,7 +40,7 @@ type peerSet struct {
 
 	mu      sync.Mutex // guards the maps
 	clients map[string]*peerClient
-	last    map[string]heard
+	last    map[string]lastStatus
 }
 
 // peerClient is a connection to a peer.
@@ -57,15 +57,15 @@ func (c *peerClient) close() error {
 	return c.conn.Close()
 }
 
-// heard is a peer's last status, when it came, and what this node had applied by then.
-type heard struct {
+// lastStatus is a peer's last status, when it came, and the index that this node had applied by then.
+type lastStatus struct {
 	status  *peerv1.NodeStatus
 	at      time.Time
 	applied uint64
 }
 
 func newPeerSet(cfg Config, members *addressBook, id *identity) *peerSet {
-	p := &peerSet{clients: map[string]*peerClient{}, last: map[string]heard{}}
+	p := &peerSet{clients: map[string]*peerClient{}, last: map[string]lastStatus{}}
 	p.addr = func(node string) (string, bool) {
 		peer, ok := members.peer(node)
 		return peer.Addr, ok
@@ -144,7 +144,7 @@ func (p *peerSet) renew(id string, call func(*peerClient) error) bool {
 	select {
 	case ok := <-answered:
 		silent = !ok
-	case <-time.After(secondChance):
+	case <-time.After(oldConnGrace):
 	}
 	if !silent || !p.replace(id, old, fresh) {
 		_ = fresh.close()
@@ -175,18 +175,18 @@ func (p *peerSet) forget(id string) {
 	delete(p.last, id)
 }
 
-func (p *peerSet) hear(s *peerv1.NodeStatus, applied uint64) {
+func (p *peerSet) setStatus(s *peerv1.NodeStatus, applied uint64) {
 	if s.GetNode() == "" {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, member := p.addr(s.GetNode()); member {
-		p.last[s.GetNode()] = heard{status: s, at: time.Now(), applied: applied}
+		p.last[s.GetNode()] = lastStatus{status: s, at: time.Now(), applied: applied}
 	}
 }
 
-func (p *peerSet) lastHeard(id string) (heard, bool) {
+func (p *peerSet) lastHeard(id string) (lastStatus, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h, ok := p.last[id]

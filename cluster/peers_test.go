@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// wireTap is a relay in front of one replica. It can forget all connections that it has: their bytes go nowhere, and neither
-// end learns of it, as when a firewall loses its state. New connections pass.
-type wireTap struct {
+// blackholeProxy is a relay in front of one replica. It can forget all connections that it has: their bytes go nowhere, and
+// neither end learns of it, as when a firewall loses its state. New connections pass.
+type blackholeProxy struct {
 	listener net.Listener
 	target   string
 	lost     atomic.Int64 // connections up to this number are forgotten
@@ -26,13 +26,13 @@ type wireTap struct {
 	conns []net.Conn
 }
 
-func newWireTap(t *testing.T, target string) *wireTap {
+func newBlackholeProxy(t *testing.T, target string) *blackholeProxy {
 	t.Helper()
 	l, err := loopback.Listen()
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &wireTap{listener: l, target: target}
+	w := &blackholeProxy{listener: l, target: target}
 	w.wg.Go(func() {
 		for {
 			in, err := l.Accept()
@@ -55,9 +55,9 @@ func newWireTap(t *testing.T, target string) *wireTap {
 	return w
 }
 
-func (w *wireTap) forget() { w.lost.Store(w.next.Load()) }
+func (w *blackholeProxy) forget() { w.lost.Store(w.next.Load()) }
 
-func (w *wireTap) pass(number int64, to io.WriteCloser, from io.Reader) {
+func (w *blackholeProxy) pass(number int64, to io.WriteCloser, from io.Reader) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := from.Read(buffer)
@@ -77,7 +77,7 @@ func (w *wireTap) pass(number int64, to io.WriteCloser, from io.Reader) {
 	}
 }
 
-func (w *wireTap) close() {
+func (w *blackholeProxy) close() {
 	_ = w.listener.Close()
 	w.mu.Lock()
 	for _, c := range w.conns {
@@ -87,10 +87,10 @@ func (w *wireTap) close() {
 	w.wg.Wait()
 }
 
-// Reads come back soon after a network has lost every connection without a word.
+// Reads come back soon after a network has silently dropped every connection.
 func TestReadsSurviveAForgetfulNetwork(t *testing.T) {
 	t.Parallel()
-	var taps []*wireTap
+	var taps []*blackholeProxy
 	var peers []Peer
 	listeners := map[string]net.Listener{}
 	for _, id := range ids(3) {
@@ -99,7 +99,7 @@ func TestReadsSurviveAForgetfulNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		listeners[id] = l
-		tap := newWireTap(t, l.Addr().String())
+		tap := newBlackholeProxy(t, l.Addr().String())
 		taps = append(taps, tap)
 		peers = append(peers, Peer{ID: id, Addr: tap.listener.Addr().String(), RPCAddr: "rpc-" + id})
 	}
@@ -115,14 +115,14 @@ func TestReadsSurviveAForgetfulNetwork(t *testing.T) {
 	})
 	c := &client{g: g, session: 1}
 	c.commit(t)
-	if _, err := g.leader().node.ReadBarrier(bounded60(t)); err != nil {
+	if _, err := g.leader().node.ReadBarrier(oneMinute(t)); err != nil {
 		t.Fatal(err)
 	}
 	for _, tap := range taps {
 		tap.forget()
 	}
 	for _, r := range g.replicas {
-		if _, err := r.node.ReadBarrier(bounded60(t)); err != nil {
+		if _, err := r.node.ReadBarrier(oneMinute(t)); err != nil {
 			t.Errorf("no read at %s after a minute: %v", r.id, err)
 		}
 	}
@@ -132,7 +132,7 @@ func TestReadsSurviveAForgetfulNetwork(t *testing.T) {
 // A removed replica is still called at its configured address. If it becomes a member again elsewhere, calls go there.
 func TestAPeerIsCalledAtItsPresentAddress(t *testing.T) {
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: "a:1"}, {ID: "b", Addr: "b:1"}}}
-	book := newBook(cfg)
+	book := newAddressBook(cfg)
 	peers := newPeerSet(cfg, book, nil)
 	peers.dial = func(_, addr string) (*peerClient, error) { return &peerClient{addr: addr}, nil }
 	called := func() *peerClient {

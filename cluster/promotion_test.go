@@ -12,7 +12,7 @@ func TestAVoterThatMissedAPromotionElectsThePromoted(t *testing.T) {
 	g := newTCP(t, 3, steady)
 	leader := g.leader()
 	promoted, absent := g.followers(leader)[0], g.followers(leader)[1]
-	ctx := bounded60(t)
+	ctx := oneMinute(t)
 	if _, err := leader.node.Demote(ctx, promoted.id, 0, true); err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestAVoterThatMissedAPromotionElectsThePromoted(t *testing.T) {
 		t.Fatalf("%s knows of the promotion", absent.id)
 	}
 	g.restartBusy(promoted)
-	g.flow(t).more(t)
+	g.startLoad(t).awaitProgress(t)
 }
 
 // The reverse: the candidate takes itself for a voter because it missed its demotion. Its log is behind, and that refuses it.
@@ -36,7 +36,7 @@ func TestAMemberThatMissedItsDemotionGetsNoVote(t *testing.T) {
 	leader := g.leader()
 	demoted, voter := g.followers(leader)[0], g.followers(leader)[1]
 	g.crash(demoted)
-	if _, err := leader.node.Demote(bounded60(t), demoted.id, 0, true); err != nil {
+	if _, err := leader.node.Demote(oneMinute(t), demoted.id, 0, true); err != nil {
 		t.Fatal(err)
 	}
 	g.crash(leader)

@@ -26,7 +26,7 @@ func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 	if !n.accepting() {
 		return nil, n.refusal()
 	}
-	if e := n.space.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
+	if e := n.diskWatch.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
 		return nil, e // the duties' small commands still have room until the floor
 	}
 	return n.proposer.propose(ctx, t, body)
@@ -95,7 +95,7 @@ func (pr *proposer) classify(err error) error {
 	}
 }
 
-// answerOf delivers a future's error. Nobody waits for its goroutine: Raft drops futures when it shuts down.
+// answerOf delivers a future's error. Close does not wait for its goroutine: Raft drops futures at shutdown.
 func answerOf(future raft.Future) <-chan error {
 	answered := make(chan error, 1)
 	go func() { answered <- future.Error() }()

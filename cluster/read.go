@@ -51,7 +51,7 @@ func (n *Node) ConfirmLeadership(ctx context.Context) (term uint64, err error) {
 func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	backoff := readBackoffMin
 	for {
-		if n.links.left.Load() != nil {
+		if n.links.removedAt.Load() != nil {
 			return 0, n.notLeader()
 		}
 		r, err := n.reads.askIndex(ctx)
@@ -115,7 +115,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	// committed, and could be seen, before this round began.
 	r := readIndex{index: n.raft.CommitIndex(), term: term}
 	voters := n.voters()
-	need, left := len(voters)/2+1, len(voters)
+	need, left := quorum(len(voters)), len(voters)
 	answers := make(chan error, len(voters))
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
@@ -166,10 +166,10 @@ func (rb *readBarriers) askTerm(ctx context.Context, id string, term uint64) err
 // ConfirmTerm serves the peer service. A replica that may have forgotten a vote
 // does not answer with a term.
 func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
-	if s.node.entrance.uninvited.Load() {
+	if s.node.gate.uninvited.Load() {
 		return nil, status.Error(codes.FailedPrecondition, errUninvited.Error())
 	}
-	if err := s.node.entrance.mayVote(); err != nil {
+	if err := s.node.gate.mayVote(); err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	return &peerv1.ConfirmTermResponse{Term: s.node.raft.CurrentTerm()}, nil

@@ -30,7 +30,7 @@ func TestConfirmationSurvivesTheStaleReadSchedule(t *testing.T) {
 		if _, _, err := a.node.Submit(ctx, []command.Submission{submission(1, 1)}, nil); err != nil {
 			t.Fatal(err)
 		}
-		g.equal()
+		g.awaitEqual()
 		term, err := a.node.ConfirmLeadership(ctx)
 		if err != nil {
 			t.Fatalf("undisturbed leader: %v", err)
@@ -58,7 +58,7 @@ func TestConfirmationSurvivesTheStaleReadSchedule(t *testing.T) {
 		if g.leader(a) != c {
 			t.Fatal("leadership went elsewhere")
 		}
-		g.net.separate(a.id, c.id, true)
+		g.net.partition(a.id, c.id, true)
 		if _, _, err := c.node.Submit(ctx, []command.Submission{submission(1, 2)}, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -83,7 +83,7 @@ func TestConfirmationSurvivesTheStaleReadSchedule(t *testing.T) {
 			t.Fatalf("stale: term %d confirmed=%v read=%v", term, confirmErr, readErr)
 		}
 		_ = transfer.Error()
-		g.net.separate(a.id, c.id, false)
+		g.net.partition(a.id, c.id, false)
 		g.net.mu.Lock()
 		clear(g.net.hold)
 		g.net.mu.Unlock()
@@ -96,8 +96,7 @@ func TestConfirmationSurvivesTheStaleReadSchedule(t *testing.T) {
 	})
 }
 
-// README.md: concurrent reads share a round, and a read never takes part in a
-// round that began before it.
+// Concurrent reads share a round, and a read never takes part in a round that began before it.
 func TestRoundsBeginAfterTheCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var began atomic.Int64
@@ -133,16 +132,15 @@ func TestRoundsBeginAfterTheCall(t *testing.T) {
 	})
 }
 
-// Linearizable reads on followers, while leadership moves. What a
-// read sees must include every write that was acknowledged, and everything that
-// any read saw, before it began.
+// Reads on any replica are linearizable while leadership moves. A read sees every write that was acknowledged, or seen by
+// another read, before it began.
 func TestReadsAreLinearizableWhileLeadershipMoves(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, nil)
 	g.leader()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
-	var floor atomic.Int64 // what every later read must see
+	var floor atomic.Int64 // transitions that every later read must see
 	stop := make(chan struct{})
 	errs := make(chan error, 8)
 	raise := func(v int64) {

@@ -16,8 +16,8 @@ import (
 // thesis, section 4.2.1: rounds, until one is short).
 const caughtUpRounds = 4
 
-// silenceLimit is how long a member may be silent that is to get its vote. An operator waits longer than that for a first
-// answer.
+// silenceLimit is how long a member may be silent while it waits for its promotion. An operator waits longer than that for
+// a first answer.
 const silenceLimit = 25 * time.Second
 
 // reconfigurer checks and commits changes of Raft's configuration, on the leader.

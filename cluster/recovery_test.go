@@ -15,7 +15,7 @@ import (
 // A snapshot that cannot be restored is set aside (kept, named, counted), and the next is tried.
 func TestDamagedSnapshotIsSetAside(t *testing.T) {
 	t.Parallel()
-	g, r := single(t, storage.StoreBoltDB)
+	g, r := newSingleReplica(t, storage.StoreBoltDB)
 	var ids []string
 	for i := range 2 {
 		meta, content, err := r.node.Checkpoint(t.Context())
@@ -54,7 +54,7 @@ func TestDamagedSnapshotIsSetAside(t *testing.T) {
 	if kept, rerr := os.ReadFile(filepath.Join(aside, "state.bin")); rerr != nil || !bytes.Equal(kept, raw) {
 		t.Errorf("what was set aside is not kept: %v", rerr)
 	}
-	if err = deadlineDo(t, func() bool { return r.ledger.Position().Index >= position.Index }); err != nil {
+	if err = poll(t, func() bool { return r.ledger.Position().Index >= position.Index }); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(r.cfg.DataDir, snapshotsDir, ids[1])); !errors.Is(err, os.ErrNotExist) {
@@ -62,8 +62,8 @@ func TestDamagedSnapshotIsSetAside(t *testing.T) {
 	}
 }
 
-// An interrupted seed is begun again; a directory that holds a node's state is refused; until it is whole no node
-// starts on it.
+// Invariant 9: Seed refuses a directory that holds a node's state. It begins an interrupted seed again, and an incomplete
+// directory does not open.
 func TestSeed(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	broken := errors.New("interrupted")
@@ -74,7 +74,7 @@ func TestSeed(t *testing.T) {
 	if _, err := storage.OpenOffline(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("half a directory opens: %v", err)
 	}
-	if err := storage.Vacant(dir); err != nil { // whoever begins again asks before
+	if err := storage.Vacant(dir); err != nil { // a recovery asks this before it begins again
 		t.Errorf("after an interrupted seed: %v", err)
 	}
 	if err := storage.Seed(dir, c, func(w io.Writer) error { _, err := w.Write([]byte("state")); return err }); err != nil {

@@ -70,47 +70,46 @@ func damageRecord(t *testing.T, r *replica) {
 	}
 }
 
-// short is small with a log that a replica can follow under load: what is written while it installs a snapshot is in it.
-func short(c *Config) {
-	small(c)
+// refillLog is shortLog with enough trailing entries for a replica to follow under load after it has installed a snapshot.
+func refillLog(c *Config) {
+	shortLog(c)
 	c.TrailingLogs = 64
 }
 
-// filled waits until a replica is again the voter that it was, and whole.
-func (g *group) filled(t *testing.T, victim *replica) {
+// awaitRefilled waits until a replica's refill has ended, and all replicas are healthy voters.
+func (g *group) awaitRefilled(t *testing.T, victim *replica) {
 	t.Helper()
 	defer func() {
 		for _, r := range g.replicas {
 			if t.Failed() && r.node != nil {
-				t.Logf("%s: refill %+v, uninvited %t, %d fatal, members %+v", r.id, r.node.entrance.refill.Load(), r.node.entrance.uninvited.Load(), len(r.fatals), r.node.Membership())
+				t.Logf("%s: refill %+v, uninvited %t, %d fatal, members %+v", r.id, r.node.gate.refill.Load(), r.node.gate.uninvited.Load(), len(r.fatals), r.node.Membership())
 			}
 		}
 	}()
 	eventually(t, victim.id+" to be filled", func() bool {
-		if victim.node.entrance.standsAside() { // it may not know yet that it has to be filled, and the leader may not either
+		if victim.node.gate.excluded() { // it may not know yet that it has to be filled, and the leader may not either
 			return false
 		}
 		_, err := os.Stat(filepath.Join(victim.cfg.DataDir, refillFile))
 		m := g.leader().node.Membership()
 		voters, healthy := m.Voters()
-		return errors.Is(err, os.ErrNotExist) && victim.node.entrance.refill.Load() == nil && voters == len(g.replicas) && healthy == voters
+		return errors.Is(err, os.ErrNotExist) && victim.node.gate.refill.Load() == nil && voters == len(g.replicas) && healthy == voters
 	})
 }
 
-// Whatever is damaged on a replica's disk, it sets the stores aside, kept and
-// named, and is filled by the others under load; its vote counts again afterwards. A disk that does it again and again
-// is somebody's to look at.
+// A replica with a damaged record, snapshot or stable store sets its stores aside, and the others fill it under load. Its
+// vote counts again afterwards. After the fourth damage it refuses to start, so that an operator looks at the disk.
 func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, short)
+	g := newTCP(t, 3, refillLog)
 	victim := g.followers(g.leader())[0]
-	f := g.flow(t)
+	f := g.startLoad(t)
 	for i, damage := range []func(){
 		func() { damageRecord(t, victim) },
 		func() { damageSnapshots(t, victim) },
 		func() { remove(t, filepath.Join(victim.cfg.DataDir, stableFile)) },
 	} {
-		f.more(t)
+		f.awaitProgress(t)
 		eventually(t, "a snapshot", func() bool {
 			list, err := victim.node.stores.Snapshots.List()
 			return err == nil && len(list) > 0
@@ -125,12 +124,12 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 		if kept, err := filepath.Glob(filepath.Join(aside, "*")); err != nil || len(kept) == 0 {
 			t.Errorf("nothing is kept in %s: %v", aside, err)
 		}
-		g.filled(t, victim)
+		g.awaitRefilled(t, victim)
 		other := g.followers(victim)[0]
 		g.crash(other) // from here on nothing commits without the one that was filled
-		f.more(t)
+		f.awaitProgress(t)
 		g.open(other)
-		f.more(t)
+		f.awaitProgress(t)
 	}
 	g.crash(victim)
 	damageRecord(t, victim)
@@ -140,8 +139,8 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	f.stop()
 	remove(t, filepath.Join(victim.cfg.DataDir, damagedDir))
 	g.open(victim)
-	g.filled(t, victim)
-	g.equal()
+	g.awaitRefilled(t, victim)
+	g.awaitEqual()
 	leader := g.leader().ledger
 	leader.mu.Lock()
 	defer leader.mu.Unlock()
@@ -150,8 +149,8 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	}
 }
 
-// knock asks for Raft connections to a replica without a pause, in another's name, and returns how many were let in.
-func knock(t *testing.T, from, to *replica) func() int {
+// dialRepeatedly asks for Raft connections to a replica without a pause, in another's name, and returns how many were let in.
+func dialRepeatedly(t *testing.T, from, to *replica) func() int {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	let, id := make(chan int, 1), &identity{node: from.id, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }}
@@ -168,13 +167,13 @@ func knock(t *testing.T, from, to *replica) func() int {
 	return func() int { cancel(); return <-let }
 }
 
-// Two of three that lost everything elect nobody beside the one that holds what was acknowledged,
-// whether it is there or not, and whether they know that they lost something or not.
+// Invariant 11: two of three replicas that lost their stores elect no leader, whether the third one runs or not. One of
+// them knows of its loss, the other does not.
 func TestEmptiedReplicasElectNobody(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, short)
-	f := g.flow(t)
-	f.more(t)
+	g := newTCP(t, 3, refillLog)
+	f := g.startLoad(t)
+	f.awaitProgress(t)
 	f.stop()
 	holder := g.leader()
 	wiped, damaged := g.followers(holder)[0], g.followers(holder)[1]
@@ -184,7 +183,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	}
 	remove(t, wiped.cfg.DataDir)
 	remove(t, filepath.Join(damaged.cfg.DataDir, stableFile))
-	knocked := knock(t, holder, damaged)
+	knocked := dialRepeatedly(t, holder, damaged)
 	g.open(wiped)
 	g.open(damaged)
 	if in := knocked(); in > 0 {
@@ -199,7 +198,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	nobody := func() {
 		t.Helper()
 		for _, r := range []*replica{wiped, damaged} {
-			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.entrance.uninvited.Load() {
+			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.gate.uninvited.Load() {
 				t.Fatalf("%s is at term %d and index %d", r.id, term, last)
 			}
 		}
@@ -224,45 +223,44 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	}
 }
 
-// A member whose whole directory is gone is filled without an operator, and not as the voter that it
-// was, though nothing there says that there was something.
+// A member whose whole directory is gone is filled without an operator, although no file says that it was a voter.
 func TestAWipedReplicaIsFilled(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, short)
+	g := newTCP(t, 3, refillLog)
 	victim := g.followers(g.leader())[0]
-	f := g.flow(t)
-	f.more(t)
+	f := g.startLoad(t)
+	f.awaitProgress(t)
 	g.crash(victim)
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
-	g.filled(t, victim)
-	f.more(t)
+	g.awaitRefilled(t, victim)
+	f.awaitProgress(t)
 	f.stop()
-	g.equal()
+	g.awaitEqual()
 }
 
-// withoutVote takes the vote of one of three and stops that one.
-func (g *group) withoutVote(t *testing.T) (victim *replica) {
+// demoteAndStop takes the vote of one of three and stops that one.
+func (g *group) demoteAndStop(t *testing.T) (victim *replica) {
 	t.Helper()
 	eventually(t, "a vote to be taken", func() bool {
 		leader := g.leader()
 		victim = g.followers(leader)[0]
-		_, err := leader.node.Demote(bounded60(t), victim.id, 0, false)
+		_, err := leader.node.Demote(oneMinute(t), victim.id, 0, false)
 		return err == nil
 	})
 	g.crash(victim)
 	return victim
 }
 
-// Rule: the package comment: a leader that lost its place unheard invites nobody. By a later leader's change the asker may
-// have a vote again, and have forgotten what it promised with it.
+// Invariant 11: a leader invites a replica only after a quorum has confirmed its term. A later leader may have given the
+// replica its vote again, and the replica may have forgotten the promises that it made since.
 func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, all(steady, small))
-	victim := g.withoutVote(t)
+	g := newTCP(t, 3, all(steady, shortLog))
+	victim := g.demoteAndStop(t)
 	var leader *replica
 	invited := func() bool {
-		resp, err := leader.node.PeerServer().Exchange(bounded60(t), &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: victim.id, Waiting: true}})
+		resp, err := leader.node.PeerServer().Exchange(oneMinute(t), &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: victim.id, Waiting: true}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -279,13 +277,13 @@ func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
 	}
 }
 
-// Rule: the package comment: two of five that are emptied one after the other, and are being filled, elect none that still
-// takes them for voters: an emptied one votes for nobody before it holds the change that took its vote.
+// Invariant 11: an emptied replica does not vote before it holds the change that took its vote. Otherwise two of five that
+// are being filled could elect a replica that still counts them as voters.
 func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, small)
+	g := newTCP(t, 3, shortLog)
 	from := g.leader()
-	d := g.joiner("d", from.cfg.Peers, small)
+	d := g.joiner("d", from.cfg.Peers, shortLog)
 	granted := func(term uint64) bool {
 		t.Helper()
 		self := from.node.self()
@@ -298,7 +296,7 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 		})
 		return resp.Granted
 	}
-	if err := d.node.entrance.enter(1 << 40); err != nil {
+	if err := d.node.gate.acceptInvitation(1 << 40); err != nil {
 		t.Fatal(err)
 	}
 	if granted(1 << 20) {
@@ -307,7 +305,7 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 	if _, err := d.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: from.id, Term: 1 << 21}); status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("one that holds nothing confirms a term: %v", err)
 	}
-	if err := d.node.entrance.enter(0); err != nil { // as if it were filled
+	if err := d.node.gate.acceptInvitation(0); err != nil { // as if it were filled
 		t.Fatal(err)
 	}
 	if !granted(1<<20 + 1) {
@@ -315,30 +313,30 @@ func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 	}
 }
 
-// Rule: the package comment: who is filled is not empty. Others that are empty later would begin a history beside it.
+// An invited replica stops reporting an empty directory. Otherwise replicas that are emptied later would begin a new
+// history with it.
 func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, all(steady, short))
-	victim := g.withoutVote(t)
+	g := newTCP(t, 3, all(steady, refillLog))
+	victim := g.demoteAndStop(t)
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
-	eventually(t, "the invitation", func() bool { return !victim.node.entrance.uninvited.Load() })
+	eventually(t, "the invitation", func() bool { return !victim.node.gate.uninvited.Load() })
 	if s := victim.node.statuses.own(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
 		t.Errorf("it says of itself %v", s)
 	}
-	g.equal()
+	g.awaitEqual()
 }
 
-// A replica that is added while the cluster runs, whom nobody was
-// configured with, catches up, votes and leads; and when both others of its beginning are gone and its disk is damaged,
-// it still knows whom to ask.
+// A replica that no member was configured with is added at run time, catches up, votes and leads. A replica with a damaged
+// disk still finds the members after two of those in its configuration were replaced.
 func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 	t.Parallel()
-	tune := all(steady, short, withTLS(newVault(t)))
+	tune := all(steady, refillLog, withTLS(newTestCA(t)))
 	g := newTCP(t, 3, tune)
-	leader, ctx := g.leader(), bounded60(t)
-	f := g.flow(t)
-	f.more(t)
+	leader, ctx := g.leader(), oneMinute(t)
+	f := g.startLoad(t)
+	f.awaitProgress(t)
 	old := g.followers(leader)
 	added := []*replica{g.joiner("d", leader.cfg.Peers, tune), g.joiner("e", leader.cfg.Peers, tune)}
 	for i, r := range added {
@@ -347,11 +345,11 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 		}
 		g.crash(old[i])
 	}
-	g.become(leader, added[0], added[1])
-	f.more(t)
+	g.setReplicas(leader, added[0], added[1])
+	f.awaitProgress(t)
 	g.handOver(added[0])
-	f.more(t)
-	for _, victim := range []*replica{leader, added[1]} { // one began with who is gone, one was added
+	f.awaitProgress(t)
+	for _, victim := range []*replica{leader, added[1]} { // a founder, whose first peers are gone, and an added member
 		eventually(t, "the members to be noted", func() bool {
 			var members []Peer
 			raw, err := os.ReadFile(filepath.Join(victim.cfg.DataDir, membersFile))
@@ -360,13 +358,13 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 		g.crash(victim)
 		damageRecord(t, victim)
 		g.open(victim)
-		g.filled(t, victim)
-		f.more(t)
+		g.awaitRefilled(t, victim)
+		f.awaitProgress(t)
 	}
 	f.stop()
-	g.equal()
-	// Who has no certificate of the cluster's authority is not heard, whatever it says.
-	stranger := newVault(t).of(mtls.Node, "f")
+	g.awaitEqual()
+	// A node without a certificate of the cluster's authority is refused.
+	stranger := newTestCA(t).of(mtls.Node, "f")
 	id := &identity{node: "f", cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }, tls: stranger, at: func(string) (string, bool) { return "d", true }}
 	if _, err := id.dial(ctx, kindGRPC, added[0].cfg.Bind); err == nil {
 		t.Error("a stranger was let in")
@@ -377,7 +375,7 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 // refill: the leader would never learn that the vote is still to be given back.
 func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, short) // the leader leaves a voter alone that takes part
+	g := newTCP(t, 3, refillLog) // the leader leaves a voter alone that takes part
 	n := g.followers(g.leader())[0].node
 	for _, r := range g.replicas {
 		waitLineage(t, r)
@@ -393,23 +391,24 @@ func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
 		if err := n.dir.WriteRefill(&c.record); err != nil {
 			t.Fatal(err)
 		}
-		n.entrance.refill.Store(&c.record)
+		n.gate.refill.Store(&c.record)
 		if c.ends {
-			eventually(t, "the refill to end", func() bool { return n.entrance.refill.Load() == nil })
-		} else if n.entrance.regain(); n.entrance.refill.Load() == nil {
+			eventually(t, "the refill to end", func() bool { return n.gate.refill.Load() == nil })
+		} else if n.gate.finishRefill(); n.gate.refill.Load() == nil {
 			t.Errorf("%+v has ended", c.record)
 		}
 	}
 }
 
-// A crash while the stores are set aside: the next open goes on, and nothing that is left is taken for a state.
+// After a crash while the stores are set aside, the next start completes the move, and does not take the remaining files
+// for a state.
 func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 	t.Parallel()
 	for _, torn := range []bool{false, true} {
-		g := newTCP(t, 3, short)
+		g := newTCP(t, 3, refillLog)
 		victim := g.followers(g.leader())[0]
-		f := g.flow(t)
-		f.more(t)
+		f := g.startLoad(t)
+		f.awaitProgress(t)
 		g.crash(victim)
 		dir := victim.cfg.DataDir
 		raw := []byte(`{"reason": "test", "aside": "damaged/refill-1", "moved": false, "voter": false}`)
@@ -426,20 +425,20 @@ func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.open(victim)
-		if !victim.node.entrance.uninvited.Load() && victim.node.memory.biography().GetInvited() == 0 {
+		if !victim.node.gate.uninvited.Load() && victim.node.promises.runs().GetInvited() == 0 {
 			t.Errorf("torn %t: it takes part with what is left", torn)
 		}
-		g.filled(t, victim)
+		g.awaitRefilled(t, victim)
 		f.stop()
-		g.equal()
+		g.awaitEqual()
 		if kept, err := filepath.Glob(filepath.Join(dir, damagedDir, "*", snapshotsDir)); err != nil || len(kept) != 1 {
 			t.Errorf("torn %t: snapshots kept at %q, %v", torn, kept, err)
 		}
 	}
 }
 
-// A disk that is full or not this process's is not damaged, and what others gave is not this directory's to move: the
-// stores stay where they are.
+// The stores stay in place if the disk is full or forbidden, if no other replica could fill this one, or if the caller
+// supplied them.
 func TestWhatIsNotDamage(t *testing.T) {
 	peers := []Peer{{ID: "a", Addr: "a"}, {ID: "b", Addr: "b"}}
 	for i, c := range []struct {
@@ -453,23 +452,23 @@ func TestWhatIsNotDamage(t *testing.T) {
 		{errors.Join(storage.ErrDamagedLog, os.ErrPermission), peers, Seams{}, false},
 		{errors.Join(storage.ErrDamagedLog, syscall.ENOSPC), peers, Seams{}, false},
 		{errors.New("in use"), peers, Seams{}, false},
-		{storage.ErrDamagedLog, peers[:1], Seams{}, false}, // nobody fills it
+		{storage.ErrDamagedLog, peers[:1], Seams{}, false}, // no other replica could fill it
 		{storage.ErrDamagedLog, peers, Seams{LogStore: raft.NewInmemStore()}, false},
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
-		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, book: newBook(cfg), machine: newLedger()}
+		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, addresses: newAddressBook(cfg), machine: newLedger()}
 		if got := (&opener{node: n}).refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}
 	}
 }
 
-// Rule: the package comment: a history begins with directories that were all empty at one moment, whatever happens to
-// them between two questions.
+// Invariant 11: a history begins only with directories that were all empty at one moment, however they change between two
+// questions.
 func TestAHistoryBeginsOnlyWhereAllWereEmptyAtOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		others := []string{"b", "c", "d", "e"}[:rapid.SampledFrom([]int{2, 4}).Draw(t, "others")]
-		g := &gathering{own: 1, others: others}
+		g := &doubleCollect{own: 1, others: others}
 		type directory struct {
 			number uint64
 			holds  bool
@@ -520,8 +519,8 @@ func TestAHistoryBeginsOnlyWhereAllWereEmptyAtOnce(t *testing.T) {
 	})
 }
 
-// Silent replicas are waited for, or, where the operator accepts it, a majority of empty ones is enough
-// after a while; never one that holds something.
+// Empty replicas wait for silent ones. With BeginWithoutSilent a majority of empty ones is enough after a while. They never
+// begin beside a replica that reports a log.
 func TestSilentReplicasAreWaitedFor(t *testing.T) {
 	empty := func(n uint64) *peerv1.NodeStatus { return &peerv1.NodeStatus{EmptyDirectory: n} }
 	now := time.Now()
@@ -540,7 +539,7 @@ func TestSilentReplicasAreWaitedFor(t *testing.T) {
 		{heard: map[string]*peerv1.NodeStatus{"b": {LastIndex: 7, BeganWith: []uint64{1, 2, 3}}}, want: []uint64{1, 2, 3}},
 		{heard: map[string]*peerv1.NodeStatus{"b": {LastIndex: 7, BeganWith: []uint64{2, 3, 4}}}},
 	} {
-		g := &gathering{own: 1, others: []string{"b", "c"}, without: c.without}
+		g := &doubleCollect{own: 1, others: []string{"b", "c"}, skipSilent: c.without}
 		got := g.add(c.heard, now)
 		if c.want != nil && got != nil && c.heard["b"].GetBeganWith() == nil {
 			t.Errorf("case %d: one round is enough", i)

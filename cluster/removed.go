@@ -10,20 +10,20 @@ import (
 // for election, and they refuse. The leader tells it that it was removed. It then logs that once and calls no other
 // replica. It is a member again as soon as a leader sends it entries.
 
-// removedQuiet is the heartbeat and the election timeout of a removed replica: it stands for no election.
-const removedQuiet = 365 * 24 * time.Hour
+// removedTimeout is the heartbeat and the election timeout of a removed replica: it stands for no election.
+const removedTimeout = 365 * 24 * time.Hour
 
 // errNotMember says that a member refused a connection because this replica is no member.
 var errNotMember = errors.New("cluster: this replica is no member there")
 
 // leave ends this replica's links and elections after it was removed. by is the source of that news.
 func (ls *linkSet) leave(by string) {
-	if !ls.left.CompareAndSwap(nil, new(time.Now())) {
+	if !ls.removedAt.CompareAndSwap(nil, new(time.Now())) {
 		return
 	}
 	ls.node.logger.Error("this replica was removed from the cluster and no longer calls the others: stop it, or add it again",
 		slog.String("said_by", by))
-	ls.setRaftTimeouts(removedQuiet, removedQuiet)
+	ls.setRaftTimeouts(removedTimeout, removedTimeout)
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	for id, l := range ls.byID {
@@ -44,15 +44,15 @@ func (ls *linkSet) refusedBy(id string, refused bool) {
 	}
 	count := len(ls.refusals)
 	ls.mu.Unlock()
-	if refused && count >= quorum(len(ls.node.book.peers())) {
+	if refused && count >= quorum(len(ls.node.addresses.peers())) {
 		ls.leave("a majority of the members")
 	}
 }
 
-// comeBack makes a removed replica a member again when a leader sends it entries.
-func (ls *linkSet) comeBack() {
+// rejoin makes a removed replica a member again when a leader sends it entries.
+func (ls *linkSet) rejoin() {
 	n := ls.node
-	at := ls.left.Load()
+	at := ls.removedAt.Load()
 	if at == nil || !n.raft.LastContact().After(*at) {
 		return
 	}
@@ -61,7 +61,7 @@ func (ls *linkSet) comeBack() {
 	ls.mu.Lock()
 	ls.byID, ls.refusals = nil, map[string]bool{} // refresh makes the links anew
 	ls.mu.Unlock()
-	ls.left.Store(nil)
+	ls.removedAt.Store(nil)
 }
 
 func (ls *linkSet) setRaftTimeouts(heartbeat, election time.Duration) {

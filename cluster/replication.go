@@ -18,8 +18,8 @@ import (
 // replication is Raft's transport, and remembers how each member answers this replica's AppendEntries.
 type replication struct {
 	Wire
-	last func() uint64                  // newest index in this replica's log
-	at   func(id, stored string) string // a member's present address, given the one in Raft's configuration
+	last        func() uint64                  // newest index in this replica's log
+	currentAddr func(id, stored string) string // a member's present address, given the one in Raft's configuration
 
 	// limit is how long a member may be silent or behind. It spans several heartbeats, because only their answers count
 	// while entries go through a pipeline.
@@ -36,15 +36,16 @@ type progress struct {
 	answered time.Time // newest answer
 	// At the time kept, this replica's log ended at an entry that the member has by now. The next comparison is with
 	// nextIndex, where the log ended at the time next.
-	kept, next time.Time
-	nextIndex  uint64
+	keptUp, next time.Time
+	nextIndex    uint64
 }
 
 var errMuted = errors.New("cluster: this replica's disk does not answer, so it no longer leads")
 
 func newReplication(n *Node) *replication {
 	return &replication{
-		Wire: n.network, last: n.stores.LastIndex, at: n.book.now, limit: max(n.statuses.presenceLimit(), n.cfg.HeartbeatTimeout),
+		Wire: n.network, last: n.stores.LastIndex, currentAddr: n.addresses.current,
+		limit:   max(n.statuses.presenceLimit(), n.cfg.HeartbeatTimeout),
 		members: map[raft.ServerID]*progress{},
 	}
 }
@@ -55,7 +56,7 @@ func (r *replication) AppendEntries(id raft.ServerID, target raft.ServerAddress,
 	if r.muted.Load() {
 		return errMuted
 	}
-	err := r.Wire.AppendEntries(id, r.find(id, target), args, resp)
+	err := r.Wire.AppendEntries(id, r.addressOf(id, target), args, resp)
 	if err == nil && resp.Term <= args.Term {
 		r.note(id, args.Term, resp.LastLog, time.Now())
 	}
@@ -68,12 +69,12 @@ func (r *replication) note(id raft.ServerID, term, lastLog uint64, now time.Time
 	defer r.mu.Unlock()
 	f := r.members[id]
 	if f == nil || f.term != term {
-		f = &progress{term: term, kept: now, next: now, nextIndex: end}
+		f = &progress{term: term, keptUp: now, next: now, nextIndex: end}
 		r.members[id] = f
 	}
 	f.answered = now
 	if lastLog >= f.nextIndex {
-		f.kept, f.next, f.nextIndex = f.next, now, end
+		f.keptUp, f.next, f.nextIndex = f.next, now, end
 	}
 }
 
@@ -96,7 +97,7 @@ func (r *replication) keepsUp(id string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f := r.members[raft.ServerID(id)]
-	return f != nil && time.Since(f.kept) < r.limit
+	return f != nil && time.Since(f.keptUp) < r.limit
 }
 
 // AppendEntriesPipeline implements raft.Transport.
@@ -104,7 +105,7 @@ func (r *replication) AppendEntriesPipeline(id raft.ServerID, target raft.Server
 	if r.muted.Load() {
 		return nil, errMuted
 	}
-	p, err := r.Wire.AppendEntriesPipeline(id, r.find(id, target))
+	p, err := r.Wire.AppendEntriesPipeline(id, r.addressOf(id, target))
 	if err != nil {
 		return nil, err //nolint:wrapcheck // Raft compares it
 	}
@@ -127,24 +128,24 @@ func (p *mutedPipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raf
 
 // RequestPreVote implements raft.WithPreVote.
 func (r *replication) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return r.Wire.RequestPreVote(id, r.find(id, target), args, resp) //nolint:wrapcheck // Raft's own
+	return r.Wire.RequestPreVote(id, r.addressOf(id, target), args, resp) //nolint:wrapcheck // Raft's own
 }
 
 // RequestVote implements raft.Transport.
 func (r *replication) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return r.Wire.RequestVote(id, r.find(id, target), args, resp) //nolint:wrapcheck // Raft's own
+	return r.Wire.RequestVote(id, r.addressOf(id, target), args, resp) //nolint:wrapcheck // Raft's own
 }
 
 // InstallSnapshot implements raft.Transport.
 func (r *replication) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return r.Wire.InstallSnapshot(id, r.find(id, target), args, resp, data) //nolint:wrapcheck // Raft's own
+	return r.Wire.InstallSnapshot(id, r.addressOf(id, target), args, resp, data) //nolint:wrapcheck // Raft's own
 }
 
 // TimeoutNow implements raft.Transport.
 func (r *replication) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return r.Wire.TimeoutNow(id, r.find(id, target), args, resp) //nolint:wrapcheck // Raft's own
+	return r.Wire.TimeoutNow(id, r.addressOf(id, target), args, resp) //nolint:wrapcheck // Raft's own
 }
 
-func (r *replication) find(id raft.ServerID, target raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(r.at(string(id), string(target)))
+func (r *replication) addressOf(id raft.ServerID, target raft.ServerAddress) raft.ServerAddress {
+	return raft.ServerAddress(r.currentAddr(string(id), string(target)))
 }

@@ -81,8 +81,8 @@ func (f *SealFeed) Add(s fsm.SealInfo) { offer(f.ch, s) }
 // rootExchange tells the other replicas the roots of this one, and acts when they differ.
 type rootExchange struct {
 	node   *Node
-	claims *rootBook
-	acted  sync.Map // actions that weigh has started, by name
+	claims *claimTable
+	acted  sync.Map // actions that evaluate has started, by name
 }
 
 // Roots returns the claims about the newest seal of a batch, by node; nil if none is kept. The map belongs to the caller.
@@ -100,26 +100,26 @@ func (n *Node) MajorityRoot(batch uint64) (Root, bool) {
 	return Root{}, false
 }
 
-// run hands this replica's seals to the book and to every peer. It begins with the seals in the state that the
+// run hands this replica's seals to the table of claims and to every peer. It begins with the seals in the state that the
 // replica started with, because a majority that restarts together has forgotten all claims that the cursor had not
 // recorded.
 func (rx *rootExchange) run() {
 	n := rx.node
 	for _, s := range n.machine.Unfinalized() {
-		rx.state(s)
+		rx.announce(s)
 	}
 	for {
 		select {
 		case s := <-n.cfg.Seals.ch:
-			rx.state(s)
+			rx.announce(s)
 		case <-n.done:
 			return
 		}
 	}
 }
 
-// state states this replica's claim about a seal.
-func (rx *rootExchange) state(s fsm.SealInfo) {
+// announce states this replica's claim about a seal.
+func (rx *rootExchange) announce(s fsm.SealInfo) {
 	n := rx.node
 	r := Root{
 		Node: n.cfg.NodeID, Lineage: s.Lineage, Index: s.Index, Batch: s.Batch,
@@ -129,7 +129,7 @@ func (rx *rootExchange) state(s fsm.SealInfo) {
 		n.cfg.Seams.MutateRoot(&r)
 	}
 	rx.claims.add(r)
-	rx.weigh(sealKey{r.Batch, r.Index})
+	rx.evaluate(sealKey{r.Batch, r.Index})
 	n.links.offerRoot(r)
 }
 
@@ -188,14 +188,14 @@ func (rx *rootExchange) takeRoot(p *peerv1.Root, from string) error {
 	if err != nil {
 		return err
 	}
-	if _, member := n.book.peer(r.Node); !member || r.Node == n.cfg.NodeID || (from != "" && from != r.Node) {
+	if _, member := n.addresses.peer(r.Node); !member || r.Node == n.cfg.NodeID || (from != "" && from != r.Node) {
 		return fmt.Errorf("cluster: %q may not state a root for %q", from, r.Node)
 	}
 	if ours := n.machine.Position().Lineage; ours != ([16]byte{}) && ours != r.Lineage {
 		return storage.OtherLineage("peer "+r.Node, ours, r.Lineage)
 	}
 	rx.claims.add(r)
-	rx.weigh(sealKey{r.Batch, r.Index})
+	rx.evaluate(sealKey{r.Batch, r.Index})
 	return nil
 }
 
@@ -215,8 +215,8 @@ func (s *peerServer) ReportRoot(_ context.Context, req *peerv1.ReportRootRequest
 	return resp, nil
 }
 
-// weigh judges one seal and acts on it.
-func (rx *rootExchange) weigh(k sealKey) {
+// evaluate judges one seal and acts on it.
+func (rx *rootExchange) evaluate(k sealKey) {
 	n := rx.node
 	v, majority, minority := rx.claims.judge(k, n.voters())
 	switch v {
@@ -235,19 +235,19 @@ func (rx *rootExchange) weigh(k sealKey) {
 	}
 }
 
-// weighAll judges every seal again, because a new leader must act on verdicts that it only watched before.
-func (rx *rootExchange) weighAll() {
+// evaluateAll judges every seal again, because a new leader must act on verdicts that it only watched before.
+func (rx *rootExchange) evaluateAll() {
 	rx.claims.mu.Lock()
 	keys := slices.Clone(rx.claims.order)
 	rx.claims.mu.Unlock()
 	for _, k := range keys {
-		rx.weigh(k)
+		rx.evaluate(k)
 	}
 }
 
-// once runs fn in a goroutine, unless it did so before for the same what.
-func (rx *rootExchange) once(what string, fn func()) {
-	if _, again := rx.acted.LoadOrStore(what, nil); !again {
+// once runs fn in a goroutine, unless it did so before for the same action.
+func (rx *rootExchange) once(action string, fn func()) {
+	if _, again := rx.acted.LoadOrStore(action, nil); !again {
 		rx.node.tasks.spawn(fn)
 	}
 }
@@ -286,8 +286,8 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	n := rx.node
 	if !n.accepting() {
 		rx.acted.Delete("quarantine " + r.Node)
-		if n.accepting() { // it took over meanwhile, and weighAll found this action under way
-			rx.weigh(sealKey{r.Batch, r.Index})
+		if n.accepting() { // it took over meanwhile, and evaluateAll found this action under way
+			rx.evaluate(sealKey{r.Batch, r.Index})
 		}
 		return
 	}
@@ -318,7 +318,7 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 		slog.String("root", q.Root), slog.String("majority", q.Majority))
 	if n.raft.State() == raft.Leader {
 		ctx, cancel := context.WithTimeout(n.life, handoverLimit)
-		if err := n.TransferLeadership(ctx, rx.someoneIn(sealKey{r.Batch, r.Index}, majority)); err != nil {
+		if err := n.TransferLeadership(ctx, rx.majorityVoter(sealKey{r.Batch, r.Index}, majority)); err != nil {
 			n.logger.Error("leadership not handed over", slog.Any("error", err))
 		}
 		cancel()
@@ -329,8 +329,8 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	n.fatal(q)
 }
 
-// someoneIn returns a voter of the majority.
-func (rx *rootExchange) someoneIn(k sealKey, majority claim) string {
+// majorityVoter returns a voter of the majority.
+func (rx *rootExchange) majorityVoter(k sealKey, majority claim) string {
 	for _, id := range rx.node.voters() {
 		if r, ok := rx.claims.get(k, id); ok && id != rx.node.cfg.NodeID && r.claim() == majority {
 			return id

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// flip makes a replica state a wrong root while bad names it.
-func flip(bad map[string]*atomic.Bool) func(*Config) {
+// wrongRoots makes a replica state a wrong root while bad names it.
+func wrongRoots(bad map[string]*atomic.Bool) func(*Config) {
 	return func(c *Config) {
 		on := &atomic.Bool{}
 		bad[c.NodeID] = on
@@ -69,7 +69,7 @@ func TestMinorityIsQuarantined(t *testing.T) {
 		t.Run(who, func(t *testing.T) {
 			t.Parallel()
 			bad := map[string]*atomic.Bool{}
-			g := newTCP(t, 3, all(steady, flip(bad)))
+			g := newTCP(t, 3, all(steady, wrongRoots(bad)))
 			l := g.leader()
 			victim := l
 			if who == "follower" {
@@ -90,7 +90,7 @@ func TestMinorityIsQuarantined(t *testing.T) {
 				t.Fatal("the minority replica still leads")
 			}
 			next := g.leader(victim)
-			if err := deadlineDo(t, func() bool { return read(next.ledger, func(s *ledgerState) int { return s.Quarantines }) == 1 }); err != nil {
+			if err := poll(t, func() bool { return read(next.ledger, func(s *ledgerState) int { return s.Quarantines }) == 1 }); err != nil {
 				t.Fatalf("quarantine on record: %v", err)
 			}
 			g.crash(victim)
@@ -104,7 +104,7 @@ func TestMinorityIsQuarantined(t *testing.T) {
 				t.Fatal(err)
 			}
 			g.open(victim)
-			g.equal()
+			g.awaitEqual()
 			for _, r := range g.followers(victim) {
 				select {
 				case err := <-r.fatals:
@@ -116,12 +116,11 @@ func TestMinorityIsQuarantined(t *testing.T) {
 	}
 }
 
-// Invariant 1: no majority halts intake and anchoring, and nobody is
-// quarantined.
+// Invariant 1: if no root has a majority, intake and anchoring halt, and no replica is quarantined.
 func TestNoMajorityHalts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		bad := map[string]*atomic.Bool{}
-		g := newMeshGroup(t, 3, flip(bad))
+		g := newMeshGroup(t, 3, wrongRoots(bad))
 		l := g.leader()
 		for _, f := range g.followers(l) {
 			bad[f.id].Store(true)
@@ -145,21 +144,21 @@ func TestNoMajorityHalts(t *testing.T) {
 	})
 }
 
-// A replica that was away learns the others' roots of what it replays.
+// A replica that was away learns the others' roots of the seals that it replays.
 func TestRootsReachAReplicaThatWasAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
 		l := g.leader()
 		away := g.followers(l)[0]
 		for _, o := range g.followers(away) {
-			g.net.separate(away.id, o.id, true)
+			g.net.partition(away.id, o.id, true)
 		}
 		for range 3 {
 			seal(t, l)
 		}
 		time.Sleep(5 * time.Second)
 		for _, o := range g.followers(away) {
-			g.net.separate(away.id, o.id, false)
+			g.net.partition(away.id, o.id, false)
 		}
 		time.Sleep(5 * time.Second)
 		for b := uint64(1); b <= 3; b++ {
@@ -170,7 +169,7 @@ func TestRootsReachAReplicaThatWasAway(t *testing.T) {
 	})
 }
 
-// Replicas that all restart from snapshots still have a majority for what none of them recorded.
+// Replicas that all restart from snapshots find the majority for a root again that the cursor has not recorded.
 func TestRootsAreStatedAgainAfterARestart(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, steady)
@@ -185,7 +184,7 @@ func TestRootsAreStatedAgainAfterARestart(t *testing.T) {
 	}
 	seal(t, g.leader())
 	known()
-	g.equal() // two others are a majority for a replica that has not applied the seal
+	g.awaitEqual() // two others are a majority for a replica that has not applied the seal
 	for _, r := range g.replicas {
 		if err := r.node.raft.Snapshot().Error(); err != nil {
 			t.Fatal(err)
@@ -200,14 +199,14 @@ func TestRootsAreStatedAgainAfterARestart(t *testing.T) {
 	known()
 }
 
-// Invariant 1, as a property: a quorum that agrees wins whatever the
-// others say and in whatever order claims arrive; no verdict is taken back while nobody takes back a claim.
+// Invariant 1, as a property: a quorum that agrees wins, in any order of the claims. A verdict stands as long as the claims
+// do.
 func TestJudgeNeverContradictsItself(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "voters")
 		voters := ids(n)
 		order := rapid.Permutation(voters).Draw(t, "order")
-		b := newRootBook()
+		b := newClaimTable()
 		k := sealKey{7, 70}
 		counts := map[byte]int{}
 		if v, _, _ := b.judge(k, nil); v != undecided {
@@ -244,13 +243,12 @@ func TestJudgeNeverContradictsItself(t *testing.T) {
 	})
 }
 
-// The claims about a batch are those about its newest seal, whatever order they came in and however many seals were
-// forgotten for newer ones: those that a look at every kept seal finds.
+// newest returns the same claims as a scan of all kept seals, in any order of arrival and after old seals were dropped.
 func TestNewestClaims(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := newRootBook()
+		b := newClaimTable()
 		first := rapid.Uint64Range(1, 50).Draw(t, "first")
-		for n := range uint64(keptSeals) { // the book is full
+		for n := range uint64(keptSeals) { // the table is full
 			b.add(Root{Node: "a", Batch: first + n, Index: 1000 + n})
 		}
 		for range rapid.IntRange(1, 200).Draw(t, "claims") {
@@ -307,8 +305,8 @@ func TestRootsOfOthersAreRefused(t *testing.T) {
 	})
 }
 
-// deadlineDo polls real replicas, whose clocks are real.
-func deadlineDo(tb testing.TB, ok func() bool) error {
+// poll waits up to a minute of real time for a condition.
+func poll(tb testing.TB, ok func() bool) error {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
 	defer cancel()

@@ -11,13 +11,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// snapshot takes one at a replica, behind n more transitions, and returns its directory.
+// snapshot commits n transitions, has a replica take a snapshot, and returns the snapshot's directory.
 func (g *group) snapshot(t *testing.T, c *client, r *replica, n int) string {
 	t.Helper()
 	for range n {
 		c.commit(t)
 	}
-	g.equal()
+	g.awaitEqual()
 	return g.snapshotAlone(t, c, r, 0)
 }
 
@@ -64,7 +64,7 @@ func firstServer(claims map[string]any) map[string]any {
 	return claims["Configuration"].(map[string]any)["Servers"].([]any)[0].(map[string]any)
 }
 
-// Invariant 9: no replica serves a state that a damaged meta.json misplaces. An older snapshot and the log take over.
+// Invariant 6: no replica serves a state that a damaged meta.json misplaces. An older snapshot and the log take over.
 func TestNoClaimOfASnapshotIsBelieved(t *testing.T) {
 	t.Parallel()
 	damage := map[string]func(t *testing.T, dir string){
@@ -120,7 +120,7 @@ func TestNoClaimOfASnapshotIsBelieved(t *testing.T) {
 			t.Errorf("%s: set aside %q", name, got)
 		}
 		c.commit(t)
-		g.equal()
+		g.awaitEqual()
 	}
 }
 
@@ -136,7 +136,7 @@ func TestAGapBehindADamagedSnapshotIsFilled(t *testing.T) {
 			g.snapshot(t, c, r, 30)
 			dir := g.snapshot(t, c, r, 30)
 			c.commit(t)
-			g.equal()
+			g.awaitEqual()
 			g.crash(r)
 			cutFile(t, filepath.Join(dir, "meta.json"), 2)
 			g.open(r)
@@ -144,7 +144,7 @@ func TestAGapBehindADamagedSnapshotIsFilled(t *testing.T) {
 				t.Error("nothing was set aside")
 			}
 			c.commit(t)
-			g.equal()
+			g.awaitEqual()
 		})
 	}
 }

@@ -22,7 +22,7 @@ type PeerStatus struct {
 	Term         uint64
 	LastIndex    uint64
 	AppliedIndex uint64
-	Lag          uint64 // entries behind this node's commit index
+	Lag          uint64 // entries behind this node's commit index; in a Member, behind its applied index when the status came
 	LastWrite    time.Duration
 	Problem      string // why it does not count for a majority; empty if it does
 }
@@ -61,10 +61,10 @@ func (n *Node) Status() Status {
 		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
 		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(), Position: n.machine.Position(),
 	}
-	s.Memory = n.testimony.problem()
-	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.space.stalledFor.Load())
-	s.Disk.SlowestWrite = time.Duration(n.space.slowestUs.Load()) * time.Microsecond
-	if e := n.space.room(); e != nil {
+	s.Memory = n.amnesia.problem()
+	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.diskWatch.stalledFor.Load())
+	s.Disk.SlowestWrite = time.Duration(n.diskWatch.slowestUs.Load()) * time.Microsecond
+	if e := n.diskWatch.room(); e != nil {
 		s.NoRoom = e.Reason
 	}
 	if s.SlowedTotal = n.intake.refused.Load(); s.Accepting {
@@ -76,7 +76,7 @@ func (n *Node) Status() Status {
 		s.SinceLeader = time.Since(at)
 	}
 	voters := n.voters()
-	for _, p := range n.book.peers() {
+	for _, p := range n.addresses.peers() {
 		if p.ID == n.cfg.NodeID {
 			continue
 		}

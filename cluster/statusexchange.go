@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
-// Replicas tell each other their status at a fixed interval, and whenever one needs a fresh answer. Each exchange also carries
-// the promises that the two remember of each other (promises.go).
+// Replicas tell each other their status at a fixed interval (links.go), and whenever one needs a fresh answer. These
+// exchanges also carry the promises that the two have recorded of each other (promises.go).
 
-// heardOfLate is how old a replica's newest status may be. A replica whose status is
+// maxStatusAge is how old a replica's newest status may be. A replica whose status is
 // older counts as silent.
-const heardOfLate = 5 * time.Second
+const maxStatusAge = 5 * time.Second
 
 // statusExchange makes this replica's status, and passes the statuses of the others to the parts that act on them.
 type statusExchange struct {
@@ -40,42 +40,46 @@ func (sx *statusExchange) own() *peerv1.NodeStatus {
 		RpcAddress:     n.self().RPCAddr,
 		Installing:     n.stores.Config.Installing(),
 		Version:        n.cfg.Seams.Version,
-		Waiting:        n.entrance.uninvited.Load(),
-		Refill:         n.entrance.refill.Load().WantsVote(),
-		EmptyDirectory: n.entrance.empty.Load(),
+		Waiting:        n.gate.uninvited.Load(),
+		Refill:         n.gate.refill.Load().WantsVote(),
+		EmptyDirectory: n.gate.empty.Load(),
 		BeganWith:      n.dir.Began(),
-		DiskRefuses:    n.disk.Refuses(), SlowestWriteUs: n.space.slowestUs.Load(),
-		WallClockMs: n.clock.wall().UnixMilli(),
-		Process:     n.testimony.process, Unproven: n.testimony.unproven.Load(), Biography: n.memory.biography(), MemoryProblem: n.testimony.problem(),
-		History: n.memory.history(),
+		DiskRefuses:    n.disk.Refuses(),
+		SlowestWriteUs: n.diskWatch.slowestUs.Load(),
+		WallClockMs:    n.clock.wall().UnixMilli(),
+		Process:        n.amnesia.process,
+		Unproven:       n.amnesia.pending.Load(),
+		Biography:      n.promises.runs(),
+		MemoryProblem:  n.amnesia.problem(),
+		History:        n.promises.history(),
 	}
 }
 
-// receive takes a peer's status. If the peer leads and its version is more than one
-// away from this replica's, this replica's process ends.
+// receive takes a peer's status. If the peer leads and its version is more than one away from this replica's, this
+// replica's process ends.
 func (sx *statusExchange) receive(s *peerv1.NodeStatus) {
 	n := sx.node
 	if s.GetUnproven() { // the process may be another one than the member's
 		return
 	}
-	n.memory.heard(s.GetNode(), s.GetBiography())
-	n.testimony.compareHistory(s.GetNode(), s.GetHistory())
-	n.peers.hear(s, n.machine.AppliedIndex())
-	n.book.hear(s.GetNode(), s.GetRpcAddress())
+	n.promises.noteRuns(s.GetNode(), s.GetBiography())
+	n.amnesia.compareHistory(s.GetNode(), s.GetHistory())
+	n.peers.setStatus(s, n.machine.AppliedIndex())
+	n.addresses.setRPCAddr(s.GetNode(), s.GetRpcAddress())
 	if err := checkVersion(s.GetNode(), n.cfg.Seams.Version, s.GetVersion()); err != nil && s.GetLeader() {
 		n.fatal(err)
 	}
 }
 
-// exchange exchanges statuses with another replica. Each of the two also tells what it remembers of the other.
-func (sx *statusExchange) exchange(ctx context.Context, id string, client peerv1.PeerServiceClient) (*peerv1.ExchangeResponse, error) {
+// exchange exchanges statuses with another replica, and the promises that each has recorded of the other.
+func (sx *statusExchange) exchange(ctx context.Context, id string, client *peerClient) (*peerv1.ExchangeResponse, error) {
 	n := sx.node
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: sx.own(), Remembered: n.memory.promise(id)})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: sx.own(), Remembered: n.promises.promise(id)})
 	if err != nil {
 		return nil, err //nolint:wrapcheck // its callers drop it or look at its code
 	}
 	sx.receive(resp.GetStatus())
-	n.testimony.recall(id, resp.GetRemembered())
+	n.amnesia.comparePromises(id, resp.GetRemembered())
 	return resp, nil
 }
 
@@ -102,7 +106,7 @@ func (sx *statusExchange) askAll(limit time.Duration) map[string]*peerv1.Exchang
 	answers := map[string]*peerv1.ExchangeResponse{}
 	var mu sync.Mutex // guards answers
 	var asked sync.WaitGroup
-	for _, id := range n.book.others() {
+	for _, id := range n.addresses.others() {
 		asked.Go(func() {
 			if resp := sx.ask(id, limit); resp != nil {
 				mu.Lock()
@@ -115,17 +119,17 @@ func (sx *statusExchange) askAll(limit time.Duration) map[string]*peerv1.Exchang
 	return answers
 }
 
-// recent returns a peer's newest status, unless it is older than heardOfLate.
+// recent returns a peer's newest status, unless it is older than maxStatusAge.
 func (sx *statusExchange) recent(id string) (*peerv1.NodeStatus, bool) {
 	n := sx.node
 	h, ok := n.peers.lastHeard(id)
-	if !ok || time.Since(h.at) > heardOfLate {
+	if !ok || time.Since(h.at) > maxStatusAge {
 		return nil, false
 	}
 	return h.status, true
 }
 
-// presenceLimit returns how old the newest status of a replica may be that counts as present.
+// presenceLimit returns how old a replica's newest status may be while the replica counts as present.
 func (sx *statusExchange) presenceLimit() time.Duration {
 	return 2*sx.node.cfg.ExchangeInterval + exchangeTimeout
 }
@@ -134,14 +138,15 @@ func (sx *statusExchange) presenceLimit() time.Duration {
 func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
 	n, said := s.node, req.GetStatus()
 	if said.GetNode() == n.cfg.NodeID {
-		return n.testimony.meetDouble(said), nil
+		return n.amnesia.answerClone(said), nil
 	}
-	n.testimony.recall(said.GetNode(), req.GetRemembered())
+	n.amnesia.comparePromises(said.GetNode(), req.GetRemembered())
 	before, known := n.peers.lastHeard(said.GetNode())
-	if n.statuses.receive(said); !known || saysOther(before.status, said) {
-		signal(n.entrance.greeted) // only after a change: otherwise two waiting replicas would ask each other in turns without a pause
+	if n.statuses.receive(said); !known || statusDiffers(before.status, said) {
+		// Only after a change: otherwise two waiting replicas would ask each other in turns without a pause.
+		signal(n.gate.statusChanged)
 	}
-	resp := &peerv1.ExchangeResponse{Remembered: n.memory.promise(said.GetNode())}
+	resp := &peerv1.ExchangeResponse{Remembered: n.promises.promise(said.GetNode())}
 	resp.Invited, resp.Voter = n.reconfig.invites(said.GetNode())
 	if resp.Invited && said.GetWaiting() { // a former leader may not know that the vote was given back since
 		_, err := n.ConfirmLeadership(ctx)
@@ -152,8 +157,8 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	return resp, nil
 }
 
-// saysOther reports whether a status changed in a field that a waiting replica acts on.
-func saysOther(before, now *peerv1.NodeStatus) bool {
+// statusDiffers reports whether a status changed in a field that a waiting replica acts on.
+func statusDiffers(before, now *peerv1.NodeStatus) bool {
 	return before.GetLeader() != now.GetLeader() || before.GetWaiting() != now.GetWaiting() ||
 		before.GetEmptyDirectory() != now.GetEmptyDirectory() || !slices.Equal(before.GetBeganWith(), now.GetBeganWith())
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// Each file in testdata tells one story of replicas a, b, c ... over TCP and on real disks: steps, a line "----", and what the
-// replicas answer. A step that asks waits for the answer in the file, a minute at most.
+// Each file in testdata tells one story of replicas a, b, c ... over TCP and on real disks: steps, a line "----", and the
+// replicas' answers. A step that asks waits for the answer in the file, a minute at most.
 //
 //	group size= store=    opens the replicas
 //	submit order=         submits until the order is acknowledged
-//	kill ID...            once the replica has written what it remembers
+//	kill ID...            once the replica has written its record of promises
 //	start ID... [await=]  await is raft.await_voters
 //	lead ID
 //	compact ID            takes a snapshot, which empties the log
@@ -52,9 +52,9 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 	case "submit":
 		s.orders = append(s.orders, 0)
 		d.ScanArgs(s.t, "order", &s.orders[len(s.orders)-1])
-		s.g.submitted(s.t, s.orders[len(s.orders)-1])
+		s.g.submitIn(s.t, s.orders[len(s.orders)-1])
 	case "orders", "problem":
-		_ = deadlineDo(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
+		_ = poll(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
 	default:
 		for _, r := range s.g.replicas {
 			if d.HasArg(r.id) {
@@ -69,7 +69,7 @@ func (s *story) ask(d *datadriven.TestData) string {
 	var b strings.Builder
 	for _, r := range s.g.replicas {
 		if d.HasArg(r.id) {
-			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.testimony.problem(), "N"), r.node.entrance.mayVote() == nil)
+			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.amnesia.problem(), "N"), r.node.gate.mayVote() == nil)
 		} else if d.Cmd == "orders" && r.node != nil {
 			fmt.Fprintln(&b, r.id, slices.DeleteFunc(slices.Clone(s.orders), func(o uint64) bool { _, ok := r.ledger.has(o, 1); return !ok }))
 		}
@@ -80,7 +80,7 @@ func (s *story) ask(d *datadriven.TestData) string {
 func (s *story) act(d *datadriven.TestData, r *replica) {
 	switch d.Cmd {
 	case "kill":
-		if err := errors.Join(r.node.memory.update(r.node.testimony.committed()), r.node.memory.write()); err != nil {
+		if err := errors.Join(r.node.promises.update(r.node.amnesia.committed()), r.node.promises.write()); err != nil {
 			d.Fatalf(s.t, "%v", err)
 		}
 		s.g.crash(r)
@@ -100,7 +100,7 @@ func (s *story) act(d *datadriven.TestData, r *replica) {
 	case "wipe":
 		remove(s.t, r.cfg.DataDir)
 	case "filled":
-		s.g.filled(s.t, r)
+		s.g.awaitRefilled(s.t, r)
 	default:
 		d.Fatalf(s.t, "no step is called %s", d.Cmd)
 	}

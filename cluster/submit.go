@@ -21,7 +21,7 @@ import (
 //
 // However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed since
 // the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as many callers
-// wait as were in the largest group of late: then all callers have come back that are likely to. Thus a single caller never
+// wait as were in the largest recent group: more callers are unlikely to come. Thus a single caller never
 // waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at their
 // own times share the cost of an entry. (PostgreSQL's commit_delay does this above a fixed number of commit_siblings.)
 //
@@ -67,20 +67,20 @@ func (c *call) claim() bool { return c.state.CompareAndSwap(callQueued, callTake
 type committer struct {
 	node *Node
 
-	mu       sync.Mutex // guards what follows up to closed; nothing blocks under it
-	queue    []*call
-	spare    []*call // an empty queue's memory
-	queued   int     // submissions and acks in queue
-	callers  int     // of queue
-	usual    float64 // callers of the largest group of late
-	closed   bool    // nothing is queued any more
-	wake     chan struct{}
-	grown    chan struct{} // the queue has reached the usual size, or fills an entry
-	admitted atomic.Int64  // submissions without an outcome
-	pending  atomic.Int64  // entries handed to Raft without an outcome
-	parked   atomic.Int64  // 1 while a transfer holds the newest pending entry back
-	latency  atomic.Int64  // smoothed nanoseconds from hand-over to outcome
-	flights  chan *flight  // handed over, in order
+	mu         sync.Mutex // guards the fields up to closed; nothing blocks under it
+	queue      []*call
+	spare      []*call // an empty queue's memory
+	queued     int     // submissions and acks in queue
+	callers    int     // of queue
+	usual      float64 // callers of the largest recent group
+	closed     bool    // nothing is queued any more
+	wake       chan struct{}
+	grown      chan struct{}      // the queue has reached the usual size, or fills an entry
+	admitted   atomic.Int64       // submissions without an outcome
+	pending    atomic.Int64       // entries handed to Raft without an outcome
+	parked     atomic.Int64       // 1 while a transfer holds the newest pending entry back
+	latency    atomic.Int64       // smoothed nanoseconds from hand-over to outcome
+	handedOver chan *pendingEntry // handed over, in order
 
 	// Dispatcher only: working memory.
 	last    time.Time // when the last entry was handed over
@@ -88,25 +88,25 @@ type committer struct {
 	encoder batch.Encoder
 }
 
-// flight is one entry on its way through Raft.
-type flight struct {
+// pendingEntry is one entry on its way through Raft.
+type pendingEntry struct {
 	group  []*call
 	future raft.ApplyFuture
 	start  time.Time
 }
 
-// usualKept is the factor by which a smaller group reduces the usual size. When calls come at their own times, groups
+// usualDecay is the factor by which a smaller group reduces the usual size. When calls come at their own times, groups
 // differ by chance. If a smaller group replaced the usual size at once, the usual size would be that of the smallest
 // groups.
-const usualKept = 63. / 64
+const usualDecay = 63. / 64
 
-// maxFlying bounds the entries in flight. Raft takes them from its channel one by one.
-const maxFlying = 256
+// maxPendingEntries bounds the entries in flight. Raft takes them from its channel one by one.
+const maxPendingEntries = 256
 
 func newCommitter(n *Node) *committer {
 	return &committer{
 		node: n, wake: make(chan struct{}, 1), grown: make(chan struct{}, 1),
-		flights: make(chan *flight, maxFlying),
+		handedOver: make(chan *pendingEntry, maxPendingEntries),
 	}
 }
 
@@ -164,7 +164,7 @@ func (cm *committer) admit(subs, acks int) error {
 	if !n.accepting() {
 		return n.notLeader()
 	}
-	if e := n.space.room(); e != nil {
+	if e := n.diskWatch.room(); e != nil {
 		return e
 	}
 	if lag := cm.lag(); lag > maxLag {
@@ -222,7 +222,7 @@ func (cm *committer) retryAfter() time.Duration {
 
 // run dispatches calls until the node closes, then refuses those that are left.
 func (cm *committer) run() {
-	defer close(cm.flights)
+	defer close(cm.handedOver)
 	for {
 		select {
 		case <-cm.wake:
@@ -278,7 +278,7 @@ func (cm *committer) complete() bool {
 func (cm *committer) take() [][]*call {
 	cm.mu.Lock()
 	calls := cm.queue
-	cm.usual = max(float64(cm.callers), cm.usual*usualKept)
+	cm.usual = max(float64(cm.callers), cm.usual*usualDecay)
 	cm.queue, cm.spare, cm.queued, cm.callers = cm.spare[:0], nil, 0, 0
 	cm.mu.Unlock()
 	var groups [][]*call
@@ -336,10 +336,10 @@ func (cm *committer) dispatch(group []*call) {
 		cm.finishAll(group, cm.node.refusal())
 		return
 	}
-	f := &flight{group: group, start: time.Now()}
+	f := &pendingEntry{group: group, start: time.Now()}
 	cm.last = f.start
 	f.future = cm.node.raft.Apply(frame, enqueueTimeout)
-	cm.flights <- f // settle takes it in any case
+	cm.handedOver <- f // settle takes it in any case
 }
 
 // encode makes the frame of a group. Its memory is not reused, because Raft and its log cache keep it.
@@ -358,11 +358,11 @@ func (cm *committer) encode(group []*call) []byte {
 
 // settle gives the entries in flight their outcomes, in order. Raft answers them in that order too.
 func (cm *committer) settle() {
-	for f := range cm.flights {
+	for f := range cm.handedOver {
 		result, err := cm.node.proposer.await(context.Background(), f.future)
 		cm.pending.Add(-1)
 		cm.observe(time.Since(f.start))
-		cm.share(f.group, result, err)
+		cm.distribute(f.group, result, err)
 	}
 }
 
@@ -371,8 +371,8 @@ func (cm *committer) observe(d time.Duration) {
 	cm.latency.Store(old + (int64(d)-old)/8)
 }
 
-// share gives each call of a group its part of the result.
-func (cm *committer) share(group []*call, result *fsm.Result, err error) {
+// distribute gives each call of a group its part of the result.
+func (cm *committer) distribute(group []*call, result *fsm.Result, err error) {
 	total := 0
 	for _, c := range group {
 		total += len(c.subs)

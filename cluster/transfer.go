@@ -137,7 +137,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		return err
 	}
 	told := make(chan error, 1)
-	go func() { told <- timeoutNow(n.follow, n.self(), n.servers()[id]) }() // bounded by Raft's transport
+	go func() { told <- timeoutNow(n.replication, n.self(), n.servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()

@@ -84,7 +84,7 @@ func TestATransferThatFailsCostsNothing(t *testing.T) {
 	}
 }
 
-// A member counts as healthy only if the leader replicates to it, whatever it says of itself to the leader.
+// A member counts as healthy only if the leader replicates to it, even if its status reaches the leader.
 func TestHealthIsWhatTheLeaderReplicatesTo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)

@@ -15,9 +15,9 @@ import (
 //
 //   - A follower commits entries only up to the last one that the leader's message compares with its log. Raft would commit
 //     up to the end of the follower's log, and a returning leader's log can end in entries that were never committed.
-//   - A heartbeat takes Raft's fast path only while it cannot change term or state (termFence).
+//   - A heartbeat takes Raft's fast path only while it cannot change term or state (storage.TermFence).
 //   - A sender never hangs in a pipeline. Raft's sender and the reader of a follower's answers are two goroutines. The reader
-//     leaves at the first answer that is no success. The network's pipeline takes no request while nobody reads answers, so
+//     leaves at the first answer that is no success. The network's pipeline takes no request while its answers are unread, so
 //     that a sender in AppendEntries would wait for ever: the leader keeps its heartbeats, replicates nothing to this
 //     follower, and cannot be closed (hashicorp/raft #612).
 //   - A member gets a vote although this replica has not learned of its promotion yet (candidateID).
@@ -32,28 +32,28 @@ type Wire interface {
 
 type transport struct {
 	Wire
-	incoming chan raft.RPC // for Raft's main goroutine
-	node     atomic.Pointer[follower]
-	terms    storage.TermFence
-	keep     storage.Keeper
-	witness  atomic.Pointer[witness]
-	full     int // entries in a full request
-	done     chan struct{}
-	once     sync.Once
+	incoming  chan raft.RPC // for Raft's main goroutine
+	node      atomic.Pointer[localRaft]
+	terms     storage.TermFence
+	retention storage.Keeper
+	hooks     atomic.Pointer[transportHooks]
+	full      int // entries in a full request
+	done      chan struct{}
+	once      sync.Once
 }
 
-// follower answers a transport's questions about its replica.
-type follower struct {
-	in        func(term uint64) bool // whether it follows in a term
+// localRaft answers a transport's questions about its replica.
+type localRaft struct {
+	followsIn func(term uint64) bool // whether it follows in a term
 	servers   func() []raft.Server   // of its newest configuration
 	snapshots *storage.ConfigWatch
 }
 
-// follow is called when Raft has started. Before, nothing takes the fast path.
-func (t *transport) follow(r *raft.Raft, snapshots *storage.ConfigWatch) {
+// attach is called when Raft has started. Before, nothing takes the fast path.
+func (t *transport) attach(r *raft.Raft, snapshots *storage.ConfigWatch) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
 	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
-	t.node.Store(&follower{in, servers, snapshots})
+	t.node.Store(&localRaft{in, servers, snapshots})
 }
 
 // newTransport takes over the messages that arrive on the wire, until Close. Raft sends at most full entries in a request.
@@ -85,8 +85,8 @@ func (t *transport) deliver(rpc raft.RPC) {
 	}
 	switch q := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		t.led(q)
-		rpc.Command = t.safe(q)
+		t.noteLeaderLog(q)
+		rpc.Command = t.sanitize(q)
 	case *raft.RequestPreVoteRequest:
 		own := *q
 		own.ID, rpc.Command = t.candidateID(q.ID), &own
@@ -119,10 +119,10 @@ func (t *transport) candidateID(id []byte) []byte {
 	return id
 }
 
-// safe returns the request as Raft may take it: a copy if something changes, because the sender may still use its own.
-func (t *transport) safe(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+// sanitize returns the request as Raft may take it: a copy if something changes, because the sender may still use its own.
+func (t *transport) sanitize(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	continues := t.continuesSnapshot(q)
-	if !continues && q.LeaderCommitIndex <= compared(q) {
+	if !continues && q.LeaderCommitIndex <= lastCompared(q) {
 		return q
 	}
 	own := *q
@@ -134,7 +134,7 @@ func (t *transport) safe(q *raft.AppendEntriesRequest) *raft.AppendEntriesReques
 }
 
 // continuesSnapshot reports whether a request's entries follow the newest snapshot. Raft would compare the entry before them
-// with this replica's log, which may hold another one there that was never committed (joinedLog).
+// with this replica's log, which may hold another one there that was never committed (storage/contiguouslog.go).
 func (t *transport) continuesSnapshot(q *raft.AppendEntriesRequest) bool {
 	n := t.node.Load()
 	if n == nil || q.PrevLogEntry == 0 {
@@ -144,26 +144,28 @@ func (t *transport) continuesSnapshot(q *raft.AppendEntriesRequest) bool {
 	return end != nil && *end == storage.LogPoint{Index: q.PrevLogEntry, Term: q.PrevLogTerm}
 }
 
-// compared is the last index at which a follower that accepts the request has the leader's log.
-func compared(q *raft.AppendEntriesRequest) uint64 { return q.PrevLogEntry + uint64(len(q.Entries)) }
+// lastCompared is the last index at which a follower that accepts the request has the leader's log.
+func lastCompared(q *raft.AppendEntriesRequest) uint64 {
+	return q.PrevLogEntry + uint64(len(q.Entries))
+}
 
 // SetHeartbeatHandler implements raft.Transport.
 func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 	t.Wire.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if !t.pass(rpc, handle) {
+		if !t.tryFastPath(rpc, handle) {
 			t.deliver(rpc)
 		}
 	})
 }
 
-// pass lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
-func (t *transport) pass(rpc raft.RPC, handle func(raft.RPC)) bool {
+// tryFastPath lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
+func (t *transport) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
 	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
-	if !ok || t.refused() != nil || !t.terms.Enter(beat.Term) {
+	if !ok || t.excluded() != nil || !t.terms.Enter(beat.Term) {
 		return false
 	}
 	defer t.terms.Leave()
-	if n := t.node.Load(); n == nil || !n.in(beat.Term) {
+	if n := t.node.Load(); n == nil || !n.followsIn(beat.Term) {
 		return false
 	}
 	handle(rpc)
@@ -181,13 +183,13 @@ func (t *transport) Close() error {
 
 // AppendEntries implements raft.Transport.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
-	if err := t.refused(); err != nil {
+	if err := t.excluded(); err != nil {
 		return err
 	}
 	limitCommit(q)
 	err := t.Wire.AppendEntries(id, target, q, p)
 	if err == nil && p.Success && q.PrevLogEntry > 0 { // no heartbeat
-		t.confirmed(id, q)
+		t.noteFollowerLog(id, q)
 	}
 	return err //nolint:wrapcheck // Raft's own
 }
@@ -195,22 +197,22 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q
 // restoreScale is the part of a snapshot, in bytes, for which Raft gives the receiver the time of one call: 2 s by default,
 // so 9 hours for 1 MiB. The follower answers only when it has restored the snapshot. With just enough time for the bytes,
 // the leader would give up before that and send the snapshot again. A connection on which no byte moves ends much earlier
-// (patience.go).
+// (idletimeout.go).
 const restoreScale = 64
 
 // InstallSnapshot implements raft.Transport. It returns when the member has restored the snapshot.
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, data io.Reader) error {
-	if err := t.refused(); err != nil {
+	if err := t.excluded(); err != nil {
 		return err
 	}
-	t.keep.Begin(id, q.LastLogIndex)
-	defer t.keep.End(id)
+	t.retention.Begin(id, q.LastLogIndex)
+	defer t.retention.End(id)
 	return t.Wire.InstallSnapshot(id, target, q, p, data) //nolint:wrapcheck // Raft's own
 }
 
 // limitCommit helps followers that do not limit the commit index themselves.
 func limitCommit(q *raft.AppendEntriesRequest) {
-	if last := compared(q); q.LeaderCommitIndex > last {
+	if last := lastCompared(q); q.LeaderCommitIndex > last {
 		q.LeaderCommitIndex = last
 	}
 }
@@ -240,7 +242,7 @@ type drainedPipeline struct {
 
 // AppendEntries implements raft.AppendPipeline.
 func (d *drainedPipeline) AppendEntries(q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	if err := d.network.refused(); err != nil {
+	if err := d.network.excluded(); err != nil {
 		return nil, err
 	}
 	limitCommit(q)
@@ -267,7 +269,7 @@ func (d *drainedPipeline) drain() {
 		select {
 		case f := <-d.AppendPipeline.Consumer():
 			if f.Error() == nil && f.Response().Success {
-				d.network.confirmed(d.member, f.Request())
+				d.network.noteFollowerLog(d.member, f.Request())
 			}
 			kept = append(kept, f)
 		case answers <- next:

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// A sender does not hang in a pipeline whose answers nobody reads any more: Raft's reader goes at the first answer that is
-// no success, and the sender sees that between two requests only.
+// A sender does not hang in a pipeline whose reader has left. Raft's reader leaves at the first answer that is no success,
+// and the sender notices that only between two requests.
 func TestSenderLeavesAPipelineWhoseReaderHasGone(t *testing.T) {
 	t.Parallel()
 	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
@@ -47,7 +47,7 @@ func TestSenderLeavesAPipelineWhoseReaderHasGone(t *testing.T) {
 	if first := <-pipeline.Consumer(); first.Request().PrevLogEntry != 1 || first.Response().Success {
 		t.Errorf("the first answer is to %d", first.Request().PrevLogEntry)
 	}
-	select { // nobody reads meanwhile
+	select { // the answers stay unread meanwhile
 	case err := <-send:
 		if err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := newTransport(inner, 1)
-	server.node.Store(&follower{in: func(uint64) bool { return true }, snapshots: &storage.ConfigWatch{}})
+	server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }, snapshots: &storage.ConfigWatch{}})
 	server.terms.Raise(1)
 	entered, leave := make(chan struct{}), make(chan struct{})
 	server.SetHeartbeatHandler(func(rpc raft.RPC) {

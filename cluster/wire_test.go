@@ -19,18 +19,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// actor speaks Raft's wire in the name of a member whose process is down. Nothing of this package's is between it and the
-// network: it sends what an older release may send.
-type actor struct {
+// fakePeer sends Raft messages in the name of a member whose process is down. It bypasses this package's transport, so it
+// can send the messages of an older release.
+type fakePeer struct {
 	t  *testing.T
 	r  *replica
 	to *replica
 	*raft.NetworkTransport
 }
 
-var errActor = errors.New("an actor answers nothing")
+var errFakePeer = errors.New("a fake peer answers nothing")
 
-func play(t *testing.T, r, to *replica) *actor {
+func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 	t.Helper()
 	l, err := net.Listen("tcp", r.cfg.Bind)
 	if err != nil {
@@ -43,7 +43,7 @@ func play(t *testing.T, r, to *replica) *actor {
 	m := newMux(l, id, func(string, error) {})
 	life, end := context.WithCancel(context.Background())
 	tr := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, patience: time.Minute, leaving: life},
+		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, idleLimit: time.Minute, leaving: life},
 		MaxPool: 3, Timeout: time.Minute, Logger: hclog.NewNullLogger(), MsgpackUseNewTimeFormat: true,
 	})
 	var wg sync.WaitGroup
@@ -51,7 +51,7 @@ func play(t *testing.T, r, to *replica) *actor {
 		for {
 			select {
 			case rpc := <-tr.Consumer():
-				rpc.Respond(nil, errActor)
+				rpc.Respond(nil, errFakePeer)
 			case <-life.Done():
 				return
 			}
@@ -64,21 +64,21 @@ func play(t *testing.T, r, to *replica) *actor {
 			t.Error(err)
 		}
 	})
-	return &actor{t: t, r: r, to: to, NetworkTransport: tr}
+	return &fakePeer{t: t, r: r, to: to, NetworkTransport: tr}
 }
 
-func (a *actor) header() raft.RPCHeader {
+func (a *fakePeer) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(a.r.id), Addr: []byte(a.r.cfg.Bind)}
 }
 
 // until repeats a call while connections to a process from before a restart are in the pool.
-func (a *actor) until(call func() error) {
+func (a *fakePeer) until(call func() error) {
 	a.t.Helper()
 	eventually(a.t, "an answer", func() bool { return call() == nil })
 }
 
 // append sends n entries of a term behind prev, and a commit index.
-func (a *actor) append(term uint64, prev storage.LogPoint, n int, commit uint64) bool {
+func (a *fakePeer) append(term uint64, prev storage.LogPoint, n int, commit uint64) bool {
 	a.t.Helper()
 	q := &raft.AppendEntriesRequest{
 		RPCHeader: a.header(), Term: term, PrevLogEntry: prev.Index, PrevLogTerm: prev.Term, LeaderCommitIndex: commit,
@@ -95,7 +95,7 @@ func (a *actor) append(term uint64, prev storage.LogPoint, n int, commit uint64)
 }
 
 // vote asks for a vote, with a log that ends at last.
-func (a *actor) vote(term uint64, last storage.LogPoint) bool {
+func (a *fakePeer) vote(term uint64, last storage.LogPoint) bool {
 	a.t.Helper()
 	q := &raft.RequestVoteRequest{
 		RPCHeader: a.header(), Term: term, LastLogIndex: last.Index, LastLogTerm: last.Term, LeadershipTransfer: true,
@@ -108,8 +108,9 @@ func (a *actor) vote(term uint64, last storage.LogPoint) bool {
 	return p.Granted
 }
 
-// alone leaves one replica of three running and gives the names of the others to actors. It returns the end of its log.
-func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor, end storage.LogPoint) {
+// newWithFakePeers leaves one replica of three running, and replaces the others by fake peers. It also returns the end of
+// the replica's log.
+func newWithFakePeers(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *fakePeer, end storage.LogPoint) {
 	t.Helper()
 	g = newTCP(t, 3, func(cfg *Config) {
 		steady(cfg)
@@ -119,10 +120,10 @@ func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor,
 		}
 	})
 	r = g.replicas[0]
-	g.equal()
+	g.awaitEqual()
 	g.crash(g.replicas[1])
 	g.crash(g.replicas[2])
-	b, c = play(t, g.replicas[1], r), play(t, g.replicas[2], r)
+	b, c = newFakePeer(t, g.replicas[1], r), newFakePeer(t, g.replicas[2], r)
 	var last raft.Log
 	index := r.node.raft.LastIndex()
 	if err := r.node.stores.Log.GetLog(index, &last); err != nil {
@@ -134,7 +135,7 @@ func alone(t *testing.T, tune func(*Config)) (g *group, r *replica, b, c *actor,
 // Invariant 6: a former leader that returns applies nothing that was never committed, whatever commit index the leader names.
 func TestAFollowerCommitsOnlyWhatWasCompared(t *testing.T) {
 	t.Parallel()
-	_, r, b, c, end := alone(t, nil)
+	_, r, b, c, end := newWithFakePeers(t, nil)
 	term := r.node.raft.CurrentTerm() + 1
 	if !b.append(term, end, 3, end.Index) {
 		t.Fatal("three entries of a leader are refused")
@@ -154,7 +155,8 @@ func TestAFollowerCommitsOnlyWhatWasCompared(t *testing.T) {
 	}
 }
 
-// An older follower commits up to the end of its log, so a leader names no commit index beyond what a message compares.
+// A follower of an older release commits up to the end of its log. So a leader names no commit index beyond the entries
+// that its message compares.
 func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
 	t.Parallel()
 	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
@@ -223,12 +225,12 @@ func (s *slowTerm) SetUint64(key []byte, v uint64) error {
 	return s.InmemStore.SetUint64(key, v)
 }
 
-// Linearizable reads and votes rest on it: a term never goes back. Raft's fast path for heartbeats would write the term of a
-// heartbeat beside a vote of the next term.
+// A term never goes back; linearizable reads and votes rest on that. Raft's fast path would write the term of a heartbeat
+// beside a vote of the next term.
 func TestAHeartbeatTakesNoTermBack(t *testing.T) {
 	t.Parallel()
 	slow := &slowTerm{InmemStore: raft.NewInmemStore(), begun: make(chan struct{}), release: make(chan struct{})}
-	_, r, b, c, end := alone(t, func(cfg *Config) {
+	_, r, b, c, end := newWithFakePeers(t, func(cfg *Config) {
 		if cfg.NodeID == "a" {
 			cfg.Seams.Stable = slow
 		}
@@ -260,7 +262,7 @@ func TestHeartbeatsPassABusyReplica(t *testing.T) {
 	t.Parallel()
 	busy := make(chan struct{})
 	begun := make(chan struct{})
-	_, r, b, _, end := alone(t, func(cfg *Config) {
+	_, r, b, _, end := newWithFakePeers(t, func(cfg *Config) {
 		cfg.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore {
 			return &heldLog{LogStore: s, entries: 7, begun: begun, release: busy}
 		}
@@ -305,7 +307,7 @@ func TestASnapshotWithinAnUncommittedEnd(t *testing.T) {
 	for _, store := range []string{storage.StoreBoltDB, storage.StoreWAL} {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
-			g, r, b, c, end := alone(t, func(cfg *Config) { cfg.LogStore = store })
+			g, r, b, c, end := newWithFakePeers(t, func(cfg *Config) { cfg.LogStore = store })
 			term := r.node.raft.CurrentTerm() + 1
 			if !b.append(term, end, 5, 0) {
 				t.Fatal("the entries of a leader are refused")
@@ -347,9 +349,9 @@ func TestAFullDiskAtAConflict(t *testing.T) {
 		old := g.leader()
 		c := &client{g: g, session: 1}
 		c.commit(t)
-		g.equal()
+		g.awaitEqual()
 		for _, o := range g.followers(old) {
-			g.net.separate(old.id, o.id, true)
+			g.net.partition(old.id, o.id, true)
 		}
 		for i := range uint64(5) {
 			_ = old.node.SubmitAsync(t.Context(), []command.Submission{submission(7, i+1)}, nil, func(Outcome) {})
@@ -361,7 +363,7 @@ func TestAFullDiskAtAConflict(t *testing.T) {
 		vs[old.id].free.Store(0)
 		old.node.disk.Look()
 		for _, o := range g.followers(old) {
-			g.net.separate(old.id, o.id, false)
+			g.net.partition(old.id, o.id, false)
 		}
 		time.Sleep(3 * time.Second)
 		if last := old.node.raft.LastIndex(); last != end {
@@ -371,7 +373,7 @@ func TestAFullDiskAtAConflict(t *testing.T) {
 		for range 20 {
 			c.commit(t)
 		}
-		g.equal()
+		g.awaitEqual()
 		if got := seenOf(old, 7); got != seenOf(next, 7) {
 			t.Errorf("the former leader holds %d transitions that the leader has not", got)
 		}

@@ -1,6 +1,6 @@
 package durable
 
-// What must hold here: a file gets its name only after it is synced, and the caller learns of success only after
+// A file gets its name only after it is synced, and the caller learns of success only after
 // the directory is synced.
 
 import (

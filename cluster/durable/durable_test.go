@@ -54,7 +54,7 @@ func TestFilesAreReplaced(t *testing.T) {
 	}
 }
 
-// What fails on the way leaves what there was, and nothing beside it.
+// A failed write leaves the old content, and no temporary file.
 func TestAFailureLeavesTheOldContent(t *testing.T) {
 	dir := t.TempDir()
 	path, taken := filepath.Join(dir, "file"), filepath.Join(dir, "taken")
@@ -83,7 +83,7 @@ func TestAFailureLeavesTheOldContent(t *testing.T) {
 	}
 }
 
-// Whoever reads while others write finds one of their contents, whole.
+// A reader beside concurrent writers always finds one whole content.
 func TestReadersSeeWholeFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	contents := make([][]byte, 3)
@@ -117,7 +117,7 @@ func TestReadersSeeWholeFiles(t *testing.T) {
 	}
 }
 
-// What a crash left is swept, file or directory, and nothing else is.
+// Sweep removes the temporary files and directories that a crash left, and nothing else.
 func TestSweep(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")

@@ -26,8 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 )
 
-// Mutual TLS, certificate reload without restart, peer
-// identity checked; nothing that is not whole is ever in use.
+// These tests check identities, reloads without a restart, and that broken credentials are never in use.
 
 const cluster = "holdfast"
 
@@ -94,7 +93,7 @@ func pair(t *testing.T) (server, dialer net.Conn) {
 	return server, dialer
 }
 
-// meeting is what both ends of a handshake got.
+// meeting has the results of both ends of a handshake.
 type meeting struct {
 	server, client         net.Conn
 	serverSees, clientSees mtls.Peer
@@ -152,7 +151,7 @@ func TestAttempts(t *testing.T) {
 		name           string
 		server, dialer *mtls.Store
 		acceptServer   func(mtls.Peer) error
-		byServer       bool // who refuses
+		byServer       bool // the server refuses, not the client
 	}{
 		{"wrong authority of the client", server, withBundle(t, other, client("alice"), a), mtls.IsAnyNode, true},
 		{"wrong authority of the server", withBundle(t, other, node("n1"), a), credentials(t, a, client("alice")), mtls.IsAnyNode, false},
@@ -464,7 +463,7 @@ func (d *door) Close() error {
 	return nil
 }
 
-// A lobby keeps the newest: who comes slowly makes room.
+// A full lobby closes its oldest connection.
 func TestLobby(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.IntRange(1, 5).Draw(t, "limit")
@@ -560,7 +559,7 @@ func TestIdentityOf(t *testing.T) {
 	}
 }
 
-// Whatever a URI is, an identity that is read from it is one, and has that URI alone.
+// An identity that is read from any URI is valid, and encodes to exactly that URI.
 func FuzzIdentity(f *testing.F) {
 	for _, seed := range []string{"holdfast://holdfast/node/node1", "holdfast://c/client/a%2Fb", "holdfast:x", "holdfast://c//node/n"} {
 		f.Add(seed)

@@ -44,7 +44,7 @@ type Store struct {
 	dir     string
 	current atomic.Pointer[material]
 
-	mu      sync.Mutex // guards what follows; no I/O but the files' under it
+	mu      sync.Mutex // guards the fields below; no I/O but the files' under it
 	seen    [32]byte   // digest of the files as last read
 	reloads uint64
 	failure error // why the files as last read are not in use

@@ -13,7 +13,7 @@ import (
 )
 
 // raft-boltdb commits a transaction whenever it opens its file. So a commit that was reported as failed and took effect is
-// durable before anybody relies on it.
+// durable before the replica relies on it.
 func TestRaftBoltCommitsWhenItOpens(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), stableFile)

@@ -61,8 +61,8 @@ func makeBolt(tb testing.TB, path string) *raftboltdb.BoltStore {
 	return s
 }
 
-// Whatever happened to the pages, the check names it or the store can be opened and read without
-// ending the process. The records' own checksums see the rest.
+// After random damage to its pages, either the check refuses the file, or the store opens and reads without a crash. The
+// records' checksums find the remaining damage.
 func TestDamagedPagesDoNotReachTheStore(t *testing.T) {
 	good := boltFile(t)
 	path := filepath.Join(t.TempDir(), stableFile)
@@ -92,10 +92,10 @@ func damaged(whole []byte, random *rand.Rand, at, n int) []byte {
 	return b
 }
 
-// damages counts what a check named and what it let pass.
+// damages counts the damaged files that a check refused, and those that it passed.
 type damages struct{ named, passed int }
 
-// refused says whether a check that ended so named the damage; it may end in no other way.
+// refused counts a check's result, and reports whether the check refused the file. Any other error fails the test.
 func (d *damages) refused(t *testing.T, err error) bool {
 	t.Helper()
 	switch {
@@ -109,7 +109,7 @@ func (d *damages) refused(t *testing.T, err error) bool {
 	return false
 }
 
-// bothSides wants that ten damages were refused, and so many not.
+// bothSides requires at least ten refused files, and the given number of passed ones.
 func (d *damages) bothSides(t *testing.T, passed int) {
 	t.Helper()
 	if d.named < 10 || d.passed < passed {
@@ -117,7 +117,7 @@ func (d *damages) bothSides(t *testing.T, passed int) {
 	}
 }
 
-// readAll opens a store and reads what it has; a fault fails the test instead of ending it.
+// readAll opens a store and reads all entries. A memory fault fails the test instead of ending it.
 func readAll(t *testing.T, path, what string) {
 	t.Helper()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
@@ -155,8 +155,8 @@ func walDirectory(tb testing.TB) string {
 	return dir
 }
 
-// The wal store's own file, which says what segments there are, is no more believed than the
-// other: the check names what happened to it, or the store can be opened and read without ending the process.
+// After random damage to the bbolt file that lists raft-wal's segments, either the check refuses it, or the log opens and
+// reads without a crash.
 func TestDamagedPagesDoNotReachTheWAL(t *testing.T) {
 	good := walDirectory(t)
 	if err := checkWAL(good, true); err != nil {
@@ -195,7 +195,8 @@ func TestDamagedPagesDoNotReachTheWAL(t *testing.T) {
 	seen.bothSides(t, 5)
 }
 
-// A wal store begins anew where its own file is missing, and removes the segments: where there was a log, it must be there.
+// Without its list of segments raft-wal would begin a new log and remove the old one. So the check requires that file once
+// there was a log.
 func TestTheWALDoesNotBeginAnew(t *testing.T) {
 	dir := t.TempDir()
 	for _, c := range []struct {
@@ -214,7 +215,8 @@ func TestTheWALDoesNotBeginAnew(t *testing.T) {
 	}
 }
 
-// raft-boltdb makes what buckets it misses: a damaged name would have Raft forget its vote.
+// raft-boltdb creates missing buckets, so a damaged bucket name would make Raft forget its vote. The check refuses such a
+// file.
 func TestRaftDoesNotForgetItsVote(t *testing.T) {
 	whole := boltFile(t)
 	path := filepath.Join(t.TempDir(), stableFile)
@@ -232,7 +234,7 @@ func TestRaftDoesNotForgetItsVote(t *testing.T) {
 	}
 }
 
-// readWAL opens a log of the wal store and reads what it has; a fault fails the test instead of ending it.
+// readWAL opens a log of the wal store and reads all entries. A memory fault fails the test instead of ending it.
 func readWAL(t *testing.T, dir, what string) {
 	t.Helper()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
@@ -253,7 +255,7 @@ func readWAL(t *testing.T, dir, what string) {
 	}
 }
 
-// The check takes what bbolt writes.
+// The check accepts the files that bbolt writes.
 func TestWholePagesPass(t *testing.T) {
 	path := filepath.Join(t.TempDir(), stableFile)
 	fresh, err := bbolt.Open(path, 0o600, nil)

@@ -41,15 +41,15 @@ func (w *ConfigWatch) Index() uint64 {
 	return w.floor
 }
 
-// saw takes the index of a log entry that holds a configuration.
-func (w *ConfigWatch) saw(index uint64) {
+// noteEntry takes the index of a log entry that holds a configuration.
+func (w *ConfigWatch) noteEntry(index uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.indexes = append(w.indexes, index)
 }
 
-// below takes the index of the configuration in a snapshot.
-func (w *ConfigWatch) below(index uint64) {
+// noteSnapshot takes the index of the configuration in a snapshot.
+func (w *ConfigWatch) noteSnapshot(index uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.floor = max(w.floor, index)
@@ -96,7 +96,7 @@ type watchedSink struct {
 func (s *watchedSink) Close() error {
 	err := s.SnapshotSink.Close()
 	if err == nil {
-		s.watch.below(s.configuration)
+		s.watch.noteSnapshot(s.configuration)
 		s.watch.newest.Store(s.end)
 	}
 	return err

@@ -57,10 +57,10 @@ func (r versionRecord) lineage() (l [16]byte) {
 
 // Directory is the locked data directory. A nil directory keeps nothing.
 type Directory struct {
-	Path  string
-	lock  *flock.Flock
-	Swept []string               // files that an earlier process left unfinished, and that were removed
-	home  map[string]os.FileInfo // by path, see home.go; never changed after open
+	Path   string
+	lock   *flock.Flock
+	Swept  []string               // files that an earlier process left unfinished, and that were removed
+	opened map[string]os.FileInfo // by path, see dirwatch.go; never changed after open
 
 	mu     sync.Mutex // guards record and the VERSION file
 	record versionRecord
@@ -345,7 +345,7 @@ func (d *Directory) SetBegan(numbers []uint64) error {
 	return d.write()
 }
 
-// Began returns what SetBegan noted.
+// Began returns the numbers that SetBegan noted.
 func (d *Directory) Began() []uint64 {
 	if d == nil {
 		return nil

@@ -20,13 +20,13 @@ import (
 // write of the cluster fills the disk. Each limit lifts by itself once there is room again.
 //
 // There are three limits, in free bytes. Below the reserve the replica takes no transitions. It takes them again once the
-// free space exceeds the reserve by a backShare of it. Below the floor the log and snapshots take nothing more.
+// free space exceeds the reserve by a resumeShare of it. Below the floor the log and snapshots take nothing more.
 
 const (
 	// floorShare divides the reserve: the floor is the quotient and one segment of raft-wal.
 	floorShare = 4
-	// backShare divides the reserve: the quotient must be free beyond the reserve before transitions are taken again.
-	backShare = 4
+	// resumeShare divides the reserve: the quotient must be free beyond the reserve before transitions are taken again.
+	resumeShare = 4
 	// lookBytes is the number of bytes after which the guard looks at the disk again.
 	lookBytes = 8 << 20
 	// trialBytes is the size of the file that tests whether writes succeed again after one failed.
@@ -145,12 +145,12 @@ func (g *DiskGuard) Look() Disk {
 // refuses says why transitions are refused after a look; empty if they are not. mu is held.
 func (g *DiskGuard) refuses(d, before *Disk, where string, err error) string {
 	kept := max(g.reserve, g.floor())
-	line, back := kept, kept+g.reserve/backShare
+	line, back := kept, kept+g.reserve/resumeShare
 	if before.Refuses != "" {
 		line = back
 	}
 	broken := g.broken.Load()
-	if broken != nil && err == nil && g.try() == nil {
+	if broken != nil && err == nil && g.trialWrite() == nil {
 		g.broken.CompareAndSwap(broken, nil)
 		broken = nil
 	}
@@ -209,8 +209,8 @@ func (g *DiskGuard) failed(err error) {
 	g.Look()
 }
 
-// try writes a small file, syncs it, and removes it.
-func (g *DiskGuard) try() (err error) {
+// trialWrite writes a small file, syncs it, and removes it.
+func (g *DiskGuard) trialWrite() (err error) {
 	f, err := os.OpenFile(filepath.Join(g.dir, trialFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -222,7 +222,7 @@ func (g *DiskGuard) try() (err error) {
 	return f.Sync()
 }
 
-// usedBy sums up the sizes of what Raft keeps in a data directory.
+// usedBy sums up the sizes of the files that Raft keeps in a data directory.
 func usedBy(dir string) (sum uint64, err error) {
 	if dir == "" {
 		return 0, nil
@@ -247,8 +247,8 @@ func usedBy(dir string) (sum uint64, err error) {
 	return sum, nil
 }
 
-// holds counts an entry that is in the log already.
-func (g *DiskGuard) holds(index uint64, bytes int) {
+// countEntry counts an entry that is in the log already.
+func (g *DiskGuard) countEntry(index uint64, bytes int) {
 	if g != nil {
 		g.log.add(index, bytes)
 	}
@@ -264,8 +264,8 @@ func (g *DiskGuard) deleted(first, last uint64) {
 // EntriesWithin returns how many of the newest entries of the log take at most the given number of bytes.
 func (g *DiskGuard) EntriesWithin(bytes uint64) uint64 { return g.log.fit(bytes) }
 
-// roomyLog reports whether the disk has room and the log holds less than half of its budget.
-func (g *DiskGuard) roomyLog() bool {
+// logHasRoom reports whether the disk has room and the log holds less than half of its budget.
+func (g *DiskGuard) logHasRoom() bool {
 	return g == nil || g.Refuses() == "" && g.log.bytes() < g.logBudget/2
 }
 

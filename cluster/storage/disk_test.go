@@ -21,8 +21,8 @@ func (v *volume) space() (free, total uint64, err error) { return v.free.Load(),
 
 const testReserve, plenty = 1 << 30, 10 << 30
 
-// The three lines, against what they say: refused below the reserve, taken again
-// from a quarter above it, and nothing written below its last quarter.
+// Below the reserve the guard refuses transitions. It takes them again from a quarter above the reserve. Below a quarter of
+// the reserve it refuses every write.
 func TestDiskLines(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := &volume{}
@@ -48,7 +48,7 @@ func TestDiskLines(t *testing.T) {
 	})
 }
 
-// What is written between two looks is bounded, however seldom anybody looks.
+// Writes themselves make the guard measure the disk, so the bytes between two measurements are bounded.
 func TestWritesLookAtTheDisk(t *testing.T) {
 	v := &volume{}
 	v.free.Store(plenty)
@@ -66,7 +66,7 @@ func TestWritesLookAtTheDisk(t *testing.T) {
 	}
 }
 
-// The budget is a disk of its own size, and what is below it counts.
+// The budget acts as a disk of that size, and Raft's files count against it.
 func TestDiskBudget(t *testing.T) {
 	dir := t.TempDir()
 	g := NewDiskGuard(Config{DataDir: dir, DiskReserve: 16 << 20, DiskBudget: 64 << 20, LogBudget: 1 << 30})
@@ -105,7 +105,7 @@ func TestDiskBudget(t *testing.T) {
 	}
 }
 
-// A write that failed stops intake whatever the file system says of its room, and a trial ends that.
+// A failed write stops intake even if the file system reports room. A successful trial write ends that.
 func TestFailedWriteStopsIntakeUntilATrialSucceeds(t *testing.T) {
 	dir := t.TempDir()
 	g := NewDiskGuard(Config{DataDir: dir, DiskReserve: 1, LogBudget: 1 << 30})
@@ -206,7 +206,7 @@ func (leavingSink) Cancel() error { return errBroken }
 
 func (leavingSink) Write(p []byte) (int, error) { return len(p), nil }
 
-// The sizes of entries follow what is cut from either end of the log.
+// The sizes of the entries stay right when the log is cut at either end.
 func TestLogSizes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l logSizes

@@ -37,7 +37,7 @@ func (l *guardedLog) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	for _, e := range entries {
-		l.guard.holds(e.Index, len(e.Data))
+		l.guard.countEntry(e.Index, len(e.Data))
 	}
 	return nil
 }
@@ -57,8 +57,8 @@ func (l *guardedLog) DeleteRange(first, last uint64) error {
 	if replacing {
 		l.guard.Look()
 		err = l.guard.take(0)
-	} else if l.guard.roomyLog() {
-		last = l.keep.before(last)
+	} else if l.guard.logHasRoom() {
+		last = l.keep.compactionLimit(last)
 	}
 	if err != nil || last < first {
 		return err

@@ -14,11 +14,11 @@
 //
 // # The way of an entry to the disk
 //
-//	joinedlog.go  removes entries that do not continue to the newest snapshot
-//	disklog.go    refuses the entry if the disk is nearly full (disk.go); nothing is written then
-//	watchdog.go   notices a write that hangs
-//	failstop.go   ends the process if the write fails, because it may still take effect
-//	sumlog.go     adds a checksum
+//	contiguouslog.go  removes entries that do not continue to the newest snapshot
+//	disklog.go        refuses the entry if the disk is nearly full (disk.go); nothing is written then
+//	watchdog.go       notices a write that hangs
+//	failstop.go       ends the process if the write fails, because it may still take effect
+//	checksumlog.go    adds a checksum
 //
 // After a crash at any point the log has the whole entry or none of it, and Raft has acknowledged it only if it is synced.
 // votes.go does the same for a vote, which Raft writes as two records.
@@ -32,9 +32,10 @@
 //
 //	LOCK              flock, held while the node is open; names the process that holds it
 //	VERSION           JSON: layout version, node id, cluster, lineage, log store, numbers of empty directories
-//	MEMBERS           JSON: the members, as last seen: whom to ask when the stores are gone
+//	MEMBERS           JSON: the members, as last seen: the replicas to ask when the stores are gone
 //	ADDRESSES         JSON: where the members are by now, until the configuration in the log says so
 //	REFILL            JSON: the others fill this replica: why, from which index on it may vote, whether it is to have one again
+//	SEEDING           empty; [Seed] is at work here, or was interrupted
 //	QUARANTINED       JSON: why this replica may not start again
 //	raft.db           stable store, and the log of the boltdb store
 //	wal/              the log of the wal store

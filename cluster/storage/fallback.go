@@ -14,9 +14,9 @@ import (
 
 // If the newest snapshot is damaged, an older one and the log take its place.
 
-// reachable shows the newest snapshot, and of the older ones only those that the log continues. Raft falls back to an
+// usableSnapshots shows the newest snapshot, and of the older ones only those that the log continues. Raft falls back to an
 // older one when the newest is damaged, and would otherwise go on after a gap.
-type reachable struct {
+type usableSnapshots struct {
 	raft.SnapshotStore
 	log raft.LogStore
 
@@ -25,7 +25,7 @@ type reachable struct {
 }
 
 // Open implements raft.SnapshotStore.
-func (r *reachable) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (r *usableSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	r.mu.Lock()
 	r.opened = append(r.opened, id)
 	r.mu.Unlock()
@@ -33,7 +33,7 @@ func (r *reachable) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 }
 
 // refused returns the snapshots that Raft tried at its start before the one that it took.
-func (r *reachable) refused() []string {
+func (r *usableSnapshots) refused() []string {
 	if r == nil {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (r *reachable) refused() []string {
 }
 
 // List implements raft.SnapshotStore.
-func (r *reachable) List() ([]*raft.SnapshotMeta, error) {
+func (r *usableSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	all, err := r.SnapshotStore.List()
 	if err != nil || len(all) < 2 {
 		return all, err

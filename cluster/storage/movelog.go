@@ -22,7 +22,7 @@ func MoveLog(path, to string) (err error) {
 	if to != StoreBoltDB && to != StoreWAL {
 		return fmt.Errorf("cluster: log store %q is neither %q nor %q", to, StoreBoltDB, StoreWAL)
 	}
-	o, err := OpenOffline(path) // refuses what is damaged or in use
+	o, err := OpenOffline(path) // refuses a directory that is damaged or in use
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func MoveLog(path, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if to == StoreWAL { // what an interrupted move left there
+	if to == StoreWAL { // an interrupted move may have left files there
 		if err = os.RemoveAll(filepath.Join(path, walDir)); err != nil {
 			return fmt.Errorf("cluster: move the log: %w", err)
 		}
@@ -93,7 +93,7 @@ func copyLog(into, from raft.LogStore) error {
 	if err != nil || first == 0 {
 		return err
 	}
-	into, from = &summedLog{into}, &summedLog{from}
+	into, from = &checksumLog{into}, &checksumLog{from}
 	var entries []*raft.Log
 	bytes := 0
 	for index := first; index <= last; index++ {

@@ -77,7 +77,7 @@ func (o *Offline) openStores() error {
 		return fmt.Errorf("%w: open Raft store: %w", ErrDamagedLog, err)
 	}
 	o.closers = append(o.closers, bolt.Close)
-	o.stable, o.log = bolt, &summedLog{bolt}
+	o.stable, o.log = bolt, &checksumLog{bolt}
 	if o.LogStore == StoreWAL {
 		if err = o.openWAL(); err != nil {
 			return err
@@ -108,7 +108,7 @@ func (o *Offline) openWAL() error {
 		return err
 	}
 	o.closers = append(o.closers, log.Close)
-	o.log = &summedLog{log}
+	o.log = &checksumLog{log}
 	return nil
 }
 

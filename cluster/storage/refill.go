@@ -32,7 +32,7 @@ type RefillRecord struct {
 	// Since is an index that was committed when the leader invited the replica. Configurations below it may be from
 	// before the vote was taken.
 	Since uint64 `json:"since,omitempty"`
-	// Forgot says that the stores are whole, but older than the replica's promises (testimony.go). It ends once the log
+	// Forgot says that the stores are whole, but older than the replica's promises (amnesia.go). It ends once the log
 	// holds the entries that were committed at Since.
 	Forgot bool `json:"forgot,omitempty"`
 }
@@ -99,7 +99,7 @@ func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
 func (d *Directory) moveStores(r *RefillRecord) error {
 	to := filepath.Join(d.Path, r.Aside)
 	err := os.MkdirAll(to, 0o750)
-	for _, name := range seedFiles {
+	for _, name := range storeFiles {
 		if err == nil {
 			if err = os.Rename(filepath.Join(d.Path, name), filepath.Join(to, name)); errors.Is(err, fs.ErrNotExist) {
 				err = nil

@@ -26,8 +26,8 @@ type SeedConfig struct {
 	Index, Term uint64
 }
 
-// seedFiles are the stores that a node keeps in its directory.
-var seedFiles = [...]string{stableFile, walDir, snapshotsDir}
+// storeFiles are the stores that a node keeps in its directory.
+var storeFiles = [...]string{stableFile, walDir, snapshotsDir}
 
 // seedingFile stands in a directory while Seed is at work in it.
 const seedingFile = "SEEDING"
@@ -70,7 +70,7 @@ func Vacant(dir string) error {
 	if _, seeding := os.Lstat(filepath.Join(dir, seedingFile)); seeding == nil && errors.Is(versioned, fs.ErrNotExist) {
 		return nil // an interrupted Seed's
 	}
-	for _, name := range append([]string{versionFile}, seedFiles[:]...) {
+	for _, name := range append([]string{versionFile}, storeFiles[:]...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
 			return errors.Join(fmt.Errorf("%w: %s", ErrNotEmpty, filepath.Join(dir, name)), err)
 		}
@@ -86,7 +86,7 @@ func clearSeed(dir string) error {
 	if err := Vacant(dir); err != nil {
 		return err
 	}
-	for _, name := range seedFiles {
+	for _, name := range storeFiles {
 		if err := os.RemoveAll(filepath.Join(dir, name)); err != nil {
 			return err
 		}

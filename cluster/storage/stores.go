@@ -25,8 +25,8 @@ type Stores struct {
 	Log       raft.LogStore
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
-	files     *reachable // snapshots, if they are this directory's
-	aside     []string   // damaged snapshots that were set aside, by their new paths
+	files     *usableSnapshots // snapshots, if they are this directory's
+	aside     []string         // damaged snapshots that were set aside, by their new paths
 	Writes    *WriteWatch
 	Config    *ConfigWatch
 	guard     *DiskGuard
@@ -59,7 +59,7 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 		if err = errors.Join(failed, s.setAside(cfg.DataDir, damaged)); err != nil {
 			return nil, err
 		}
-		s.files = &reachable{SnapshotStore: files, log: s.Log}
+		s.files = &usableSnapshots{SnapshotStore: files, log: s.Log}
 		s.Snapshots = s.files
 	}
 	s.Snapshots = &watchedSnapshots{SnapshotStore: &guardedSnapshots{SnapshotStore: s.Snapshots, guard: guard}, watch: s.Config}
@@ -68,13 +68,13 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 		s.Log = cfg.Seams.WrapLogStore(s.Log)
 	}
 	stop := &failStop{fatal: cfg.OnFatal}
-	s.Log = &failStopLog{LogStore: &summedLog{s.Log}, stop: stop, transactional: !wal}
+	s.Log = &failStopLog{LogStore: &checksumLog{s.Log}, stop: stop, transactional: !wal}
 	cache, err := raft.NewLogCache(logCacheEntries, &watchedLog{LogStore: s.Log, watch: s.Writes, config: s.Config})
 	if err != nil {
 		return nil, fmt.Errorf("cluster: log cache: %w", err)
 	}
-	s.Log, s.guard = &joinedLog{LogStore: &guardedLog{LogStore: cache, guard: guard, keep: keep}, snapshots: s.Config}, guard
-	s.Stable = &promises{StableStore: &watchedStable{StableStore: s.Stable, watch: s.Writes}, stop: stop, terms: terms}
+	s.Log, s.guard = &contiguousLog{LogStore: &guardedLog{LogStore: cache, guard: guard, keep: keep}, snapshots: s.Config}, guard
+	s.Stable = &voteStore{StableStore: &watchedStable{StableStore: s.Stable, watch: s.Writes}, stop: stop, terms: terms}
 	return s, nil
 }
 
@@ -145,7 +145,7 @@ func (s *Stores) LastIndex() uint64 {
 // SnapshotEnd returns the last entry of the newest snapshot; zero if there is none.
 func (s *Stores) SnapshotEnd() LogPoint { return *cmp.Or(s.Config.newest.Load(), &LogPoint{}) }
 
-// closers release what was opened.
+// closers release the files that were opened.
 type closers []func() error
 
 // Close closes the files, the last one that was opened first. Nothing may use them any more.
@@ -202,12 +202,12 @@ func (s *Stores) CheckLog(initialized bool) error {
 			return fmt.Errorf("%w: entry %d of %d to %d: %w", ErrDamagedLog, index, first, last, err)
 		}
 		if l.Type == raft.LogConfiguration {
-			s.Config.saw(index)
+			s.Config.noteEntry(index)
 		}
-		s.guard.holds(index, len(l.Data))
+		s.guard.countEntry(index, len(l.Data))
 	}
 	if newest.ID != "" {
-		s.Config.below(newest.ConfigurationIndex)
+		s.Config.noteSnapshot(newest.ConfigurationIndex)
 		s.Config.newest.Store(&LogPoint{Index: newest.Index, Term: newest.Term})
 	}
 	reach := max(last, snapshot)
@@ -259,8 +259,8 @@ func (s *Stores) MarkLog(ctx context.Context, commit func() uint64) error {
 // deleted or replaced. Call it before Raft starts.
 func (s *Stores) Gate(dir *Directory, mayVote func() error) error {
 	s.Stable = &voteGate{StableStore: s.Stable, dir: dir, mayVote: mayVote}
-	s.Snapshots = &homeSnapshots{SnapshotStore: s.Snapshots, dir: dir}
-	return dir.settle()
+	s.Snapshots = &snapshotGate{SnapshotStore: s.Snapshots, dir: dir}
+	return dir.noteOpenFiles()
 }
 
 // Started takes the Raft that has started on the stores. It sets aside the snapshots that Raft could not restore, and returns

@@ -29,7 +29,7 @@ func TestOlderSnapshotsNeedTheirLog(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		store := &reachable{SnapshotStore: listOnly{list: []*raft.SnapshotMeta{{Index: 20}, {Index: 10}}}, log: log}
+		store := &usableSnapshots{SnapshotStore: listOnly{list: []*raft.SnapshotMeta{{Index: 20}, {Index: 10}}}, log: log}
 		got, err := store.List()
 		if err != nil || len(got) != c.want || got[0].Index != 20 {
 			t.Errorf("log from %d on: %d snapshots, error %v; want %d", c.first, len(got), err, c.want)
@@ -44,8 +44,8 @@ type listOnly struct {
 
 func (l listOnly) List() ([]*raft.SnapshotMeta, error) { return l.list, nil }
 
-// A hung disk ends the process, a pause of the process does not: after it, the clock says that a write took
-// as long as the pause, and the disk is well.
+// A hung disk ends the process, a pause of the process does not. After a pause a write seems to have taken as long,
+// although the disk works.
 func TestPauseIsNoHungDisk(t *testing.T) {
 	var w WriteWatch
 	var o hangObserver
@@ -74,7 +74,7 @@ func TestPauseIsNoHungDisk(t *testing.T) {
 	}
 }
 
-// A VERSION file that is taken says what it said when it is written again.
+// A VERSION file that decodes has the same content after it is written and decoded again.
 func FuzzVersionFile(f *testing.F) {
 	f.Add([]byte(`{"layout":1,"node_id":"a","cluster":"holdfast","lineage":"000102030405060708090a0b0c0d0e0f","log_store":"wal","initialized":true}`))
 	f.Add([]byte(`{"layout":2}`))
@@ -189,7 +189,7 @@ func TestEntriesAreKeptForAMemberThatRestores(t *testing.T) {
 		var k Keeper
 		limit := func(want uint64, when string) {
 			t.Helper()
-			if got := k.before(100); got != want {
+			if got := k.compactionLimit(100); got != want {
 				t.Errorf("%s: compaction up to 100 goes to %d, want %d", when, got, want)
 			}
 		}
@@ -215,7 +215,7 @@ func TestEntriesAreKeptForAMemberThatRestores(t *testing.T) {
 	})
 }
 
-// The index of the newest configuration is that of Raft, whatever goes from either end of the log.
+// The index of the newest configuration stays right when the log is cut at either end.
 func TestConfigurationIndex(t *testing.T) {
 	w := &ConfigWatch{}
 	for _, step := range []struct {
@@ -223,16 +223,16 @@ func TestConfigurationIndex(t *testing.T) {
 		want uint64
 	}{
 		{func() {}, 0},
-		{func() { w.saw(1) }, 1},
-		{func() { w.saw(7) }, 7},
+		{func() { w.noteEntry(1) }, 1},
+		{func() { w.noteEntry(7) }, 7},
 		{func() { w.cut(8) }, 7},
 		{func() { w.cut(7) }, 1},
-		{func() { w.saw(9) }, 9},
-		{func() { w.below(1) }, 9},
+		{func() { w.noteEntry(9) }, 9},
+		{func() { w.noteSnapshot(1) }, 9},
 		{func() { w.cut(2) }, 1},
-		{func() { w.below(12) }, 12},
+		{func() { w.noteSnapshot(12) }, 12},
 		{func() { w.cut(1) }, 12},
-		{func() { w.saw(20); w.below(12) }, 20},
+		{func() { w.noteEntry(20); w.noteSnapshot(12) }, 20},
 	} {
 		if step.do(); w.Index() != step.want {
 			t.Errorf("index %d, want %d", w.Index(), step.want)
@@ -240,11 +240,11 @@ func TestConfigurationIndex(t *testing.T) {
 	}
 }
 
-// A record with any bit flipped is named and never read; one that was not passes as it is.
+// A record with any bit flipped is refused. An intact record is read unchanged.
 func TestEveryFlippedBitOfARecordIsFound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		inner := raft.NewInmemStore()
-		log := &summedLog{inner}
+		log := &checksumLog{inner}
 		data := rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "data")
 		entry := &raft.Log{Index: rapid.Uint64Range(1, 1<<40).Draw(t, "index"), Term: rapid.Uint64().Draw(t, "term"), Type: raft.LogCommand, Data: data}
 		if err := log.StoreLogs([]*raft.Log{entry}); err != nil {

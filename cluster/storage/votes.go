@@ -14,7 +14,7 @@ var (
 	keyVoteCandidate = []byte("LastVoteCand")
 )
 
-// promises is Raft's stable store: its term and its vote.
+// voteStore is Raft's stable store: its term and its vote.
 //
 // Raft writes a vote as two records, first the term and then the candidate. A crash in between would leave the new term beside
 // the candidate of an older vote, which then gets the vote without a comparison of logs (hashicorp/raft #661). So the term
@@ -23,51 +23,51 @@ var (
 //
 // An older release may have left half a vote, which looks like a whole one. So this replica does not repeat a vote from
 // before this start: the candidate wins the next term instead.
-type promises struct {
+type voteStore struct {
 	raft.StableStore
 	stop  *failStop
 	terms *TermFence
 
-	mu    sync.Mutex // guards what follows
-	held  uint64     // term of a vote whose candidate is not written yet
-	voted bool       // since this start
+	mu          sync.Mutex // guards the fields below
+	pendingTerm uint64     // term of a vote whose candidate is not written yet
+	voted       bool       // since this start
 }
 
-// nobody is the candidate that Raft reads for a vote from before this start.
-var nobody = []byte{0}
+// noCandidate is the candidate that Raft reads for a vote from before this start.
+var noCandidate = []byte{0}
 
 // Get implements raft.StableStore.
-func (p *promises) Get(key []byte) ([]byte, error) {
+func (p *voteStore) Get(key []byte) ([]byte, error) {
 	value, err := p.StableStore.Get(key)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err == nil && len(value) > 0 && string(key) == string(keyVoteCandidate) && !p.voted {
-		return nobody, nil
+		return noCandidate, nil
 	}
 	return value, err
 }
 
 // SetUint64 implements raft.StableStore.
-func (p *promises) SetUint64(key []byte, value uint64) error {
+func (p *voteStore) SetUint64(key []byte, value uint64) error {
 	switch string(key) {
 	case string(keyTerm):
 		if p.terms.Raise(value) {
-			// Raft panics on an error. After one this replica gives no vote and acknowledges nothing, so that nobody relies on
-			// its term.
+			// Raft panics on an error. After one this replica gives no vote and acknowledges nothing, so no other
+			// replica relies on its term.
 			_ = p.write("the term", func() error { return p.StableStore.SetUint64(key, value) })
 		}
 		return nil
 	case string(keyVoteTerm):
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.held = value
+		p.pendingTerm = value
 		return nil
 	}
 	return p.StableStore.SetUint64(key, value)
 }
 
 // Set implements raft.StableStore.
-func (p *promises) Set(key, value []byte) error {
+func (p *voteStore) Set(key, value []byte) error {
 	if string(key) != string(keyVoteCandidate) {
 		return p.StableStore.Set(key, value)
 	}
@@ -77,13 +77,13 @@ func (p *promises) Set(key, value []byte) error {
 		if err := p.StableStore.Set(key, value); err != nil {
 			return err
 		}
-		return p.StableStore.SetUint64(keyVoteTerm, p.held)
+		return p.StableStore.SetUint64(keyVoteTerm, p.pendingTerm)
 	})
 	p.voted = p.voted || err == nil
 	return err
 }
 
-func (p *promises) write(what string, write func() error) error {
+func (p *voteStore) write(what string, write func() error) error {
 	if err := p.stop.refused(); err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (f *TermFence) Enter(term uint64) bool {
 	return true
 }
 
-// Leave ends what Enter began.
+// Leave says that a heartbeat that Enter admitted is done.
 func (f *TermFence) Leave() { f.mu.RUnlock() }
 
 // Raise begins a new term. It reports false if the term is the newest already: then nothing changes, and a heartbeat on the

@@ -11,12 +11,12 @@ import (
 // Every write to the log and to the stable store passes the watchdog. Heartbeats go on while a write hangs, so a
 // leader with a hung disk would otherwise keep leadership.
 
-// WriteWatch remembers since when a write is running. Raft, the record of promises and markLog write to
+// WriteWatch remembers since when a write is running. Raft, the record of promises and MarkLog write to
 // the stable store at the same time. Its slot then has the newest start, until any of these writes ends.
 type WriteWatch struct {
 	log, stable atomic.Int64 // start of the running write in Unix nanoseconds, 0 if none
 	LastUs      atomic.Uint64
-	peakNs      atomic.Int64 // longest write that ended since peak was called
+	peakNs      atomic.Int64 // longest write that ended since Peak was called
 }
 
 func (w *WriteWatch) begin(slot *atomic.Int64) func() {
@@ -102,7 +102,7 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 	err := l.LogStore.StoreLogs(entries)
 	for _, e := range entries {
 		if err == nil && e.Type == raft.LogConfiguration {
-			l.config.saw(e.Index)
+			l.config.noteEntry(e.Index)
 		}
 	}
 	return err

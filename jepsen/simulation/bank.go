@@ -41,8 +41,8 @@ func newBank(funds map[uint32]uint64) bank {
 	return bank{held: maps.Clone(funds), paid: map[uint64]batch.Withdrawal{}}
 }
 
-// rolled computes the queue's rolling hash, independently of the tested code.
-func rolled(before cursor.Hash, d cursor.Deposit) cursor.Hash {
+// rollingHash computes the queue's rolling hash, independently of the tested code.
+func rollingHash(before cursor.Hash, d cursor.Deposit) cursor.Hash {
 	b := binary.BigEndian.AppendUint64(before[:], d.Index)
 	b = append(append(b, d.Token[:]...), d.Address[:]...)
 	return sha256.Sum256(binary.BigEndian.AppendUint64(b, d.Amount))
@@ -66,7 +66,7 @@ func (c *contract) move(t transfer, at cursor.BlockRef) {
 			before = b.queue[n-1].Hash
 		}
 		d.Index, d.Block = uint64(len(b.queue)), at
-		d.Hash = rolled(before, d)
+		d.Hash = rollingHash(before, d)
 		b.queue = append(b.queue, d)
 		b.held[d.Asset] += d.Amount
 		return
@@ -91,27 +91,27 @@ func (l *l1) transact(t transfer) {
 	l.moves = append(l.moves, t)
 }
 
-// forget puts the transfers that a reorganization took out of a block back into the pool, in another order, and drops
+// requeue puts the transfers that a reorganization took out of a block back into the pool, in another order, and drops
 // some for good. Where deposits are credited before they are final, they come back with other amounts. So the batches
 // that the cluster rolls back never fit the contract again, and no operator has to reconcile.
-func (l *l1) forget(moves []transfer) {
+func (l *l1) requeue(moves []transfer) {
 	for _, t := range moves {
-		if l.dice.chance(30) {
+		if l.random.chance(30) {
 			continue
 		}
-		if l.shallow {
+		if l.earlyCredit {
 			t.deposit.Amount++
 		}
-		at := l.dice.below(len(l.moves) + 1)
+		at := l.random.below(len(l.moves) + 1)
 		l.moves = slices.Insert(l.moves, at, t)
 	}
 }
 
-// carry has a block take transfers from the pool.
-func (l *l1) carry(c *contract, b *block) {
+// includeTransfers has a block take transfers from the pool.
+func (l *l1) includeTransfers(c *contract, b *block) {
 	var left []transfer
 	for _, t := range l.moves {
-		if l.dice.chance(20) {
+		if l.random.chance(20) {
 			left = append(left, t)
 			continue
 		}
@@ -121,10 +121,10 @@ func (l *l1) carry(c *contract, b *block) {
 	l.moves = left
 }
 
-// queue returns the deposits that no reorganization can take back; nil if shallow, where deposits are credited before
-// that.
+// queue returns the deposits that no reorganization can take back. It returns nil with earlyCredit, where deposits are
+// credited before that.
 func (l *l1) queue() []cursor.Deposit {
-	if l.shallow {
+	if l.earlyCredit {
 		return nil
 	}
 	l.mu.Lock()
@@ -165,13 +165,13 @@ func newTraders(setup []command.Transition) traders {
 	return t
 }
 
-// bring makes deposits until ctx ends: to existing accounts, and to addresses that get an account by the deposit.
-func (s *simulation) bring(ctx context.Context) {
-	for sleeps(ctx, s.dice.upTo(600*time.Millisecond)) {
-		d := cursor.Deposit{Asset: uint32(1 + s.dice.below(len(s.traders.assets))), Amount: uint64(s.dice.below(1_000_000_000))}
+// makeDeposits makes deposits until ctx ends: to existing accounts, and to addresses that get an account by the deposit.
+func (s *simulation) makeDeposits(ctx context.Context) {
+	for sleep(ctx, s.random.upTo(600*time.Millisecond)) {
+		d := cursor.Deposit{Asset: uint32(1 + s.random.below(len(s.traders.assets))), Amount: uint64(s.random.below(1_000_000_000))}
 		d.Token = s.traders.assets[d.Asset]
-		if d.Address = s.traders.accounts[s.dice.below(len(s.traders.accounts))]; s.dice.chance(40) {
-			d.Address = command.Address{0xd0, byte(s.dice.below(8))}
+		if d.Address = s.traders.accounts[s.random.below(len(s.traders.accounts))]; s.random.chance(40) {
+			d.Address = command.Address{0xd0, byte(s.random.below(8))}
 		}
 		s.chain.transact(transfer{deposit: d})
 	}
@@ -180,28 +180,28 @@ func (s *simulation) bring(ctx context.Context) {
 // withdrawal turns some of the clients' transitions into withdrawals: from an account that trades, from one that a
 // deposit created, or from the fees.
 func (s *simulation) withdrawal(t *command.Transition) {
-	if !s.dice.chance(6) {
+	if !s.random.chance(6) {
 		return
 	}
-	account := uint64(s.dice.below(1 + len(s.traders.accounts)))
-	if some := s.checks.credited(); len(some) > 0 && s.dice.chance(40) {
-		account = some[s.dice.below(len(some))]
+	account := uint64(s.random.below(1 + len(s.traders.accounts)))
+	if some := s.checks.credited(); len(some) > 0 && s.random.chance(40) {
+		account = some[s.random.below(len(some))]
 	}
 	*t = command.Transition{
-		Kind: command.Withdraw, Account: account, Asset: uint32(1 + s.dice.below(len(s.traders.assets))),
-		Amount: uint64(1 + s.dice.below(400_000_000)), Address: command.Address{0xde, byte(account)},
+		Kind: command.Withdraw, Account: account, Asset: uint32(1 + s.random.below(len(s.traders.assets))),
+		Amount: uint64(1 + s.random.below(400_000_000)), Address: command.Address{0xde, byte(account)},
 	}
 }
 
-// take claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.
-func (s *simulation) take(ctx context.Context) {
-	for sleeps(ctx, 2*blockTime+s.dice.upTo(blockTime)) {
+// claimWithdrawals claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.
+func (s *simulation) claimWithdrawals(ctx context.Context) {
+	for sleep(ctx, 2*blockTime+s.random.upTo(blockTime)) {
 		v, err := s.chain.read()
 		if err != nil {
 			continue
 		}
 		for _, c := range s.checks.owed(v.state) {
-			for range 1 + s.dice.below(2) {
+			for range 1 + s.random.below(2) {
 				s.chain.transact(transfer{claim: c})
 			}
 		}

@@ -27,9 +27,9 @@ type checks struct {
 	seals     map[seal]fsm.SealInfo
 	batches   map[uint64]fsm.SealInfo // by number
 	finalized uint64
-	lives     map[*fsm.Machine]seen   // newest of each life of a replica
-	crossings map[tree.Hash]*crossing // by header hash
-	created   []uint64                // accounts that were credited a deposit
+	lives     map[*fsm.Machine]seen     // newest of each life of a replica
+	funds     map[tree.Hash]*batchFunds // by header hash
+	created   []uint64                  // accounts that were credited a deposit
 }
 
 // seen is the last state that a replica showed.
@@ -41,7 +41,7 @@ type seen struct {
 func newChecks(queue func() []cursor.Deposit, stop func()) *checks {
 	return &checks{
 		queue: queue, stop: stop, seals: map[seal]fsm.SealInfo{}, batches: map[uint64]fsm.SealInfo{},
-		lives: map[*fsm.Machine]seen{}, crossings: map[tree.Hash]*crossing{},
+		lives: map[*fsm.Machine]seen{}, funds: map[tree.Hash]*batchFunds{},
 	}
 }
 
@@ -205,7 +205,7 @@ func (s *simulation) retryAll(ctx context.Context) error {
 
 // removed says whether a rollback removed the transition of a receipt.
 func (s *simulation) removed(r session.Receipt) bool {
-	return slices.ContainsFunc(s.replicas[0].now().machine.Cursor().Rollbacks(), func(back cursor.RollbackRecord) bool {
+	return slices.ContainsFunc(s.replicas[0].current().machine.Cursor().Rollbacks(), func(back cursor.RollbackRecord) bool {
 		return r.Index < back.Index && r.Batch > back.To
 	})
 }
@@ -267,12 +267,12 @@ func (s *simulation) againstModel() error {
 			})
 		}
 	}
-	if at := s.replicas[0].now().machine.Cursor().Heads().Applied; at != x.Sequence() {
+	if at := s.replicas[0].current().machine.Cursor().Heads().Applied; at != x.Sequence() {
 		return fmt.Errorf("invariant 8: the cluster accepted %d transitions, clients know of %d", at, x.Sequence())
 	}
 	held := s.chain.view().state.bank.held
 	for _, r := range s.replicas {
-		if err := balances(r.now().machine, ledger, x, held); err != nil {
+		if err := balances(r.current().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)
 		}
 	}

@@ -40,7 +40,7 @@ type acknowledged struct {
 func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error) error {
 	for {
 		for _, r := range c.sim.replicas {
-			p := r.now()
+			p := r.current()
 			if p.isOff() || !p.node.IsLeader() {
 				continue
 			}
@@ -57,7 +57,7 @@ func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error)
 				return err
 			}
 		}
-		if !sleeps(ctx, c.sim.dice.upTo(40*time.Millisecond)+time.Millisecond) {
+		if !sleep(ctx, c.sim.random.upTo(40*time.Millisecond)+time.Millisecond) {
 			return fmt.Errorf("session %d, sequence %d: %w", c.session, c.next, context.Cause(ctx))
 		}
 	}
@@ -80,11 +80,11 @@ func (c *client) open(ctx context.Context, nonce byte) error {
 // read makes linearizable reads at any replica until ctx ends. Each must see all that was acknowledged before it began.
 func (s *simulation) read(ctx context.Context) {
 	for ctx.Err() == nil {
-		time.Sleep(s.dice.upTo(400 * time.Millisecond))
+		time.Sleep(s.random.upTo(400 * time.Millisecond))
 		s.acked.mu.Lock()
 		acked := s.acked.index
 		s.acked.mu.Unlock()
-		p := s.replicas[s.dice.below(len(s.replicas))].now()
+		p := s.replicas[s.random.below(len(s.replicas))].current()
 		if p.probeRead() == nil && p.machine.AppliedIndex() < acked {
 			s.checks.fail("a linearizable read at %s lacks entry %d, which was acknowledged before", p.replica.id, acked)
 		}

@@ -16,7 +16,7 @@ import (
 // NoRetryBackoff. The leader then goes back until its own log ends, installs its snapshot, and begins again right after
 // it. The follower refuses again if it compacted that entry away and has others behind it. That takes a follower with more
 // than TrailingLogs entries beyond the leader's snapshot. A real node keeps 16384, and a deposed leader appends some
-// hundred at most. The 10 of a short log allow it, so every message takes time (network.travels), and the leader's next
+// hundred at most. The 10 of a short log allow it, so every message takes time (network.delivers), and the leader's next
 // snapshot ends the circle.
 type disk struct {
 	dir         string

@@ -46,9 +46,9 @@
 // Before and after each scene: within 30 s the cluster takes writes, and every member votes, is healthy and serves
 // linearizable reads. During a scene: within 5 s the members list or a replica's log says what is wrong.
 //
-// Not simulated: removed batches that fit the contract again, which is a matter of reconciliation (tested in
-// sync/manager); fee replacement; the duties of sync/manager themselves, of which this package has a small double; the
-// files of bbolt and raft-wal; unsynced writes to the data directory's other files; and TCP with its hellos and vigils.
+// Not simulated: removed batches that fit the contract again, which is a matter of reconciliation (tested in sync/manager);
+// fee replacement; the duties of sync/manager themselves, of which this package has a small double; the files of bbolt and
+// raft-wal; unsynced writes to the data directory's other files; and TCP with its hellos and liveness connections.
 //
 // A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
 // again, and the test keeps its logs in a file.

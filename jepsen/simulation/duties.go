@@ -25,7 +25,7 @@ type leaderDuties struct {
 	node    *cluster.Node
 	machine *fsm.Machine
 	chain   *l1
-	dice    *dice
+	random  *random
 	fail    func(format string, args ...any)
 
 	orphaned *atomic.Int64 // deposits
@@ -47,7 +47,7 @@ func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 		if err != nil && !retryable(err) {
 			return err
 		}
-		sleeps(ctx, dutyPause)
+		sleep(ctx, dutyPause)
 	}
 	return ctx.Err()
 }
@@ -56,7 +56,7 @@ func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 func retryable(err error) bool {
 	return errors.As(err, new(*cluster.NotLeaderError)) || errors.As(err, new(*cluster.UnknownOutcomeError)) ||
 		errors.As(err, new(*cluster.OverloadError)) || errors.As(err, new(*cluster.DiskError)) ||
-		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errAway) ||
+		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errL1Down) ||
 		errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied)
 }
 
@@ -100,12 +100,13 @@ func (d *leaderDuties) pass(ctx context.Context) error {
 			return err
 		}
 	}
-	return d.prove(ctx)
+	return d.executeAndPublish(ctx)
 }
 
 // anchoring does the steps that need L1.
 func (d *leaderDuties) anchoring(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{d.follow, d.queue, d.credit, d.land, d.cancel, d.anchor, d.resend} {
+	steps := []func(context.Context) error{d.follow, d.queue, d.credit, d.recordOutcomes, d.cancel, d.anchor, d.resend}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -185,8 +186,8 @@ func (d *leaderDuties) credit(ctx context.Context) error {
 	return d.propose(ctx, command.TypeCredit, command.Credit{From: next.From, To: next.To, TimeMs: d.node.TimeMs()}.Append(nil))
 }
 
-// land records the outcome of anchors.
-func (d *leaderDuties) land(ctx context.Context) error {
+// recordOutcomes records the outcome of anchors.
+func (d *leaderDuties) recordOutcomes(ctx context.Context) error {
 	v, err := d.chain.read()
 	if err != nil {
 		return err
@@ -213,13 +214,13 @@ func (d *leaderDuties) land(ctx context.Context) error {
 	return nil
 }
 
-// prove states execution and publication of the next batches.
-func (d *leaderDuties) prove(ctx context.Context) error {
+// executeAndPublish states execution and publication of the next batches.
+func (d *leaderDuties) executeAndPublish(ctx context.Context) error {
 	c := d.machine.Cursor()
 	h := c.Heads()
 	for n := h.Executed + 1; n <= h.Sealed; n++ {
 		b, _ := c.Batch(n)
-		if d.dice.chance(3) && len(b.Mismatches) == 0 {
+		if d.random.chance(3) && len(b.Mismatches) == 0 {
 			if err := d.mismatch(ctx, b); err != nil {
 				return err
 			}
@@ -307,7 +308,7 @@ func nextNonce(c *cursor.Cursor, kind cursor.Kind) uint64 {
 // The others wait for new content.
 func (d *leaderDuties) cancel(ctx context.Context) error {
 	for _, a := range d.machine.Cursor().InFlight() {
-		if !a.Stale || a.Status != cursor.StatusPending || a.Attempts[len(a.Attempts)-1].Cancel || d.dice.chance(50) {
+		if !a.Stale || a.Status != cursor.StatusPending || a.Attempts[len(a.Attempts)-1].Cancel || d.random.chance(50) {
 			continue
 		}
 		nothing := anchor{kind: a.Kind, account: a.Account, nonce: a.Nonce, epoch: uint64(len(a.Attempts))} // another one each time

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// A run has a few acts. Each begins rough, with random faults that follow each other whether the cluster has recovered or
-// not. Then the run is calm, the cluster must recover, and one scene is played (scenes.go).
+// A run has a few acts. Each begins with losses, stalls and random faults that follow each other whether the cluster has
+// recovered or not. Then the run is calm, the cluster must recover, and one scene is played (scenes.go).
 
 const (
 	acts         = 3
@@ -26,22 +26,22 @@ var faults = []fault{
 	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump,
 }
 
-// inflict plays all acts, and leaves the run calm.
-func (s *simulation) inflict() {
+// injectFaults plays all acts, and leaves the run calm.
+func (s *simulation) injectFaults() {
 	for act := range uint64(acts) {
 		for range faultsPerAct {
-			s.dice.rough.Store(true)
-			time.Sleep(s.plot.upTo(500*time.Millisecond) + 100*time.Millisecond)
+			s.random.faulty.Store(true)
+			time.Sleep(s.schedule.upTo(500*time.Millisecond) + 100*time.Millisecond)
 			s.summary.Faults++
-			f, r := faults[s.plot.below(len(faults))], s.replicas[s.plot.below(len(s.replicas))]
+			f, r := faults[s.schedule.below(len(faults))], s.replicas[s.schedule.below(len(s.replicas))]
 			s.log.Info("fault", slog.String("name", nameOf(f)), slog.String("drawn", r.id))
 			f(s, r)
 			s.heal()
 		}
-		if !s.calms() {
+		if !s.stopFaults() {
 			return
 		}
-		play, cast := scenes[((s.seed-1)*acts+act)%uint64(len(scenes))], s.cast()
+		play, cast := scenes[((s.seed-1)*acts+act)%uint64(len(scenes))], s.leaderFirst()
 		s.log.Info("scene", slog.String("name", nameOf(play)), slog.String("leader", cast[0].id), slog.String("follower", cast[1].id))
 		play(s, cast[0], cast[1:])
 		if s.heal(); !s.recovers() {
@@ -61,28 +61,28 @@ func (s *simulation) heal() {
 	for _, r := range s.replicas {
 		s.net.rejoin(r)
 	}
-	s.revive()
+	s.restartEnded()
 }
 
-// calms ends losses and stalls, and checks that the cluster recovers.
-func (s *simulation) calms() bool {
-	s.dice.rough.Store(false)
+// stopFaults ends losses and stalls, and checks that the cluster recovers.
+func (s *simulation) stopFaults() bool {
+	s.random.faulty.Store(false)
 	time.Sleep(stallLimit)
 	return s.recovers()
 }
 
-// cast returns the replicas, the leader first.
-func (s *simulation) cast() []*replica {
+// leaderFirst returns the replicas, the leader first.
+func (s *simulation) leaderFirst() []*replica {
 	leader := s.leader()
-	i := max(0, slices.IndexFunc(s.replicas, func(r *replica) bool { return r.now() == leader }))
+	i := max(0, slices.IndexFunc(s.replicas, func(r *replica) bool { return r.current() == leader }))
 	return slices.Concat(s.replicas[i:], s.replicas[:i])
 }
 
-func (s *simulation) awhile() { time.Sleep(s.plot.upTo(2 * time.Second)) }
+func (s *simulation) sleepRandom() { time.Sleep(s.schedule.upTo(2 * time.Second)) }
 
 func powerCut(s *simulation, r *replica) {
-	r.now().crash()
-	s.awhile()
+	r.current().crash()
+	s.sleepRandom()
 }
 
 // powerCutOfAll has the replicas come back one by one, so that a majority may go on before the others are there.
@@ -90,75 +90,75 @@ func powerCutOfAll(s *simulation, first *replica) {
 	s.crashAll()
 	i := slices.Index(s.replicas, first)
 	for _, r := range slices.Concat(s.replicas[i:], s.replicas[:i]) {
-		time.Sleep(s.plot.upTo(time.Second))
+		time.Sleep(s.schedule.upTo(time.Second))
 		s.restart(r)
 	}
 }
 
 func isolation(s *simulation, r *replica) {
-	s.net.cut(r, s.plot.chance(70), s.plot.chance(70))
-	s.awhile()
+	s.net.cut(r, s.schedule.chance(70), s.schedule.chance(70))
+	s.sleepRandom()
 }
 
 func slowSuccession(s *simulation, _ *replica) {
-	cast := s.cast()
+	cast := s.leaderFirst()
 	returningLeader(s, cast[0], cast[1:])
 }
 
-func succession(s *simulation, r *replica) { s.crown(r) }
+func succession(s *simulation, r *replica) { s.makeLeader(r) }
 
 // stumblingLeader stalls several of the leader's next steps, and has leadership move meanwhile in half of the cases.
 func stumblingLeader(s *simulation, r *replica) {
-	leader := s.cast()[0].now()
-	defer leader.stumble.Store(0)
+	leader := s.leaderFirst()[0].current()
+	defer leader.stallIn.Store(0)
 	for range 4 {
-		leader.stumble.Store(int64(1 + s.plot.below(20)))
-		time.Sleep(s.plot.upTo(300 * time.Millisecond))
+		leader.stallIn.Store(int64(1 + s.schedule.below(20)))
+		time.Sleep(s.schedule.upTo(300 * time.Millisecond))
 	}
-	if s.plot.chance(50) {
-		s.crown(r)
+	if s.schedule.chance(50) {
+		s.makeLeader(r)
 	}
 }
 
 func outageOfL1(s *simulation, _ *replica) {
 	s.summary.Outages++
 	s.chain.outage(true)
-	time.Sleep(s.plot.upTo(4 * time.Second))
+	time.Sleep(s.schedule.upTo(4 * time.Second))
 	s.chain.outage(false)
 }
 
 // wornDisk fails a write to a replica's log, before or after it took effect.
 func wornDisk(s *simulation, r *replica) {
-	r.now().mount.afflict(func(a *ailments) {
-		if a.failsLate = s.plot.chance(50); !a.failsLate {
+	r.current().mount.setFaults(func(a *diskFaults) {
+		if a.failsLate = s.schedule.chance(50); !a.failsLate {
 			a.refuses = errIO
 		}
 	})
-	s.awhile()
-	r.now().crash()
+	s.sleepRandom()
+	r.current().crash()
 }
 
 // exceededQuota leaves no room for the log, although the file system reports some.
 func exceededQuota(s *simulation, r *replica) {
-	r.now().mount.afflict(func(a *ailments) { a.refuses = errNoRoom })
-	s.awhile()
-	r.now().mount.afflict(func(a *ailments) { a.refuses = nil })
+	r.current().mount.setFaults(func(a *diskFaults) { a.refuses = errNoRoom })
+	s.sleepRandom()
+	r.current().mount.setFaults(func(a *diskFaults) { a.refuses = nil })
 }
 
-// recentCopy brings a replica back with its disk as it was a moment ago. The others are there to tell it so, because nobody
-// else can (cluster/memory.go). The next fault meets its refill.
+// recentCopy brings a replica back with its disk as it was a moment ago. The other replicas stay up, because only they can
+// detect that (cluster/promises.go). The next fault meets its refill.
 func recentCopy(s *simulation, r *replica) {
-	if !s.calms() {
+	if !s.stopFaults() {
 		return
 	}
-	copied := r.now().mount.copy()
-	s.awhile()
-	r.now().crash()
+	copied := r.current().mount.copy()
+	s.sleepRandom()
+	r.current().crash()
 	s.start(r, copied)
 	time.Sleep(probeLimit)
 }
 
 // clockJump sets a clock anew, always that of the same replica: a majority's clocks are right.
 func clockJump(s *simulation, _ *replica) {
-	s.replicas[0].skew.Store(int64(s.plot.upTo(50*time.Hour) - 25*time.Hour))
+	s.replicas[0].skew.Store(int64(s.schedule.upTo(50*time.Hour) - 25*time.Hour))
 }

@@ -104,27 +104,27 @@ type committed struct {
 
 // l1 is the scripted chain.
 type l1 struct {
-	dice    *dice
-	shallow bool // see forget
+	random      *random
+	earlyCredit bool // see requeue
 
-	mu     sync.Mutex // guards the fields below
-	blocks []block
-	now    *contract // after the newest block; never changed
-	funds  map[uint32]uint64
-	pool   map[cursor.Hash]anchor
-	moves  []transfer // waiting
-	salt   uint64
-	reorgs int
-	away   bool // no replica reaches it, while its blocks go on
+	mu          sync.Mutex // guards the fields below
+	blocks      []block
+	now         *contract // after the newest block; never changed
+	funds       map[uint32]uint64
+	pool        map[cursor.Hash]anchor
+	moves       []transfer // waiting
+	salt        uint64
+	reorgs      int
+	unreachable bool // no replica reaches it, while its blocks go on
 	// failed lists commits that took no effect. Verifications are left out: a reorganization can
-	// take their commit away and bring it back later. If shallow, commits are left out too: one
+	// take their commit away and bring it back later. With earlyCredit, commits are left out too: one
 	// with removed batches, or one that follows it, may still be on its way.
 	failed []string
 }
 
 // newL1 makes a chain whose contract holds the funds of the import, by asset.
-func newL1(d *dice, shallow bool, funds map[uint32]uint64) *l1 {
-	l := &l1{dice: d, shallow: shallow, funds: funds, pool: map[cursor.Hash]anchor{}}
+func newL1(d *random, earlyCredit bool, funds map[uint32]uint64) *l1 {
+	l := &l1{random: d, earlyCredit: earlyCredit, funds: funds, pool: map[cursor.Hash]anchor{}}
 	l.blocks = append(l.blocks, block{ref: l.ref(0, cursor.Hash{})})
 	for range finalityDepth { // so that there is something to reorganize
 		l.extend()
@@ -190,20 +190,20 @@ func (c *contract) follows(headers []batch.Header) bool {
 	return true
 }
 
-var errAway = errors.New("simulation: L1 does not answer")
+var errL1Down = errors.New("simulation: L1 does not answer")
 
 // outage begins or ends an outage.
 func (l *l1) outage(away bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.away = away
+	l.unreachable = away
 }
 
 // send puts a transaction into the pool.
 func (l *l1) send(a anchor) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.away && a.nonce >= l.now.nonces[account{a.kind, a.account}] {
+	if !l.unreachable && a.nonce >= l.now.nonces[account{a.kind, a.account}] {
 		l.pool[a.hash()] = a
 	}
 }
@@ -213,16 +213,16 @@ func (l *l1) mine(reorganize bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	depth := 0
-	if reorganize && len(l.blocks) > finalityDepth && l.dice.chance(18) {
-		depth = 1 + l.dice.below(finalityDepth-1)
+	if reorganize && len(l.blocks) > finalityDepth && l.random.chance(18) {
+		depth = 1 + l.random.below(finalityDepth-1)
 		l.reorgs++
 		for _, b := range l.blocks[len(l.blocks)-depth:] {
 			for _, tx := range b.txs {
-				if l.dice.chance(70) { // the rest is forgotten: the sender must send again
+				if l.random.chance(70) { // the rest is forgotten: the sender must send again
 					l.pool[tx.tx] = tx.anchor
 				}
 			}
-			l.forget(b.moves)
+			l.requeue(b.moves)
 		}
 		l.blocks = l.blocks[:len(l.blocks)-depth]
 	}
@@ -243,11 +243,11 @@ func (l *l1) extend() {
 			if a.nonce < next {
 				delete(l.pool, h)
 			}
-			if a.nonce != next || l.dice.chance(20) {
+			if a.nonce != next || l.random.chance(20) {
 				continue
 			}
 			ok := c.run(a)
-			if !ok && a.kind == cursor.Commit && !l.shallow {
+			if !ok && a.kind == cursor.Commit && !l.earlyCredit {
 				l.failed = append(l.failed, fmt.Sprintf("kind %d, batches %d to %d, nonce %d, epoch %d of %d", a.kind, a.first, a.last, a.nonce, a.epoch, c.epoch))
 			}
 			b.txs = append(b.txs, mined{anchor: a, tx: h, ok: ok})
@@ -255,7 +255,7 @@ func (l *l1) extend() {
 			progress = true
 		}
 	}
-	l.carry(c, &b)
+	l.includeTransfers(c, &b)
 	l.blocks, l.now = append(l.blocks, b), c
 }
 
@@ -275,10 +275,10 @@ func (l *l1) view() view {
 // read returns the chain as a replica sees it: not at all during an outage.
 func (l *l1) read() (view, error) {
 	l.mu.Lock()
-	away := l.away
+	away := l.unreachable
 	l.mu.Unlock()
 	if away {
-		return view{}, errAway
+		return view{}, errL1Down
 	}
 	return l.view(), nil
 }

@@ -155,7 +155,7 @@ func (c *checks) conserved(m *fsm.Machine, number uint64) error {
 	if err != nil {
 		return err
 	}
-	x, err := c.cross(sealed)
+	x, err := c.readFunds(sealed)
 	if err != nil {
 		return err
 	}
@@ -166,10 +166,10 @@ func (c *checks) conserved(m *fsm.Machine, number uint64) error {
 	return b.consistent(x.moved)
 }
 
-// crossing is the money that crosses the border between L1 and the state in one batch, by its
+// batchFunds is the money that moves between L1 and the state in one batch, by its
 // payload.
-type crossing struct {
-	before      *crossing         // nil for the first batch
+type batchFunds struct {
+	before      *batchFunds       // nil for the first batch
 	moved       map[uint32]uint64 // by asset, up to here: deposited and imported less withdrawn
 	deposits    []deposit
 	withdrawals []batch.Withdrawal
@@ -183,8 +183,8 @@ type deposit struct {
 	sequence uint64
 }
 
-// cross reads a batch's payload, after that of its parent.
-func (c *checks) cross(sealed *fsm.SealedBatch) (*crossing, error) {
+// readFunds reads a batch's payload, after that of its parent.
+func (c *checks) readFunds(sealed *fsm.SealedBatch) (*batchFunds, error) {
 	ts, err := batch.DecodePayload(sealed.Payload, batch.DefaultLimits())
 	if err != nil {
 		return nil, err
@@ -192,10 +192,10 @@ func (c *checks) cross(sealed *fsm.SealedBatch) (*crossing, error) {
 	queue := c.queue()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if again, ok := c.crossings[sealed.Hash]; ok {
+	if again, ok := c.funds[sealed.Hash]; ok {
 		return again, nil
 	}
-	x := &crossing{before: c.crossings[sealed.Header.ParentHash], moved: map[uint32]uint64{}}
+	x := &batchFunds{before: c.funds[sealed.Header.ParentHash], moved: map[uint32]uint64{}}
 	if x.before != nil {
 		maps.Copy(x.moved, x.before.moved)
 		x.left = x.before.left
@@ -203,7 +203,7 @@ func (c *checks) cross(sealed *fsm.SealedBatch) (*crossing, error) {
 		return nil, fmt.Errorf("it was sealed before its parent %x was", sealed.Header.ParentHash)
 	}
 	for i, t := range ts {
-		switch t.Kind { //nolint:exhaustive // the others move no money across the border
+		switch t.Kind { //nolint:exhaustive // the others move no money to or from L1
 		case command.ImportBalance:
 			x.moved[t.Asset] += t.Amount
 		case command.Deposit:
@@ -219,7 +219,7 @@ func (c *checks) cross(sealed *fsm.SealedBatch) (*crossing, error) {
 			x.left++
 		}
 	}
-	c.crossings[sealed.Hash] = x
+	c.funds[sealed.Hash] = x
 	return x, err
 }
 
@@ -250,7 +250,7 @@ func (c *checks) owed(at *contract) (claims []*claim) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for n := uint64(1); n <= at.verified; n++ {
-		x := c.crossings[at.committed[n].hash]
+		x := c.funds[at.committed[n].hash]
 		if x == nil {
 			continue // invariant 5 is broken, which chain reports
 		}
@@ -268,7 +268,7 @@ func (c *checks) owed(at *contract) (claims []*claim) {
 	return claims
 }
 
-// history is everything that has crossed the border and stands.
+// history is the deposits and withdrawals that no rollback removed.
 type history struct {
 	deposits    []deposit
 	withdrawals []batch.Withdrawal
@@ -276,12 +276,12 @@ type history struct {
 
 // history is that of the first replica's newest sealed batch.
 func (s *simulation) history() history {
-	cur := s.replicas[0].now().machine.Cursor()
+	cur := s.replicas[0].current().machine.Cursor()
 	newest, _ := cur.Batch(cur.Heads().Sealed)
 	s.checks.mu.Lock()
 	defer s.checks.mu.Unlock()
-	var all []*crossing
-	for x := s.checks.crossings[newest.HeaderHash]; x != nil; x = x.before {
+	var all []*batchFunds
+	for x := s.checks.funds[newest.HeaderHash]; x != nil; x = x.before {
 		all = append(all, x)
 	}
 	var h history
@@ -300,8 +300,8 @@ func (h *history) promised(t *command.Transition, index uint64) error {
 	return nil
 }
 
-// as compares the history with L1's queue and payments.
-func (h *history) as(b *bank) error {
+// compareWith compares the history with L1's queue and payments.
+func (h *history) compareWith(b *bank) error {
 	if len(b.paid) != len(h.withdrawals) || len(b.queue) != len(h.deposits) {
 		return fmt.Errorf("invariant 7: L1 paid %d withdrawals of %d, %d deposits are credited of %d",
 			len(b.paid), len(h.withdrawals), len(h.deposits), len(b.queue))

@@ -21,15 +21,15 @@ import (
 type mount struct {
 	process *process
 
-	mu   sync.Mutex // guards the fields below
-	held *disk      // as the process sees it
-	left *disk      // as the next process finds it; nil while the power is on and the directory is there
-	ails ailments
+	mu     sync.Mutex // guards the fields below
+	held   *disk      // as the process sees it
+	left   *disk      // as the next process finds it; nil while the power is on and the directory is there
+	faults diskFaults
 }
 
-// ailments are the ways in which a mount misbehaves.
-type ailments struct {
-	last      func(key string) bool // reports whether the power goes during a write
+// diskFaults are the ways in which a mount misbehaves.
+type diskFaults struct {
+	cutsPower func(key string) bool // reports whether the power goes during a write
 	synced    bool                  // that write is on the disk for certain; otherwise in half of the cases
 	full      bool                  // the file system reports no room
 	refuses   error                 // every write to the log fails with it, and has no effect
@@ -47,23 +47,23 @@ var (
 	errNoRoom = fmt.Errorf("write log: %w", syscall.ENOSPC)
 )
 
-// afflict changes the ailments, and returns them as they were.
-func (m *mount) afflict(change func(a *ailments)) ailments {
+// setFaults changes the faults, and returns them as they were.
+func (m *mount) setFaults(change func(a *diskFaults)) diskFaults {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before := m.ails
-	change(&m.ails)
+	before := m.faults
+	change(&m.faults)
 	return before
 }
 
-func (m *mount) ailments() ailments { return m.afflict(func(*ailments) {}) }
+func (m *mount) currentFaults() diskFaults { return m.setFaults(func(*diskFaults) {}) }
 
 // write does one write, which is durable once it returns.
 func (m *mount) write(key string, change func(d *disk)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	last := m.ails.last != nil && m.ails.last(key)
-	if last && !m.ails.synced && m.process.sim.dice.chance(50) {
+	last := m.faults.cutsPower != nil && m.faults.cutsPower(key)
+	if last && !m.faults.synced && m.process.sim.random.chance(50) {
 		m.cutPower()
 	}
 	change(m.held)
@@ -114,7 +114,7 @@ func (m *mount) delete() {
 
 func (m *mount) space() (free, total uint64, err error) {
 	const size = 1 << 40
-	if m.ailments().full {
+	if m.currentFaults().full {
 		return 0, size, nil
 	}
 	return size, size, nil
@@ -155,10 +155,10 @@ func (m *mount) StoreLogs(entries []*raft.Log) error {
 	m.process.step()
 	defer m.process.step()
 	if entries[0].Type == raft.LogNoop {
-		m.process.pause(m.ailments().slowStart)
-		m.afflict(func(a *ailments) { a.slowStart = 0 })
+		m.process.pause(m.currentFaults().slowStart)
+		m.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 	}
-	ails := m.afflict(func(a *ailments) { a.failsLate = false })
+	ails := m.setFaults(func(a *diskFaults) { a.failsLate = false })
 	if ails.hangs {
 		<-m.process.off
 	}
@@ -183,8 +183,8 @@ func (m *mount) DeleteRange(first, last uint64) error {
 // Set implements raft.StableStore.
 func (m *mount) Set(key, value []byte) error {
 	if string(key) == currentTerm { // the writers of other keys hold locks
-		takes := m.afflict(func(a *ailments) { a.slowTerm = 0 }).slowTerm
-		if d := m.process.sim.dice; d.mishap(20) {
+		takes := m.setFaults(func(a *diskFaults) { a.slowTerm = 0 }).slowTerm
+		if d := m.process.sim.random; d.faultOneIn(20) {
 			takes = d.upTo(stallLimit)
 		}
 		m.process.pause(takes) // votes and heartbeats come meanwhile

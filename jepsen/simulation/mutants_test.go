@@ -18,10 +18,10 @@ import (
 
 var mutantsFlag = flag.Bool("mutants", false, "build each mutant and run seeds until one flags it")
 
-// mutantSeeds is within how many seeds a mutant must be flagged.
+// mutantSeeds is the number of seeds within which a mutant must be flagged.
 const mutantSeeds = 200
 
-// mutant is package cluster without one of its mends.
+// mutant is package cluster without one of its safeguards.
 type mutant struct {
 	what  string
 	file  string
@@ -36,11 +36,11 @@ var mutants = []mutant{
 	{"every heartbeat takes the fast path", "transport.go", map[string]string{
 		" || !t.terms.Enter(beat.Term)": "",
 		"defer t.terms.Leave()":         "_ = beat",
-		" || !n.in(beat.Term)":          "",
+		" || !n.followsIn(beat.Term)":   "",
 	}},
 	{"a vote is written term first, and repeated after a start", "storage/votes.go", map[string]string{
-		"p.held = value\n\t\treturn nil": "p.held = value",
-		"return nobody, nil":             "",
+		"p.pendingTerm = value\n\t\treturn nil": "p.pendingTerm = value",
+		"return noCandidate, nil":               "",
 	}},
 	{"a log that cannot rotate does not end the process", "storage/failstop.go", map[string]string{
 		`"github.com/hashicorp/raft"`:                        `"github.com/hashicorp/raft"; raftwal "github.com/hashicorp/raft-wal"`,
@@ -60,12 +60,12 @@ var mutants = []mutant{
 		"if silent {": "if silent && false {",
 	}},
 	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
-		"last = l.keep.before(last)": "",
+		"last = l.keep.compactionLimit(last)": "",
 	}},
-	{"a replica ignores what the others remember of it", "testimony.go", map[string]string{
-		`ty.node.entrance.disown(by + " remembers " + forgotten)`: "",
+	{"a replica ignores what the others remember of it", "amnesia.go", map[string]string{
+		`ac.node.gate.requestRefill(by + " remembers " + forgotten)`: "",
 	}},
-	{"a node does not look at its directory", "storage/home.go", map[string]string{
+	{"a node does not look at its directory", "storage/dirwatch.go", map[string]string{
 		"return &MovedError{Path: path}": "",
 	}},
 	{"Raft's own transfer is used", "transfer.go", map[string]string{
@@ -81,17 +81,17 @@ var mutants = []mutant{
 		"return n.clock.stamp()": "return n.clock.wall().UnixMilli()",
 	}},
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
-		"n.follow.muted.Store(true)\n\tn.ready.Store(0)": "",
+		"n.replication.muted.Store(true)\n\tn.ready.Store(0)": "",
 	}},
 	{"a member is healthy if its status arrives", "health.go", map[string]string{
-		"return n.follow.silence(id)": "",
-		"!n.follow.keepsUp(id)":       "false",
+		"return n.replication.silence(id)": "",
+		"!n.replication.keepsUp(id)":       "false",
 	}},
 	{"new addresses are ignored", "addresses.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",
 	}},
-	{"a process does not look for another of its name", "testimony.go", map[string]string{
-		"addr := ty.answersElsewhere()": `addr := ""`,
+	{"a process does not look for another of its name", "amnesia.go", map[string]string{
+		"addr := ac.findClone()": `addr := ""`,
 	}},
 }
 
@@ -149,7 +149,7 @@ func TestEditsMatchTheSource(t *testing.T) {
 	}
 }
 
-// TestMutants is `make mutants`: each mutant is flagged, and the build with all mends holds on the same seeds.
+// TestMutants is `make mutants`: each mutant is flagged, and the build with all safeguards holds on the same seeds.
 func TestMutants(t *testing.T) {
 	if !*mutantsFlag {
 		t.Skip("`make mutants` runs it")

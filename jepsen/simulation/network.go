@@ -29,17 +29,17 @@ const (
 type filter func(from, to *replica, request any) bool
 
 type network struct {
-	dice *dice
+	random *random
 
-	mu         sync.Mutex // guards the fields below
-	listeners  map[string]*process
-	deaf, mute map[*replica]bool
-	filter     filter
-	forgot     time.Time // connections from before are silent
+	mu                sync.Mutex // guards the fields below
+	listeners         map[string]*process
+	dropsIn, dropsOut map[*replica]bool
+	filter            filter
+	forgot            time.Time // connections from before are silent
 }
 
-func newNetwork(d *dice) *network {
-	return &network{dice: d, listeners: map[string]*process{}, deaf: map[*replica]bool{}, mute: map[*replica]bool{}}
+func newNetwork(d *random) *network {
+	return &network{random: d, listeners: map[string]*process{}, dropsIn: map[*replica]bool{}, dropsOut: map[*replica]bool{}}
 }
 
 func (n *network) listen(addr string, p *process) {
@@ -52,7 +52,7 @@ func (n *network) listen(addr string, p *process) {
 func (n *network) cut(r *replica, in, out bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.deaf[r], n.mute[r] = in, out
+	n.dropsIn[r], n.dropsOut[r] = in, out
 }
 
 func (n *network) isolate(r *replica) { n.cut(r, true, true) }
@@ -79,17 +79,17 @@ func (n *network) forgotten(dialled time.Time) bool {
 	return dialled.Before(n.forgot) && time.Since(n.forgot) < tcpGivesUp
 }
 
-// travels is one direction of a call. It reports whether the message arrives.
-func (n *network) travels(from, to *process) bool {
+// delivers is one direction of a call. It reports whether the message arrives.
+func (n *network) delivers(from, to *process) bool {
 	n.mu.Lock()
-	cut := n.mute[from.replica] || n.deaf[to.replica] || from.isOff()
+	cut := n.dropsOut[from.replica] || n.dropsIn[to.replica] || from.isOff()
 	n.mu.Unlock()
 	delay := 100 * time.Microsecond // never zero: messages that go round in circles must take time
-	if n.dice.rough.Load() {
-		delay += n.dice.upTo(8 * time.Millisecond)
+	if n.random.faulty.Load() {
+		delay += n.random.upTo(8 * time.Millisecond)
 	}
 	time.Sleep(delay)
-	return !cut && !to.isOff() && !n.dice.mishap(50)
+	return !cut && !to.isOff() && !n.random.faultOneIn(50)
 }
 
 // route returns the process that a request goes to; nil if none does.
@@ -109,8 +109,8 @@ func (n *network) route(from *process, addr string, request any) *process {
 func (n *network) carry(from *process, addr string, request any, serve func(to *process) error) error {
 	from.calls.Add(1)
 	from.step()
-	if to := n.route(from, addr, request); to != nil && n.travels(from, to) {
-		if err := serve(to); n.travels(to, from) {
+	if to := n.route(from, addr, request); to != nil && n.delivers(from, to) {
+		if err := serve(to); n.delivers(to, from) {
 			from.step()
 			return err
 		}

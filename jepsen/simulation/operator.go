@@ -15,7 +15,7 @@ import (
 const (
 	// recoveryLimit covers Raft's longest pause between two attempts to replicate, 10 s, and a refill after it.
 	recoveryLimit = 30 * time.Second
-	// reportLimit is how long the cluster may take to say what is wrong.
+	// reportLimit is how long the cluster may take to report a fault.
 	reportLimit = 5 * time.Second
 	// probeLimit is how long a whole cluster may take for a write or a read.
 	probeLimit = 200 * time.Millisecond
@@ -33,8 +33,8 @@ func await(limit time.Duration, condition func() bool) bool {
 	return true
 }
 
-// sleeps waits for d, and reports false if ctx ends first.
-func sleeps(ctx context.Context, d time.Duration) bool {
+// sleep waits for d, and reports false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false
@@ -60,7 +60,7 @@ func (s *simulation) within(limit time.Duration, what string, check func() error
 // leader returns the process that takes writes in the highest term; nil if none does.
 func (s *simulation) leader() (leader *process) {
 	for _, r := range s.replicas {
-		if p := r.now(); !p.isOff() && p.node.IsLeader() && (leader == nil || p.node.Term() > leader.node.Term()) {
+		if p := r.current(); !p.isOff() && p.node.IsLeader() && (leader == nil || p.node.Term() > leader.node.Term()) {
 			leader = p
 		}
 	}
@@ -98,16 +98,16 @@ func (p *process) transfer(to *replica) error {
 	return p.node.TransferLeadership(ctx, to.id)
 }
 
-// crown tries to make a replica the leader.
-func (s *simulation) crown(r *replica) {
+// makeLeader tries to make a replica the leader.
+func (s *simulation) makeLeader(r *replica) {
 	_ = s.atLeader(func(p *process) error { return p.transfer(r) }) // refused if r leads already
-	await(time.Second, r.now().node.IsLeader)
+	await(time.Second, r.current().node.IsLeader)
 }
 
-// revive starts the processes that have ended, as a supervisor does. It leaves the others alone, however ill they are.
-func (s *simulation) revive() {
+// restartEnded starts the processes that have ended, as a supervisor does. It leaves the others alone, even if they are faulty.
+func (s *simulation) restartEnded() {
 	for _, r := range s.replicas {
-		if r.now().isOff() && s.checks.err() == nil {
+		if r.current().isOff() && s.checks.err() == nil {
 			s.restart(r)
 		}
 	}
@@ -117,12 +117,12 @@ func (s *simulation) revive() {
 // linearizable reads.
 func (s *simulation) recovers() bool {
 	return s.within(recoveryLimit, "recovery", func() error {
-		s.revive()
-		return s.atLeader(s.whole)
+		s.restartEnded()
+		return s.atLeader(s.checkHealthy)
 	})
 }
 
-func (s *simulation) whole(leader *process) error {
+func (s *simulation) checkHealthy(leader *process) error {
 	for _, m := range leader.node.Membership().Members {
 		if !m.Healthy {
 			return fmt.Errorf("%s %s", m.ID, m.Problem)
@@ -134,15 +134,15 @@ func (s *simulation) whole(leader *process) error {
 		return fmt.Errorf("%s takes no write: %w", leader.replica.id, err)
 	}
 	for _, r := range s.replicas {
-		if err := r.now().probeRead(); err != nil {
+		if err := r.current().probeRead(); err != nil {
 			return fmt.Errorf("%s serves no linearizable read: %w", r.id, err)
 		}
 	}
 	return nil
 }
 
-// says checks that a process logs a warning or an error with these words, or ends with them.
-func (s *simulation) says(p *process, words string) {
+// expectAlarm checks that a process logs a warning or an error with these words, or ends with them.
+func (s *simulation) expectAlarm(p *process, words string) {
 	s.within(reportLimit, "report", func() error {
 		if !p.alarms.contain(words) {
 			return fmt.Errorf("%s does not say %q", p.replica.id, words)
@@ -151,7 +151,7 @@ func (s *simulation) says(p *process, words string) {
 	})
 }
 
-// listsUnhealthy checks that the leader does not count on a replica. why says what is wrong with the replica.
+// listsUnhealthy checks that the leader does not count on a replica. why names the replica's fault.
 func (s *simulation) listsUnhealthy(r *replica, why string) {
 	s.within(reportLimit, "report", func() error {
 		return s.atLeader(func(leader *process) error {

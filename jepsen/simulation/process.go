@@ -35,8 +35,8 @@ type replica struct {
 	process  atomic.Pointer[process]
 }
 
-// now returns the replica's newest process, which may have ended.
-func (r *replica) now() *process { return r.process.Load() }
+// current returns the replica's newest process, which may have ended.
+func (r *replica) current() *process { return r.process.Load() }
 
 // process is one life of a replica, or a clone.
 type process struct {
@@ -49,11 +49,11 @@ type process struct {
 	alarms  alarms
 	off     chan struct{} // closed when the power goes or the process has ended
 	calls   atomic.Int64  // that it has made to others
-	stumble atomic.Int64  // steps until one stalls for certain
+	stallIn atomic.Int64  // steps until one stalls for certain
 	restore atomic.Int64  // how long it takes to restore a snapshot, in nanoseconds
 }
 
-// launch starts a process on a disk. Nobody can call it yet.
+// launch starts a process on a disk. No other process can call it yet.
 func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
 	p = &process{sim: s, replica: r, off: make(chan struct{})}
 	p.mount = &mount{process: p, held: d}
@@ -86,7 +86,7 @@ func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
 	if p.node, err = cluster.Open(context.Background(), cfg, watchedMachine{p.machine, p}, log); err != nil {
 		return nil, err
 	}
-	duties := &leaderDuties{node: p.node, machine: p.machine, chain: s.chain, dice: s.dice, fail: s.checks.fail, orphaned: &s.orphaned}
+	duties := &leaderDuties{node: p.node, machine: p.machine, chain: s.chain, random: s.random, fail: s.checks.fail, orphaned: &s.orphaned}
 	p.node.RunDuties(duties.run, 10*time.Second)
 	return p, nil
 }
@@ -116,12 +116,12 @@ func (s *simulation) start(r *replica, d *disk) {
 	}
 }
 
-func (s *simulation) restart(r *replica) { s.start(r, r.now().crash()) }
+func (s *simulation) restart(r *replica) { s.start(r, r.current().crash()) }
 
 // crash cuts the power within the next few writes, unless it is off, and returns the disk that the process leaves.
 func (p *process) crash() *disk {
-	writes := 1 + p.sim.dice.below(6)
-	p.mount.afflict(func(a *ailments) { a.last = func(string) bool { writes--; return writes == 0 } })
+	writes := 1 + p.sim.random.below(6)
+	p.mount.setFaults(func(a *diskFaults) { a.cutsPower = func(string) bool { writes--; return writes == 0 } })
 	p.pause(20 * time.Millisecond)
 	left := p.mount.powerOff()
 	time.Sleep(time.Millisecond) // stalled steps end: Raft's shutdown would drop their futures
@@ -137,7 +137,7 @@ func (p *process) crash() *disk {
 func (s *simulation) crashAll() {
 	var all sync.WaitGroup
 	for _, r := range s.replicas {
-		if p := r.now(); p != nil {
+		if p := r.current(); p != nil {
 			all.Go(func() { p.crash() })
 		}
 	}
@@ -146,7 +146,7 @@ func (s *simulation) crashAll() {
 
 // end handles a node that ends its own process, which takes a while. Only its disk is a reason for that.
 func (p *process) end(err error) {
-	takes := p.sim.dice.upTo(300 * time.Millisecond)
+	takes := p.sim.random.upTo(300 * time.Millisecond)
 	switch {
 	case p.isOff():
 		return
@@ -181,8 +181,8 @@ func (p *process) pause(d time.Duration) {
 // step stands before and after each write to the log, each call and each application of entries, and before each read of
 // the log. It may stall its goroutine while the process's others go on, as a busy host does.
 func (p *process) step() {
-	if p.stumble.Add(-1) == 0 || p.sim.dice.mishap(2000) {
-		p.pause(p.sim.dice.upTo(stallLimit))
+	if p.stallIn.Add(-1) == 0 || p.sim.random.faultOneIn(2000) {
+		p.pause(p.sim.random.upTo(stallLimit))
 	}
 }
 

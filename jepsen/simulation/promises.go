@@ -41,7 +41,7 @@ func (p *process) applies(entries []*raft.Log) {
 // and the candidate's log must not be behind the voter's.
 func (p *process) granted(q *raft.RequestVoteRequest) {
 	if p.isOff() {
-		return // the vote reaches nobody
+		return // the vote never arrives
 	}
 	voter, candidate := p.replica.id, string(q.ID)
 	if before, _ := p.sim.promises.votes.LoadOrStore(vote{voter, q.Term}, candidate); before != candidate {

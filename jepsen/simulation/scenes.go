@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// A scene brings faults in an order that chance would seldom find. It forges no message: it only does what networks, disks,
+// A scene brings faults in an order that chance would seldom find. It forges no message: it only acts as networks, disks,
 // clocks and operators do. It begins with a whole cluster. After it the network heals, the processes that have ended start
 // again, and the cluster must recover.
 type scene func(s *simulation, leader *replica, followers []*replica)
@@ -36,22 +36,22 @@ var scenes = []scene{
 const (
 	// election is how long a scene waits for an election.
 	election = 3 * time.Second
-	// remembered is how long it takes until a replica has written a beat, and the others have heard and written it.
-	remembered = 3 * time.Second
+	// promisesNoted is how long it takes until a replica has written a beat, and the others have heard and written it.
+	promisesNoted = 3 * time.Second
 )
 
-// strand has a leader that cannot replicate write a few entries.
-func strand(leader *replica) {
+// writeUncommitted has a leader that cannot replicate write a few entries.
+func writeUncommitted(leader *replica) {
 	var writes sync.WaitGroup
 	for range 5 {
-		writes.Go(func() { _ = leader.now().probeWrite() })
+		writes.Go(func() { _ = leader.current().probeWrite() })
 	}
 	writes.Wait()
 }
 
 func anyLeads(replicas []*replica) func() bool {
 	return func() bool {
-		return slices.ContainsFunc(replicas, func(r *replica) bool { return !r.now().isOff() && r.now().node.IsLeader() })
+		return slices.ContainsFunc(replicas, func(r *replica) bool { return !r.current().isOff() && r.current().node.IsLeader() })
 	}
 }
 
@@ -60,28 +60,28 @@ func anyLeads(replicas []*replica) func() bool {
 func returningLeader(s *simulation, leader *replica, followers []*replica) {
 	s.net.isolate(leader)
 	for _, r := range followers {
-		r.now().mount.afflict(func(a *ailments) { a.slowStart = 700*time.Millisecond + s.plot.upTo(600*time.Millisecond) })
-		defer r.now().mount.afflict(func(a *ailments) { a.slowStart = 0 })
+		r.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 700*time.Millisecond + s.schedule.upTo(600*time.Millisecond) })
+		defer r.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 	}
 	s.net.pass(func(from, to *replica, request any) bool {
 		if from != leader && isHeartbeat(request) { // the successor is known, and its followers are quick
-			to.now().mount.afflict(func(a *ailments) { a.slowStart = 0 })
+			to.current().mount.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 		}
 		return true
 	})
-	strand(leader)
+	writeUncommitted(leader)
 	await(2*election, anyLeads(followers))
 }
 
 // overtakenHeartbeat has a follower learn of a term by a heartbeat, and write it so slowly that the next election comes first.
 func overtakenHeartbeat(s *simulation, leader *replica, followers []*replica) {
 	slow := followers[0]
-	slow.now().mount.afflict(func(a *ailments) { a.slowTerm = stallLimit })
+	slow.current().mount.setFaults(func(a *diskFaults) { a.slowTerm = stallLimit })
 	s.net.pass(func(_, to *replica, request any) bool { return to != slow || isHeartbeat(request) })
-	s.crown(followers[1])
-	time.Sleep(100*time.Millisecond + s.plot.upTo(100*time.Millisecond))
+	s.makeLeader(followers[1])
+	time.Sleep(100*time.Millisecond + s.schedule.upTo(100*time.Millisecond))
 	s.net.pass(nil)
-	s.crown(leader)
+	s.makeLeader(leader)
 	time.Sleep(stallLimit)
 }
 
@@ -89,13 +89,13 @@ func overtakenHeartbeat(s *simulation, leader *replica, followers []*replica) {
 // the candidate of the voter's previous vote, whose log is behind by now.
 func halfAVote(s *simulation, leader *replica, followers []*replica) {
 	voter, behind := followers[0], followers[1]
-	s.crown(behind)
+	s.makeLeader(behind)
 	time.Sleep(probeLimit)
 	s.net.pass(func(_, to *replica, request any) bool {
 		_, solicits := request.(*raft.RequestVoteRequest)
 		return !solicits || to != voter
 	})
-	s.crown(leader)
+	s.makeLeader(leader)
 	time.Sleep(probeLimit)
 	arrive := make(chan struct{})
 	s.net.pass(func(from, _ *replica, request any) bool {
@@ -105,12 +105,12 @@ func halfAVote(s *simulation, leader *replica, followers []*replica) {
 		}
 		return true
 	})
-	_ = leader.now().transfer(behind) // fails, as its requests hang
-	_ = leader.now().probeWrite()
-	voter.now().mount.afflict(func(a *ailments) {
-		a.last, a.synced = func(key string) bool { return strings.HasPrefix(key, "LastVote") }, true
+	_ = leader.current().transfer(behind) // fails, as its requests hang
+	_ = leader.current().probeWrite()
+	voter.current().mount.setFaults(func(a *diskFaults) {
+		a.cutsPower, a.synced = func(key string) bool { return strings.HasPrefix(key, "LastVote") }, true
 	})
-	_ = leader.now().transfer(voter) // the voter votes for itself
+	_ = leader.current().transfer(voter) // the voter votes for itself
 	s.net.isolate(voter)
 	s.restart(voter)
 	time.Sleep(probeLimit)
@@ -120,23 +120,23 @@ func halfAVote(s *simulation, leader *replica, followers []*replica) {
 
 // failedRotation has a log fail as raft-wal does after it once could not make a file: until the process ends.
 func failedRotation(s *simulation, _ *replica, _ []*replica) {
-	p := s.replicas[s.plot.below(len(s.replicas))].now()
-	p.mount.afflict(func(a *ailments) { a.refuses = raftwal.ErrSealed })
+	p := s.replicas[s.schedule.below(len(s.replicas))].current()
+	p.mount.setFaults(func(a *diskFaults) { a.refuses = raftwal.ErrSealed })
 	s.recovers()
-	s.says(p, "this process must end")
+	s.expectAlarm(p, "this process must end")
 }
 
 // fullDiskAtAConflict has a former leader's disk full when its successor replaces the end of its log.
 func fullDiskAtAConflict(s *simulation, leader *replica, followers []*replica) {
 	s.net.isolate(leader)
-	strand(leader)
-	leader.now().mount.afflict(func(a *ailments) { a.full = true })
+	writeUncommitted(leader)
+	leader.current().mount.setFaults(func(a *diskFaults) { a.full = true })
 	await(election, anyLeads(followers))
-	s.says(leader.now(), "for want of room")
+	s.expectAlarm(leader.current(), "for want of room")
 	s.net.rejoin(leader)
 	time.Sleep(time.Second)
 	s.listsUnhealthy(leader, "its disk is full")
-	leader.now().mount.afflict(func(a *ailments) { a.full = false })
+	leader.current().mount.setFaults(func(a *diskFaults) { a.full = false })
 }
 
 var claimedIndex = regexp.MustCompile(`"Index":\d+`)
@@ -144,7 +144,7 @@ var claimedIndex = regexp.MustCompile(`"Index":\d+`)
 // flippedBit changes one bit of the index that a stopped replica's newest snapshot claims.
 func flippedBit(s *simulation, _ *replica, followers []*replica) {
 	r := followers[0]
-	d := r.now().crash()
+	d := r.current().crash()
 	flipped, err := flipIndex(d.dir)
 	if s.must(err); !flipped {
 		return
@@ -154,7 +154,7 @@ func flippedBit(s *simulation, _ *replica, followers []*replica) {
 		return
 	}
 	s.must(err)
-	s.says(r.now(), "it is set aside")
+	s.expectAlarm(r.current(), "it is set aside")
 }
 
 // flipIndex reports false if the directory has no snapshot.
@@ -179,17 +179,17 @@ func flipIndex(dir string) (bool, error) {
 // lateFailure has a follower's write of several entries take effect and fail. The leader is cut off, and the follower loses
 // its power after its next write. Then these two meet again.
 func lateFailure(s *simulation, leader *replica, followers []*replica) {
-	victim := followers[0].now()
+	victim := followers[0].current()
 	s.net.pass(func(from, _ *replica, request any) bool { return from != leader || isHeartbeat(request) })
-	strand(leader)
-	victim.mount.afflict(func(a *ailments) { a.failsLate = true })
+	writeUncommitted(leader)
+	victim.mount.setFaults(func(a *diskFaults) { a.failsLate = true })
 	s.net.pass(func(from, to *replica, request any) bool {
 		return from != leader || isHeartbeat(request) || to == victim.replica
 	})
-	await(time.Second, func() bool { return !victim.mount.ailments().failsLate })
+	await(time.Second, func() bool { return !victim.mount.currentFaults().failsLate })
 	s.net.isolate(leader)
 	time.Sleep(time.Millisecond)
-	victim.mount.afflict(func(a *ailments) { a.last, a.synced = func(key string) bool { return key == logKey }, true })
+	victim.mount.setFaults(func(a *diskFaults) { a.cutsPower, a.synced = func(key string) bool { return key == logKey }, true })
 	victim.pause(election)
 	victim.crash()
 	s.heal()
@@ -197,7 +197,7 @@ func lateFailure(s *simulation, leader *replica, followers []*replica) {
 	await(election, anyLeads([]*replica{leader, victim.replica}))
 }
 
-// forgetfulNetwork drops the connections between the replicas without a word, as a firewall does that loses its state.
+// forgetfulNetwork drops the connections between the replicas silently, as a firewall does that loses its state.
 func forgetfulNetwork(s *simulation, _ *replica, _ []*replica) {
 	s.net.forget()
 	s.within(reportLimit, "linearizable read", func() error { return s.atLeader((*process).probeRead) })
@@ -205,7 +205,7 @@ func forgetfulNetwork(s *simulation, _ *replica, _ []*replica) {
 
 // slowRestore has a follower fall behind, whose restore of a snapshot takes longer than the entries of a short log last.
 func slowRestore(s *simulation, _ *replica, followers []*replica) {
-	p := followers[0].now()
+	p := followers[0].current()
 	p.restore.Store(int64(4 * time.Second))
 	defer p.restore.Store(0)
 	s.net.isolate(p.replica)
@@ -218,10 +218,10 @@ func slowRestore(s *simulation, _ *replica, followers []*replica) {
 // copy. Together with the minority it is a majority that lacks acknowledged writes.
 func olderCopy(s *simulation, _ *replica, followers []*replica) {
 	victim, away := followers[0], followers[len(followers)/2:]
-	copied := victim.now().mount.copy()
-	time.Sleep(remembered)
+	copied := victim.current().mount.copy()
+	time.Sleep(promisesNoted)
 	for _, r := range away {
-		r.now().crash()
+		r.current().crash()
 	}
 	time.Sleep(500 * time.Millisecond)
 	s.crashAll()
@@ -230,7 +230,7 @@ func olderCopy(s *simulation, _ *replica, followers []*replica) {
 		s.restart(r)
 	}
 	time.Sleep(election)
-	s.says(victim.now(), "has forgotten something")
+	s.expectAlarm(victim.current(), "has forgotten something")
 }
 
 // majorityOfCopies brings a majority back from older copies. The cluster must halt, name the exits, and go on with the newest
@@ -239,42 +239,42 @@ func majorityOfCopies(s *simulation, _ *replica, followers []*replica) {
 	victims := followers[:len(s.replicas)/2+1]
 	older, newest := map[*replica]*disk{}, map[*replica]*disk{}
 	for _, r := range victims {
-		older[r] = r.now().mount.copy()
+		older[r] = r.current().mount.copy()
 	}
-	time.Sleep(remembered)
+	time.Sleep(promisesNoted)
 	s.crashAll()
 	for _, r := range victims {
-		newest[r] = r.now().crash()
+		newest[r] = r.current().crash()
 		s.start(r, older[r])
 	}
-	s.revive()
+	s.restartEnded()
 	if await(election, anyLeads(s.replicas)) {
 		s.checks.fail("a replica leads although a majority came back from older copies")
 	}
 	for _, r := range victims {
-		s.says(r.now(), "put back the newest copies")
-		r.now().crash()
+		s.expectAlarm(r.current(), "put back the newest copies")
+		r.current().crash()
 		s.start(r, newest[r])
 	}
 }
 
 // deletedDirectory deletes the data directory under a running replica.
 func deletedDirectory(s *simulation, _ *replica, _ []*replica) {
-	p := s.replicas[s.plot.below(len(s.replicas))].now()
+	p := s.replicas[s.schedule.below(len(s.replicas))].current()
 	p.mount.delete()
 	s.listsUnhealthy(p.replica, "it acknowledges entries into a deleted directory")
-	s.says(p, "was deleted or replaced")
+	s.expectAlarm(p, "was deleted or replaced")
 }
 
 // transferToTheDead tells the leader to hand over to a replica that is gone. It must refuse, and take writes meanwhile.
 func transferToTheDead(s *simulation, leader *replica, followers []*replica) {
 	dead := followers[0]
-	dead.now().crash()
-	time.Sleep(s.plot.upTo(time.Second))
+	dead.current().crash()
+	time.Sleep(s.schedule.upTo(time.Second))
 	answer := make(chan error, 1)
-	go func() { answer <- leader.now().transfer(dead) }()
+	go func() { answer <- leader.current().transfer(dead) }()
 	for ; len(answer) == 0; time.Sleep(10 * time.Millisecond) {
-		if err := leader.now().probeWrite(); err != nil {
+		if err := leader.current().probeWrite(); err != nil {
 			s.checks.fail("a transfer to %s, which is dead, stops writes: %w", dead.id, err)
 		}
 	}
@@ -286,20 +286,20 @@ func transferToTheDead(s *simulation, leader *replica, followers []*replica) {
 // leaderAhead has the clock of a leader jump ahead.
 func leaderAhead(s *simulation, _ *replica, _ []*replica) {
 	r := s.replicas[0] // as in clockJump
-	s.crown(r)
-	r.skew.Store(int64(time.Minute + s.plot.upTo(25*time.Hour)))
-	s.says(r.now(), "clock differs")
+	s.makeLeader(r)
+	r.skew.Store(int64(time.Minute + s.schedule.upTo(25*time.Hour)))
+	s.expectAlarm(r.current(), "clock differs")
 }
 
 // hungDisk hangs the leader's writes. Another replica must take writes long before the leader's process has ended.
 func hungDisk(s *simulation, leader *replica, _ []*replica) {
-	leader.now().mount.afflict(func(a *ailments) { a.hangs = true })
+	leader.current().mount.setFaults(func(a *diskFaults) { a.hangs = true })
 	s.within(10*time.Second, "write after the leader's disk hung", func() error { return s.atLeader((*process).probeWrite) })
-	s.says(leader.now(), "has not returned")
-	leader.now().crash()
+	s.expectAlarm(leader.current(), "has not returned")
+	leader.current().crash()
 }
 
-// firewall lets a follower call the others, and nobody call it.
+// firewall lets a follower call the others, and blocks all calls to it.
 func firewall(s *simulation, _ *replica, followers []*replica) {
 	s.net.pass(func(_, to *replica, _ any) bool { return to != followers[0] })
 	s.listsUnhealthy(followers[0], "the leader cannot reach it")
@@ -312,27 +312,27 @@ func newAddresses(s *simulation, _ *replica, _ []*replica) {
 	for _, r := range s.replicas {
 		r.addr += ".moved"
 	}
-	s.revive()
+	s.restartEnded()
 	for _, r := range s.replicas {
-		s.says(r.now(), "other addresses")
-		_, err := cluster.Readdress(r.now().crash().dir, s.peers())
+		s.expectAlarm(r.current(), "other addresses")
+		_, err := cluster.Readdress(r.current().crash().dir, s.peers())
 		s.must(err)
 	}
 }
 
 // clone runs a second process on a copy of a member's disk, on another host. Later the two hosts do not reach each other.
 func clone(s *simulation, _ *replica, _ []*replica) {
-	r := s.replicas[s.plot.below(len(s.replicas))]
-	second, err := s.launch(r, r.now().mount.copy())
+	r := s.replicas[s.schedule.below(len(s.replicas))]
+	second, err := s.launch(r, r.current().mount.copy())
 	if s.must(err); err != nil {
 		return
 	}
 	defer second.crash()
-	s.says(second, "another process runs")
-	s.says(r.now(), "another process runs")
+	s.expectAlarm(second, "another process runs")
+	s.expectAlarm(r.current(), "another process runs")
 	s.net.pass(func(from, to *replica, _ any) bool { return from != to })
-	before := r.now().node.Membership().Index
-	if time.Sleep(3 * time.Second); r.now().node.Membership().Index != before {
+	before := r.current().node.Membership().Index
+	if time.Sleep(3 * time.Second); r.current().node.Membership().Index != before {
 		s.checks.fail("the leader takes a clone for %s, and the original loses its vote", r.id)
 	}
 }
@@ -342,18 +342,18 @@ func clone(s *simulation, _ *replica, _ []*replica) {
 func removal(s *simulation, leader *replica, followers []*replica) {
 	ctx, cancel := context.WithTimeout(context.Background(), recoveryLimit)
 	defer cancel()
-	r, node := followers[0], leader.now().node
-	if s.plot.chance(50) {
+	r, node := followers[0], leader.current().node
+	if s.schedule.chance(50) {
 		s.net.isolate(r)
 	}
 	_, err := node.Remove(ctx, r.id, 0, false)
 	s.must(err)
-	s.awhile()
+	s.sleepRandom()
 	s.heal()
-	s.says(r.now(), "was removed from the cluster")
+	s.expectAlarm(r.current(), "was removed from the cluster")
 	s.within(reportLimit, "silence", func() error {
-		before := r.now().calls.Load()
-		if time.Sleep(time.Second); r.now().calls.Load() > before {
+		before := r.current().calls.Load()
+		if time.Sleep(time.Second); r.current().calls.Load() > before {
 			return fmt.Errorf("%s was removed and goes on calling", r.id)
 		}
 		return nil

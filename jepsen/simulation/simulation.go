@@ -32,41 +32,41 @@ const (
 )
 
 type simulation struct {
-	seed     uint64
-	root     string       // holds the data directories
-	disks    atomic.Int64 // made so far
-	dice     *dice
-	plot     *dice // draws the faults, so that the order of goroutines does not change them
-	net      *network
-	chain    *l1
-	replicas []*replica
-	acked    acknowledged
-	checks   *checks
-	promises promises
-	summary  Summary
-	log      *slog.Logger
-	flowMu   sync.Mutex // guards flow
-	flow     workload.Flow
-	shallow  bool // deposits are credited after one block, not at finality
-	shortLog bool // replicas compact all but ten entries, so that one that was away needs a snapshot
-	setup    []command.Transition
-	traders  traders
-	orphaned atomic.Int64 // deposits that a reorganization took out of the record
+	seed        uint64
+	root        string       // holds the data directories
+	disks       atomic.Int64 // made so far
+	random      *random
+	schedule    *random // draws the faults, so that the order of goroutines does not change them
+	net         *network
+	chain       *l1
+	replicas    []*replica
+	acked       acknowledged
+	checks      *checks
+	promises    promises
+	summary     Summary
+	log         *slog.Logger
+	flowMu      sync.Mutex // guards flow
+	flow        workload.Flow
+	earlyCredit bool // deposits are credited after one block, not at finality
+	shortLog    bool // replicas compact all but ten entries, so that one that was away needs a snapshot
+	setup       []command.Transition
+	traders     traders
+	orphaned    atomic.Int64 // deposits that a reorganization took out of the record
 }
 
 // Run simulates one seed and returns the first broken invariant. It leaves the replicas' data directories in dir.
 func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summary, error) {
 	ctx, cancel := context.WithTimeout(ctx, runLimit)
 	defer cancel()
-	d := newDice(seed)
+	d := newRandom(seed)
 	flow, err := workload.Generator(seed, workload.Options{Accounts: 12, Markets: 2, Live: 40})
 	if err != nil {
 		return Summary{}, err
 	}
-	s := &simulation{seed: seed, root: dir, dice: d, plot: newDice(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
+	s := &simulation{seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
 	s.traders = newTraders(s.setup)
-	s.shallow, s.shortLog = seed%3 == 0, seed%2 == 1
-	s.chain = newL1(d, s.shallow, s.traders.funds)
+	s.earlyCredit, s.shortLog = seed%3 == 0, seed%2 == 1
+	s.chain = newL1(d, s.earlyCredit, s.traders.funds)
 	s.checks = newChecks(s.chain.queue, cancel)
 	ids := []string{"a", "b", "c"}
 	if seed%5 == 0 {
@@ -75,7 +75,7 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 	for _, id := range ids {
 		s.replicas = append(s.replicas, &replica{id: id, addr: id})
 	}
-	d.rough.Store(true)
+	d.faulty.Store(true)
 	for _, r := range s.replicas {
 		s.must(s.open(r, s.emptyDisk()))
 	}
@@ -97,7 +97,7 @@ func (s *simulation) must(err error) {
 func (s *simulation) genesis() command.Genesis {
 	g := command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits()}
 	g.Limits.RecentVersions = 4 // few, so that runs release some
-	if s.shallow {
+	if s.earlyCredit {
 		g.DepositDepth = 1
 	}
 	return g
@@ -113,16 +113,16 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	background.Go(func() { s.mine(ctx, faulty) })
 	background.Go(func() { s.watch(ctx) })
 	first := &client{sim: s}
-	if err := errors.Join(first.setup(ctx), s.setUp(ctx)); err != nil {
+	if err := errors.Join(first.setup(ctx), s.awaitImportSealed(ctx)); err != nil {
 		return err
 	}
-	background.Go(func() { s.take(ctx) })
-	clients.Go(func() { s.bring(faulty) })
+	background.Go(func() { s.claimWithdrawals(ctx) })
+	clients.Go(func() { s.makeDeposits(faulty) })
 	clients.Go(func() { s.read(faulty) })
 	for i := range clientCount {
 		clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2))) })
 	}
-	s.inflict()
+	s.injectFaults()
 	endFaults()
 	clients.Wait()
 	return s.finish(ctx)
@@ -140,13 +140,13 @@ func (c *client) setup(ctx context.Context) error {
 	return nil
 }
 
-// setUp waits until the import is sealed. So no deposit shares a batch with it, and an orphaned deposit does not take
-// the import back.
-func (s *simulation) setUp(ctx context.Context) error {
+// awaitImportSealed waits until the import is sealed. So no deposit shares a batch with it, and an orphaned deposit does
+// not take the import back.
+func (s *simulation) awaitImportSealed(ctx context.Context) error {
 	for !slices.ContainsFunc(s.replicas, func(r *replica) bool {
-		return r.now().machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.now().machine.Status().AllSealed()
+		return r.current().machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.current().machine.Status().AllSealed()
 	}) {
-		if !sleeps(ctx, 100*time.Millisecond) {
+		if !sleep(ctx, 100*time.Millisecond) {
 			return fmt.Errorf("the import is not sealed: %s", s.describe())
 		}
 	}
@@ -160,7 +160,7 @@ func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
 		return err
 	}
 	for faulty.Err() == nil {
-		ts := make([]command.Transition, 1+s.dice.below(4))
+		ts := make([]command.Transition, 1+s.random.below(4))
 		s.flowMu.Lock()
 		for i := range ts {
 			s.flow.Next(&ts[i])
@@ -170,23 +170,23 @@ func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
 		if err := c.submit(ctx, ts); err != nil {
 			return err
 		}
-		time.Sleep(s.dice.upTo(400 * time.Millisecond))
+		time.Sleep(s.random.upTo(400 * time.Millisecond))
 	}
 	return nil
 }
 
 func (s *simulation) mine(ctx, faulty context.Context) {
-	for sleeps(ctx, blockTime) {
+	for sleep(ctx, blockTime) {
 		s.chain.mine(faulty.Err() == nil)
 	}
 }
 
 // watch checks the invariants after each step.
 func (s *simulation) watch(ctx context.Context) {
-	for sleeps(ctx, 20*time.Millisecond) {
+	for sleep(ctx, 20*time.Millisecond) {
 		for _, r := range s.replicas {
-			s.checks.heads(r.id, r.now().machine)
-			s.checks.notAhead(r.id, r.now().machine)
+			s.checks.heads(r.id, r.current().machine)
+			s.checks.notAhead(r.id, r.current().machine)
 		}
 		s.checks.chain(s.chain.view())
 	}
@@ -195,16 +195,16 @@ func (s *simulation) watch(ctx context.Context) {
 // finish waits until everything is final and compares.
 func (s *simulation) finish(ctx context.Context) error {
 	for !s.settled() {
-		if !sleeps(ctx, 100*time.Millisecond) {
+		if !sleep(ctx, 100*time.Millisecond) {
 			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
 		}
 	}
 	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), s.acked.unknown
-	s.summary.Reorgs, s.summary.Batches = s.chain.reorgs, int(s.replicas[0].now().machine.Position().Batch)
+	s.summary.Reorgs, s.summary.Batches = s.chain.reorgs, int(s.replicas[0].current().machine.Position().Batch)
 	s.summary.Seals = s.checks.count()
 	h := s.history()
 	s.summary.Deposits, s.summary.Withdrawals = len(h.deposits), len(h.withdrawals)
-	s.summary.Orphaned, s.summary.Rollbacks = int(s.orphaned.Load()), len(s.replicas[0].now().machine.Cursor().Rollbacks())
+	s.summary.Orphaned, s.summary.Rollbacks = int(s.orphaned.Load()), len(s.replicas[0].current().machine.Cursor().Rollbacks())
 	for _, r := range s.acked.records {
 		if s.removed(r.receipt) {
 			s.summary.Reverted++
@@ -215,7 +215,7 @@ func (s *simulation) finish(ctx context.Context) error {
 
 // onTime checks the log's time, however wrong one replica's clock is.
 func (s *simulation) onTime() error {
-	if off := time.Since(time.UnixMilli(s.replicas[0].now().machine.Status().ClockMs)); off.Abs() > clockTolerance {
+	if off := time.Since(time.UnixMilli(s.replicas[0].current().machine.Status().ClockMs)); off.Abs() > clockTolerance {
 		return fmt.Errorf("the log's time is %v behind", off)
 	}
 	return nil
@@ -224,17 +224,17 @@ func (s *simulation) onTime() error {
 // balanced returns an error while money is on its way between L1 and the state.
 func (s *simulation) balanced() error {
 	h, held := s.history(), s.chain.view().state
-	return h.as(&held.bank)
+	return h.compareWith(&held.bank)
 }
 
 func (s *simulation) settled() bool {
-	first := s.replicas[0].now().machine.Position()
+	first := s.replicas[0].current().machine.Position()
 	if s.chain.depositing() || s.balanced() != nil {
 		return false
 	}
 	for _, r := range s.replicas {
-		h, p := r.now().machine.Cursor().Heads(), r.now().machine.Position()
-		if !r.now().machine.Status().AllSealed() || h.Finalized != h.Sealed || p.Batch != first.Batch || p.Root != first.Root || h.Sealed == 0 {
+		h, p := r.current().machine.Cursor().Heads(), r.current().machine.Position()
+		if !r.current().machine.Status().AllSealed() || h.Finalized != h.Sealed || p.Batch != first.Batch || p.Root != first.Root || h.Sealed == 0 {
 			return false
 		}
 	}
@@ -244,8 +244,9 @@ func (s *simulation) settled() bool {
 func (s *simulation) describe() string {
 	var text strings.Builder
 	for _, r := range s.replicas {
-		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d; ", r.id, r.now().machine.Cursor().Heads(), r.now().machine.Position().Index,
-			r.now().node.Status().State, r.now().machine.Status().Open.Transitions)
+		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d; ", r.id,
+			r.current().machine.Cursor().Heads(), r.current().machine.Position().Index,
+			r.current().node.Status().State, r.current().machine.Status().Open.Transitions)
 	}
 	return text.String()
 }

@@ -41,8 +41,8 @@ func chosen(t *testing.T) (first, count uint64) {
 	return first, count
 }
 
-// Invariants 1, 2, 4, 5, 6, 7, 8, over seeded faults: what a reorganization orphans goes
-// back, what L1 keeps is credited once, what is withdrawn is paid once.
+// Invariants 1, 2 and 4 to 8, under seeded faults. A deposit that a reorganization orphans is taken back, one that L1 keeps
+// is credited once, and each withdrawal is paid once.
 func TestSeeds(t *testing.T) {
 	first, count := chosen(t)
 	var orphaned, rollbacks int

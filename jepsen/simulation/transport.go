@@ -64,7 +64,7 @@ func call[Q, P any](t *transport, addr raft.ServerAddress, request Q, response *
 	var answer any
 	s := t.process.sim
 	err := s.net.carry(t.process, string(addr), &request, func(to *process) (err error) {
-		if snapshot == nil && s.dice.mishap(33) {
+		if snapshot == nil && s.random.faultOneIn(33) {
 			_, _ = to.wire.serve(&request, nil) // it arrives twice
 		}
 		answer, err = to.wire.serve(&request, snapshot)

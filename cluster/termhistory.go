@@ -12,30 +12,30 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// A leader that lacks committed entries was elected by replicas that forgot them. This replica keeps those entries, and names
-// them.
+// A leader that lacks committed entries was elected by replicas that forgot them. This replica keeps those entries, and
+// reports the conflict.
 //
-// If the leader sends conflicting entries, the log refuses to delete its own (keptLog). But Raft sees no conflict in a snapshot,
-// or in entries whose term the forgetful replicas used a second time. So each replica keeps the terms of its committed entries,
-// also after the log has dropped them, and sends them with its status. Along one log, terms never fall and each term begins
-// once. A replica follows no leader whose terms cannot lie on one log with its own.
+// If the leader sends conflicting entries, the log refuses to delete its own (committedGuard). But Raft sees no conflict in
+// a snapshot, or in entries whose term the amnesiac replicas used a second time. So each replica keeps the terms of its
+// committed entries, also after the log has dropped them, and sends them with its status. Along one log, terms never fall
+// and each term begins once. A replica follows no leader whose terms cannot lie on one log with its own.
 
 // keptSpans is the number of terms in a history.
 const keptSpans = 32
 
-// history has the newest terms of a replica's committed entries, oldest first. It is replaced, never changed.
-type history []*peerv1.Span
+// termHistory has the newest terms of a replica's committed entries, oldest first. It is replaced, never changed.
+type termHistory []*peerv1.Span
 
-func (h history) end() uint64 {
+func (h termHistory) end() uint64 {
 	if len(h) == 0 {
 		return 0
 	}
 	return h[len(h)-1].GetLast()
 }
 
-// through returns the history up to a commit index. At the newest snapshot and below, the log may hold entries that were
+// extendTo returns the history up to a commit index. At the newest snapshot and below, the log may hold entries that were
 // never committed, so their terms are not taken. An entry that has the term of a later committed one is committed too.
-func (h history) through(committed uint64, snapshot storage.LogPoint, log raft.LogStore) history {
+func (h termHistory) extendTo(committed uint64, snapshot storage.LogPoint, log raft.LogStore) termHistory {
 	termAt := func(index uint64) uint64 {
 		var entry raft.Log
 		if index == snapshot.Index {
@@ -45,7 +45,7 @@ func (h history) through(committed uint64, snapshot storage.LogPoint, log raft.L
 		}
 		return entry.Term
 	}
-	var newer history
+	var newer termHistory
 	for last := committed; last > h.end() && last >= snapshot.Index && len(newer) < keptSpans; last = newer[0].GetFirst() - 1 {
 		span := &peerv1.Span{Term: termAt(last), Last: last}
 		if span.GetTerm() == 0 {
@@ -67,8 +67,8 @@ func (h history) through(committed uint64, snapshot storage.LogPoint, log raft.L
 	return all[max(0, len(all)-keptSpans):]
 }
 
-// leaves returns the first index of h that is known to be another entry in the other history; 0 if there is none.
-func (h history) leaves(other history) uint64 {
+// divergesAt returns the first index of h that is known to be another entry in the other history; 0 if there is none.
+func (h termHistory) divergesAt(other termHistory) uint64 {
 	for _, ours := range h {
 		for _, theirs := range other {
 			switch {
@@ -84,63 +84,63 @@ func (h history) leaves(other history) uint64 {
 }
 
 // committed returns Raft's commit index, and the history up to it.
-func (ty *testimony) committed() (uint64, history) {
-	n := ty.node
+func (ac *amnesiaCheck) committed() (uint64, termHistory) {
+	n := ac.node
 	index := n.raft.CommitIndex()
-	return index, n.memory.history().through(index, n.stores.SnapshotEnd(), n.stores.Log)
+	return index, n.promises.history().extendTo(index, n.stores.SnapshotEnd(), n.stores.Log)
 }
 
 // compareHistory notes whether another replica lacks entries that this one has committed.
-func (ty *testimony) compareHistory(id string, theirs history) {
-	ours := ty.node.memory.history()
-	if first := ours.leaves(theirs); first != 0 {
-		ty.forks.Store(id, &CommittedError{First: first, Last: ours.end(), Leader: id})
-	} else if _, was := ty.forks.LoadAndDelete(id); was {
-		ty.kept.Store(nil)
+func (ac *amnesiaCheck) compareHistory(id string, theirs termHistory) {
+	ours := ac.node.promises.history()
+	if first := ours.divergesAt(theirs); first != 0 {
+		ac.forks.Store(id, &CommittedError{First: first, Last: ours.end(), Leader: id})
+	} else if _, was := ac.forks.LoadAndDelete(id); was {
+		ac.conflict.Store(nil)
 	}
 }
 
 // mayFollow refuses the messages of a leader with another history. Before a snapshot it asks the leader again. If the leader
 // does not answer, its last status counts.
-func (ty *testimony) mayFollow(leader string, snapshot bool) error {
-	if snapshot && len(ty.node.memory.history()) > 0 {
-		ty.node.statuses.ask(leader, proveLimit)
+func (ac *amnesiaCheck) mayFollow(leader string, snapshot bool) error {
+	if snapshot && len(ac.node.promises.history()) > 0 {
+		ac.node.statuses.ask(leader, askLimit)
 	}
-	fork, _ := ty.forks.Load(leader)
+	fork, _ := ac.forks.Load(leader)
 	if lost, ok := fork.(*CommittedError); ok {
-		return ty.keepEntries(lost)
+		return ac.reportConflict(lost)
 	}
 	return nil
 }
 
-// keepEntries raises the alarm about committed entries that a leader lacks, and returns it.
-func (ty *testimony) keepEntries(lost *CommittedError) error {
-	if said := ty.kept.Swap(lost); said == nil || *said != *lost {
-		ty.node.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
+// reportConflict raises the alarm about committed entries that a leader lacks, and returns it.
+func (ac *amnesiaCheck) reportConflict(lost *CommittedError) error {
+	if said := ac.conflict.Swap(lost); said == nil || *said != *lost {
+		ac.node.logger.Error("a leader lacks entries that were committed: this replica keeps them and follows no leader that lacks them", slog.Any("error", lost))
 	}
 	return lost
 }
 
-// keptLog refuses to delete committed entries that no snapshot holds.
-type keptLog struct {
+// committedGuard refuses to delete committed entries that no snapshot holds.
+type committedGuard struct {
 	raft.LogStore
 	node *Node
 }
 
 // DeleteRange implements raft.LogStore.
-func (l *keptLog) DeleteRange(first, last uint64) error {
+func (l *committedGuard) DeleteRange(first, last uint64) error {
 	n := l.node
 	newest, err := n.stores.NewestSnapshot()
 	if err != nil {
 		return err
 	}
 	from := max(first, newest.Index+1)
-	to := min(last, max(n.memory.committed(), n.machine.AppliedIndex()))
+	to := min(last, max(n.promises.committed(), n.machine.AppliedIndex()))
 	if from > to {
 		return l.LogStore.DeleteRange(first, last)
 	}
 	leader, _ := n.Leader()
-	return n.testimony.keepEntries(&CommittedError{First: from, Last: to, Leader: leader})
+	return n.amnesia.reportConflict(&CommittedError{First: from, Last: to, Leader: leader})
 }
 
 // CommittedError says that a leader wanted committed entries deleted.

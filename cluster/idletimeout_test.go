@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-const patience = 30 * time.Second
+const testIdleLimit = 30 * time.Second
 
-// A peer that takes nothing more of a snapshot ends its transfer within the limit,
-// however long Raft would wait, and one that takes a byte now and then does not.
+// A transfer ends within the idle limit if the peer reads nothing, however long Raft would wait. It goes on if the peer
+// reads a byte now and then.
 func TestTransferThatDoesNotMoveEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer func() { _ = errors.Join(near.Close(), far.Close()) }()
-		c := &outgoingConn{Conn: near, limit: patience}
+		c := &outgoingConn{Conn: near, limit: testIdleLimit}
 		if err := c.SetDeadline(time.Now().Add(2 * time.Hour)); err != nil {
 			t.Fatal(err)
 		}
 		go func() {
 			for range 10 { // slow, and it moves
-				time.Sleep(patience * 9 / 10)
+				time.Sleep(testIdleLimit * 9 / 10)
 				_, _ = far.Read(make([]byte, 1))
 			}
 		}()
@@ -37,7 +37,7 @@ func TestTransferThatDoesNotMoveEnds(t *testing.T) {
 		if _, err := c.Write([]byte{1}); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("nothing moves: %v", err)
 		}
-		if took := time.Since(began); took > 10*patience {
+		if took := time.Since(began); took > 10*testIdleLimit {
 			t.Errorf("ended after %v", took)
 		}
 		if err := c.SetWriteDeadline(time.Now().Add(time.Second)); err != nil { // as Raft does for entries
@@ -50,13 +50,13 @@ func TestTransferThatDoesNotMoveEnds(t *testing.T) {
 	})
 }
 
-// A leader that stops in the middle of a message does not hold the main loop;
-// one that is silent between messages, or that has sent all and waits for the answer, keeps its connection.
+// A leader that stops in the middle of a message does not block the receiver. A leader keeps its connection while it is
+// silent between messages, or waits for an answer.
 func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer func() { _ = errors.Join(near.Close(), far.Close()) }()
-		c := &incomingConn{Conn: near, limit: patience}
+		c := &incomingConn{Conn: near, limit: testIdleLimit}
 		message := make([]byte, 4)
 		for range 3 {
 			go func() {
@@ -67,7 +67,7 @@ func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 			if _, err := io.ReadFull(c, message); err != nil {
 				t.Fatalf("silent between messages: %v", err)
 			}
-			time.Sleep(time.Hour) // what was asked takes its time
+			time.Sleep(time.Hour) // the request takes long to serve
 			if _, err := c.Write([]byte{1}); err != nil {
 				t.Fatal(err)
 			}
@@ -78,7 +78,7 @@ func TestReceiverWaitsForNoHalfMessage(t *testing.T) {
 		if _, err := io.ReadFull(c, message); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatalf("half a message: %v", err)
 		}
-		if took := time.Since(began); took != patience {
+		if took := time.Since(began); took != testIdleLimit {
 			t.Errorf("waited %v", took)
 		}
 	})

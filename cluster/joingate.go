@@ -29,57 +29,57 @@ const (
 	askPauseMax = 500 * time.Millisecond
 )
 
-// entrance keeps a replica that is empty, or has forgotten a promise, out of the group until it may take part.
-type entrance struct {
-	node      *Node
-	uninvited atomic.Bool   // no Raft message is taken, see awaitInvitation
-	empty     atomic.Uint64 // number of the directory while a history may begin with it, else 0
-	refill    atomic.Pointer[storage.RefillRecord]
-	greeted   chan struct{} // signalled when another replica's status has changed
+// joinGate keeps a replica that is empty, or has forgotten a promise, out of the group until it may take part.
+type joinGate struct {
+	node          *Node
+	uninvited     atomic.Bool   // no Raft message is taken, see awaitInvitation
+	empty         atomic.Uint64 // number of the directory while a history may begin with it, else 0
+	refill        atomic.Pointer[storage.RefillRecord]
+	statusChanged chan struct{} // signalled when another replica's status has changed
 }
 
-// standsAside reports whether this replica takes no Raft message.
-func (en *entrance) standsAside() bool {
-	return en.uninvited.Load() || en.node.testimony.unproven.Load()
+// excluded reports whether this replica takes no Raft message.
+func (jg *joinGate) excluded() bool {
+	return jg.uninvited.Load() || jg.node.amnesia.pending.Load()
 }
 
 // awaitInvitation asks the other replicas until this one may take part.
-func (en *entrance) awaitInvitation() {
-	n := en.node
-	if !en.uninvited.Load() {
+func (jg *joinGate) awaitInvitation() {
+	n := jg.node
+	if !jg.uninvited.Load() {
 		return
 	}
-	g := &gathering{own: en.empty.Load(), others: en.configuredOthers(), without: n.cfg.BeginWithoutSilent}
+	g := &doubleCollect{own: jg.empty.Load(), others: jg.configuredOthers(), skipSilent: n.cfg.BeginWithoutSilent}
 	said, pause := "", askPauseMin
 	for n.life.Err() == nil {
-		n.testimony.awaitAlone() // otherwise a copy would be filled in the place of its original
-		heard, invited, err := en.askOthers()
+		n.amnesia.awaitNoClone() // otherwise a copy would be filled in the place of its original
+		heard, invited, err := jg.askOthers()
 		if err != nil {
 			n.fatal(err)
 			return
 		}
 		if invited != "" {
 			n.logger.Info("invited", slog.String("leader", invited))
-			if err := en.enter(heard[invited].GetCommitIndex()); err != nil {
+			if err := jg.acceptInvitation(heard[invited].GetCommitIndex()); err != nil {
 				n.fatal(err)
 			}
 			return
 		}
-		if en.empty.Load() != 0 {
+		if jg.empty.Load() != 0 {
 			if with := g.add(heard, time.Now()); with != nil {
-				if err := en.beginWith(with); err != nil && !n.closing() {
+				if err := jg.beginWith(with); err != nil && !n.closing() {
 					n.fatal(err)
 				}
 				return
 			}
 		}
-		if why := en.whyWaiting(g); why != said {
+		if why := jg.whyWaiting(g); why != said {
 			said, pause = why, askPauseMin
 			n.logger.Info("this replica takes no part and waits", slog.String("for", why))
 		}
 		select {
 		case <-n.life.Done():
-		case <-en.greeted:
+		case <-jg.statusChanged:
 		case <-time.After(pause):
 		}
 		pause = min(2*pause, askPauseMax)
@@ -87,9 +87,9 @@ func (en *entrance) awaitInvitation() {
 }
 
 // whyWaiting says what would end the wait.
-func (en *entrance) whyWaiting(g *gathering) string {
-	switch r := en.refill.Load(); {
-	case en.empty.Load() != 0:
+func (jg *joinGate) whyWaiting(g *doubleCollect) string {
+	switch r := jg.refill.Load(); {
+	case jg.empty.Load() != 0:
 		return "the other replicas to say that they hold nothing either, or to fill it: " + g.missing()
 	case r != nil:
 		return "a leader to invite it and fill it"
@@ -100,10 +100,10 @@ func (en *entrance) whyWaiting(g *gathering) string {
 
 // configuredOthers returns the ids of the replicas that would begin a history with this
 // one.
-func (en *entrance) configuredOthers() []string {
+func (jg *joinGate) configuredOthers() []string {
 	var ids []string
-	for _, p := range en.node.cfg.Peers {
-		if p.ID != en.node.cfg.NodeID {
+	for _, p := range jg.node.cfg.Peers {
+		if p.ID != jg.node.cfg.NodeID {
 			ids = append(ids, p.ID)
 		}
 	}
@@ -112,8 +112,8 @@ func (en *entrance) configuredOthers() []string {
 
 // askOthers asks every replica that this one knows of, once. It returns their statuses
 // by id, and the id of the leader that invites this replica, if one does.
-func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited string, err error) {
-	n := en.node
+func (jg *joinGate) askOthers() (heard map[string]*peerv1.NodeStatus, invited string, err error) {
+	n := jg.node
 	heard = map[string]*peerv1.NodeStatus{}
 	voter := false
 	for id, resp := range n.statuses.askAll(exchangeTimeout) {
@@ -123,19 +123,19 @@ func (en *entrance) askOthers() (heard map[string]*peerv1.NodeStatus, invited st
 			invited = id
 		}
 	}
-	if voter && invited == "" && (!n.cfg.Join || en.refill.Load() != nil) { // with Join, the operator calls Replace
-		err = en.forgot()
+	if voter && invited == "" && (!n.cfg.Join || jg.refill.Load() != nil) { // with Join, the operator calls Replace
+		err = jg.noteVoter()
 	}
 	return heard, invited, err
 }
 
-// gathering finds a moment at which all replicas were empty. If the same directory is
-// empty in two rounds of questions, it was empty between them. So if all directories
-// were empty in the same two rounds, all were empty when the first round ended.
-type gathering struct {
-	own     uint64   // number of this replica's directory
-	others  []string // ids
-	without bool     // do not wait for silent replicas for ever
+// doubleCollect finds a moment at which all replicas were empty (Afek et al., 1993). If the same directory is empty in two
+// rounds of questions, it was empty between them. So if all directories were empty in the same two rounds, all were empty
+// when the first round ended.
+type doubleCollect struct {
+	own        uint64   // number of this replica's directory
+	others     []string // ids
+	skipSilent bool     // do not wait for silent replicas for ever
 
 	last   map[string]uint64 // empty directories of the round before, by replica
 	silent []string          // in the round before
@@ -144,7 +144,7 @@ type gathering struct {
 
 // add takes the statuses of one round. It returns the numbers of the directories that a
 // history begins with, this one among them, or nil.
-func (g *gathering) add(heard map[string]*peerv1.NodeStatus, now time.Time) []uint64 {
+func (g *doubleCollect) add(heard map[string]*peerv1.NodeStatus, now time.Time) []uint64 {
 	empty, silent := map[string]uint64{}, []string(nil)
 	for _, id := range g.others {
 		s, ok := heard[id]
@@ -163,7 +163,7 @@ func (g *gathering) add(heard map[string]*peerv1.NodeStatus, now time.Time) []ui
 		return nil
 	}
 	all := len(empty) == len(g.others)
-	enough := g.without && len(empty)+len(silent) == len(g.others) && len(empty)+1 >= quorum(len(g.others)+1) && now.Sub(g.since) >= heardOfLate
+	enough := g.skipSilent && len(empty)+len(silent) == len(g.others) && len(empty)+1 >= quorum(len(g.others)+1) && now.Sub(g.since) >= maxStatusAge
 	if !all && !enough {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (g *gathering) add(heard map[string]*peerv1.NodeStatus, now time.Time) []ui
 }
 
 // missing names the replicas that have not said that they are empty.
-func (g *gathering) missing() string {
+func (g *doubleCollect) missing() string {
 	var out []string
 	for _, id := range g.others {
 		switch _, empty := g.last[id]; {
@@ -189,8 +189,8 @@ func (g *gathering) missing() string {
 // beginWith makes this replica a voter of a new group, in which no member is known to
 // have a history. The numbers of the directories are on the disk before the replica
 // makes its first promise.
-func (en *entrance) beginWith(directories []uint64) error {
-	n := en.node
+func (jg *joinGate) beginWith(directories []uint64) error {
+	n := jg.node
 	if err := n.dir.SetBegan(directories); err != nil {
 		return err
 	}
@@ -205,8 +205,8 @@ func (en *entrance) beginWith(directories []uint64) error {
 	if err := n.dir.SetInitialized(); err != nil {
 		return err
 	}
-	en.empty.Store(0)
-	en.uninvited.Store(false)
+	jg.empty.Store(0)
+	jg.uninvited.Store(false)
 	n.links.refresh()
 	n.logger.Info("every replica is empty: a history may begin", slog.Int("directories", len(directories)))
 	return nil

@@ -20,32 +20,32 @@ import (
 // membersFile holds the members as they were last seen.
 const membersFile = "MEMBERS"
 
-// recall reads the members of the last run. A file that cannot be decoded counts as
+// load reads the members of the last run. A file that cannot be decoded counts as
 // absent: the replica then asks the peers that it was configured with.
-func (b *addressBook) recall(d *storage.Directory) error {
+func (b *addressBook) load(d *storage.Directory) error {
 	raw, err := os.ReadFile(filepath.Join(d.Path, membersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("cluster: read %s: %w", membersFile, err)
 	}
 	var members []Peer
 	if err == nil && json.Unmarshal(raw, &members) == nil {
-		b.remembered = members
+		b.stored = members
 	}
-	return b.recallMoves(d)
+	return b.loadMoves(d)
 }
 
-// rememberMembers writes the members of Raft's newest configuration to the file
+// saveMembers writes the members of Raft's newest configuration to the file
 // whenever they have changed.
-func (ls *linkSet) rememberMembers() {
+func (ls *linkSet) saveMembers() {
 	n := ls.node
-	members := n.book.members()
-	if n.dir == nil || len(members) == 0 || slices.Equal(members, ls.remembered) {
+	members := n.addresses.members()
+	if n.dir == nil || len(members) == 0 || slices.Equal(members, ls.saved) {
 		return
 	}
 	if err := durable.WriteJSON(filepath.Join(n.dir.Path, membersFile), members); err == nil {
-		ls.remembered, ls.unnoted = members, false
-	} else if !ls.unnoted { // said once: each look tries again, and a disk may be full for long
-		ls.unnoted = true
+		ls.saved, ls.saveFailed = members, false
+	} else if !ls.saveFailed { // logged once: each call tries again, and a disk may be full for long
+		ls.saveFailed = true
 		n.logger.Warn("members not noted", slog.Any("error", err))
 	}
 }

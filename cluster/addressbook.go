@@ -18,8 +18,8 @@ import (
 // addressBook knows the addresses of this replica and the others.
 type addressBook struct {
 	self       string
-	static     map[string]Peer // as configured, by id; never changed
-	remembered []Peer          // members of the last run; never changed after open
+	configured map[string]Peer // as configured, by id; never changed
+	stored     []Peer          // members of the last run; never changed after open
 
 	mu      sync.RWMutex // guards the fields below
 	servers []raft.Server
@@ -27,10 +27,10 @@ type addressBook struct {
 	rpc     map[string]string // addresses of the API, by id, as the replicas reported them
 }
 
-func newBook(cfg Config) *addressBook {
-	b := &addressBook{self: cfg.NodeID, static: map[string]Peer{}, rpc: map[string]string{}}
+func newAddressBook(cfg Config) *addressBook {
+	b := &addressBook{self: cfg.NodeID, configured: map[string]Peer{}, rpc: map[string]string{}}
 	for _, p := range cfg.Peers {
-		b.static[p.ID] = p
+		b.configured[p.ID] = p
 	}
 	return b
 }
@@ -40,7 +40,7 @@ func newBook(cfg Config) *addressBook {
 func (b *addressBook) configure(servers []raft.Server) bool {
 	servers = slices.Clone(servers)
 	for i, s := range servers {
-		servers[i].Address = raft.ServerAddress(b.now(string(s.ID), string(s.Address)))
+		servers[i].Address = raft.ServerAddress(b.current(string(s.ID), string(s.Address)))
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -51,8 +51,8 @@ func (b *addressBook) configure(servers []raft.Server) bool {
 	return true
 }
 
-// hear notes the address at which a replica says that it serves the API.
-func (b *addressBook) hear(id, rpc string) {
+// setRPCAddr notes the address at which a replica says that it serves the API.
+func (b *addressBook) setRPCAddr(id, rpc string) {
 	if rpc == "" {
 		return
 	}
@@ -67,7 +67,7 @@ func (b *addressBook) peers() []Peer {
 	if m := b.members(); len(m) > 0 {
 		return m
 	}
-	return slices.SortedFunc(maps.Values(b.static), comparePeers)
+	return slices.SortedFunc(maps.Values(b.configured), comparePeers)
 }
 
 // members returns the members in Raft's newest configuration. This node is included,
@@ -77,7 +77,7 @@ func (b *addressBook) members() []Peer {
 	defer b.mu.RUnlock()
 	out := make([]Peer, 0, len(b.servers))
 	for _, s := range b.servers {
-		out = append(out, b.at(s))
+		out = append(out, b.withRPCAddr(s))
 	}
 	slices.SortFunc(out, comparePeers)
 	return out
@@ -85,11 +85,11 @@ func (b *addressBook) members() []Peer {
 
 func comparePeers(a, b Peer) int { return strings.Compare(a.ID, b.ID) }
 
-// at returns a member with its API address. mu is held.
-func (b *addressBook) at(s raft.Server) Peer {
+// withRPCAddr returns a member with its API address. mu is held.
+func (b *addressBook) withRPCAddr(s raft.Server) Peer {
 	p := Peer{ID: string(s.ID), Addr: string(s.Address), RPCAddr: b.rpc[string(s.ID)]}
-	if p.RPCAddr == "" && b.static[p.ID].Addr == p.Addr {
-		p.RPCAddr = b.static[p.ID].RPCAddr
+	if p.RPCAddr == "" && b.configured[p.ID].Addr == p.Addr {
+		p.RPCAddr = b.configured[p.ID].RPCAddr
 	}
 	return p
 }
@@ -100,16 +100,16 @@ func (b *addressBook) known(yield func(Peer) bool) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	for _, s := range b.servers {
-		if !yield(b.at(s)) {
+		if !yield(b.withRPCAddr(s)) {
 			return
 		}
 	}
-	for _, p := range b.remembered {
+	for _, p := range b.stored {
 		if !yield(p) {
 			return
 		}
 	}
-	for _, p := range b.static {
+	for _, p := range b.configured {
 		if !yield(p) {
 			return
 		}

@@ -13,13 +13,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// A leader whose process is gone is succeeded long
-// before a timer runs out.
+// When the leader's process dies, the liveness connections bring a new leader long before an election timer runs out.
 func TestVigilSucceedsADeadLeader(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5} {
 		succeeded := false
-		// Two that cannot consult each other in time split the votes, on a machine that runs much beside. Then a timer decides.
+		// On a loaded machine two followers may miss each other and split the votes. Then a timer decides.
 		for tries := 0; !succeeded && tries < 3; tries++ {
 			succeeded = succeedsADeadLeader(t, n)
 		}
@@ -36,7 +35,7 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 	for _, r := range g.followers(first) {
 		eventually(t, r.id+" to follow", func() bool { return r.node.leaderWatch.leads(first.id) })
 	}
-	g.equal()
+	g.awaitEqual()
 	start := time.Now()
 	g.crash(first)
 	var next *replica
@@ -50,7 +49,7 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 	}
 	if next != nil {
 		t.Logf("%d replicas: %s leads after %v", n, next.id, time.Since(start))
-		g.submitted(t, 1)
+		g.submitIn(t, 1)
 	}
 	for _, r := range g.replicas {
 		g.crash(r)
@@ -58,8 +57,7 @@ func succeedsADeadLeader(t *testing.T, n int) bool {
 	return next != nil
 }
 
-// The package comment: a single node with a broken path to the leader deposes
-// nobody.
+// A single node with a broken path to the leader starts no election.
 func TestVigilOfOneDeposesNobody(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, steady)
@@ -71,14 +69,14 @@ func TestVigilOfOneDeposesNobody(t *testing.T) {
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a closed port to refuse", func() bool { return refused(t.Context(), addr) })
+	eventually(t, "a closed port to refuse", func() bool { return refusesConnections(t.Context(), addr) })
 	l := g.leader()
-	if refused(t.Context(), l.cfg.Bind) {
+	if refusesConnections(t.Context(), l.cfg.Bind) {
 		t.Fatal("a replica that runs was called gone")
 	}
 	f, term := g.followers(l)[0], l.node.Term()
 	eventually(t, f.id+" to follow", func() bool { return f.node.leaderWatch.leads(l.id) })
-	f.node.leaderWatch.succeed(Peer{ID: l.id, Addr: addr})
+	f.node.leaderWatch.campaignIfGone(Peer{ID: l.id, Addr: addr})
 	if state := f.node.raft.State(); state != raft.Follower {
 		t.Errorf("%s is a %v", f.id, state)
 	}
@@ -104,9 +102,8 @@ func (s *stallingStore) StoreLogs(l []*raft.Log) error {
 	return s.LogStore.StoreLogs(l)
 }
 
-// The shipped defaults show no unplanned election with stalls of
-// 200 ms in the disks, under load. What else runs on the machine may start one;
-// stalls would start one every time.
+// With the default timeouts, disk stalls of 200 ms under load start no election. Other load on the machine may start one
+// now and then, so the test tries several times: stalls would start one every time.
 func TestStallsStartNoElection(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes five seconds of real time")
@@ -160,22 +157,22 @@ func termsUnderLoad(t *testing.T, stall time.Duration) (first, last uint64) {
 	return first, last
 }
 
-// A dying process's kernel completes new connections until it has closed the
-// listener: that is no answer. A process that lives is never called gone.
+// A dying process's kernel completes new connections until it has closed the listener, so one accepted connection proves
+// nothing. A live process never counts as gone.
 func TestRefusedOutlastsADyingListener(t *testing.T) {
 	t.Parallel()
-	for range 8 { // a machine that runs much beside may take longer to close it than an answer is doubted
+	for range 8 { // a loaded machine may take longer than refusalDial to close the listener
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
 		addr := l.Addr().String()
-		if refused(t.Context(), addr) {
+		if refusesConnections(t.Context(), addr) {
 			t.Fatal("a listener that nobody accepts from was called gone")
 		}
 		closing := time.AfterFunc(refusalDial/10, func() { _ = l.Close() })
 		defer closing.Stop()
-		if refused(t.Context(), addr) {
+		if refusesConnections(t.Context(), addr) {
 			return
 		}
 	}

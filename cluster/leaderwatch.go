@@ -14,40 +14,40 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
-// A vigil can only make an election earlier: it does not decide which replica
-// wins. It acts when a majority of the voters find that the leader's host
-// refuses connections, never on silence.
+// A liveness connection is an idle connection to a peer, which breaks when the peer's process dies. It can only make an
+// election earlier: it does not decide which replica wins. A replica acts when a majority of the voters find that the
+// leader's host refuses connections, never on silence.
 
 const (
-	vigilRedial  = 100 * time.Millisecond
-	vigilDial    = time.Second
-	refusalDial  = 250 * time.Millisecond
-	refusalPause = 3 * time.Millisecond
-	consultLimit = 500 * time.Millisecond
+	livenessRedial = 100 * time.Millisecond
+	livenessDial   = time.Second
+	refusalDial    = 250 * time.Millisecond
+	refusalPause   = 3 * time.Millisecond
+	consultLimit   = 500 * time.Millisecond
 )
 
 // leaderWatch notices that the leader's process has died, and starts an election at once.
 type leaderWatch struct {
 	node       *Node
-	succeeding atomic.Bool // a succession is being looked into
+	consulting atomic.Bool // campaignIfGone is running
 }
 
-// keepVigil holds an idle connection to a peer. When the connection to a leader
-// breaks, this node looks into the succession.
-func (lw *leaderWatch) keepVigil(life context.Context, p Peer) {
+// watchPeer holds a liveness connection to a peer. When the connection to the leader breaks, this node consults the other
+// voters.
+func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 	for life.Err() == nil {
-		ctx, cancel := context.WithTimeout(life, vigilDial)
-		conn, err := lw.node.id.dial(ctx, kindVigil, p.Addr)
+		ctx, cancel := context.WithTimeout(life, livenessDial)
+		conn, err := lw.node.id.dial(ctx, kindLiveness, p.Addr)
 		cancel()
 		if err == nil {
-			endure(life, conn)
+			holdOpen(life, conn)
 		}
 		lw.node.links.refusedBy(p.ID, errors.Is(err, errNotMember))
-		if lw.leads(p.ID) && refused(life, p.Addr) {
-			lw.succeed(p) // again at each redial until there is another leader: a peer may have noticed too late
+		if lw.leads(p.ID) && refusesConnections(life, p.Addr) {
+			lw.campaignIfGone(p) // again at each redial until there is another leader: a peer may have noticed too late
 		}
 		if err != nil {
-			sleep(life, vigilRedial)
+			sleep(life, livenessRedial)
 		}
 	}
 }
@@ -58,11 +58,10 @@ func (lw *leaderWatch) leads(id string) bool {
 	return string(leader) == id
 }
 
-// refused reports whether the host at an address refuses connections. The
-// kernel of a dying process may close its connections before its listener, and
-// completes new ones until then. So refused tries again for a while after a
+// refusesConnections reports whether the host at an address refuses connections. The kernel of a dying process may close
+// its connections before its listener, and completes new ones until then. So the function tries again for a while after a
 // connection succeeds.
-func refused(ctx context.Context, addr string) bool {
+func refusesConnections(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, refusalDial)
 	defer cancel()
 	for ctx.Err() == nil {
@@ -78,14 +77,14 @@ func refused(ctx context.Context, addr string) bool {
 	return false
 }
 
-// succeed makes this node a candidate if a majority finds the leader gone and
-// no voter that answers is better placed.
-func (lw *leaderWatch) succeed(gone Peer) {
+// campaignIfGone makes this node a candidate if a majority finds the leader gone and
+// no voter that answers is a better candidate.
+func (lw *leaderWatch) campaignIfGone(gone Peer) {
 	n := lw.node
-	if !lw.succeeding.CompareAndSwap(false, true) {
+	if !lw.consulting.CompareAndSwap(false, true) {
 		return
 	}
-	defer lw.succeeding.Store(false)
+	defer lw.consulting.Store(false)
 	ctx, cancel := context.WithTimeout(n.life, consultLimit)
 	defer cancel()
 	term, last := n.raft.CurrentTerm(), n.raft.LastIndex()
@@ -102,7 +101,7 @@ func (lw *leaderWatch) succeed(gone Peer) {
 			resp, err := lw.askGone(ctx, id, gone.ID, term)
 			answers <- answer{
 				heard: err == nil, gone: resp.GetGone(),
-				better: better(resp.GetLastIndex(), id, last, n.cfg.NodeID),
+				better: betterCandidate(resp.GetLastIndex(), id, last, n.cfg.NodeID),
 			}
 		})
 	}
@@ -115,7 +114,7 @@ func (lw *leaderWatch) succeed(gone Peer) {
 			best = false
 		}
 	}
-	if agree < len(voters)/2+1 || !best || n.raft.CurrentTerm() != term || !lw.leads(gone.ID) {
+	if agree < quorum(len(voters)) || !best || n.raft.CurrentTerm() != term || !lw.leads(gone.ID) {
 		return
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
@@ -133,25 +132,25 @@ func (lw *leaderWatch) askGone(ctx context.Context, id, leader string, term uint
 	return client.LeaderGone(ctx, &peerv1.LeaderGoneRequest{Node: lw.node.cfg.NodeID, Leader: leader, Term: term})
 }
 
-// better orders candidates: the longer log, then the smaller id.
-func better(indexA uint64, idA string, indexB uint64, idB string) bool {
+// betterCandidate orders candidates: the longer log, then the smaller id.
+func betterCandidate(indexA uint64, idA string, indexB uint64, idB string) bool {
 	if indexA != indexB {
 		return indexA > indexB
 	}
 	return idA < idB
 }
 
-// LeaderGone serves the peer service. A replica that agrees looks into the
-// succession itself, because it may be better placed than the caller.
+// LeaderGone serves the peer service. A replica that agrees consults the voters itself, because it may be a better
+// candidate than the caller.
 func (s *peerServer) LeaderGone(ctx context.Context, req *peerv1.LeaderGoneRequest) (*peerv1.LeaderGoneResponse, error) {
 	n := s.node
 	resp := &peerv1.LeaderGoneResponse{LastIndex: n.raft.LastIndex()}
-	peer, member := n.book.peer(req.GetLeader())
+	peer, member := n.addresses.peer(req.GetLeader())
 	if !member || n.mux == nil || n.raft.CurrentTerm() != req.GetTerm() || !n.leaderWatch.leads(peer.ID) {
 		return resp, nil
 	}
-	if resp.Gone = refused(ctx, peer.Addr); resp.Gone {
-		n.tasks.spawn(func() { n.leaderWatch.succeed(peer) })
+	if resp.Gone = refusesConnections(ctx, peer.Addr); resp.Gone {
+		n.tasks.spawn(func() { n.leaderWatch.campaignIfGone(peer) })
 	}
 	return resp, nil
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// Replicas that saw any parts of one log never differ, whatever their logs hold below their snapshots. Replicas that saw
-// all of two logs differ at the first entry whose terms do.
+// Term histories of one log never diverge, even if the log holds other entries below its snapshot. Term histories of two
+// whole logs diverge at the first entry whose terms differ.
 func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
 	terms := rapid.Map(rapid.SliceOfN(rapid.Uint64Range(1, 6), 1, 30), func(s []uint64) []uint64 { return slices.Sorted(slices.Values(s)) })
 	rapid.Check(t, func(t *rapid.T) {
-		seen := func(log []uint64, snapshots bool) (h history) {
+		seen := func(log []uint64, snapshots bool) (h termHistory) {
 			for committed := 0; committed < len(log); {
 				committed = rapid.IntRange(committed+1, len(log)).Draw(t, "committed")
 				store, snapshot := raft.NewInmemStore(), storage.LogPoint{}
@@ -31,12 +31,12 @@ func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
 					}
 					_ = store.StoreLog(&raft.Log{Index: uint64(i + 1), Term: term})
 				}
-				h = h.through(uint64(committed), snapshot, store)
+				h = h.extendTo(uint64(committed), snapshot, store)
 			}
 			return h
 		}
 		a, b := terms.Draw(t, "a"), terms.Draw(t, "b")
-		if at := seen(a, true).leaves(seen(a, false)); at != 0 {
+		if at := seen(a, true).divergesAt(seen(a, false)); at != 0 {
 			t.Fatalf("one log differs from itself at %d", at)
 		}
 		var want uint64
@@ -45,28 +45,28 @@ func TestHistoriesDifferExactlyWhenLogsDo(t *testing.T) {
 				want = uint64(i)
 			}
 		}
-		if got := seen(a, false).leaves(seen(b, false)); got != want {
+		if got := seen(a, false).divergesAt(seen(b, false)); got != want {
 			t.Fatalf("the logs differ from %d on, the histories from %d on", want, got)
 		}
 	})
 }
 
-// Rule: invariant 6: no leader makes a replica delete entries that were committed, and the replica names them.
+// Invariant 6: no leader makes a replica delete committed entries, and the replica reports them.
 func TestCommittedEntriesStay(t *testing.T) {
 	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
 			g := newTCP(t, 1, tune)
-			g.submitted(t, 1)
+			g.submitIn(t, 1)
 			n := g.replicas[0].node
 			last := n.machine.AppliedIndex()
 			err := n.stores.Log.DeleteRange(last, last+5)
 			if lost, ok := errors.AsType[*CommittedError](err); !ok || lost.First != last || lost.Last != last {
 				t.Errorf("entry %d: %v", last, err)
 			}
-			if !strings.Contains(n.testimony.problem(), fmt.Sprintf("entries %d to %d", last, last)) {
-				t.Errorf("it says %q", n.testimony.problem())
+			if !strings.Contains(n.amnesia.problem(), fmt.Sprintf("entries %d to %d", last, last)) {
+				t.Errorf("it says %q", n.amnesia.problem())
 			}
 			if err = n.stores.Log.DeleteRange(last+1, last+5); err != nil {
 				t.Errorf("entries that were never committed: %v", err)

@@ -17,21 +17,21 @@ const (
 
 type sealKey struct{ batch, index uint64 }
 
-// rootBook keeps the claims about the newest seals.
-type rootBook struct {
+// claimTable keeps the claims about the newest seals.
+type claimTable struct {
 	mu      sync.Mutex // guards all
 	seals   map[sealKey]map[string]Root
 	indices map[uint64][]uint64 // of each batch's seals, ascending: the duties ask for thousands of batches while L1 is away
 	order   []sealKey
 }
 
-func newRootBook() *rootBook {
-	return &rootBook{seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}}
+func newClaimTable() *claimTable {
+	return &claimTable{seals: map[sealKey]map[string]Root{}, indices: map[uint64][]uint64{}}
 }
 
 // add records a claim. A node's newest claim about a seal counts, because a node that has replayed its log may state
 // another one.
-func (b *rootBook) add(r Root) {
+func (b *claimTable) add(r Root) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	k := sealKey{r.Batch, r.Index}
@@ -51,7 +51,7 @@ func (b *rootBook) add(r Root) {
 }
 
 // forget removes a seal; mu is held.
-func (b *rootBook) forget(k sealKey) {
+func (b *claimTable) forget(k sealKey) {
 	delete(b.seals, k)
 	left := slices.DeleteFunc(b.indices[k.batch], func(index uint64) bool { return index == k.index })
 	if b.indices[k.batch] = left; len(left) == 0 {
@@ -60,7 +60,7 @@ func (b *rootBook) forget(k sealKey) {
 }
 
 // newest returns the claims about the newest seal of a batch, by node; nil if none is kept.
-func (b *rootBook) newest(batch uint64) map[string]Root {
+func (b *claimTable) newest(batch uint64) map[string]Root {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	indices := b.indices[batch]
@@ -70,7 +70,7 @@ func (b *rootBook) newest(batch uint64) map[string]Root {
 	return maps.Clone(b.seals[sealKey{batch, indices[len(indices)-1]}])
 }
 
-func (b *rootBook) get(k sealKey, node string) (Root, bool) {
+func (b *claimTable) get(k sealKey, node string) (Root, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r, ok := b.seals[k][node]
@@ -78,7 +78,7 @@ func (b *rootBook) get(k sealKey, node string) (Root, bool) {
 }
 
 // judge counts the voters' claims about a seal. A replica that waits to be filled knows no voters, and judges nothing.
-func (b *rootBook) judge(k sealKey, voters []string) (v verdict, majority claim, minority []Root) {
+func (b *claimTable) judge(k sealKey, voters []string) (v verdict, majority claim, minority []Root) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	counts := map[claim]int{}
@@ -94,11 +94,11 @@ func (b *rootBook) judge(k sealKey, voters []string) (v verdict, majority claim,
 			largest, majority = c, r.claim()
 		}
 	}
-	quorum := len(voters)/2 + 1
-	if len(voters) > 0 && largest+len(voters)-reported < quorum {
+	need := quorum(len(voters))
+	if len(voters) > 0 && largest+len(voters)-reported < need {
 		return noMajority, claim{}, nil
 	}
-	if largest < quorum {
+	if largest < need {
 		return undecided, claim{}, nil
 	}
 	for _, id := range voters {

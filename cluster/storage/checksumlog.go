@@ -33,13 +33,13 @@ const (
 	sumBytes = 1 + 4
 )
 
-// summedLog writes and checks the records' checksums.
-type summedLog struct{ raft.LogStore }
+// checksumLog writes and checks the records' checksums.
+type checksumLog struct{ raft.LogStore }
 
-func (s *summedLog) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
+func (s *checksumLog) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
 // StoreLogs writes copies, because Raft still reads its own entries.
-func (s *summedLog) StoreLogs(entries []*raft.Log) error {
+func (s *checksumLog) StoreLogs(entries []*raft.Log) error {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	summed, copies := make([]*raft.Log, len(entries)), make([]raft.Log, len(entries))
 	extensions := make([]byte, 0, sumBytes*len(entries))
@@ -53,7 +53,7 @@ func (s *summedLog) StoreLogs(entries []*raft.Log) error {
 }
 
 // GetLog refuses a record that differs from its checksum, or from the index that it was read by.
-func (s *summedLog) GetLog(index uint64, entry *raft.Log) error {
+func (s *checksumLog) GetLog(index uint64, entry *raft.Log) error {
 	if err := s.LogStore.GetLog(index, entry); err != nil {
 		return err
 	}

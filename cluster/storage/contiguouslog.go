@@ -17,16 +17,16 @@ import (
 // LogPoint is the index and the term of an entry.
 type LogPoint struct{ Index, Term uint64 }
 
-// joinedLog removes entries that do not continue to the newest snapshot, before the next entry is written.
-type joinedLog struct {
+// contiguousLog removes entries that do not continue to the newest snapshot, before the next entry is written.
+type contiguousLog struct {
 	raft.LogStore
 	snapshots *ConfigWatch
 	joined    *LogPoint // newest snapshot that the log was compared with; used by the writer alone
 }
 
-func (l *joinedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+func (l *contiguousLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
-func (l *joinedLog) StoreLogs(entries []*raft.Log) error {
+func (l *contiguousLog) StoreLogs(entries []*raft.Log) error {
 	if end := l.snapshots.Restored(); end != nil && end != l.joined {
 		if err := l.join(*end, entries[0].Index); err != nil {
 			return fmt.Errorf("cluster: join the log to the snapshot of index %d: %w", end.Index, err)
@@ -38,7 +38,7 @@ func (l *joinedLog) StoreLogs(entries []*raft.Log) error {
 
 // join removes all entries if next would leave a gap after them. It removes the entries up to the snapshot's end if the log
 // has another entry there, or none.
-func (l *joinedLog) join(snapshot LogPoint, next uint64) error {
+func (l *contiguousLog) join(snapshot LogPoint, next uint64) error {
 	first, last, err := rangeOf(l)
 	if err != nil || first == 0 {
 		return err

@@ -34,13 +34,13 @@ func peerOptions() []grpc.ServerOption {
 		grpc.MaxRecvMsgSize(maxPeerMessage), grpc.MaxHeaderListSize(maxPeerHeader), grpc.MaxConcurrentStreams(maxPeerStreams),
 		grpc.ConnectionTimeout(helloDeadline),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
-		grpc.UnaryInterceptor(checkClaim),
+		grpc.UnaryInterceptor(checkCaller),
 	}
 }
 
-// claimed returns the node that a message of the peer service says it comes
+// callerOf returns the node that a message of the peer service says it comes
 // from. A message without a row here is refused.
-func claimed(req any) (node string, ok bool) {
+func callerOf(req any) (node string, ok bool) {
 	switch m := req.(type) {
 	case *peerv1.ConfirmTermRequest:
 		return m.GetNode(), true
@@ -59,9 +59,9 @@ func claimed(req any) (node string, ok bool) {
 	}
 }
 
-// checkClaim refuses a call that speaks for another node than the one at the
+// checkCaller refuses a call that speaks for another node than the one at the
 // other end of the connection.
-func checkClaim(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
+func checkCaller(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	from, ok := peer.FromContext(ctx)
 	if !ok {
 		return nil, status.Error(codes.Unauthenticated, "no connection")
@@ -70,7 +70,7 @@ func checkClaim(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle
 	if !ok {
 		return nil, status.Error(codes.Unauthenticated, "the connection has no hello")
 	}
-	claim, ok := claimed(req)
+	claim, ok := callerOf(req)
 	if !ok {
 		return nil, status.Errorf(codes.Unimplemented, "%s does not name the node that calls", info.FullMethod)
 	}

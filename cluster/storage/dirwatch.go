@@ -16,11 +16,11 @@ import (
 // files that it opened with the files at their paths, several times a second, and before each vote and each snapshot. It
 // ends at the first difference. The next start finds an empty directory or another one, and treats it as such.
 
-// homeInterval is the time between two looks.
-const homeInterval = 100 * time.Millisecond
+// watchInterval is the time between two looks.
+const watchInterval = 100 * time.Millisecond
 
-// homeFiles are the files and directories that stay the same while a node runs.
-var homeFiles = [...]string{"", lockFile, stableFile, walDir, filepath.Join(walDir, "wal-meta.db"), snapshotsDir}
+// watchedFiles are the files and directories that stay the same while a node runs.
+var watchedFiles = [...]string{"", lockFile, stableFile, walDir, filepath.Join(walDir, "wal-meta.db"), snapshotsDir}
 
 // MovedError says that the data directory was deleted or replaced while the node ran.
 type MovedError struct{ Path string }
@@ -30,13 +30,13 @@ func (e *MovedError) Error() string {
 		"bring the directory back and start again, or start without it, and the other replicas fill this one", e.Path)
 }
 
-// settle notes the identity of the files that the node has opened.
-func (d *Directory) settle() error {
+// noteOpenFiles notes the identity of the files that the node has opened.
+func (d *Directory) noteOpenFiles() error {
 	if d == nil {
 		return nil
 	}
-	d.home = map[string]os.FileInfo{}
-	for _, name := range homeFiles {
+	d.opened = map[string]os.FileInfo{}
+	for _, name := range watchedFiles {
 		path := filepath.Join(d.Path, name)
 		info, err := os.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -45,7 +45,7 @@ func (d *Directory) settle() error {
 		if err != nil {
 			return fmt.Errorf("cluster: look at the data directory: %w", err)
 		}
-		d.home[path] = info
+		d.opened[path] = info
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (d *Directory) Moved() error {
 	if d == nil {
 		return nil
 	}
-	for path, was := range d.home {
+	for path, was := range d.opened {
 		if is, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(was, is) {
 			return &MovedError{Path: path}
 		}
@@ -66,7 +66,7 @@ func (d *Directory) Moved() error {
 
 // Watch calls fatal once the directory was deleted or replaced.
 func (d *Directory) Watch(ctx context.Context, fatal func(error)) {
-	tick := time.NewTicker(homeInterval)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -81,15 +81,15 @@ func (d *Directory) Watch(ctx context.Context, fatal func(error)) {
 	}
 }
 
-// homeSnapshots refuses a new snapshot once the data directory was deleted or replaced, because the file store would make
+// snapshotGate refuses a new snapshot once the data directory was deleted or replaced, because the file store would make
 // the directory anew.
-type homeSnapshots struct {
+type snapshotGate struct {
 	raft.SnapshotStore
 	dir *Directory
 }
 
 // Create implements raft.SnapshotStore.
-func (s *homeSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+func (s *snapshotGate) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	if err := s.dir.Moved(); err != nil {
 		return nil, err
 	}

@@ -22,12 +22,12 @@ type Keeper struct {
 
 // need says which entries one member still needs.
 type need struct {
-	has       uint64    // last entry that the member has; Raft compares it before it sends the next one
+	lastIndex uint64    // last entry that the member has; Raft compares it before it sends the next one
 	receiving int       // snapshots that are being sent
-	moved     time.Time // when has last changed
+	changedAt time.Time // when lastIndex was last set
 }
 
-// Begin notes that this leader sends a member the snapshot of an index. The caller calls end when the member has restored
+// Begin notes that this leader sends a member the snapshot of an index. The caller calls End when the member has restored
 // the snapshot, or failed to.
 func (k *Keeper) Begin(id raft.ServerID, index uint64) {
 	k.mu.Lock()
@@ -40,7 +40,7 @@ func (k *Keeper) Begin(id raft.ServerID, index uint64) {
 		n = &need{}
 		k.needs[id] = n
 	}
-	n.has, n.moved = index, time.Now()
+	n.lastIndex, n.changedAt = index, time.Now()
 	n.receiving++
 }
 
@@ -49,7 +49,7 @@ func (k *Keeper) End(id raft.ServerID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if n := k.needs[id]; n != nil {
-		n.moved = time.Now()
+		n.changedAt = time.Now()
 		n.receiving--
 	}
 }
@@ -65,20 +65,20 @@ func (k *Keeper) Confirmed(id raft.ServerID, q *raft.AppendEntriesRequest, full 
 	case len(q.Entries) < full:
 		delete(k.needs, id)
 	default:
-		n.has, n.moved = q.PrevLogEntry+uint64(len(q.Entries)), time.Now()
+		n.lastIndex, n.changedAt = q.PrevLogEntry+uint64(len(q.Entries)), time.Now()
 	}
 }
 
-// before returns the index up to which a compaction may go: last, or less if a member still needs entries.
-func (k *Keeper) before(last uint64) uint64 {
+// compactionLimit returns the index up to which a compaction may go: last, or less if a member still needs entries.
+func (k *Keeper) compactionLimit(last uint64) uint64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id, n := range k.needs {
-		if n.receiving == 0 && time.Since(n.moved) > keepLimit {
+		if n.receiving == 0 && time.Since(n.changedAt) > keepLimit {
 			delete(k.needs, id)
 			continue
 		}
-		last = min(last, n.has-1)
+		last = min(last, n.lastIndex-1)
 	}
 	return last
 }

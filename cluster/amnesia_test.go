@@ -57,16 +57,16 @@ func putBack(t *testing.T, r *replica, from string) {
 	}
 }
 
-// submitted is one transition that was acknowledged, in a session of its own.
-func (g *group) submitted(t *testing.T, session uint64) {
+// submitIn commits one transition in a session of its own.
+func (g *group) submitIn(t *testing.T, session uint64) {
 	t.Helper()
-	if _, err := (&client{g: g, session: session}).next(bounded60(t)); err != nil {
+	if _, err := (&client{g: g, session: session}).next(oneMinute(t)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// holds waits until every replica that runs holds what submitted submitted.
-func (g *group) holds(t *testing.T, sessions ...uint64) {
+// awaitApplied waits until every running replica has applied the transitions of these sessions.
+func (g *group) awaitApplied(t *testing.T, sessions ...uint64) {
 	t.Helper()
 	for _, r := range g.replicas {
 		for _, s := range sessions {
@@ -78,36 +78,36 @@ func (g *group) holds(t *testing.T, sessions ...uint64) {
 	}
 }
 
-// forgets waits until a replica knows that it forgot something.
-func forgets(t *testing.T, r *replica) {
+// awaitAmnesia waits until a replica knows that it forgot something.
+func awaitAmnesia(t *testing.T, r *replica) {
 	t.Helper()
 	eventually(t, r.id+" to learn that it forgot something", func() bool {
-		return strings.HasPrefix(r.node.testimony.problem(), "forgot what it promised")
+		return strings.HasPrefix(r.node.amnesia.problem(), "forgot what it promised")
 	})
 }
 
-// trusted fails the test if a replica was ever told that it forgot something.
-func (g *group) trusted(t *testing.T) {
+// requireNoAmnesia fails the test if a replica was ever told that it forgot something.
+func (g *group) requireNoAmnesia(t *testing.T) {
 	t.Helper()
 	for _, r := range g.replicas {
-		if n := r.node; n != nil && (n.testimony.problem() != "" || n.memory.biography().GetInvited() != 0 || n.entrance.refill.Load() != nil) {
-			t.Errorf("%s remembers everything, and is told otherwise: %q, %+v", r.id, n.testimony.problem(), n.entrance.refill.Load())
+		if n := r.node; n != nil && (n.amnesia.problem() != "" || n.promises.runs().GetInvited() != 0 || n.gate.refill.Load() != nil) {
+			t.Errorf("%s remembers everything, and is told otherwise: %q, %+v", r.id, n.amnesia.problem(), n.gate.refill.Load())
 		}
 	}
 }
 
-// known waits until the others have heard of a replica's present run and noted it.
-func (g *group) known(t *testing.T, r *replica) {
+// awaitRunNoted waits until the others have heard of a replica's present run and noted it.
+func (g *group) awaitRunNoted(t *testing.T, r *replica) {
 	t.Helper()
-	g.knownTo(t, r, g.followers(r)...)
+	g.awaitRunNotedBy(t, r, g.followers(r)...)
 }
 
-func (g *group) knownTo(t *testing.T, r *replica, others ...*replica) {
+func (g *group) awaitRunNotedBy(t *testing.T, r *replica, others ...*replica) {
 	t.Helper()
 	for _, o := range others {
 		eventually(t, o.id+" to note the run of "+r.id, func() bool {
-			noted, b := &peerv1.Memory{}, r.node.memory.biography()
-			raw, err := o.node.stores.Stable.Get(memoryKey)
+			noted, b := &peerv1.Memory{}, r.node.promises.runs()
+			raw, err := o.node.stores.Stable.Get(promisesKey)
 			return err == nil && proto.Unmarshal(raw, noted) == nil && noted.GetOthers()[r.id].GetRun().GetId() == b.GetLatest()[len(b.GetLatest())-1].GetId()
 		})
 	}
@@ -119,8 +119,8 @@ var logStores = map[string]func(*Config){
 	storage.StoreWAL:    func(c *Config) { c.LogStore = storage.StoreWAL },
 }
 
-// Rule: invariant 6: a member whose disk comes back from an older copy elects nobody together with members that were away
-// meanwhile, whichever member it is. Once a majority is there that remembers, it is filled.
+// Invariants 6 and 11: a member whose disk comes back from an older copy elects no leader together with the members that
+// were away meanwhile. It is filled once a majority runs that remembers its promises.
 func TestAnOlderCopyGivesNoVote(t *testing.T) {
 	t.Parallel()
 	for store, tune := range logStores {
@@ -137,15 +137,15 @@ func TestAnOlderCopyGivesNoVote(t *testing.T) {
 						victim := g.replicas[i]
 						others := g.followers(victim)
 						away, stay := others[:size/2], others[size/2:]
-						g.submitted(t, 1)
+						g.submitIn(t, 1)
 						g.crash(victim)
 						older := copyDirectory(t, victim.cfg.DataDir)
 						g.open(victim)
-						g.known(t, victim)
+						g.awaitRunNoted(t, victim)
 						for _, r := range away {
 							g.crash(r)
 						}
-						g.submitted(t, 2)
+						g.submitIn(t, 2)
 						for _, r := range slices.Concat(stay, []*replica{victim}) {
 							g.crash(r)
 						}
@@ -153,12 +153,12 @@ func TestAnOlderCopyGivesNoVote(t *testing.T) {
 						for _, r := range slices.Concat(away, []*replica{victim}) {
 							g.open(r)
 						}
-						forgets(t, victim)
+						awaitAmnesia(t, victim)
 						for _, r := range stay {
 							g.open(r)
 						}
-						g.filled(t, victim)
-						g.holds(t, 1, 2)
+						g.awaitRefilled(t, victim)
+						g.awaitApplied(t, 1, 2)
 					})
 				}
 			}
@@ -182,24 +182,24 @@ func inEveryGroup(t *testing.T, test func(t *testing.T, g *group)) {
 	}
 }
 
-// Rule: invariant 6: with two of three, or three of five, from older copies nobody leads, the others keep what they hold, and
-// the newest directories bring all of it back.
+// Invariant 6: if a majority comes back from older copies, no replica leads and the others keep their logs. With the newest
+// directories the group goes on, and has lost nothing.
 func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 	t.Parallel()
 	inEveryGroup(t, func(t *testing.T, g *group) {
 		t.Helper()
 		victims, rest := g.replicas[:quorum(len(g.replicas))], g.replicas[quorum(len(g.replicas)):]
 		honest := rest[0]
-		g.submitted(t, 1)
+		g.submitIn(t, 1)
 		var older, newest []string
 		for _, r := range victims {
 			g.crash(r)
 			older = append(older, copyDirectory(t, r.cfg.DataDir))
 			g.open(r)
-			g.known(t, r)
+			g.awaitRunNoted(t, r)
 		}
-		g.submitted(t, 2)
-		g.holds(t, 2)
+		g.submitIn(t, 2)
+		g.awaitApplied(t, 2)
 		for _, r := range g.replicas {
 			g.crash(r)
 		}
@@ -212,7 +212,7 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 			g.open(r)
 		}
 		for _, r := range victims {
-			forgets(t, r)
+			awaitAmnesia(t, r)
 		}
 		last, err := honest.node.stores.Reach()
 		if err != nil {
@@ -231,50 +231,50 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 			g.open(r)
 		}
 		g.leader()
-		g.submitted(t, 3)
-		g.holds(t, 1, 2, 3)
+		g.submitIn(t, 3)
+		g.awaitApplied(t, 1, 2, 3)
 	})
 }
 
-// Rule: invariant 6: a copy that was made while the replica ran is an older one as well, and is found out however little the
-// replica did after it.
+// Invariant 6: the others also detect a copy that was made while the replica ran, however little the replica did
+// afterwards.
 func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
 			g := newTCP(t, 3, tune)
-			g.submitted(t, 1)
+			g.submitIn(t, 1)
 			for _, victim := range g.replicas {
-				older, b := copyDirectory(t, victim.cfg.DataDir), victim.node.memory.biography()
+				older, b := copyDirectory(t, victim.cfg.DataDir), victim.node.promises.runs()
 				eventually(t, "a later record of "+victim.id+" to be heard of", func() bool {
-					return !slices.ContainsFunc(g.followers(victim), func(o *replica) bool { return contains(b, o.node.memory.promise(victim.id)) })
+					return !slices.ContainsFunc(g.followers(victim), func(o *replica) bool { return includesRun(b, o.node.promises.promise(victim.id)) })
 				})
-				g.submitted(t, 2+uint64(victim.id[0]))
+				g.submitIn(t, 2+uint64(victim.id[0]))
 				g.crash(victim)
 				putBack(t, victim, older)
 				g.open(victim)
 				eventually(t, victim.id+" to be found out", func() bool {
-					return victim.node.entrance.refill.Load() != nil || victim.node.memory.biography().GetInvited() > 0
+					return victim.node.gate.refill.Load() != nil || victim.node.promises.runs().GetInvited() > 0
 				})
-				g.filled(t, victim)
+				g.awaitRefilled(t, victim)
 			}
-			g.equal()
+			g.awaitEqual()
 		})
 	}
 }
 
-// Rule: the essay in memory.go: nobody who remembers everything is taken for one who forgot: not after crashes of all under
-// load, and not after entries that never were committed were replaced.
+// The amnesia check raises no false alarm (promises.go): neither after crashes of all replicas under load, nor after a
+// leader replaced uncommitted entries.
 func TestHonestReplicasAreBelieved(t *testing.T) {
 	t.Parallel()
 	for store, tune := range logStores {
 		t.Run(store, func(t *testing.T) {
 			t.Parallel()
 			g := newTCP(t, 3, tune)
-			f := g.flow(t)
+			f := g.startLoad(t)
 			for range 5 {
-				f.more(t)
+				f.awaitProgress(t)
 				for _, r := range g.replicas {
 					g.crash(r)
 				}
@@ -282,8 +282,8 @@ func TestHonestReplicasAreBelieved(t *testing.T) {
 					g.open(r)
 				}
 				leader := g.leader()
-				g.trusted(t)
-				// What the leader takes now is never committed, and replaced when it comes back.
+				g.requireNoAmnesia(t)
+				// The leader's next entries are never committed, and are replaced when it comes back.
 				others := g.followers(leader)
 				for _, r := range others {
 					g.crash(r)
@@ -294,18 +294,17 @@ func TestHonestReplicasAreBelieved(t *testing.T) {
 				for _, r := range others {
 					g.open(r)
 				}
-				f.more(t)
+				f.awaitProgress(t)
 				g.open(leader)
 			}
 			f.stop()
-			g.equal()
-			g.trusted(t)
+			g.awaitEqual()
+			g.requireNoAmnesia(t)
 		})
 	}
 }
 
-// Rule: a data directory that is deleted or replaced under a running node ends the node, before it votes again or makes a
-// new directory for a snapshot.
+// A node whose data directory is deleted or replaced ends, before it votes again or makes a new directory for a snapshot.
 func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 	t.Parallel()
 	for store, tune := range logStores {
@@ -343,41 +342,41 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 				}
 				g.crash(victim)
 				g.open(victim)
-				eventually(t, "the invitation", func() bool { return victim.node.memory.biography().GetInvited() > 0 })
-				g.filled(t, victim)
+				eventually(t, "the invitation", func() bool { return victim.node.promises.runs().GetInvited() > 0 })
+				g.awaitRefilled(t, victim)
 			}
 		})
 	}
 }
 
-// Rule: a process that runs on a copy of a member's directory, under its name, takes no part, and both say so.
+// A clone, a process on a copy of a member's directory, takes no part. The clone and the original both report it.
 func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 	t.Parallel()
 	inEveryGroup(t, func(t *testing.T, g *group) {
 		t.Helper()
 		original := g.followers(g.leader())[0]
-		g.submitted(t, 1)
+		g.submitIn(t, 1)
 		second := &replica{id: original.id, cfg: original.cfg}
 		second.cfg.DataDir, second.cfg.Bind = copyDirectory(t, original.cfg.DataDir), "127.0.0.1:0"
 		g.open(second)
 		t.Cleanup(func() { g.crash(second) })
-		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.testimony.problem(), "another process") })
-		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.testimony.problem(), "another process") })
-		if err := second.node.entrance.mayVote(); err == nil {
+		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.amnesia.problem(), "another process") })
+		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.amnesia.problem(), "another process") })
+		if err := second.node.gate.mayVote(); err == nil {
 			t.Error("it votes")
 		}
-		g.submitted(t, 2)
-		g.holds(t, 1, 2)
+		g.submitIn(t, 2)
+		g.awaitApplied(t, 1, 2)
 		if s := g.leader().node.servers()[original.id]; s.Suffrage != 0 {
 			t.Errorf("the original is %v", s.Suffrage)
 		}
 		g.crash(second)
-		original.node.testimony.doubled.Add(-int64(doubleNoted)) // as if that time had passed
-		eventually(t, "the original to forget it", func() bool { return original.node.testimony.problem() == "" })
+		original.node.amnesia.cloneCalledNs.Add(-int64(cloneExpiry)) // as if that time had passed
+		eventually(t, "the original to forget it", func() bool { return original.node.amnesia.problem() == "" })
 	})
 }
 
-// Rule: a copy that has met its original takes no silence for the original's end, only a refused connection.
+// A clone that has met its original waits while the original is silent. Only a refused connection ends the wait.
 func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	t.Parallel()
 	silent, err := loopback.Listen()
@@ -386,18 +385,18 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	}
 	addr := silent.Addr().String()
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
-	n := &Node{cfg: cfg, mux: &mux{}, book: newBook(cfg), life: t.Context(), machine: newLedger()}
-	n.testimony = &testimony{node: n}
-	n.peers = newPeerSet(cfg, n.book, &identity{node: "a", lineage: (&lineageGuard{node: n}).current})
-	if at := n.testimony.answersElsewhere(); at != "" {
+	n := &Node{cfg: cfg, mux: &mux{}, addresses: newAddressBook(cfg), life: t.Context(), machine: newLedger()}
+	n.amnesia = &amnesiaCheck{node: n}
+	n.peers = newPeerSet(cfg, n.addresses, &identity{node: "a", lineage: (&lineageGuard{node: n}).current})
+	if at := n.amnesia.findClone(); at != "" {
 		t.Errorf("a replica that cannot call its own address waits for %s", at)
 	}
-	n.testimony.double.Store(&addr)
-	if n.testimony.answersElsewhere() != addr {
+	n.amnesia.cloneAddr.Store(&addr)
+	if n.amnesia.findClone() != addr {
 		t.Error("the copy takes part while its original is silent")
 	}
 	if err = silent.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the copy to see that the original has ended", func() bool { return n.testimony.answersElsewhere() == "" })
+	eventually(t, "the copy to see that the original has ended", func() bool { return n.amnesia.findClone() == "" })
 }

@@ -16,43 +16,45 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// # Why a replica's promises are compared with the others' memory
+// # Why replicas record each other's promises
 //
 // Raft rests on promises: an entry that a replica acknowledged stays in its log, and a vote that it gave is its only one in
 // that term. A disk that comes back from an older copy (a volume restored, a virtual machine put back, a directory copied)
-// breaks both, and nothing on that disk says so. Of three replicas, the one that forgot an order and the one that was away
-// when it was acknowledged are a majority, and elect a leader that deletes it. But a promise has a receiver, and the receiver
-// still knows. So each replica remembers what the others promised, and a replica that learns that it promised more than its
-// disk knows takes no part. The leader takes its vote by a committed change, fills it, and gives the vote back (refill.go).
+// breaks both, and nothing on that disk says so: the replica has amnesia. Of three replicas, the one that forgot an order
+// and the one that was away when it was acknowledged are a majority, and elect a leader that deletes it. But a promise has
+// a receiver, and the receiver still knows. So each replica records the others' promises, and a replica that learns that it
+// promised more than its disk knows takes no part (amnesia.go). The leader takes its vote by a committed change, fills it,
+// and gives the vote back (refill.go).
 //
-// # What is remembered
+// # The record
 //
-// A replica numbers the runs of its process, draws a random number for each, and counts in its record how often it has
-// written that record: a beat, at least one each second. The numbers of its newest runs are its biography. It tells only what
-// is on its disk. A copy of the directory lacks the beats after the copy was made, and if it is started, the other numbers of
-// the runs after it. Beside that a leader remembers up to which entry each follower acknowledged its log, a follower remembers
-// up to which entry each leader sent it, and a candidate remembers the votes that it got. All of it is one small record in
-// the stable store, written twice a second at most, beside Raft's own writes: no entry waits for it.
+// A replica numbers the runs of its process, draws a random number for each, and counts how often it has written its record
+// in that run. Each write is a beat, and there is at least one each second. The newest runs are the replica's run list
+// (peerv1.Biography); it reports only the list that is on its disk. A copy of the directory lacks the beats after the copy
+// was made, and if it is started, its later runs have other random numbers. Besides, a leader records up to which entry
+// each follower acknowledged its log, a follower records up to which entry each leader sent it, and a candidate records the
+// votes that it got. All of it is one small record in the stable store, written twice a second at most, beside Raft's own
+// writes: no entry waits for it.
 //
 // # The story of a start, with its crash points
 //
 //  1. The replica opens its stores and writes a new run into its record. If it crashes here, the next start writes another
-//     one; nobody has heard of either.
-//  2. It asks each other replica what that one remembers of it, and tells it what it remembers of that one. Until all have
+//     one; no other replica has heard of either.
+//  2. It asks each other replica for the promises recorded of it, and sends the promises that it recorded. Until all have
 //     answered it gives no vote, stands for no election and takes no Raft message. A process that is gone refuses the
 //     connection at once; a host that is silent is waited for for half a second, less than an election takes.
 //  3. If the others remember no more than its disk knows, it takes part. If it crashes after that, the next start is a new
-//     run, and the run before is in its biography.
+//     run, and the run before is in its run list.
 //  4. If one remembers more, it notes the reason (REFILL) and waits. If it crashes before the note is on the disk, it learns
-//     the same again, because nobody accepts a biography that lacks what an earlier one had.
+//     the same again, because no replica accepts a run list that lacks a run or a beat of an earlier one.
 //  5. A leader takes its vote and invites it. Its earlier promises no longer matter, as no majority can rest on them, and it
-//     begins a new biography under the commit index of the invitation. If it crashes before that is written, it is invited
+//     begins a new run list under the commit index of the invitation. If it crashes before that is written, it is invited
 //     again. It gives no vote before its log holds every entry committed by then.
 //
 // The question is not asked only once. The replicas repeat it with each exchange of their status. A replica that starts later
-// than the others so tells them what they forgot, before it takes a Raft message from them.
+// than the others so reports their amnesia to them, before it takes a Raft message from them.
 //
-// # Why an honest replica is never accused
+// # Why there are no false alarms
 //
 // Everything that others remember was on this disk before they heard of it: entries are synced before they are
 // acknowledged, votes before they are given, beats before they are told. After a crash of all there can be more on a disk
@@ -65,20 +67,20 @@ import (
 //
 // A restart needs no answer, only that the others were asked. With one of three dead, the two others start as before. If
 // two of three forgot, they take no part, and the third has no majority. So no replica leads, and that is right, because
-// nobody can tell which entries the two acknowledged. deploy/runbooks/HoldfastReplicaForgot.md names the exits.
+// no replica knows which entries the two acknowledged. deploy/runbooks/HoldfastReplicaForgot.md names the exits.
 //
-// # What remains
+// # Limits
 //
-// If every replica that remembers is away, nobody can tell. So a directory whose files are copies waits for all voters
-// (copied.go). A loss then takes three faults at once, with three replicas. One whole volume was put back, and the operator
-// did not say so. The replica that acknowledged entries together with it is lost. The third one was away since
-// before the copy was made, or heard nothing after it for the second between two beats. When the absent one returns, it
-// still knows which entries were committed, up to half a second before it stopped. It refuses to delete them, names them,
-// and says so to the others (history.go).
+// Amnesia goes unnoticed while every replica that remembers the promise is away. So a directory whose files are copies
+// waits for all voters (copied.go). A loss then takes three faults at once, with three replicas. One whole volume was put
+// back, and the operator did not say so. The replica that acknowledged entries together with it is lost. The third one was
+// away since before the copy was made, or heard nothing after it for the second between two beats. When the absent one
+// returns, it still knows which entries were committed, up to half a second before it stopped. It refuses to delete them,
+// and reports them to the others (termhistory.go).
 
-// memory is the record that a replica keeps about itself and the others. It is safe for concurrent use, and Raft never
-// waits for its writes.
-type memory struct {
+// promiseRecord is the record that a replica keeps about itself and the others. It is safe for concurrent use, and Raft
+// never waits for its writes.
+type promiseRecord struct {
 	stable  raft.StableStore
 	writing sync.Mutex // held while the record is written; taken before mu
 
@@ -89,23 +91,23 @@ type memory struct {
 	written time.Time
 }
 
-var memoryKey = []byte("HoldfastMemory")
+var promisesKey = []byte("HoldfastMemory")
 
 const (
-	// memoryInterval is the least time between two writes of the record, and beatInterval the most.
-	memoryInterval = 500 * time.Millisecond
+	// recordInterval is the least time between two writes of the record, and beatInterval the most.
+	recordInterval = 500 * time.Millisecond
 	beatInterval   = time.Second
-	// keptRuns is how many runs a biography names. A member that last heard of this replica more runs ago cannot recognize
+	// keptRuns is how many runs a run list names. A member that last heard of this replica more runs ago cannot recognize
 	// a copy.
 	keptRuns = 64
 )
 
-// openMemory reads the record and begins a new run in it.
-func openMemory(stable raft.StableStore) (*memory, error) {
-	m := &memory{stable: stable, record: &peerv1.Memory{}}
+// openPromiseRecord reads the record and begins a new run in it.
+func openPromiseRecord(stable raft.StableStore) (*promiseRecord, error) {
+	m := &promiseRecord{stable: stable, record: &peerv1.Memory{}}
 	// Stores answer "not found" with errors of their own. A record that cannot be read counts as absent: the others then
 	// remember more.
-	if raw, err := stable.Get(memoryKey); err != nil || proto.Unmarshal(raw, m.record) != nil {
+	if raw, err := stable.Get(promisesKey); err != nil || proto.Unmarshal(raw, m.record) != nil {
 		m.record = &peerv1.Memory{}
 	}
 	if m.record.Biography == nil {
@@ -116,7 +118,7 @@ func openMemory(stable raft.StableStore) (*memory, error) {
 	}
 	m.durable = proto.CloneOf(m.record.GetBiography())
 	b := m.record.GetBiography()
-	b.Runs, b.Latest = b.GetRuns()+1, append(b.GetLatest(), &peerv1.Run{Id: draw()})
+	b.Runs, b.Latest = b.GetRuns()+1, append(b.GetLatest(), &peerv1.Run{Id: randomID()})
 	b.Latest = b.GetLatest()[max(0, len(b.GetLatest())-keptRuns):]
 	if err := m.write(); err != nil && !storage.NoRoom(err) {
 		return nil, err
@@ -124,15 +126,15 @@ func openMemory(stable raft.StableStore) (*memory, error) {
 	return m, nil
 }
 
-// draw returns a random number that is not 0.
-func draw() uint64 {
+// randomID returns a random number that is not 0.
+func randomID() uint64 {
 	var drawn [8]byte
 	_, _ = rand.Read(drawn[:]) // never fails
 	return binary.BigEndian.Uint64(drawn[:]) | 1
 }
 
 // write makes the record durable.
-func (m *memory) write() error {
+func (m *promiseRecord) write() error {
 	m.writing.Lock()
 	defer m.writing.Unlock()
 	m.mu.Lock()
@@ -143,7 +145,7 @@ func (m *memory) write() error {
 	m.written, m.changed = time.Now(), false
 	m.mu.Unlock()
 	if err == nil {
-		err = m.stable.Set(memoryKey, raw)
+		err = m.stable.Set(promisesKey, raw)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -155,9 +157,9 @@ func (m *memory) write() error {
 	return nil
 }
 
-// keep writes the record while it changes, until ctx ends. A full disk is no error: the next write may succeed.
-func (m *memory) keep(ctx context.Context, committed func() (uint64, history)) error {
-	tick := time.NewTicker(memoryInterval / 10)
+// run writes the record while it changes, until ctx ends. A full disk is no error: the next write may succeed.
+func (m *promiseRecord) run(ctx context.Context, committed func() (uint64, termHistory)) error {
+	tick := time.NewTicker(recordInterval / 10)
 	defer tick.Stop()
 	for {
 		select {
@@ -172,14 +174,14 @@ func (m *memory) keep(ctx context.Context, committed func() (uint64, history)) e
 }
 
 // update writes the record if it is time to.
-func (m *memory) update(committed uint64, terms history) error {
+func (m *promiseRecord) update(committed uint64, terms termHistory) error {
 	m.mu.Lock()
 	m.record.History = terms
 	if committed > m.record.GetCommitted() {
 		m.record.Committed, m.changed = committed, true
 	}
 	since := time.Since(m.written)
-	due := m.changed && since >= memoryInterval || since >= beatInterval
+	due := m.changed && since >= recordInterval || since >= beatInterval
 	m.mu.Unlock()
 	if !due {
 		return nil
@@ -188,28 +190,28 @@ func (m *memory) update(committed uint64, terms history) error {
 }
 
 // committed returns an index up to which this replica once knew its log to be committed.
-func (m *memory) committed() uint64 {
+func (m *promiseRecord) committed() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.record.GetCommitted()
 }
 
 // history returns the terms of the committed entries, as of the last update.
-func (m *memory) history() history {
+func (m *promiseRecord) history() termHistory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.record.GetHistory()
 }
 
-// biography returns the biography that this replica tells the others: the one on its disk.
-func (m *memory) biography() *peerv1.Biography {
+// runs returns the run list that this replica tells the others: the one on its disk.
+func (m *promiseRecord) runs() *peerv1.Biography {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.durable
 }
 
-// invited begins a new biography, because the promises before the invitation do not count any more.
-func (m *memory) invited(committed uint64) error {
+// resetRuns begins a new run list, because the promises before the invitation do not count any more.
+func (m *promiseRecord) resetRuns(committed uint64) error {
 	m.mu.Lock()
 	b := m.record.GetBiography()
 	m.record.Biography = &peerv1.Biography{Invited: committed, Runs: 1, Latest: b.GetLatest()[len(b.GetLatest())-1:]}
@@ -217,8 +219,8 @@ func (m *memory) invited(committed uint64) error {
 	return m.write()
 }
 
-// promise returns what this replica remembers of another; nil if nothing.
-func (m *memory) promise(id string) *peerv1.Promise {
+// promise returns the record about another replica; nil if there is none.
+func (m *promiseRecord) promise(id string) *peerv1.Promise {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if p := m.record.GetOthers()[id]; p != nil {
@@ -227,8 +229,8 @@ func (m *memory) promise(id string) *peerv1.Promise {
 	return nil
 }
 
-// of returns the record about another replica, and makes one if there is none. mu is held.
-func (m *memory) of(id string) *peerv1.Promise {
+// entryFor returns the record about another replica, and makes one if there is none. mu is held.
+func (m *promiseRecord) entryFor(id string) *peerv1.Promise {
 	p := m.record.GetOthers()[id]
 	if p == nil {
 		p = &peerv1.Promise{}
@@ -237,48 +239,48 @@ func (m *memory) of(id string) *peerv1.Promise {
 	return p
 }
 
-// holds notes that another replica has the log of term's leader up to index.
-func (m *memory) holds(id string, term, index uint64) {
+// noteLogEnd notes that another replica has the log of term's leader up to index.
+func (m *promiseRecord) noteLogEnd(id string, term, index uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if p := m.of(id); term > p.GetTerm() || term == p.GetTerm() && index > p.GetIndex() {
+	if p := m.entryFor(id); term > p.GetTerm() || term == p.GetTerm() && index > p.GetIndex() {
 		p.Term, p.Index, m.changed = term, index, true
 	}
 }
 
-// votedFor notes that another replica gave this one its vote.
-func (m *memory) votedFor(id string, term uint64) {
+// noteVote notes that another replica gave this one its vote.
+func (m *promiseRecord) noteVote(id string, term uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if p := m.of(id); term > p.GetVoted() {
+	if p := m.entryFor(id); term > p.GetVoted() {
 		p.Voted, m.changed = term, true
 	}
 }
 
-// heard takes another replica's biography, unless it lacks something that was heard before: then this replica goes on
-// remembering that.
-func (m *memory) heard(id string, b *peerv1.Biography) {
+// noteRuns takes another replica's run list. If the list lacks a run or a beat that this replica heard of before, the
+// record stays as it is.
+func (m *promiseRecord) noteRuns(id string, b *peerv1.Biography) {
 	if len(b.GetLatest()) == 0 {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	p := m.of(id)
+	p := m.entryFor(id)
 	if b.GetInvited() > p.GetInvited() {
 		p = &peerv1.Promise{Invited: b.GetInvited()}
 		m.record.Others[id] = p
 	}
-	if b.GetInvited() < p.GetInvited() || !contains(b, p) {
+	if b.GetInvited() < p.GetInvited() || !includesRun(b, p) {
 		return
 	}
-	if b.GetRuns() != p.GetRuns() { // this is rare, and reveals a copy: the next look writes it
+	if b.GetRuns() != p.GetRuns() { // this is rare, and reveals a copy: the next update writes it
 		m.changed, m.written = true, time.Time{}
 	}
 	p.Runs, p.Run = b.GetRuns(), b.GetLatest()[len(b.GetLatest())-1] // beats alone are worth no write
 }
 
-// contains reports whether a directory with this biography lived through the run of the promise.
-func contains(b *peerv1.Biography, p *peerv1.Promise) bool {
+// includesRun reports whether a directory with this run list lived through the run of the promise.
+func includesRun(b *peerv1.Biography, p *peerv1.Promise) bool {
 	oldest := b.GetRuns() + 1 - uint64(len(b.GetLatest()))
 	switch {
 	case p.GetRuns() < oldest: // never heard of, or too long ago
@@ -291,7 +293,7 @@ func contains(b *peerv1.Biography, p *peerv1.Promise) bool {
 }
 
 // noteRefill keeps the refill record of a replica without a directory.
-func (m *memory) noteRefill(r *storage.RefillRecord) error {
+func (m *promiseRecord) noteRefill(r *storage.RefillRecord) error {
 	var raw []byte
 	if r != nil {
 		raw, _ = json.Marshal(r) // has plain fields alone
@@ -302,8 +304,8 @@ func (m *memory) noteRefill(r *storage.RefillRecord) error {
 	return m.write()
 }
 
-// refill returns what noteRefill kept.
-func (m *memory) refill() *storage.RefillRecord {
+// refill returns the record that noteRefill kept.
+func (m *promiseRecord) refill() *storage.RefillRecord {
 	r := &storage.RefillRecord{}
 	if raw := m.record.GetRefill(); raw == nil || json.Unmarshal(raw, r) != nil {
 		return nil

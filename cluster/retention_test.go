@@ -26,7 +26,7 @@ func (l *slowLedger) Restore(content io.ReadCloser) error {
 	return l.ledger.Restore(content)
 }
 
-// A follower that restores a snapshot for longer than the usual entries last catches up, under load.
+// Under load, a follower catches up although its restore of a snapshot outlasts the leader's trailing entries.
 func TestAFollowerThatRestoresSlowlyCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, func(c *Config) {
@@ -60,7 +60,7 @@ func TestAFollowerThatRestoresSlowlyCatchesUp(t *testing.T) {
 	})
 }
 
-// heldLedger restores when it may.
+// heldLedger restores a snapshot only after release is closed.
 type heldLedger struct {
 	*ledger
 	begun, release chan struct{}
@@ -80,13 +80,13 @@ func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	follower := g.followers(leader)[0]
 	c := &client{g: g, session: 1}
 	c.commit(t)
-	g.equal()
+	g.awaitEqual()
 	g.crash(follower)
 	many := make([]command.Submission, 4000) // Raft waits for the answer for a time that grows with the snapshot
 	for i := range many {
 		many[i] = submission(2, uint64(i+1))
 	}
-	if _, _, err := leader.node.Submit(bounded60(t), many, nil); err != nil {
+	if _, _, err := leader.node.Submit(oneMinute(t), many, nil); err != nil {
 		t.Fatal(err)
 	}
 	g.snapshotAlone(t, c, leader, 20)
@@ -100,5 +100,5 @@ func TestALeaderClosesWhileAFollowerRestores(t *testing.T) {
 	release()
 	g.restartBusy(leader)
 	c.commit(t)
-	g.equal()
+	g.awaitEqual()
 }
