@@ -59,22 +59,22 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	b := newBook(Config{})
-	if err = b.recall(d); err != nil {
+	b := newAddressBook(Config{})
+	if err = b.load(d); err != nil {
 		return nil, err
 	}
-	if len(b.remembered) == 0 {
+	if len(b.stored) == 0 {
 		return nil, fmt.Errorf("cluster: %s does not name the members: start the replica once with this program", dir)
 	}
 	to := map[string]string{}
-	for _, m := range b.remembered {
+	for _, m := range b.stored {
 		i := slices.IndexFunc(peers, func(p Peer) bool { return p.ID == m.ID })
 		if i < 0 {
 			return nil, fmt.Errorf("cluster: %s is a member, at %s, and raft.peers does not name it", m.ID, m.Addr)
 		}
 		to[m.ID] = peers[i].Addr
 	}
-	if changed = moves(b.remembered, peers); len(changed) == 0 {
+	if changed = moves(b.stored, peers); len(changed) == 0 {
 		return nil, nil
 	}
 	if err = durable.WriteJSON(filepath.Join(dir, addressesFile), to); err != nil {
@@ -83,8 +83,8 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 	return changed, nil
 }
 
-// recallMoves reads the addresses that Readdress noted.
-func (b *addressBook) recallMoves(d *storage.Directory) error {
+// loadMoves reads the addresses that Readdress noted.
+func (b *addressBook) loadMoves(d *storage.Directory) error {
 	raw, err := os.ReadFile(filepath.Join(d.Path, addressesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -95,14 +95,14 @@ func (b *addressBook) recallMoves(d *storage.Directory) error {
 	if err != nil {
 		return fmt.Errorf("cluster: read %s: %w; remove the file and run `holdfast members readdress` again", addressesFile, err)
 	}
-	for i, p := range b.remembered {
-		b.remembered[i].Addr = b.now(p.ID, p.Addr)
+	for i, p := range b.stored {
+		b.stored[i].Addr = b.current(p.ID, p.Addr)
 	}
 	return nil
 }
 
-// now returns the present address of a member that has the address addr in Raft's configuration.
-func (b *addressBook) now(id, addr string) string {
+// current returns the present address of a member that has the address addr in Raft's configuration.
+func (b *addressBook) current(id, addr string) string {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	if to := b.moved[id]; to != "" {
@@ -111,11 +111,11 @@ func (b *addressBook) now(id, addr string) string {
 	return addr
 }
 
-// checkAddresses returns an error if raft.peers gives this node the stored address of another member: the others would
+// checkOwnAddress returns an error if raft.peers gives this node the stored address of another member: the others would
 // take this replica for two.
-func (n *Node) checkAddresses() error {
-	self := n.self()
-	for _, m := range n.book.remembered {
+func (b *addressBook) checkOwnAddress() error {
+	self := b.configured[b.self]
+	for _, m := range b.stored {
 		if m.ID != self.ID && m.Addr == self.Addr {
 			return fmt.Errorf("cluster: raft.peers has %s at %s, where the stored configuration has %s; if the members have moved, "+
 				"stop all of them and run `holdfast members readdress --config FILE` for each", self.ID, self.Addr, m.ID)
@@ -124,11 +124,31 @@ func (n *Node) checkAddresses() error {
 	return nil
 }
 
-// compareAddresses logs an error if raft.peers has other addresses than the stored configuration, and repeats it until
-// there is a leader.
-func (n *Node) compareAddresses() {
-	changed := moves(n.book.remembered, n.cfg.Peers)
-	if len(changed) == 0 || len(n.book.remembered) < 2 {
+func (b *addressBook) hasMoved() bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return len(b.moved) > 0
+}
+
+func (b *addressBook) clearMoves() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.moved = nil
+}
+
+// addressMigration carries a change of the members' addresses through: it reports that one is due, commits the addresses
+// that Readdress noted, and removes the note.
+type addressMigration struct {
+	node *Node
+	book *addressBook
+}
+
+// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until there
+// is a leader.
+func (am *addressMigration) reportMismatch() {
+	n := am.node
+	changed := moves(am.book.stored, n.cfg.Peers)
+	if len(changed) == 0 || len(am.book.stored) < 2 {
 		return
 	}
 	var stored, configured []string
@@ -148,12 +168,13 @@ func (n *Node) compareAddresses() {
 	}
 }
 
-// commitAddresses commits the members' new addresses to Raft's configuration. It runs while this node leads.
-func (n *Node) commitAddresses(ctx context.Context) {
+// commit commits the members' new addresses to Raft's configuration. It runs while this node leads.
+func (am *addressMigration) commit(ctx context.Context) {
+	n := am.node
 	for id, s := range n.servers() {
-		addr := n.book.now(id, string(s.Address))
+		addr := am.book.current(id, string(s.Address))
 		for ctx.Err() == nil && addr != string(s.Address) {
-			_, err := n.change(ctx, 0, func(prev uint64) raft.IndexFuture {
+			_, err := n.reconfig.commit(ctx, 0, func(prev uint64) raft.IndexFuture {
 				if s.Suffrage == raft.Voter { // for a voter, this changes only its address
 					return n.raft.AddVoter(s.ID, raft.ServerAddress(addr), prev, enqueueTimeout)
 				}
@@ -169,13 +190,14 @@ func (n *Node) commitAddresses(ctx context.Context) {
 	}
 }
 
-// forgetMoves removes the note of new addresses once the committed configuration has the same addresses.
-func (n *Node) forgetMoves() {
-	if !n.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
+// finish removes the note of new addresses once the committed configuration has the same addresses.
+func (am *addressMigration) finish() {
+	n := am.node
+	if !am.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
 	for id, s := range n.servers() {
-		if n.book.now(id, string(s.Address)) != string(s.Address) {
+		if am.book.current(id, string(s.Address)) != string(s.Address) {
 			return
 		}
 	}
@@ -183,17 +205,5 @@ func (n *Node) forgetMoves() {
 		n.logger.Warn("the note of new addresses stays", slog.Any("error", err))
 		return
 	}
-	n.book.settle()
-}
-
-func (b *addressBook) hasMoved() bool {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return len(b.moved) > 0
-}
-
-func (b *addressBook) settle() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.moved = nil
+	am.book.clearMoves()
 }

@@ -5,14 +5,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
-// For each other member, this replica exchanges statuses, sends roots and keeps a
-// vigil. It does so exactly while the other replica is a member, at the address in
-// the newest configuration.
+// For each other member, this replica exchanges statuses, sends roots and holds a liveness connection. It does so exactly
+// while the other replica is a member, at the address in the newest configuration.
 
-// linkInterval is the time between two looks at the configuration. A follower
-// learns of a change only from its log: Raft reports it to nobody but the leader.
+// linkInterval is the time between two polls of the configuration. Raft reports a change only to the leader, so a follower
+// has to poll.
 const linkInterval = 100 * time.Millisecond
 
 // link controls the goroutines that serve one other member.
@@ -25,9 +27,9 @@ type link struct {
 // linkSet keeps one link for each other member, and none once this replica was removed.
 type linkSet struct {
 	node       *Node
-	left       atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
-	remembered []Peer                    // content of the MEMBERS file; used by followMembers alone
-	unnoted    bool                      // the log has said that the file cannot be written; used by followMembers alone
+	removedAt  atomic.Pointer[time.Time] // since when this replica knows that it was removed; nil if it was not
+	saved      []Peer                    // content of the MEMBERS file; used by followMembers alone
+	saveFailed bool                      // the log has said that the file cannot be written; used by followMembers alone
 	mu         sync.Mutex                // guards byID and refusals; nothing blocks under it
 	byID       map[string]*link
 	refusals   map[string]bool // members that refuse this replica because it is no member
@@ -38,15 +40,15 @@ func (ls *linkSet) refresh() {
 	n := ls.node
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	changed := n.book.configure(n.raft.GetConfiguration().Configuration().Servers)
-	if !changed && ls.byID != nil || ls.left.Load() != nil {
+	changed := n.addresses.configure(n.raft.GetConfiguration().Configuration().Servers)
+	if !changed && ls.byID != nil || ls.removedAt.Load() != nil {
 		return
 	}
 	if ls.byID == nil {
 		ls.byID = map[string]*link{}
 	}
 	now := map[string]Peer{}
-	for _, p := range n.book.members() {
+	for _, p := range n.addresses.members() {
 		if p.ID != n.cfg.NodeID {
 			now[p.ID] = p
 		}
@@ -69,14 +71,47 @@ func (ls *linkSet) connect(p Peer) *link {
 	n := ls.node
 	ctx, cancel := context.WithCancel(n.life)
 	l := &link{addr: p.Addr, roots: make(chan Root, pushQueue), end: cancel}
-	n.spawn(func() { ls.exchange(ctx, p.ID) })
+	n.tasks.spawn(func() { ls.exchange(ctx, p.ID) })
 	if n.cfg.Seals != nil {
-		n.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
+		n.tasks.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
 	}
 	if n.mux != nil {
-		n.spawn(func() { n.leaderWatch.keepVigil(ctx, p) })
+		n.tasks.spawn(func() { n.leaderWatch.watchPeer(ctx, p) })
 	}
 	return l
+}
+
+// exchange keeps one peer's status fresh until ctx ends.
+func (ls *linkSet) exchange(life context.Context, id string) {
+	n := ls.node
+	tick := time.NewTicker(n.cfg.ExchangeInterval)
+	defer tick.Stop()
+	call := func(client *peerClient) error {
+		ctx, cancel := context.WithTimeout(life, exchangeTimeout)
+		defer cancel()
+		asked := time.Now()
+		resp, err := n.statuses.exchange(ctx, id, client)
+		if err == nil {
+			n.clock.hear(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
+		}
+		if resp.GetRemoved() {
+			ls.leave(id)
+		}
+		return err
+	}
+	silent := false
+	for {
+		if silent {
+			silent = !n.peers.renew(id, call)
+		} else if client, err := n.peers.client(id); err == nil {
+			silent = status.Code(call(client)) == codes.DeadlineExceeded
+		}
+		select {
+		case <-tick.C:
+		case <-life.Done():
+			return
+		}
+	}
 }
 
 // followMembers keeps the links, and the files and states that depend on the
@@ -88,11 +123,11 @@ func (ls *linkSet) followMembers() {
 	for {
 		select {
 		case <-tick.C:
-			ls.comeBack()
+			ls.rejoin()
 			ls.refresh()
-			n.entrance.regain()
-			ls.rememberMembers()
-			n.forgetMoves()
+			n.gate.finishRefill()
+			ls.saveMembers()
+			n.migration.finish()
 		case <-n.done:
 			return
 		}
@@ -108,26 +143,26 @@ func (ls *linkSet) offerRoot(r Root) {
 	}
 }
 
-// greetPause is the time between two attempts to reach the configured peers.
-const greetPause = 250 * time.Millisecond
+// lineagePause is the time between two attempts to reach the configured peers.
+const lineagePause = 250 * time.Millisecond
 
-// greetConfigured asks the configured peers for their lineage as long as no leader
+// probeLineage asks the configured peers for their lineage as long as no leader
 // is known. The directory may belong to another cluster, and the members that its
 // log names would then be those of that cluster.
-func (ls *linkSet) greetConfigured() {
+func (ls *linkSet) probeLineage() {
 	n := ls.node
-	for n.life.Err() == nil && !n.entrance.uninvited.Load() {
+	for n.life.Err() == nil && !n.gate.uninvited.Load() {
 		for _, p := range n.cfg.Peers {
-			if member, _ := n.book.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
+			if member, _ := n.addresses.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it
 			}
-			ctx, cancel := context.WithTimeout(n.life, vigilDial)
-			if conn, err := n.id.dial(ctx, kindVigil, p.Addr); err == nil {
+			ctx, cancel := context.WithTimeout(n.life, livenessDial)
+			if conn, err := n.id.dial(ctx, kindLiveness, p.Addr); err == nil {
 				_ = conn.Close()
 			}
 			cancel()
 		}
-		sleep(n.life, greetPause)
+		sleep(n.life, lineagePause)
 		if id, _ := n.Leader(); id != "" {
 			return
 		}

@@ -9,8 +9,7 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// facts, "Outcome of Apply", 1: which errors of Raft are definite. What is not
-// known to be definite is unknown.
+// Only the listed errors of Raft's Apply are definite. After any other one the outcome is unknown.
 func TestClassification(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newMeshGroup(t, 1, nil).leader().node
@@ -30,7 +29,7 @@ func TestClassification(t *testing.T) {
 			{types.ErrCorrupt, nil},
 			{errors.New("disk full"), nil},
 		} {
-			got := n.classify(c.err)
+			got := n.proposer.classify(c.err)
 			if c.definite == nil && (!errors.As(got, &unknown) || errors.Is(got, ErrNotApplied) || !errors.Is(got, c.err)) {
 				t.Errorf("%v: %v, want unknown", c.err, got)
 			}

@@ -84,7 +84,7 @@ func TestATransferThatFailsCostsNothing(t *testing.T) {
 	}
 }
 
-// A member counts as healthy only if the leader replicates to it, whatever it says of itself to the leader.
+// A member counts as healthy only if the leader replicates to it, even if its status reaches the leader.
 func TestHealthIsWhatTheLeaderReplicatesTo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, nil)
@@ -101,7 +101,7 @@ func TestHealthIsWhatTheLeaderReplicatesTo(t *testing.T) {
 		healthy(3, 1)
 		g.net.setDeaf(deaf.id)
 		healthy(2, 0)
-		if h, ok := l.node.heardLately(deaf.id); !ok || h.GetNode() != deaf.id {
+		if h, ok := l.node.statuses.recent(deaf.id); !ok || h.GetNode() != deaf.id {
 			t.Error("the test shows nothing: the leader does not hear of the member at all")
 		}
 		g.net.setDeaf("")
