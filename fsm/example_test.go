@@ -30,7 +30,7 @@ func Example() {
 
 	asset := command.Submission{Session: session, Sequence: 1, Transition: command.Transition{Kind: command.RegisterAsset, Asset: 1, Decimals: 6}}
 	entry := batch.EncodeEntry(nil, &command.Entry{TimeMs: 1002, Submissions: []command.Submission{asset}})
-	for range 2 { // the client repeats what it has no answer to
+	for range 2 { // the client got no answer, and retries
 		receipt := apply(command.TypeEntry, entry).Receipts[0]
 		fmt.Println(receipt.Status, receipt.Code)
 	}

@@ -1,5 +1,18 @@
 // Package book reads and writes the text form of an existing order book, with which a new history can begin.
 //
+//	in, out := book.NewReader(file), book.NewWriter(os.Stdout)
+//	record, err := in.Next() // io.EOF after the last record of a complete book
+//	err = out.Write(record)  // in the one written form
+//	err = out.Close()
+//
+// The package's example runs this.
+//
+// # Duties of the caller
+//
+//   - Execute each record's transition, as fsm.ImportBook does. The package only reads and writes lines; the
+//     state-transition function decides whether a record is valid in its place.
+//   - Use a [Reader] from one goroutine. It takes a few megabytes of memory for any file.
+//
 // # The written form
 //
 // Lines end with a line feed. The first line is the title. The last one has the number of records between them, and nothing
@@ -41,9 +54,4 @@
 // A number with two possible meanings (1,234 is 1234 or 1.234) is an error, and so is one that a spreadsheet may have
 // rounded (1.23457E+15). Every error names its line, the column and the value, and says what to write instead. A
 // spreadsheet keeps 15 digits of a number, so columns with longer ones must be text cells before they are filled.
-//
-// # Duties
-//
-// The package reads and writes lines. The state-transition function decides whether a record is valid in its place. A
-// Reader takes a few megabytes of memory for any file. Only one goroutine may use it.
 package book

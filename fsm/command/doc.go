@@ -1,34 +1,39 @@
-// Package command defines everything that enters the Raft log: the kinds of
-// transitions, the frame around each log entry, and the encoding of every
-// command except the entry of transitions, whose columns fsm/batch defines.
+// Package command defines everything that enters the Raft log: the transitions, the frame around each log entry, and the
+// encoding of every command. Only the entry of transitions is encoded elsewhere, in the columns of fsm/batch.
 //
-// # Assumptions and duties
+//	frame := command.EncodeFrame(nil, command.TypeSeal, seal.Append(nil)) // on the leader
+//	kind, body, err := command.DecodeFrame(frame)                         // on every replica
+//	decoded, err := command.DecodeSeal(body)                              // equal to seal
 //
-// The package is pure (standard library only, no I/O, no clock). Its values are
-// plain data: safe for concurrent reads, but not for concurrent writes.
-// Encodings are canonical: a value has exactly one byte string, and a decoder
-// accepts only that one. A committed frame that does not decode stops a
-// replica. So a proposer checks the limits below first. The Append methods
-// assert them by a panic, and never truncate.
+// The package's example runs this. A client of the API needs only [Transition]: its example builds a market and places
+// orders, and the table below lists the fields of each kind.
 //
-// # Frame
+// # Duties of the caller
+//
+//   - Check the limits of a command's fields before you propose it. A committed frame that does not decode stops every
+//     replica, so the Append methods panic above a limit, and never truncate.
+//   - Do not write a value while another goroutine uses it. Values are plain data, and safe for concurrent reads.
+//
+// The package is pure: it imports only the standard library, does no I/O and reads no clock.
+//
+// # Encoding
+//
+// Each log entry is one frame:
 //
 //	version u8 (=1) | type u8 | body
 //
-// # Primitives (Writer, Reader)
+// A body is a sequence of the primitives of [Writer] and [Reader]. Fixed integers are big-endian, and int64 is two's
+// complement. A uvarint is LEB128 in its shortest form. Bytes and strings are a uvarint length and the bytes. A bool is one
+// byte, 0 or 1. Times are milliseconds since the Unix epoch (suffix Ms).
 //
-// Fixed integers are big-endian, and int64 is two's complement. A uvarint is
-// LEB128 in its shortest form. Bytes and strings are a uvarint length and the
-// bytes. A bool is one byte, 0 or 1. A decoder rejects trailing bytes, longer
-// forms of a varint, and lengths above the field's limit, before it allocates
-// memory. Times are milliseconds since the Unix epoch (suffix Ms).
+// Encodings are canonical: a value has exactly one byte string, and a decoder accepts only that one. It rejects trailing
+// bytes and longer forms of a varint. It rejects a length above the field's limit before it allocates memory.
 //
 // # Transitions: which fields are used
 //
-// Transition is flat. fsm/state ignores a field that the kind does not use, so
-// a codec may drop it. The ids 0 of assets, markets and accounts are reserved
-// (account 0 collects fees). The right column is the normalised form, which a
-// payload records: every other field is zero there.
+// Transition is flat. fsm/state ignores a field that the kind does not use, so a codec may drop it. The ids 0 of assets,
+// markets and accounts are reserved (account 0 collects fees). The right column is the normalised form, which a payload
+// records: every other field is zero there.
 //
 //	kind           submitted                                          normalised
 //	Place          Side Type TIF STP Market Account ClientID          the same; a Market order has Price 0
@@ -47,4 +52,9 @@
 //	ImportBalance  Account Asset Amount                               the same
 //	ImportOrder    Side Market Account ClientID Price Size            the same
 //	EndImport      none                                               the same
+//
+// # Why not Protobuf
+//
+// Replicas compare digests of encoded state, so equal values must have equal bytes in every release. Protobuf does not
+// promise that. The zkVM guest also compiles this package, and takes no dependency with it.
 package command

@@ -6,10 +6,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// A batch that was sealed is executed by the zkVM layer and published; then its anchor may be promised.
+// The cursor accepts the intent to anchor a batch only after the batch was executed and published.
 func Example() {
 	c := cursor.New()
-	at := cursor.Context{Index: 1, TimeMs: 1000} // where in the Raft log the command stands
+	at := cursor.Context{Index: 1, TimeMs: 1000} // the command's place in the Raft log
 	header, root := cursor.Hash{1}, cursor.Hash{2}
 	if err := c.Genesis([16]byte{7}, at); err != nil {
 		panic(err)

@@ -1,61 +1,67 @@
-// Package session holds client sessions and their receipts. With them a
-// submission takes effect at most once, and every retry gets the first receipt
-// (invariant 8). The table is replicated, and outside the state root.
+// Package session holds client sessions and their receipts. With them a submission takes effect at most once, and every
+// retry gets the first receipt (invariant 8). The table is replicated, and outside the state root.
+//
+//	table := session.New(limits)
+//	id, err := table.Open(nonce, "sequencer", nowMs)
+//	receipt, execute := table.Check(&submission, nowMs) // for a retry: the first receipt, and false
+//	if execute {
+//		receipt.Status = session.Executed // after state.Apply
+//		table.Record(receipt, &submission.Transition)
+//	}
+//
+// The package's example runs this.
+//
+// # Duties of the caller
+//
+//   - Pass the log's time, which never moves back. The package is pure, and reads no clock.
+//   - Give the table equal [Limits] on every replica.
+//   - Call [Table.Record] for each submission that [Table.Check] lets through, unless you refuse it without executing it.
+//   - Write from one goroutine. Another one may stream a [Capture] meanwhile, because the writer copies a session before it
+//     changes it. [Table.Capture] costs one copy of the slice of session pointers.
 //
 // # Rules
 //
-//   - A command opens a session. Sessions are numbered from 1, and no number is
-//     used twice. A repeated open with the same nonce finds the first session.
-//   - A session's sequence numbers are contiguous from 1. [Table.Check] accepts
-//     only the next one. A lower one is answered with its receipt, and a higher
-//     one with [Gap].
-//   - At most MaxInFlight receipts are unacknowledged (next - low <= MaxInFlight
-//     after the submission). Beyond that the answer is [WindowFull].
-//   - All sessions together keep at most MaxHeld receipts and fills. At the bound, a
-//     session with 1,024 unacknowledged receipts gets [WindowFull]. From half of it on,
-//     sessions that were idle for a minute expire at the next seal, those that hold the
-//     most first. From three times the bound on, each session keeps one receipt.
-//   - Receipts are kept until the client acknowledges them ([Table.Ack]) or the
-//     session expires: after ExpiryMs of log time without a command. The answer
-//     for an acknowledged number is [Acknowledged]. For an expired or closed
-//     session it is [Expired], and for one that was never opened
-//     [UnknownSession]. None of them is created again.
-//   - A session has one owner: the program that opened it, or the last one that
-//     resumed it ([Table.Resume]). Requests name the session by a reference, which
-//     also names the owner. Requests of an earlier owner are answered with
-//     [Fenced]. A plain id names no owner, and is always accepted.
-//   - A sequence number that was used for another transition answers [Conflict],
-//     so that no order gets another order's receipt.
-//   - The client id of an accepted order is used. A session may have used ids refused
-//     for a stated time ([Table.RefuseUsed]). Its orders are then rejected if an order
-//     of the same account, from this session or from another one that asked for the
-//     same, has used their id within its time. A rejected order does not use its id,
-//     and a rollback frees the ids of the orders that it removes.
-//   - At most MaxUsed used ids are kept, and at most MaxUsedOfAccount of one account.
-//     Beyond that the answer to another order of such a session is [WindowFull].
-//   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for
-//     ever: the removed ranges are kept after receipts, expiry and close.
+//   - A command opens a session. Sessions are numbered from 1, and no number is used twice. A repeated open with the same
+//     nonce finds the first session.
+//   - A session's sequence numbers are contiguous from 1. [Table.Check] accepts only the next one. A lower one is answered
+//     with its receipt, and a higher one with [Gap].
+//   - At most MaxInFlight receipts are unacknowledged (next - low <= MaxInFlight after the submission). Beyond that the
+//     answer is [WindowFull].
+//   - All sessions together keep at most MaxHeld receipts and fills. At the bound, a session with 1,024 unacknowledged
+//     receipts gets [WindowFull]. From half of it on, sessions that were idle for a minute expire at the next seal, those
+//     that hold the most first. From three times the bound on, each session keeps one receipt.
+//   - Receipts are kept until the client acknowledges them ([Table.Ack]) or the session expires: after ExpiryMs of log time
+//     without a command. The answer for an acknowledged number is [Acknowledged]. For an expired or closed session it is
+//     [Expired], and for one that was never opened [UnknownSession]. None of them is created again.
+//   - A session has one owner: the program that opened it, or the last one that resumed it ([Table.Resume]). Requests name
+//     the session by a reference, which also names the owner. Requests of an earlier owner are answered with [Fenced]. A
+//     plain id names no owner, and is always accepted.
+//   - A sequence number that was used for another transition answers [Conflict], so that no order gets another order's
+//     receipt.
+//   - An accepted order uses its client id. A session may ask the table to refuse used ids for a stated time
+//     ([Table.RefuseUsed]). The table then keeps the ids of that session's orders for that time, and rejects an order of
+//     the session if it keeps the same id for the same account, from any session. A rejected order does not use its id, and
+//     a rollback frees the ids of the orders that it removes.
+//   - At most MaxUsed used ids are kept, and at most MaxUsedOfAccount of one account. Beyond that the answer to another
+//     order of a session that refuses used ids is [WindowFull].
+//   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for ever: the removed ranges are kept after
+//     receipts, expiry and close.
 //
-// # Callers' duties
+// # Why not deduplicate by order
 //
-// The package is pure: the caller passes the log's time, which never moves
-// back. A [Table] has one writer. [Table.Capture] costs one copy of the slice
-// of session pointers. Another goroutine may stream the capture while the
-// writer changes the table (copy on write, per session). Limits must be equal
-// on every replica.
+// The table could remember an id for every submission. But it could never forget one safely. With contiguous sequence
+// numbers, one number for each session tells the old submissions from the new ones, and only unacknowledged receipts take
+// memory.
 //
 // # Digest
 //
-// [Table.Digest] is SHA-256 over the table's own fields and the sum modulo
-// 2^256 of SHA-256(session record), after Bellare and Micciancio's additive set
-// hash (AdHash, 1997). So only sessions that changed since the last call are
-// hashed again. The digest finds replicas that differ by a defect. It does not
-// protect against an attacker who chooses the content.
+// [Table.Digest] is SHA-256 over the table's own fields and the sum modulo 2^256 of SHA-256(session record), after Bellare
+// and Micciancio's additive set hash (AdHash, 1997). So only sessions that changed since the last call are hashed again.
+// The digest finds replicas that differ by a defect. It does not protect against an attacker who chooses the content.
 //
 // # Encoding
 //
-// Records are written with the primitives of fsm/command. The first one is the
-// table's own:
+// Records are written with the primitives of fsm/command. The first one is the table's own:
 //
 //	table:   version u8 (=1) | next id uv | sessions uv | reverted sessions uv | per reverted session:
 //	         id uv | ranges uv | per range: from uv | to uv
@@ -66,6 +72,5 @@
 //	         market uv | price uv | size uv | quote uv | maker fee uv | taker fee uv | taker side u8
 //	used ids: 0 u8 | free again at i64 | ids uv | per id: account uv | client id uv | order uv
 //
-// A receipt's session and sequence number follow from its place: the last
-// receipt has sequence number next - 1.
+// A receipt's session and sequence number follow from its place: the last receipt has sequence number next - 1.
 package session

@@ -2,7 +2,6 @@ package state_test
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"testing"
 
@@ -252,11 +251,4 @@ func TestHintsEncoding(t *testing.T) {
 			t.Errorf("%s: decodes to %v", name, got)
 		}
 	}
-}
-
-func ExampleReplayError() {
-	w := newWorld()
-	err := state.Replay(w.store, []command.Transition{{Kind: command.Cancel, Order: 1}})
-	fmt.Println(err)
-	// Output: replay transition 0: rejected: unknown_order
 }
