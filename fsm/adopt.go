@@ -11,9 +11,20 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// A batch that L1 has and this history does not becomes part of the state only
-// if every replica executes it and gets its header. No replica believes a root
-// without that.
+// Adopt brings a batch that L1 has and this history does not: its header, and its payload of transitions in pieces that fit
+// into a log entry. After the last piece every replica executes the payload on the newest sealed state, and seals it under
+// exactly that header. Number, parent, pre-root, post-root, counts, inbox and its hash, and withdrawals root must all match.
+// Otherwise the machine refuses the whole batch (*DerivationError), and the state stays as it was.
+//
+// No batch may be open, so a rollback comes first. The deposits of the batch must be those of the cursor's record, as deep on
+// L1 as for a Credit. A net diff has nothing to execute and is never adopted.
+//
+// An adopted batch has no submissions here: no session's sequence number, receipt or origin belongs to it. If a rollback removed
+// a client's submission, its number answers REVERTED for ever, even if the adopted batch holds the same transition. The client
+// then reads the transition's effect from the batch.
+//
+// Replayer does the same offline, from the empty state, from a snapshot, or above a kept version on a scratch tree. It also
+// accepts a net diff, if the diff leads to the root.
 
 // This constant is the same in two packages that do not import each other.
 var _ = [1]struct{}{}[command.HeaderBytes-batch.HeaderSize]
@@ -28,8 +39,8 @@ type adoption struct {
 
 // applyAdopt takes one piece of a batch. With the last piece it executes and
 // seals the batch.
-func (m *Machine) applyAdopt(c command.Adopt, result *Result) error {
-	r := m.r
+func (a *applier) applyAdopt(c command.Adopt, result *Result) error {
+	r := a.r
 	header, refusal := r.adoptable(&c)
 	if refusal == nil {
 		refusal = r.takePiece(&c)
@@ -48,15 +59,15 @@ func (m *Machine) applyAdopt(c command.Adopt, result *Result) error {
 	if result.Err, err = r.rederive(&header, payload); err != nil || result.Err != nil {
 		return err
 	}
-	b := r.settle()
+	b := r.finishSealing()
 	r.clamp(header.SealTimeMs)
 	r.cursor.SetApplied(r.store.Counters().Sequence)
-	m.settled(b)
-	m.keepNotes()
-	m.recordRun(header.Number, r.books.fills, 0)
+	a.recordSeal(b)
+	a.keepOrderChanges()
+	a.recordRun(header.Number, r.recorder.fills, 0)
 	r.cursor.Adoption(header.Number, b.Hash, c.Reason, r.at())
-	m.stats.Adoptions.Add(1)
-	m.config.Logger.Warn("a batch was adopted", slog.Uint64("batch", header.Number),
+	a.stats.Adoptions.Add(1)
+	r.config.Logger.Warn("a batch was adopted", slog.Uint64("batch", header.Number),
 		slog.Int("transitions", int(header.Transitions)), slog.String("reason", c.Reason))
 	return nil
 }
@@ -75,13 +86,13 @@ func (r *replica) adoptable(c *command.Adopt) (batch.Header, error) {
 	}
 	switch {
 	case len(r.cuts) > 0 || len(r.open.transitions) > 0 || len(r.open.origins) > 0:
-		return h, fmt.Errorf("adopt batch %d while batch %d is open: %w", h.Number, r.newest.batch+1, ErrBatchOpen)
+		return h, fmt.Errorf("adopt batch %d while batch %d is open: %w", h.Number, r.newestBatch()+1, ErrBatchOpen)
 	case h.Number != r.openNumber():
 		return h, fmt.Errorf("adopt batch %d, next is %d: %w", h.Number, r.openNumber(), ErrStaleAdoption)
 	case h.SealTimeMs > max(r.clockMs, c.TimeMs):
 		return h, fmt.Errorf("adopt batch %d, sealed at %d: %w", h.Number, h.SealTimeMs, ErrSealedLater)
 	}
-	return h, r.queued(&h)
+	return h, r.checkDeposits(&h)
 }
 
 // Suits checks that a batch under this header can become part of this history
@@ -106,9 +117,9 @@ func (r *replica) suits(h *batch.Header) error {
 	return nil
 }
 
-// queued checks that the deposits that a batch consumed are those of the
+// checkDeposits checks that the deposits that a batch consumed are those of the
 // cursor's record, and as deep on L1 as a Credit requires.
-func (r *replica) queued(h *batch.Header) error {
+func (r *replica) checkDeposits(h *batch.Header) error {
 	if h.InboxTo == h.InboxFrom {
 		return nil
 	}

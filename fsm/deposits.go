@@ -10,9 +10,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// A deposit is credited once, in the order of the L1 queue, and only while the
-// cursor's record has it. If a reorganization takes it out of the record, the
-// same command rolls the state back.
+// A deposit is credited once (invariant 10).
+//
+// Clients cannot submit deposits. The cursor records the L1 queue as the chain shows it, and a Credit names entries of that
+// record by their positions. Each replica takes the deposits from its own record. It checks their depth on L1 (finalized, or
+// the genesis's DepositDepth), their asset and the queue's rolling hash, and credits all or none. The position is the queue's
+// own, so an entry is credited once, even if several Credits name it. An entry goes to the lowest account that has its
+// address. If there is none, the machine makes an account, numbered by the entry.
+//
+// If a reorganization takes entries out of the record, the same command rolls the state back to the newest batch that consumed
+// none of them. If that rollback is refused, the command halts intake and anchoring. Neither can happen if deposits are
+// credited only when they are finalized.
 
 // firstQueueAccount is the lowest id of an account that a deposit creates; the
 // queue's index is added to it. Imported accounts choose their own ids.
@@ -48,7 +56,7 @@ func (m *Machine) Creditable() Creditable {
 	if deep <= c.From {
 		return c
 	}
-	_, c.Blocked = r.credits(c.From, deep)
+	_, c.Blocked = r.checkedDeposits(c.From, deep)
 	c.To = deep
 	if blocked, ok := errors.AsType[*DepositError](c.Blocked); ok {
 		c.To = blocked.Index
@@ -56,9 +64,9 @@ func (m *Machine) Creditable() Creditable {
 	return c
 }
 
-// credits returns the recorded deposits From to To, half-open, if all of them
+// checkedDeposits returns the recorded deposits From to To, half-open, if all of them
 // can be credited.
-func (r *replica) credits(from, to uint64) ([]cursor.Deposit, error) {
+func (r *replica) checkedDeposits(from, to uint64) ([]cursor.Deposit, error) {
 	inbox := r.store.Inbox()
 	hash, supply := inbox.Hash, map[uint32]uint64{}
 	deposits := make([]cursor.Deposit, 0, to-from)
@@ -87,14 +95,14 @@ func (r *replica) credits(from, to uint64) ([]cursor.Deposit, error) {
 }
 
 // applyCredit credits all deposits that the command names, or none.
-func (m *Machine) applyCredit(c command.Credit, result *Result) error {
-	r := m.r
+func (a *applier) applyCredit(c command.Credit, result *Result) error {
+	r := a.r
 	deposits, refusal := r.mayCredit(c)
 	if refusal != nil {
 		result.Err = refusal
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
-	room, err := m.makeRoom(len(deposits) * depositCost)
+	room, err := a.makeRoom(len(deposits) * depositCost)
 	if err != nil {
 		return err
 	}
@@ -111,7 +119,7 @@ func (m *Machine) applyCredit(c command.Credit, result *Result) error {
 			return fmt.Errorf("credit deposit %d: %w", deposits[i].Index, err)
 		}
 	}
-	m.stats.Deposits.Add(uint64(len(deposits)))
+	a.stats.Deposits.Add(uint64(len(deposits)))
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	return nil
 }
@@ -134,10 +142,10 @@ func (r *replica) mayCredit(c command.Credit) ([]cursor.Deposit, error) {
 	if deep := r.cursor.Creditable(r.genesis.DepositDepth); c.To > deep {
 		return nil, &DepositError{deep, ErrDepositShallow}
 	}
-	return r.credits(c.From, c.To)
+	return r.checkedDeposits(c.From, c.To)
 }
 
-// credit executes one deposit that credits has checked.
+// credit executes one deposit that checkedDeposits returned.
 func (r *replica) credit(d *cursor.Deposit) error {
 	account, known := r.addresses.find(r.store, d.Address)
 	if !known {
@@ -172,16 +180,16 @@ var errDepositRefused = errors.New("the state refuses a deposit that was checked
 const orphanExit = "wait until L1 has queued the same deposits again, then `holdfast resume --scope intake --reason WHY` and " +
 	"`holdfast resume --scope anchoring --reason WHY`; if it never does, recover from L1 as a new lineage"
 
-// giveBackOrphans rolls the state back to the newest batch that consumed none
+// rollBackOrphanedDeposits rolls the state back to the newest batch that consumed none
 // of the deposits that a reorganization took out of the record.
-func (m *Machine) giveBackOrphans(ev cursor.L1Reorg) error {
-	r := m.r
+func (a *applier) rollBackOrphanedDeposits(ev cursor.L1Reorg) error {
+	r := a.r
 	recorded, consumed := r.cursor.Inbox().To, r.store.Inbox().Next
 	if consumed <= recorded {
 		return nil
 	}
 	reason := fmt.Sprintf("an L1 reorganization to block %d took back deposits %d to %d", ev.Ancestor.Number, recorded, consumed-1)
-	refusal, err := m.rollBack(command.Rollback{
+	refusal, err := a.rollBack(command.Rollback{
 		ToBatch: r.cursor.ConsumedWithin(recorded), Reason: reason, Evidence: cursor.Append(nil, ev), TimeMs: r.clockMs,
 	})
 	if err != nil || refusal == nil {
@@ -189,71 +197,6 @@ func (m *Machine) giveBackOrphans(ev cursor.L1Reorg) error {
 	}
 	// The halt is replicated state, so the texts of rollBack's refusals must never change.
 	r.cursor.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, reason+": "+refusal.Error(), orphanExit, r.at())
-	m.effects.events = append(m.effects.events, Halted{Halts: r.cursor.Halts()})
+	a.effects.events = append(a.effects.events, Halted{Halts: r.cursor.Halts()})
 	return nil
-}
-
-// addressBook finds accounts by their L1 address. It knows every account that
-// exists, and perhaps some that a rollback removed. So it looks each id up in
-// the state before it returns it, and its answers depend on the state alone.
-type addressBook struct {
-	lowest map[command.Address]uint64
-	others map[command.Address]map[uint64]struct{} // for addresses that an import gave to several accounts
-}
-
-func newAddressBook() *addressBook {
-	return &addressBook{lowest: map[command.Address]uint64{}, others: map[command.Address]map[uint64]struct{}{}}
-}
-
-// loadAddressBook makes the address book of a state.
-func loadAddressBook(v state.Ascender) (*addressBook, error) {
-	b := newAddressBook()
-	err := state.AscendAccounts(v, func(id uint64, a state.Account) bool {
-		b.add(a.Address, id)
-		return true
-	})
-	return b, err
-}
-
-// apply adds the accounts that transitions created.
-func (b *addressBook) apply(ts []command.Transition) {
-	for i := range ts {
-		if t := &ts[i]; t.Kind == command.ImportAccount || t.Kind == command.Deposit {
-			b.add(t.Address, t.Account)
-		}
-	}
-}
-
-// add takes constant time, because an import may give all accounts the same
-// address.
-func (b *addressBook) add(address command.Address, id uint64) {
-	lowest, known := b.lowest[address]
-	if !known || id <= lowest {
-		b.lowest[address] = id
-	}
-	if !known || id == lowest {
-		return
-	}
-	if b.others[address] == nil {
-		b.others[address] = map[uint64]struct{}{}
-	}
-	b.others[address][max(id, lowest)] = struct{}{}
-}
-
-// find returns the lowest account with an address.
-func (b *addressBook) find(s *state.Native, address command.Address) (id uint64, found bool) {
-	has := func(id uint64) bool {
-		a, ok := s.Account(id)
-		return ok && a.Address == address
-	}
-	lowest, known := b.lowest[address]
-	if !known || has(lowest) {
-		return lowest, known
-	}
-	for other := range b.others[address] { // a rollback removed the lowest
-		if (!found || other < id) && has(other) {
-			id, found = other, true
-		}
-	}
-	return id, found
 }

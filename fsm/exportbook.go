@@ -26,15 +26,16 @@ var ErrFees = errors.New("fsm: the fee account holds fees, and no account of the
 // L1 queue, because these belong to the history that ends. Orders get new ids, in the same priority. They are no longer marked
 // post-only, which has no meaning for a resting order.
 func ExportBook(config Config, snapshot io.Reader, heir uint64, out io.Writer) (Position, error) {
-	r, err := New(config).load(snapshot)
+	config = config.withDefaults()
+	r, err := load(&config, snapshot)
 	if err != nil {
 		return Position{}, err
 	}
-	at := Position{Lineage: r.genesis.Lineage, Index: r.index, Batch: r.newest.batch, Root: r.newest.root}
+	at := r.position()
 	if n := len(r.open.transitions); n > 0 || len(r.cuts) > 0 {
-		return at, fmt.Errorf("behind batch %d: %w", r.newest.batch, ErrUnsealed)
+		return at, fmt.Errorf("behind batch %d: %w", r.newestBatch(), ErrUnsealed)
 	}
-	v, err := r.tree.View(r.newest.version)
+	v, err := r.tree.View(r.versions.newest().version)
 	if err != nil {
 		return at, err
 	}

@@ -14,8 +14,31 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// All bytes of a snapshot pass through the digest, when it is written and when
-// it is read, except the digest itself.
+// A snapshot is one stream of frames, each
+//
+//	kind u8 | length u32 BE | bytes
+//
+// in this order:
+//
+//	1 head      "HOLDFAST" | format u16 (=6) | meta: index, clock, minimum version, foldedBelow, genesis, activations
+//	2 version   batch uv | root 32                      the newest version, then
+//	3 leaves    chunks of tree.View.WriteTo, then one empty frame
+//	            and for each older version that is kept, newest first:
+//	2 version   batch uv | root 32
+//	4 fold      frames of tree.Fold, which lead from the version before, then one empty frame
+//	11 cut      time of sealing i64 | foldBelow u64, then frames 5 and 6; for each batch that waits for its seal
+//	5 open      the open batch's transitions as payload columns, in chunks, then one empty frame
+//	6 origins   first time i64 | origins of the open batch
+//	7 session   the records of session.Capture
+//	8 cursor    the cursor
+//	9 batch     one retained batch: header 274 | index u64 | payload | diff | first withdrawal u64 | digest 32 | origins
+//	12 reverted one removed batch: rollback u64 | number u64 | first sequence u64 | transitions u64 | payload | origins
+//	13 adoption header 274 | length of the payload u32 | the bytes that have come; only while a batch is being adopted
+//	10 trailer  lineage | index | clock | minimum version | digests of sessions, cursor, cut and open batch, removed
+//	            batches, adoption | newest root
+//
+// After the trailer's frame come 32 bytes: the SHA-256 of everything before. A reader allocates no memory for a declared length
+// before the bytes are there.
 
 const (
 	snapshotMagic   = "HOLDFAST"
@@ -57,14 +80,14 @@ func (k frameKind) String() string {
 }
 
 var (
-	errFrameKind  = errors.New("unexpected frame")
-	errFrameSize  = errors.New("frame is too large")
-	errTrailing   = errors.New("bytes after the end")
-	errDigest     = errors.New("SHA-256 of the snapshot differs")
-	errTruncated  = errors.New("snapshot ends early")
-	errWrongRoot  = errors.New("recomputed root differs")
-	errInconsist  = errors.New("sections contradict each other")
-	errForeignFmt = errors.New("not a snapshot of a known format")
+	errFrameKind     = errors.New("unexpected frame")
+	errFrameSize     = errors.New("frame is too large")
+	errTrailing      = errors.New("bytes after the end")
+	errDigest        = errors.New("SHA-256 of the snapshot differs")
+	errTruncated     = errors.New("snapshot ends early")
+	errWrongRoot     = errors.New("recomputed root differs")
+	errInconsistent  = errors.New("sections contradict each other")
+	errUnknownFormat = errors.New("not a snapshot of a known format")
 )
 
 // frameWriter writes frames and computes their digest.
@@ -197,6 +220,23 @@ func (r *frameReader) peek() (frameKind, error) {
 	return frameKind(b[0]), nil
 }
 
+// each calls fn with every frame up to the first one of another kind.
+func (r *frameReader) each(kind frameKind, fn func(body []byte) error) error {
+	for {
+		next, err := r.peek()
+		if err != nil || next != kind {
+			return err
+		}
+		body, err := r.want(kind)
+		if err != nil {
+			return err
+		}
+		if err := fn(body); err != nil {
+			return err
+		}
+	}
+}
+
 func (r *frameReader) full(b []byte) error {
 	if _, err := io.ReadFull(r.in, b); err != nil {
 		return truncated(err)
@@ -291,7 +331,7 @@ func (r *replica) writeMeta(w *command.Writer) {
 	w.U64(r.index)
 	w.I64(r.clockMs)
 	w.U32(r.minVersion)
-	w.U64(r.folded)
+	w.U64(r.versions.foldedBelow)
 	w.Bytes(r.genesis.Append(nil), frameChunk)
 	w.Uvarint(uint64(len(r.activations)))
 	for _, a := range r.activations {
@@ -303,7 +343,7 @@ func (r *replica) readMeta(in *command.Reader) {
 	r.index = in.U64()
 	r.clockMs = in.I64()
 	r.minVersion = in.U32()
-	r.folded = in.U64()
+	r.versions.foldedBelow = in.U64()
 	genesis, err := command.DecodeGenesis(in.Bytes(frameChunk))
 	if err != nil {
 		in.Fail(err)
@@ -331,11 +371,26 @@ func readVersion(b []byte) (v keptVersion, err error) {
 	return v, r.Done()
 }
 
+// writePayload writes a payload, which is nil if retention has released it.
+func writePayload(w *command.Writer, payload []byte) {
+	w.Bool(payload != nil)
+	w.Bytes(payload, maxFrame)
+}
+
+func readPayload(r *command.Reader) []byte {
+	there := r.Bool()
+	payload := r.Bytes(maxFrame)
+	if there != (payload != nil) {
+		r.Fail(command.ErrValue)
+		return nil
+	}
+	return bytes.Clone(payload)
+}
+
 func writeSealed(w *command.Writer, b *SealedBatch) {
 	w.Buf = b.Header.Append(w.Buf)
 	w.U64(b.Index)
-	w.Bool(b.Payload != nil)
-	w.Bytes(b.Payload, maxFrame)
+	writePayload(w, b.Payload)
 	w.Bytes(b.Diff, maxFrame)
 	w.U64(b.FirstWithdrawal)
 	w.Fixed(b.Digest[:])
@@ -347,12 +402,7 @@ func readSealed(body []byte) (*SealedBatch, error) {
 	header := make([]byte, batch.HeaderSize)
 	r.Fixed(header)
 	b := &SealedBatch{Index: r.U64()}
-	there := r.Bool()
-	if p := r.Bytes(maxFrame); there && p != nil {
-		b.Payload = bytes.Clone(p)
-	} else if there || p != nil {
-		r.Fail(command.ErrValue)
-	}
+	b.Payload = readPayload(r)
 	b.Diff = bytes.Clone(r.Bytes(maxFrame))
 	b.FirstWithdrawal = r.U64()
 	r.Fixed(b.Digest[:])
@@ -366,7 +416,7 @@ func readSealed(body []byte) (*SealedBatch, error) {
 	}
 	b.Header, b.Hash = h, h.Hash()
 	if b.Payload != nil && sha256.Sum256(b.Content()) != h.PayloadHash {
-		return nil, fmt.Errorf("payload of batch %d: %w", h.Number, errInconsist)
+		return nil, fmt.Errorf("payload of batch %d: %w", h.Number, errInconsistent)
 	}
 	return b, nil
 }

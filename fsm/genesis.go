@@ -15,9 +15,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// An existing book becomes batch 0: the state that a history begins at, and with whose root the contract is created.
-// The book's state comes from the state-transition function alone, so the rules for every state hold for it too. A book
-// is imported whole or not at all.
+// A history begins at batch 0. That is the empty state, or an existing book, which ImportBook executes record by record on
+// the empty state. The contract is created with that root, and batch 1 begins at it. No payload holds batch 0. So replicas
+// begin with a snapshot of it (Replayer.WriteGenesis), and a replay from L1 needs that snapshot too. The records have the
+// sequence numbers before those of the first batch.
+//
+// The book's state comes from the state-transition function alone, so the rules for every state hold for it too. A book is
+// imported whole or not at all.
 
 // ErrBook is wrapped by every refusal of a book's content. An error in the format of its text wraps book.ErrMalformed.
 var ErrBook = errors.New("fsm: the book cannot be imported")
@@ -26,8 +30,8 @@ var ErrBook = errors.New("fsm: the book cannot be imported")
 // exceed the supply's 64 bits and stop the queue.
 const MaxImportedSupply = math.MaxUint64 / 2
 
-// wellFormed checks a genesis.
-func wellFormed(c *command.Genesis) error {
+// checkGenesis checks a genesis.
+func checkGenesis(c *command.Genesis) error {
 	kind := batch.PayloadKind(c.PayloadKind)
 	if c.Lineage == ([16]byte{}) || kind != batch.PayloadTransitions && kind != batch.PayloadDiff {
 		return fmt.Errorf("lineage %x, payload kind %d: %w", c.Lineage, c.PayloadKind, ErrGenesis)
@@ -49,11 +53,11 @@ func (r *replica) begin(c command.Genesis) error {
 // WriteGenesis writes the state at batch 0, an imported book, in the snapshot format that Restore reads. It may be
 // called several times.
 func (p *Replayer) WriteGenesis(w io.Writer, genesis command.Genesis) error {
-	if err := wellFormed(&genesis); err != nil {
+	if err := checkGenesis(&genesis); err != nil {
 		return err
 	}
-	if p.r.newest.batch != 0 {
-		return fmt.Errorf("genesis at batch %d: %w", p.r.newest.batch, errHandover)
+	if p.r.newestBatch() != 0 {
+		return fmt.Errorf("genesis at batch %d: %w", p.r.newestBatch(), errHandover)
 	}
 	out := *p.r
 	out.index, out.cursor = 1, cursor.New()
@@ -69,8 +73,8 @@ func (p *Replayer) WriteGenesis(w io.Writer, genesis command.Genesis) error {
 	return c.write(w)
 }
 
-// importStretch is how many records are executed before their changes are applied to the tree.
-const importStretch = 1 << 17
+// importChunk is how many records are executed before their changes are applied to the tree.
+const importChunk = 1 << 17
 
 // Imported summarizes a book.
 type Imported struct {
@@ -150,7 +154,7 @@ func (i *importer) add(record *book.Record) error {
 	case command.ImportOrder:
 		i.out.Orders++
 	}
-	if i.out.Records%importStretch == 0 {
+	if i.out.Records%importChunk == 0 {
 		return i.flush()
 	}
 	return nil
@@ -182,8 +186,7 @@ func (i *importer) finish() error {
 	}
 	r := i.r
 	version, root := r.tree.Seal()
-	r.newest = keptVersion{version: version, root: root}
-	r.versions = []keptVersion{r.newest}
+	r.versions.kept = []keptVersion{{version: version, root: root}}
 	r.size = r.tree.Stats()
 	r.summarize()
 	i.out.Root = root

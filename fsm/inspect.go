@@ -53,7 +53,7 @@ type SnapshotSummary struct {
 // InspectSnapshot reads a snapshot to its end and checks its digest, in
 // constant memory. For a damaged snapshot the error is a [*SnapshotError].
 func InspectSnapshot(in io.Reader) (SnapshotSummary, error) {
-	s := &skimmer{in: newFrameReader(in), out: SnapshotSummary{Bytes: 32}}
+	s := &inspector{in: newFrameReader(in), out: SnapshotSummary{Bytes: 32}}
 	for {
 		kind, body, err := s.in.next()
 		if err == nil {
@@ -84,12 +84,12 @@ func (m *Machine) SnapshotIndex(content io.Reader) (uint64, error) {
 	return l.r.index, nil
 }
 
-type skimmer struct {
+type inspector struct {
 	in  *frameReader
 	out SnapshotSummary
 }
 
-func (s *skimmer) count(kind frameKind, size int) {
+func (s *inspector) count(kind frameKind, size int) {
 	s.out.Bytes += uint64(frameHeaderSize + size)
 	name := kind.String()
 	for i := range s.out.Sections {
@@ -102,7 +102,7 @@ func (s *skimmer) count(kind frameKind, size int) {
 	s.out.Sections = append(s.out.Sections, SnapshotSection{Kind: name, Frames: 1, Bytes: uint64(size)})
 }
 
-func (s *skimmer) read(kind frameKind, body []byte) error {
+func (s *inspector) read(kind frameKind, body []byte) error {
 	if len(s.out.Sections) == 1 && kind != frameHead {
 		return fmt.Errorf("%s where %s belongs: %w", kind, frameHead, errFrameKind)
 	}
@@ -147,25 +147,25 @@ func (s *skimmer) read(kind frameKind, body []byte) error {
 // every root and digest. It needs the memory of one state. If it refuses the
 // snapshot, the error is a [*SnapshotError].
 func VerifySnapshot(config Config, in io.Reader) (SnapshotSummary, error) {
-	m := New(config)
+	config = config.withDefaults()
 	counted := &countingReader{in: in}
-	r, err := m.load(counted)
+	r, err := load(&config, counted)
 	if err != nil {
 		return SnapshotSummary{}, err
 	}
 	out := SnapshotSummary{
 		Format:   snapshotFormat,
-		Position: Position{Lineage: r.genesis.Lineage, Index: r.index, Batch: r.newest.batch, Root: r.newest.root},
+		Position: r.position(),
 		Genesis:  r.genesis, ClockMs: r.clockMs, Heads: r.cursor.Heads(), Bytes: counted.bytes,
 		Leaves: r.size.Leaves, Sessions: r.sessions.Len(), Open: len(r.open.transitions),
 	}
 	for _, s := range r.cuts {
 		out.Open += len(s.open.transitions)
 	}
-	if n := len(r.sealed); n > 0 {
-		out.HeaderHash = r.sealed[n-1].Hash
+	if b := r.sealed.newest(); b != nil {
+		out.HeaderHash = b.Hash
 	}
-	for _, v := range r.versions {
+	for _, v := range r.versions.kept {
 		out.Versions = append(out.Versions, SnapshotVersion{Batch: v.batch, Root: v.root})
 	}
 	return out, nil

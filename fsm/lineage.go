@@ -3,7 +3,6 @@ package fsm
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
@@ -68,23 +67,23 @@ func (m *Machine) Renew(s Standing) error {
 }
 
 func (r *replica) renew(s Standing) error {
-	if err := r.standsOn(s); err != nil {
+	if err := r.checkStanding(s); err != nil {
 		return err
 	}
 	for len(r.cuts) > 0 { // cut under the old lineage
 		r.clamp(s.TimeMs)
-		if err := r.waitSealing(); err != nil {
+		if err := r.cuts.wait(); err != nil {
 			return err
 		}
-		r.settle()
+		r.finishSealing()
 	}
 	r.clamp(s.TimeMs)
-	if err := r.reachVersions(s.Committed); err != nil {
+	if err := r.ensureVersions(s.Committed); err != nil {
 		return err
 	}
 	r.genesis.Lineage, r.adopting = s.Lineage, nil
-	r.rehead(s)
-	records, err := r.records(s)
+	r.sealed = r.sealed.withLineage(s.Lineage, s.Committed)
+	records, err := r.cursorRecords(s)
 	if err != nil {
 		return err
 	}
@@ -93,7 +92,8 @@ func (r *replica) renew(s Standing) error {
 		Lineage: s.Lineage, Batches: records, Applied: r.store.Counters().Sequence,
 		Committed: s.Committed, Proven: s.Proven, Finalized: s.Finalized,
 		InboxNext: inbox.Next, InboxHash: inbox.Hash,
-		Detail: fmt.Sprintf("batch %d, header %x, is the newest on L1; newest sealed is %d", s.Committed, s.HeaderHash, r.newest.batch),
+		Detail: fmt.Sprintf("batch %d, header %x, is the newest on L1; newest sealed is %d",
+			s.Committed, s.HeaderHash, r.newestBatch()),
 	}, r.at())
 	if err != nil {
 		return err
@@ -111,21 +111,21 @@ func (r *replica) renew(s Standing) error {
 	return nil
 }
 
-// standsOn checks that the newest batch on L1 belongs to this history.
-func (r *replica) standsOn(s Standing) error {
+// checkStanding checks that the newest batch on L1 belongs to this history.
+func (r *replica) checkStanding(s Standing) error {
 	switch {
 	case !r.hasGenesis():
 		return ErrNoLineage
 	case s.Finalized > s.Proven || s.Proven > s.Committed:
 		return fmt.Errorf("committed %d, proven %d, finalized %d: %w", s.Committed, s.Proven, s.Finalized, ErrStanding)
-	case s.Committed > r.newest.batch:
-		return fmt.Errorf("L1 holds batch %d, the newest here is %d: %w", s.Committed, r.newest.batch, ErrStanding)
+	case s.Committed > r.newestBatch():
+		return fmt.Errorf("L1 holds batch %d, the newest here is %d: %w", s.Committed, r.newestBatch(), ErrStanding)
 	case uint64(len(s.Commits)) != s.Committed-s.Finalized:
 		return fmt.Errorf("%d commits for batches %d to %d: %w", len(s.Commits), s.Finalized+1, s.Committed, ErrStanding)
 	case s.Committed == 0:
 		return nil
 	}
-	b, err := r.findSealed(s.Committed)
+	b, err := r.sealed.find(s.Committed)
 	if err != nil {
 		return err
 	}
@@ -135,20 +135,20 @@ func (r *replica) standsOn(s Standing) error {
 	return nil
 }
 
-// reachVersions makes sure that the versions of batch n and of all later ones
+// ensureVersions makes sure that the versions of batch n and of all later ones
 // are kept, because the later batches are executed from there. If retention
 // released one, it replays the batches.
-func (r *replica) reachVersions(n uint64) error {
-	from, ok := r.findVersion(n)
-	kept := slices.IndexFunc(r.versions, func(v keptVersion) bool { return v.batch == n })
+func (r *replica) ensureVersions(n uint64) error {
+	from, ok := r.versions.atOrBelow(n)
+	i, kept := r.versions.index(n)
 	switch {
-	case kept >= 0 && uint64(len(r.versions)-kept) == r.newest.batch-n+1:
+	case kept && uint64(len(r.versions.kept)-i) == r.newestBatch()-n+1:
 		return nil
-	case !ok || !r.replayable(from.batch+1, r.newest.batch):
+	case !ok || !r.sealed.replayable(from.batch+1, r.newestBatch()):
 		return fmt.Errorf("version of batch %d: %w", n, ErrVersionReleased)
 	}
 	open := r.open
-	if err := r.rewind(from, r.newest.batch); err != nil {
+	if err := r.rewind(from, r.newestBatch()); err != nil {
 		return err
 	}
 	if err := state.Replay(r.store, open.transitions); err != nil {
@@ -158,33 +158,15 @@ func (r *replica) reachVersions(n uint64) error {
 	return nil
 }
 
-// rehead gives the batches above the newest one on L1 headers of the new
-// lineage.
-func (r *replica) rehead(s Standing) {
-	r.sealed = slices.Clone(r.sealed)
-	for i, b := range r.sealed {
-		if b.Header.Number <= s.Committed {
-			continue
-		}
-		renewed := *b
-		renewed.Header.Lineage = s.Lineage
-		if i > 0 {
-			renewed.Header.ParentHash = r.sealed[i-1].Hash
-		}
-		renewed.Hash = renewed.Header.Hash()
-		r.sealed[i] = &renewed
-	}
-}
-
-// records makes the cursor's records of the sealed batches.
-func (r *replica) records(s Standing) ([]cursor.Batch, error) {
+// cursorRecords makes the cursor's records of the sealed batches.
+func (r *replica) cursorRecords(s Standing) ([]cursor.Batch, error) {
 	var out []cursor.Batch
-	for n := max(s.Finalized, 1); n <= r.newest.batch; n++ {
-		b, err := r.findSealed(n)
+	for n := max(s.Finalized, 1); n <= r.newestBatch(); n++ {
+		b, err := r.sealed.find(n)
 		if err != nil {
 			return nil, fmt.Errorf("batch %d is needed from the finalized head on: %w", n, err)
 		}
-		record := recordOf(b)
+		record := cursorRecord(b)
 		if n > s.Finalized && n <= s.Committed {
 			c := s.Commits[n-s.Finalized-1]
 			if c.Number != n || c.HeaderHash != b.Hash {

@@ -11,8 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
@@ -21,11 +19,6 @@ import (
 
 // A reply acknowledges only commands that were applied completely. Only Raft's FSM goroutine writes replicated state,
 // under the write lock.
-
-// MaxOpenTransitions bounds the open batch if no leader seals it. Beyond the bound the machine answers submissions with
-// session.Halted. One cancel-all may exceed it by state.MaxTouched; the payload still decodes under batch.DefaultLimits,
-// whichever transitions it holds.
-const MaxOpenTransitions = 1 << 18
 
 // Config has the settings of one replica. None of them decides replicated state: the limits that do are in the genesis.
 type Config struct {
@@ -92,52 +85,34 @@ func (e *PoisonError) Error() string {
 
 func (e *PoisonError) Unwrap() []error { return []error{ErrPoisoned, e.Cause} }
 
-// Machine is the replicated state machine. See the package comment.
+// Machine is the replicated state machine. It locks, has its applier execute a command, and publishes the result. See the
+// package comment.
 type Machine struct {
 	config Config
 
-	// mu guards r and the state that r points to. Apply holds it for one command, and readers hold it inside Read. Callbacks
-	// run without it.
+	// mu guards the applier's replica, journal and trades. Apply holds it for one command, and readers hold it inside
+	// Read. Callbacks run without it.
 	mu sync.RWMutex
-	r  *replica
+	applier
 
-	// The recent past of the markets, which is not replicated. mu guards it too.
-	journal Journal
-	trades  *feed.Trades
-
-	published atomic.Pointer[picture] // for readers without the lock
+	published atomic.Pointer[publishedState] // for readers without the lock
 	poison    atomic.Pointer[PoisonError]
 	progress  progress
 	hub       hub
-	stats     counters
-
-	// Working memory of the FSM goroutine.
-	decoder batch.Decoder
-	entry   command.Entry
-	fills   fillSlab
-	effects effects
 }
 
-// picture is the published part of the state. Each command replaces it.
-type picture struct {
-	position Position
-	cursor   *cursor.Cursor
-	status   Status
-}
-
-// effects are the seals and events that a command publishes after the lock is released.
-type effects struct {
-	seals  []SealInfo
-	events []Event
-	orders []OrderChange // for the journal, once the command has its position
+// publishedState is the part of the state that readers get without the lock. Each command replaces it.
+type publishedState struct {
+	cursor *cursor.Cursor
+	status Status
 }
 
 var _ raft.BatchingFSM = (*Machine)(nil)
 
 // New returns a machine with the empty state.
 func New(config Config) *Machine {
-	m := &Machine{config: config.withDefaults(), trades: feed.NewTrades(0)}
-	m.r = newReplica(&m.config)
+	m := &Machine{config: config.withDefaults()}
+	m.r, m.trades = newReplica(&m.config), feed.NewTrades(0)
 	m.publish()
 	return m
 }
@@ -148,7 +123,7 @@ func (m *Machine) Apply(log *raft.Log) any {
 		return &Result{Err: p}
 	}
 	m.effects = effects{}
-	result, err := m.guarded(log)
+	result, err := m.lockAndApply(log)
 	if err != nil {
 		m.fail(err)
 		return &Result{Err: err}
@@ -174,8 +149,8 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	return out
 }
 
-// guarded applies an entry, and turns every error and panic into a poison error.
-func (m *Machine) guarded(log *raft.Log) (result *Result, poison *PoisonError) {
+// lockAndApply applies an entry, and turns every error and panic into a poison error.
+func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonError) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	defer func() {
@@ -194,7 +169,7 @@ func (m *Machine) guarded(log *raft.Log) (result *Result, poison *PoisonError) {
 	before := m.r.cursor.Heads()
 	result = &Result{}
 	if log.Type == raft.LogCommand {
-		if err := m.command(log.Data, result); err != nil {
+		if err := m.applyFrame(log.Data, result); err != nil {
 			poison = &PoisonError{Index: log.Index, Cause: err}
 			if p, ok := errors.AsType[*panicError](err); ok {
 				poison.Stack = p.stack
@@ -203,7 +178,7 @@ func (m *Machine) guarded(log *raft.Log) (result *Result, poison *PoisonError) {
 		}
 	}
 	m.publish()
-	result.Position = m.published.Load().position
+	result.Position = m.published.Load().status.Position
 	if len(m.effects.orders) > 0 {
 		m.journal.Add(BookChanges{Position: result.Position, Orders: m.effects.orders})
 	}
@@ -211,7 +186,7 @@ func (m *Machine) guarded(log *raft.Log) (result *Result, poison *PoisonError) {
 		m.effects.events = append(m.effects.events, HeadsMoved{Heads: after})
 	}
 	for i := range m.effects.events {
-		m.effects.events[i] = at(m.effects.events[i], result.Position)
+		m.effects.events[i] = withPosition(m.effects.events[i], result.Position)
 	}
 	return result, nil
 }
@@ -246,13 +221,13 @@ func (m *Machine) Fatal() error {
 
 // AppliedIndex returns the newest Raft index that this machine has applied. Raft does not pass no-op and barrier entries
 // to it, so wait only for the index of a command.
-func (m *Machine) AppliedIndex() uint64 { return m.published.Load().position.Index }
+func (m *Machine) AppliedIndex() uint64 { return m.published.Load().status.Index }
 
 // WaitSealing returns when the oldest cut batch can be sealed without a wait, or when ctx ends. It returns at once if
 // there is none.
 func (m *Machine) WaitSealing(ctx context.Context) error {
 	m.mu.RLock()
-	s := m.r.sealing()
+	s := m.r.cuts.oldest()
 	m.mu.RUnlock()
 	if s == nil {
 		return nil
@@ -269,7 +244,7 @@ func (m *Machine) WaitSealing(ctx context.Context) error {
 func (m *Machine) Close() {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	_ = m.r.waitSealing() // no caller needs the outcome any more
+	_ = m.r.cuts.wait() // no caller needs the outcome any more
 }
 
 // WaitApplied returns when the index is applied, the machine is poisoned, or ctx ends.
@@ -278,7 +253,7 @@ func (m *Machine) WaitApplied(ctx context.Context, index uint64) error {
 }
 
 // Position returns the position after the newest applied command.
-func (m *Machine) Position() Position { return m.published.Load().position }
+func (m *Machine) Position() Position { return m.published.Load().status.Position }
 
 // Cursor returns an immutable copy of the cursor. The caller must not mutate it.
 func (m *Machine) Cursor() *cursor.Cursor { return m.published.Load().cursor }
@@ -289,58 +264,5 @@ func (m *Machine) Status() Status { return m.published.Load().status }
 // publish shows the present state to readers without the lock. The caller holds the write lock, or is the machine's only
 // user.
 func (m *Machine) publish() {
-	p := &picture{cursor: m.r.cursor.Clone(), status: m.r.status()}
-	p.position = p.status.Position
-	m.published.Store(p)
-}
-
-// progress lets goroutines wait for an applied index.
-type progress struct {
-	mu      sync.Mutex
-	index   uint64
-	err     error
-	changed chan struct{} // closed when index or err changes; nil while nobody waits
-}
-
-func (p *progress) reach(index uint64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.index = index
-	p.wake()
-}
-
-func (p *progress) fail(err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.err = err
-	p.wake()
-}
-
-func (p *progress) wake() {
-	if p.changed != nil {
-		close(p.changed)
-		p.changed = nil
-	}
-}
-
-func (p *progress) wait(ctx context.Context, index uint64) error {
-	for {
-		p.mu.Lock()
-		if p.changed == nil {
-			p.changed = make(chan struct{})
-		}
-		reached, err, changed := p.index >= index, p.err, p.changed
-		p.mu.Unlock()
-		switch {
-		case err != nil:
-			return err
-		case reached:
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("wait for applied index %d: %w", index, context.Cause(ctx))
-		case <-changed:
-		}
-	}
+	m.published.Store(&publishedState{cursor: m.r.cursor.Clone(), status: m.r.status()})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// Readers never see half a command: they hold the read lock, or a picture that was published whole.
+// Readers never see half a command: they hold the read lock, or a publishedState that was published whole.
 
 // Status is a summary of the machine, for the leader's duties and status pages. It is immutable.
 type Status struct {
@@ -62,12 +62,12 @@ const estimateBytes = 16
 
 func (r *replica) status() Status {
 	var cut CutBatch
-	if s := r.sealing(); s != nil {
+	if s := r.cuts.oldest(); s != nil {
 		cut = CutBatch{Number: s.number, ProgramVersion: s.program}
 	}
 	return Status{
 		Cut:      cut,
-		Position: Position{Lineage: r.genesis.Lineage, Index: r.index, Batch: r.newest.batch, Root: r.newest.root},
+		Position: r.position(),
 		Genesis:  r.genesis,
 		Limits:   r.limits(),
 		Heads:    r.cursor.Heads(),
@@ -78,7 +78,7 @@ func (r *replica) status() Status {
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
 		Receipts: r.sessions.Held(),
-		Versions: r.kept, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
+		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}
 }
 
@@ -87,7 +87,7 @@ func (r *replica) status() Status {
 func (m *Machine) Sealed(n uint64) (*SealedBatch, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	b, err := m.r.findSealed(n)
+	b, err := m.r.sealed.find(n)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (m *Machine) Sealed(n uint64) (*SealedBatch, error) {
 func (m *Machine) SealedHeader(n uint64) (*SealedBatch, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.r.findSealed(n)
+	return m.r.sealed.find(n)
 }
 
 // Unfinalized returns this replica's reports on the batches that are sealed and not final, in order. After a restart the
@@ -112,7 +112,7 @@ func (m *Machine) Unfinalized() (stated []SealInfo) {
 	finalized := m.r.cursor.Heads().Finalized
 	for _, b := range m.r.sealed {
 		if b.Header.Number > finalized {
-			stated = append(stated, m.r.stated(b))
+			stated = append(stated, m.r.sealInfo(b))
 		}
 	}
 	return stated
@@ -123,7 +123,7 @@ func (m *Machine) Unfinalized() (stated []SealInfo) {
 func (m *Machine) Read(fn func(r *Reader) error) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return fn(&Reader{m: m, r: m.r, picture: m.published.Load()})
+	return fn(&Reader{m: m, r: m.r, published: m.published.Load()})
 }
 
 // Getter reads and scans a state: the open one, or a version (*tree.View).
@@ -134,19 +134,19 @@ type Getter interface {
 
 // Reader gives typed access inside Machine.Read.
 type Reader struct {
-	m       *Machine
-	r       *replica
-	picture *picture
+	m         *Machine
+	r         *replica
+	published *publishedState
 }
 
 // Position returns the position of the state that is read.
-func (r *Reader) Position() Position { return r.picture.position }
+func (r *Reader) Position() Position { return r.published.status.Position }
 
 // Status returns the machine's status.
-func (r *Reader) Status() Status { return r.picture.status }
+func (r *Reader) Status() Status { return r.published.status }
 
 // Cursor returns the cursor. The caller must not mutate it.
-func (r *Reader) Cursor() *cursor.Cursor { return r.picture.cursor }
+func (r *Reader) Cursor() *cursor.Cursor { return r.published.cursor }
 
 // Records gives access to records by key. Withdrawals are not in the open state (state.ErrNotHeld): read them from a
 // version.

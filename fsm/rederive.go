@@ -40,9 +40,9 @@ func (e *DerivationError) Unwrap() []error { return []error{ErrNotDerived, e.Rea
 // rederive executes the content of a batch on the newest sealed state, and
 // seals it under the given header. No batch may be open or cut. After a refusal
 // the state is as it was before. If err is not nil, it poisons the machine.
-// Otherwise the batch waits in r.cuts for settle.
+// Otherwise the batch waits in r.cuts for finishSealing.
 func (r *replica) rederive(header *batch.Header, content []byte) (refusal, err error) {
-	if refusal = r.joins(header, content); refusal != nil {
+	if refusal = r.checkContinues(header, content); refusal != nil {
 		return refusal, nil
 	}
 	if header.PayloadKind == batch.PayloadDiff {
@@ -53,57 +53,47 @@ func (r *replica) rederive(header *batch.Header, content []byte) (refusal, err e
 	if refusal != nil || err != nil {
 		return refusal, err
 	}
-	s := r.sealing()
+	s := r.cuts.oldest()
 	s.program, s.lineage, s.kind = header.ProgramVersion, header.Lineage, header.PayloadKind
 	r.startSealing(false)
 	if err = s.wait(); err != nil && !errors.Is(err, ErrNotDerived) {
 		return nil, fmt.Errorf("seal batch %d: %w", header.Number, err)
 	}
 	if refusal = err; refusal == nil {
-		refusal = differs(header, &s.sealed.Header)
+		refusal = compareHeaders(header, &s.sealed.Header)
 	}
 	if refusal != nil {
-		return refusal, r.unseal()
+		return refusal, r.undoSealing()
 	}
 	return nil, nil
 }
 
-// joins checks the fields of a header that need no execution.
-func (r *replica) joins(h *batch.Header, content []byte) error {
-	parent := r.parent()
+// checkContinues checks the fields of a header that need no execution.
+func (r *replica) checkContinues(h *batch.Header, content []byte) error {
+	var parent SealedBatch // zero before the first batch
+	if b := r.sealed.newest(); b != nil {
+		parent = *b
+	}
 	fail := func(field, format string, args ...any) error {
 		return &DerivationError{Batch: h.Number, Field: field, Detail: fmt.Sprintf(format, args...)}
 	}
 	switch {
-	case h.Number != r.newest.batch+1:
-		return fail("number", "the next batch is %d", r.newest.batch+1)
-	case h.ParentHash != parent.hash:
-		return fail("parent hash", "%x, the batch before is %x", h.ParentHash, parent.hash)
-	case h.PreRoot != r.newest.root:
-		return fail("pre-root", "%x, the state's is %x", h.PreRoot, r.newest.root)
+	case h.Number != r.newestBatch()+1:
+		return fail("number", "the next batch is %d", r.newestBatch()+1)
+	case h.ParentHash != parent.Hash:
+		return fail("parent hash", "%x, the batch before is %x", h.ParentHash, parent.Hash)
+	case h.PreRoot != r.versions.newest().root:
+		return fail("pre-root", "%x, the state's is %x", h.PreRoot, r.versions.newest().root)
 	case sha256.Sum256(content) != h.PayloadHash:
 		return fail("payload hash", "%x, the %d bytes have %x", h.PayloadHash, len(content), sha256.Sum256(content))
 	case h.FirstSequence != r.base.counters.Sequence+1:
 		return fail("first sequence", "%d, the state's next is %d", h.FirstSequence, r.base.counters.Sequence+1)
 	case h.InboxFrom != r.base.inbox.Next:
 		return fail("inbox from", "%d, the state has consumed %d", h.InboxFrom, r.base.inbox.Next)
-	case h.SealTimeMs < parent.sealTimeMs:
-		return fail("seal time", "%d, the batch before was sealed at %d", h.SealTimeMs, parent.sealTimeMs)
+	case h.SealTimeMs < parent.Header.SealTimeMs:
+		return fail("seal time", "%d, the batch before was sealed at %d", h.SealTimeMs, parent.Header.SealTimeMs)
 	}
 	return nil
-}
-
-type parentOf struct {
-	hash       [32]byte
-	sealTimeMs int64
-}
-
-// parent describes the newest sealed batch; zero before the first.
-func (r *replica) parent() (p parentOf) {
-	if n := len(r.sealed); n > 0 {
-		p.hash, p.sealTimeMs = r.sealed[n-1].Hash, r.sealed[n-1].Header.SealTimeMs
-	}
-	return p
 }
 
 // cutTransitions executes a payload on the native store, and cuts it as a
@@ -113,9 +103,9 @@ func (r *replica) cutTransitions(h *batch.Header, payload []byte) (refusal, err 
 	if err != nil {
 		return &DerivationError{Batch: h.Number, Field: "payload", Detail: "its columns", Reason: err}, nil
 	}
-	r.beginNotes()
-	note := func(_ int, receipt *state.Receipt) { r.books.fills = append(r.books.fills, receipt.Fills...) }
-	if err = state.ReplayEach(&r.books, transitions, note); err != nil {
+	r.beginRecording()
+	note := func(_ int, receipt *state.Receipt) { r.recorder.fills = append(r.recorder.fills, receipt.Fills...) }
+	if err = state.ReplayEach(&r.recorder, transitions, note); err != nil {
 		refusal = &DerivationError{Batch: h.Number, Field: "payload", Detail: "its execution", Reason: err}
 		return refusal, r.discard()
 	}
@@ -146,9 +136,9 @@ func (r *replica) reload() error {
 	return nil
 }
 
-// unseal undoes a sealing that has ended.
-func (r *replica) unseal() error {
-	s := r.sealing()
+// undoSealing undoes a sealing that has ended.
+func (r *replica) undoSealing() error {
+	s := r.cuts.oldest()
 	r.forgetSealing()
 	undone, err := r.tree.Undo(s.previous.version)
 	if err != nil {
@@ -170,15 +160,15 @@ func (r *replica) cutDiff(h *batch.Header, content []byte) error {
 	}
 	r.cuts = []*sealing{{
 		number: h.Number, changes: changes, clockMs: h.SealTimeMs, derived: true, diffOnly: true,
-		open: openBatch{firstTimeMs: h.FirstTimeMs}, before: r.base, foldBelow: r.folded,
+		open: openBatch{firstTimeMs: h.FirstTimeMs}, before: r.base, foldBelow: r.versions.foldedBelow,
 		done: make(chan struct{}),
 	}}
 	return nil
 }
 
-// reach reads the counters after a diff from the tree, because the native store
+// readCounters reads the counters after a diff from the tree, because the native store
 // does not have them.
-func (s *sealing) reach(t *tree.Tree) error {
+func (s *sealing) readCounters(t *tree.Tree) error {
 	counters, err := state.ReadCounters(t)
 	if err == nil {
 		s.after.counters = counters
@@ -190,9 +180,9 @@ func (s *sealing) reach(t *tree.Tree) error {
 	return nil
 }
 
-// differs returns an error that names the first field in which two headers
+// compareHeaders returns an error that names the first field in which two headers
 // differ.
-func differs(stated, computed *batch.Header) error {
+func compareHeaders(stated, computed *batch.Header) error {
 	fail := func(field string, s, c any) error {
 		return &DerivationError{Batch: stated.Number, Field: field, Detail: fmt.Sprintf("stated %v, computed %v", s, c)}
 	}

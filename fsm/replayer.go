@@ -38,12 +38,11 @@ func NewReplayer(config Config) *Replayer {
 // does. It leaves out the open batch and the batches that rollbacks removed, because the cursor that counts rollbacks is
 // not kept.
 func ReplayFrom(config Config, snapshot io.Reader) (*Replayer, error) {
-	m := New(config)
-	r, err := m.load(snapshot)
+	config = config.withDefaults()
+	r, err := load(&config, snapshot)
 	if err != nil {
 		return nil, fmt.Errorf("replay: %w", err)
 	}
-	r.config = &m.config
 	r.open, r.cuts, r.adopting, r.reverted = openBatch{}, nil, nil, nil
 	p := &Replayer{r: r}
 	if err = r.reload(); err != nil {
@@ -61,12 +60,12 @@ func ReplayOn(config Config, view *tree.View, parent *SealedBatch) (*Replayer, e
 	r := bareReplica(&config)
 	r.tree = view.Fork(tree.Options{Hasher: config.Hasher})
 	base := r.tree.Versions()[0]
-	r.newest = keptVersion{version: base.Version, root: base.Root}
+	first := keptVersion{version: base.Version, root: base.Root}
 	if parent != nil {
-		r.newest.batch = parent.Header.Number
-		r.sealed = []*SealedBatch{parent}
+		first.batch = parent.Header.Number
+		r.sealed = sealedBatches{parent}
 	}
-	r.versions = []keptVersion{r.newest}
+	r.versions.kept = []keptVersion{first}
 	r.genesis.Limits = command.DefaultLimits()
 	r.genesis.Limits.RecentVersions = math.MaxInt32
 	err := r.readBase()
@@ -103,7 +102,7 @@ func (p *Replayer) Add(header batch.Header, content []byte) (*SealedBatch, error
 		return nil, refusal
 	}
 	p.stale = p.stale || header.PayloadKind == batch.PayloadDiff
-	b := p.r.settle()
+	b := p.r.finishSealing()
 	p.r.clamp(header.SealTimeMs)
 	p.forget()
 	return b, nil
@@ -121,24 +120,15 @@ func (p *Replayer) reload() error {
 // KeepFrom, and the version that the first of them is executed from.
 func (p *Replayer) forget() {
 	r := p.r
-	first := r.newest.batch + 1 - min(r.newest.batch+1, max(uint64(r.genesis.Limits.RecentVersions), 1))
+	next := r.newestBatch() + 1
+	first := next - min(next, max(uint64(r.genesis.Limits.RecentVersions), 1))
 	if p.keepFrom != 0 {
 		first = min(first, p.keepFrom-1)
 	}
-	older := 0
-	for older+1 < len(r.versions) && r.versions[older+1].batch <= first {
-		older++
-	}
-	if older == 0 {
+	if !r.versions.dropBefore(first) {
 		return
 	}
-	for _, v := range r.versions[:older] {
-		if !v.folded() {
-			r.releases = append(r.releases, v.version)
-		}
-	}
-	r.versions = slices.Clone(r.versions[older:])
-	oldest := r.versions[0].batch
+	oldest := r.versions.kept[0].batch
 	r.sealed = slices.DeleteFunc(slices.Clone(r.sealed), func(b *SealedBatch) bool { return b.Header.Number < oldest })
 }
 
@@ -147,14 +137,14 @@ func (p *Replayer) KeepFrom(n uint64) { p.keepFrom = n }
 
 // Save writes the replayed state, from which [ReplayFrom] can continue.
 func (p *Replayer) Save(w io.Writer) error {
-	b, err := p.r.findSealed(p.r.newest.batch)
+	b, err := p.r.sealed.find(p.r.newestBatch())
 	if err != nil {
 		return fmt.Errorf("save: %w", err)
 	}
 	genesis := p.r.genesis
 	genesis.Lineage, genesis.PayloadKind, genesis.ProgramVersion = b.Header.Lineage, uint8(b.Header.PayloadKind), b.Header.ProgramVersion
 	n := b.Header.Number
-	genesis.Limits.RecentVersions = uint32(n-p.r.versions[0].batch) + 1 // includes every version that is kept
+	genesis.Limits.RecentVersions = uint32(n-p.r.versions.kept[0].batch) + 1 // includes every version that is kept
 	return p.WriteSnapshot(w, Handover{Genesis: genesis, Index: 1, Standing: Standing{
 		Lineage: genesis.Lineage, Committed: n, HeaderHash: b.Hash, Proven: n, Finalized: n, FirstSession: 1,
 	}})
@@ -162,7 +152,10 @@ func (p *Replayer) Save(w io.Writer) error {
 
 // Newest returns the newest batch and its root. Before the first batch it returns 0 and the root that the history began
 // at.
-func (p *Replayer) Newest() (number uint64, root [32]byte) { return p.r.newest.batch, p.r.newest.root }
+func (p *Replayer) Newest() (number uint64, root [32]byte) {
+	newest := p.r.versions.newest()
+	return newest.batch, newest.root
+}
 
 // Genesis returns the genesis of the snapshot that the replay began at. Otherwise it has only limits.
 func (p *Replayer) Genesis() command.Genesis { return p.r.genesis }
@@ -172,10 +165,10 @@ func (p *Replayer) Genesis() command.Genesis { return p.r.genesis }
 func (p *Replayer) Sequence() uint64 { return p.r.base.counters.Sequence }
 
 // Sealed returns a batch that is still kept: the genesis's RecentVersions newest ones are.
-func (p *Replayer) Sealed(n uint64) (*SealedBatch, error) { return p.r.findSealed(n) }
+func (p *Replayer) Sealed(n uint64) (*SealedBatch, error) { return p.r.sealed.find(n) }
 
 // View pins the state at the newest batch. The caller closes it.
-func (p *Replayer) View() (*tree.View, error) { return p.r.tree.View(p.r.newest.version) }
+func (p *Replayer) View() (*tree.View, error) { return p.r.tree.View(p.r.versions.newest().version) }
 
 // Handover describes the cluster that continues from a replayed state.
 type Handover struct {

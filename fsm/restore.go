@@ -18,17 +18,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// A restore replaces the state as a whole, after the last byte was checked, or not at all.
+// A restore replaces the state as a whole, after the last byte was checked, or not at all. It builds a fresh state beside the
+// old one, recomputes the root of the newest version, applies the open batch again, and compares every digest.
 
-// Restore replaces the state by a snapshot's. After an error the old state stays. It
-// closes the reader.
+// Restore replaces the state by a snapshot's. It closes the reader. If a check fails, it refuses
+// the snapshot with a [*SnapshotError]. After any error the old state stays.
 //
 // Raft also brings snapshots that are older than the state: if a member was removed and
 // added again, the leader's old replication to it sends one last time. Applied entries are
 // committed, so the state stays, and the error is ErrOlderSnapshot. Raft then keeps its
 // place too. If it went back, it would miss the entries in between, which may be compacted.
 func (m *Machine) Restore(in io.ReadCloser) error {
-	r, err := m.load(in)
+	var r *replica
+	err := m.Fatal()
+	if err == nil {
+		r, err = load(&m.config, in)
+	}
 	err = errors.Join(err, closeSnapshot(in))
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
@@ -44,10 +49,11 @@ func (m *Machine) Restore(in io.ReadCloser) error {
 	m.r, m.journal, m.trades = r, Journal{Floor: r.index}, feed.NewTrades(r.clockMs+1)
 	m.publish()
 	m.mu.Unlock()
-	_ = old.waitSealing() // of a batch that is not sealed here any more
+	_ = old.cuts.wait() // of a batch that is not sealed here any more
 	m.stats.Restores.Add(1)
 	m.config.Logger.Info("state restored from a snapshot",
-		"index", r.index, "batch", r.newest.batch, "open_transitions", len(r.open.transitions), "versions", len(r.versions))
+		"index", r.index, "batch", r.newestBatch(), "open_transitions", len(r.open.transitions),
+		"versions", len(r.versions.kept))
 	m.hub.send(Restored{Position: m.Position()})
 	m.progress.reach(r.index)
 	return nil
@@ -60,11 +66,9 @@ func closeSnapshot(in io.Closer) error {
 	return nil
 }
 
-func (m *Machine) load(in io.Reader) (*replica, error) {
-	if err := m.Fatal(); err != nil {
-		return nil, err
-	}
-	l := &loader{in: newFrameReader(in), r: bareReplica(&m.config)}
+// load builds a replica from a snapshot, and checks every section.
+func load(config *Config, in io.Reader) (*replica, error) {
+	l := &loader{in: newFrameReader(in), r: bareReplica(config)}
 	steps := []struct {
 		section string
 		read    func() error
@@ -106,7 +110,7 @@ func (l *loader) readHead(body []byte) error {
 	magic := make([]byte, len(snapshotMagic))
 	in.Fixed(magic)
 	if format := in.U16(); string(magic) != snapshotMagic || format != snapshotFormat {
-		return fmt.Errorf("magic %q, format %d: %w", magic, format, errForeignFmt)
+		return fmt.Errorf("magic %q, format %d: %w", magic, format, errUnknownFormat)
 	}
 	l.r.readMeta(in)
 	if err := in.Done(); err != nil {
@@ -121,6 +125,7 @@ func (l *loader) readHead(body []byte) error {
 // versions loads the newest version and recomputes its root. It keeps the older ones folded, and their roots are checked
 // when they are unfolded.
 func (l *loader) versions() error {
+	var kept []keptVersion // newest first
 	for {
 		body, err := l.in.want(frameVersion)
 		if err != nil {
@@ -130,10 +135,10 @@ func (l *loader) versions() error {
 		if err != nil {
 			return err
 		}
-		if k := len(l.r.versions); k > 0 && v.batch >= l.r.versions[k-1].batch {
-			return fmt.Errorf("version of batch %d after %d: %w", v.batch, l.r.versions[k-1].batch, errInconsist)
+		if k := len(kept); k > 0 && v.batch >= kept[k-1].batch {
+			return fmt.Errorf("version of batch %d after %d: %w", v.batch, kept[k-1].batch, errInconsistent)
 		}
-		if len(l.r.versions) == 0 {
+		if len(kept) == 0 {
 			v, err = l.leaves(v)
 		} else {
 			v, err = l.fold(v)
@@ -141,7 +146,7 @@ func (l *loader) versions() error {
 		if err != nil {
 			return fmt.Errorf("version of batch %d: %w", v.batch, err)
 		}
-		l.r.versions = append(l.r.versions, v)
+		kept = append(kept, v)
 		kind, err := l.in.peek()
 		if err != nil {
 			return err
@@ -150,10 +155,10 @@ func (l *loader) versions() error {
 			break
 		}
 	}
-	l.r.newest = l.r.versions[0]
-	slices.Reverse(l.r.versions)
-	if l.r.folded > l.r.newest.batch {
-		return fmt.Errorf("versions below batch %d are folded, the newest is %d: %w", l.r.folded, l.r.newest.batch, errInconsist)
+	slices.Reverse(kept)
+	l.r.versions.kept = kept
+	if folded := l.r.versions.foldedBelow; folded > l.r.newestBatch() {
+		return fmt.Errorf("versions below batch %d are folded, the newest is %d: %w", folded, l.r.newestBatch(), errInconsistent)
 	}
 	l.r.size = l.r.tree.Stats()
 	return l.r.readBase()
@@ -163,21 +168,21 @@ func (l *loader) versions() error {
 // follow from its records.
 func (l *loader) leaves(v keptVersion) (keptVersion, error) {
 	chunks := &chunkReader{r: l.in, kind: frameLeaves}
-	records := newTwin()
-	var beside sync.WaitGroup
+	records := newPipe()
+	var deriving sync.WaitGroup
 	var failed error
-	beside.Go(func() {
+	deriving.Go(func() {
 		failed = l.derive(records)
 		_, _ = io.Copy(io.Discard, records) // if the records are wrong, the tree's error comes first
 	})
 	err := l.r.tree.Load(io.TeeReader(chunks, records))
 	records.end()
 	if err != nil {
-		beside.Wait()
+		deriving.Wait()
 		return v, err
 	}
 	version, root := l.r.tree.Seal()
-	beside.Wait()
+	deriving.Wait()
 	if root != v.root {
 		return v, fmt.Errorf("root %x, computed %x: %w", v.root, root, errWrongRoot)
 	}
@@ -218,25 +223,13 @@ func (l *loader) fold(v keptVersion) (keptVersion, error) {
 // open applies the cut batches and the open batch to the newest version again. The sealing begins only after the whole
 // snapshot was checked.
 func (l *loader) open() error {
-	for {
-		kind, err := l.in.peek()
-		if err != nil {
-			return err
-		}
-		if kind != frameCut {
-			return l.batch()
-		}
-		if err = l.cut(); err != nil {
-			return err
-		}
-	}
-}
-
-func (l *loader) cut() error {
-	body, err := l.in.want(frameCut)
-	if err != nil {
+	if err := l.in.each(frameCut, l.cut); err != nil {
 		return err
 	}
+	return l.batch()
+}
+
+func (l *loader) cut(body []byte) error {
 	in := command.NewReader(body)
 	clockMs, foldBelow := in.I64(), in.U64()
 	if err := in.Done(); err != nil {
@@ -245,8 +238,9 @@ func (l *loader) cut() error {
 	if err := l.batch(); err != nil {
 		return err
 	}
-	if foldBelow < l.r.folded || foldBelow >= l.r.openNumber() || len(l.r.open.transitions) == 0 || clockMs > l.r.clockMs || !l.r.hasGenesis() {
-		return fmt.Errorf("batch %d was cut: %w", l.r.openNumber(), errInconsist)
+	if foldBelow < l.r.versions.foldedBelow || foldBelow >= l.r.openNumber() ||
+		len(l.r.open.transitions) == 0 || clockMs > l.r.clockMs || !l.r.hasGenesis() {
+		return fmt.Errorf("batch %d was cut: %w", l.r.openNumber(), errInconsistent)
 	}
 	l.r.cut(clockMs).foldBelow = foldBelow
 	return nil
@@ -284,21 +278,8 @@ func (l *loader) batch() error {
 
 func (l *loader) sessions() error {
 	table := session.NewLoader(l.r.sessionLimits())
-	for {
-		kind, err := l.in.peek()
-		if err != nil {
-			return err
-		}
-		if kind != frameSession {
-			break
-		}
-		body, err := l.in.want(frameSession)
-		if err != nil {
-			return err
-		}
-		if err := table.Add(body); err != nil {
-			return err
-		}
+	if err := l.in.each(frameSession, table.Add); err != nil {
+		return err
 	}
 	sessions, err := table.Finish()
 	l.r.sessions = sessions
@@ -314,8 +295,9 @@ func (l *loader) cursor() error {
 	if err != nil {
 		return err
 	}
-	if h := c.Heads(); h.Sealed != l.r.newest.batch || h.Applied != l.r.store.Counters().Sequence || c.Epoch().Lineage != l.r.genesis.Lineage {
-		return fmt.Errorf("heads %+v: %w", h, errInconsist)
+	if h := c.Heads(); h.Sealed != l.r.newestBatch() || h.Applied != l.r.store.Counters().Sequence ||
+		c.Epoch().Lineage != l.r.genesis.Lineage {
+		return fmt.Errorf("heads %+v: %w", h, errInconsistent)
 	}
 	l.r.cursor = c
 	l.r.sessions.SetLimits(l.r.sessionLimits()) // the cursor has the operators' values
@@ -323,66 +305,47 @@ func (l *loader) cursor() error {
 }
 
 func (l *loader) batches() error {
-	for {
-		kind, err := l.in.peek()
-		if err != nil {
-			return err
-		}
-		if kind != frameBatch {
-			break
-		}
-		body, err := l.in.want(frameBatch)
-		if err != nil {
-			return err
-		}
+	err := l.in.each(frameBatch, func(body []byte) error {
 		b, err := readSealed(body)
 		if err != nil {
 			return err
 		}
-		if err := l.fits(b); err != nil {
+		if err := l.checkBatch(b); err != nil {
 			return err
 		}
 		l.r.sealed = append(l.r.sealed, b)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	if n := len(l.r.sealed); n == 0 && l.r.newest.batch != 0 || n > 0 && l.r.sealed[n-1].Header.Number != l.r.newest.batch {
-		return fmt.Errorf("retained batches do not end at batch %d: %w", l.r.newest.batch, errInconsist)
+	if b := l.r.sealed.newest(); b == nil && l.r.newestBatch() != 0 || b != nil && b.Header.Number != l.r.newestBatch() {
+		return fmt.Errorf("retained batches do not end at batch %d: %w", l.r.newestBatch(), errInconsistent)
 	}
 	l.r.summarize()
 	return nil
 }
 
-// fits checks a retained batch against its parent, the kept versions and the cursor.
-func (l *loader) fits(b *SealedBatch) error {
+// checkBatch checks a retained batch against its parent, the kept versions and the cursor.
+func (l *loader) checkBatch(b *SealedBatch) error {
 	n := b.Header.Number
-	if k := len(l.r.sealed); k > 0 {
-		if err := b.Header.Continues(l.r.sealed[k-1].Header); err != nil {
+	if parent := l.r.sealed.newest(); parent != nil {
+		if err := b.Header.Continues(parent.Header); err != nil {
 			return err
 		}
 	}
-	i := slices.IndexFunc(l.r.versions, func(v keptVersion) bool { return v.batch == n })
-	if i >= 0 && l.r.versions[i].root != b.Header.PostRoot {
+	if i, kept := l.r.versions.index(n); kept && l.r.versions.kept[i].root != b.Header.PostRoot {
 		return fmt.Errorf("batch %d: %w", n, errWrongRoot)
 	}
 	if rec, ok := l.r.cursor.Batch(n); ok && rec.HeaderHash != b.Hash {
-		return fmt.Errorf("batch %d, header: %w", n, errInconsist)
+		return fmt.Errorf("batch %d, header: %w", n, errInconsistent)
 	}
 	return nil
 }
 
 // reverted reads the batches that rollbacks removed.
 func (l *loader) reverted() error {
-	for {
-		kind, err := l.in.peek()
-		if err != nil {
-			return err
-		}
-		if kind != frameReverted {
-			return nil
-		}
-		body, err := l.in.want(frameReverted)
-		if err != nil {
-			return err
-		}
+	return l.in.each(frameReverted, func(body []byte) error {
 		b, err := readReverted(body)
 		if err != nil {
 			return err
@@ -392,10 +355,11 @@ func (l *loader) reverted() error {
 			last = l.r.reverted[k-1].Rollback
 		}
 		if b.Rollback < last || b.Rollback > uint64(len(l.r.cursor.Rollbacks())) {
-			return fmt.Errorf("content of rollback %d: %w", b.Rollback, errInconsist)
+			return fmt.Errorf("content of rollback %d: %w", b.Rollback, errInconsistent)
 		}
 		l.r.reverted = append(l.r.reverted, b)
-	}
+		return nil
+	})
 }
 
 // adoption reads the batch that is being adopted, if there is one.
@@ -418,9 +382,9 @@ func (l *loader) trailer() error {
 	if err != nil {
 		return err
 	}
-	built := l.r.trailer().complete(l.r.cursor, l.r.cuts, &l.r.open, l.r.reverted, l.r.adopting)
+	built := l.r.trailer().withDigests(l.r.cursor, l.r.cuts, &l.r.open, l.r.reverted, l.r.adopting)
 	if !bytes.Equal(body, built.append(nil)) {
-		return fmt.Errorf("digests: %w", errInconsist)
+		return fmt.Errorf("digests: %w", errInconsistent)
 	}
 	return l.in.finish()
 }

@@ -91,20 +91,14 @@ func writeReverted(w *command.Writer, b *RevertedBatch) {
 	w.U64(b.Number)
 	w.U64(b.FirstSequence)
 	w.U64(b.Transitions)
-	w.Bool(b.Payload != nil)
-	w.Bytes(b.Payload, maxFrame)
+	writePayload(w, b.Payload)
 	writeOrigins(w, b.Origins)
 }
 
 func readReverted(body []byte) (*RevertedBatch, error) {
 	r := command.NewReader(body)
 	b := &RevertedBatch{Rollback: r.U64(), Number: r.U64(), FirstSequence: r.U64(), Transitions: r.U64()}
-	there := r.Bool()
-	if p := r.Bytes(maxFrame); there && p != nil {
-		b.Payload = slices.Clone(p)
-	} else if there || p != nil {
-		r.Fail(command.ErrValue)
-	}
+	b.Payload = readPayload(r)
 	b.Origins = readOrigins(r)
 	return b, r.Done()
 }

@@ -34,7 +34,7 @@ type sealing struct {
 	derived  bool // from another history's payload, which may be wrong (rederive.go)
 	diffOnly bool // only the net diff is known, not the transitions
 
-	foldBelow uint64 // the next value of r.folded
+	foldBelow uint64 // the next value of versionSet.foldedBelow
 
 	// Set when the goroutine starts, after the batch before was sealed.
 	previous keptVersion
@@ -51,12 +51,27 @@ type sealing struct {
 	err     error
 }
 
-// sealing returns the oldest cut batch; nil if none waits for its seal.
-func (r *replica) sealing() *sealing {
-	if len(r.cuts) == 0 {
+// cutQueue has the batches that were cut and are not sealed, in order.
+type cutQueue []*sealing
+
+// oldest returns the batch that is sealed next; nil if none waits for its seal.
+func (q cutQueue) oldest() *sealing {
+	if len(q) == 0 {
 		return nil
 	}
-	return r.cuts[0]
+	return q[0]
+}
+
+// wait waits for the running sealing, if there is one. Afterwards the caller may write the tree.
+func (q cutQueue) wait() error {
+	s := q.oldest()
+	if s == nil {
+		return nil
+	}
+	if err := s.wait(); err != nil {
+		return fmt.Errorf("seal batch %d: %w", s.number, err)
+	}
+	return nil
 }
 
 // cut closes the open batch and opens the next. The caller starts the sealing, unless another one comes first.
@@ -78,15 +93,12 @@ func (r *replica) cut(clockMs int64) *sealing {
 	return s
 }
 
-// startSealing starts the first sealing, either beside Apply or while the caller waits.
-func (r *replica) startSealing(beside bool) {
-	s := r.sealing()
-	r.beside, s.previous = beside, r.newest
-	if n := len(r.sealed); n > 0 {
-		s.parent = r.sealed[n-1]
-	}
-	s.releases, r.releases = r.releases, nil
-	s.folds = r.foldable(s.foldBelow)
+// startSealing starts the first sealing, either in the background or while the caller waits.
+func (r *replica) startSealing(background bool) {
+	s := r.cuts.oldest()
+	r.background, s.previous, s.parent = background, r.versions.newest(), r.sealed.newest()
+	s.releases = r.versions.takeReleases()
+	s.folds = r.versions.foldable(s.foldBelow)
 	go s.run(r.tree, &r.encoder)
 }
 
@@ -94,18 +106,6 @@ func (r *replica) startSealing(beside bool) {
 func (s *sealing) wait() error {
 	<-s.done
 	return s.err
-}
-
-// waitSealing waits for the running sealing, if there is one. Afterwards the caller may write the tree.
-func (r *replica) waitSealing() error {
-	s := r.sealing()
-	if s == nil {
-		return nil
-	}
-	if err := s.wait(); err != nil {
-		return fmt.Errorf("seal batch %d: %w", s.number, err)
-	}
-	return nil
 }
 
 // run does the long part of a seal. A panic becomes an error, and poisons the machine at the command that waits
@@ -143,14 +143,14 @@ func (s *sealing) seal(t *tree.Tree, encoder *batch.Encoder) error {
 		}
 	}
 	if err := t.ApplyAny(s.changes); err != nil {
-		return s.blame(err)
+		return s.derivationError(err)
 	}
 	version, root := t.Seal()
 	s.version = keptVersion{batch: s.number, version: version, root: root}
 	s.size, s.leaves = t.Stats(), t.Len()
 	s.sealed = &SealedBatch{Origins: sortedOrigins(s.open.origins), FirstWithdrawal: s.before.counters.Withdrawals}
 	if s.diffOnly {
-		if err := s.reach(t); err != nil {
+		if err := s.readCounters(t); err != nil {
 			return err
 		}
 	} else {
@@ -171,20 +171,10 @@ func (s *sealing) seal(t *tree.Tree, encoder *batch.Encoder) error {
 	return nil
 }
 
-// freeVersions releases versions that retention no longer keeps.
-func freeVersions(t *tree.Tree, versions []tree.Version) error {
-	for _, v := range versions {
-		if err := t.Release(v); err != nil {
-			return fmt.Errorf("release a version: %w", err)
-		}
-	}
-	return nil
-}
-
 // header computes the header and checks it. It also asserts that the header follows its parent (invariant 3), and
 // that the tree holds the store's changes.
 func (s *sealing) header(t *tree.Tree) (batch.Header, error) {
-	if err := s.agrees(t); err != nil {
+	if err := s.checkCounters(t); err != nil {
 		return batch.Header{}, err
 	}
 	withdrawals, err := s.withdrawals(t)
@@ -205,18 +195,18 @@ func (s *sealing) header(t *tree.Tree) (batch.Header, error) {
 	if s.parent != nil {
 		h.ParentHash = s.parent.Hash
 		if err := h.Continues(s.parent.Header); err != nil {
-			return batch.Header{}, s.blame(fmt.Errorf("assert that the header follows: %w", err))
+			return batch.Header{}, s.derivationError(fmt.Errorf("assert that the header follows: %w", err))
 		}
 	}
 	if err := h.Validate(); err != nil {
-		return batch.Header{}, s.blame(fmt.Errorf("assert the header: %w", err))
+		return batch.Header{}, s.derivationError(fmt.Errorf("assert the header: %w", err))
 	}
 	return h, nil
 }
 
-// blame turns an error into a DerivationError if the payload came from another history and may be wrong. Otherwise
+// derivationError turns an error into a DerivationError if the payload came from another history and may be wrong. Otherwise
 // the error is a defect.
-func (s *sealing) blame(err error) error {
+func (s *sealing) derivationError(err error) error {
 	if !s.derived {
 		return err
 	}
@@ -225,8 +215,8 @@ func (s *sealing) blame(err error) error {
 
 var errStoresDiffer = errors.New("the tree and the native store differ")
 
-// agrees asserts that the tree has the counters that the native store had at the cut.
-func (s *sealing) agrees(t *tree.Tree) error {
+// checkCounters asserts that the tree has the counters that the native store had at the cut.
+func (s *sealing) checkCounters(t *tree.Tree) error {
 	counters, err := state.ReadCounters(t)
 	if err != nil {
 		return fmt.Errorf("read counters: %w", err)
@@ -241,7 +231,7 @@ func (s *sealing) agrees(t *tree.Tree) error {
 	return nil
 }
 
-// withdrawals lists what the batch withdrew.
+// withdrawals lists the batch's withdrawals.
 func (s *sealing) withdrawals(t *tree.Tree) ([]batch.Withdrawal, error) {
 	var out []batch.Withdrawal
 	if s.after.counters.Withdrawals == s.before.counters.Withdrawals {

@@ -10,9 +10,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 )
 
-// A command that opens or resumes a session may end with one more field than package command knows: how long the session
-// has used client ids refused, i64, in milliseconds. Replicas accept the field from the minimum version SessionOwners on.
-// From the minimum version Settings on, a command that opens a session may have the byte spareMark after all that.
+// A command that opens or resumes a session may end with one more field than package command knows: how long the table
+// refuses the session's used client ids, i64, in milliseconds. Replicas accept the field from the minimum version
+// SessionOwners on. From the minimum version Settings on, a command that opens a session may have the byte spareMark after
+// all that.
 
 const (
 	refusalBytes = 8
@@ -47,7 +48,7 @@ func decodeRefusing[T any](body []byte, decode func([]byte) (T, error)) (c T, re
 	return c, refuseMs, nil
 }
 
-func (m *Machine) applySessionOpen(body []byte, result *Result) error {
+func (a *applier) applySessionOpen(body []byte, result *Result) error {
 	c, refuseMs, err := decodeRefusing(body, command.DecodeSessionOpen)
 	unmarked, spare := bytes.CutSuffix(body, []byte{spareMark})
 	if spare = spare && err != nil; spare {
@@ -56,14 +57,14 @@ func (m *Machine) applySessionOpen(body []byte, result *Result) error {
 	if err != nil {
 		return err
 	}
-	r := m.r
+	r := a.r
 	if !r.hasGenesis() {
 		result.Err = ErrNoLineage
 		return nil
 	}
 	open := r.sessions.Open
-	if result.Err = r.sessionOption(refuseMs > 0); spare && result.Err == nil {
-		open, result.Err = r.sessions.OpenSpare, r.reached(Settings)
+	if result.Err = r.requireOwners(refuseMs > 0); spare && result.Err == nil {
+		open, result.Err = r.sessions.OpenSpare, r.requireVersion(Settings)
 	}
 	if result.Err != nil {
 		return nil //nolint:nilerr // the refusal stands in the result
@@ -74,13 +75,13 @@ func (m *Machine) applySessionOpen(body []byte, result *Result) error {
 	return nil
 }
 
-func (m *Machine) applySessionResume(body []byte, result *Result) error {
+func (a *applier) applySessionResume(body []byte, result *Result) error {
 	c, refuseMs, err := decodeRefusing(body, command.DecodeSessionResume)
 	if err != nil {
 		return err
 	}
-	r := m.r
-	if result.Err = r.sessionOption(true); result.Err != nil {
+	r := a.r
+	if result.Err = r.requireOwners(true); result.Err != nil {
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	r.clamp(c.TimeMs)
@@ -89,16 +90,16 @@ func (m *Machine) applySessionResume(body []byte, result *Result) error {
 	return nil
 }
 
-// sessionOption refuses what sessions can do from SessionOwners on.
-func (r *replica) sessionOption(wanted bool) error {
-	if wanted && r.minVersion < SessionOwners {
+// requireOwners refuses a session command that needs the minimum version SessionOwners, below that version.
+func (r *replica) requireOwners(needed bool) error {
+	if needed && r.minVersion < SessionOwners {
 		return fmt.Errorf("minimum version %d, sessions have owners and refuse client ids from %d on: %w", r.minVersion, SessionOwners, ErrActivation)
 	}
 	return nil
 }
 
-// reached refuses a command below the minimum version that it needs.
-func (r *replica) reached(version uint32) error {
+// requireVersion refuses a command below the minimum version that it needs.
+func (r *replica) requireVersion(version uint32) error {
 	if r.minVersion < version {
 		return fmt.Errorf("minimum version %d, the command needs %d: %w", r.minVersion, version, ErrActivation)
 	}

@@ -24,11 +24,11 @@ type capture struct {
 	meta     []byte
 	versions []keptVersion
 	views    []*tree.View // nil for folded versions; as long as versions
-	cuts     []*sealing   // only the fields that are set at the cut are read
+	cuts     cutQueue     // only the fields that are set at the cut are read
 	open     openBatch
 	sessions *session.Capture
 	cursor   *cursor.Cursor
-	sealed   []*SealedBatch
+	sealed   sealedBatches
 	reverted []*RevertedBatch
 	adopting *adoption
 	trailer  trailer
@@ -49,16 +49,18 @@ type trailer struct {
 	root       [32]byte // of the newest version
 }
 
-// trailer leaves out the digests of cursor, batches, rollbacks and adoption. They take time, so complete adds them
+// trailer leaves out the digests of cursor, batches, rollbacks and adoption. They take time, so withDigests adds them
 // while Apply goes on.
 func (r *replica) trailer() trailer {
 	return trailer{
 		lineage: r.genesis.Lineage, index: r.index, clockMs: r.clockMs, minVersion: r.minVersion,
-		sessions: r.sessions.Digest(), root: r.newest.root,
+		sessions: r.sessions.Digest(), root: r.versions.newest().root,
 	}
 }
 
-func (t trailer) complete(c *cursor.Cursor, cuts []*sealing, open *openBatch, reverted []*RevertedBatch, adopting *adoption) trailer {
+func (t trailer) withDigests(
+	c *cursor.Cursor, cuts cutQueue, open *openBatch, reverted []*RevertedBatch, adopting *adoption,
+) trailer {
 	t.cursor, t.open, t.reverted = c.Digest(), open.digest(), digestReverted(reverted)
 	for i, s := range cuts {
 		digest := s.open.digest()
@@ -119,7 +121,7 @@ func (r *replica) capture() (*capture, error) {
 	w := command.Writer{}
 	r.writeMeta(&w)
 	c := &capture{
-		meta: w.Buf, versions: slices.Clone(r.versions),
+		meta: w.Buf, versions: slices.Clone(r.versions.kept),
 		open: openBatch{
 			transitions: slices.Clip(r.open.transitions), origins: slices.Clone(r.open.origins), firstTimeMs: r.open.firstTimeMs,
 		},
@@ -179,7 +181,7 @@ func (c *capture) write(out io.Writer) error {
 		c.writeReverted,
 		c.writeAdoption,
 		func(w *frameWriter) error {
-			return w.frame(frameTrailer, c.trailer.complete(c.cursor, c.cuts, &c.open, c.reverted, c.adopting).append(nil))
+			return w.frame(frameTrailer, c.trailer.withDigests(c.cursor, c.cuts, &c.open, c.reverted, c.adopting).append(nil))
 		},
 	}
 	for _, step := range steps {

@@ -59,8 +59,8 @@ func (RolledBack) event() {}
 func (Halted) event()     {}
 func (Restored) event()   {}
 
-// at gives an event its position.
-func at(ev Event, p Position) Event {
+// withPosition returns the event with its position set.
+func withPosition(ev Event, p Position) Event {
 	switch e := ev.(type) {
 	case Fills:
 		e.Position = p

@@ -11,7 +11,7 @@ import (
 // The recent trades are those of the present history: a rollback removes its trades, and an adopted batch adds its own.
 
 // recordFills publishes the count fills of the submissions that an entry executed, without those of duplicates.
-func (m *Machine) recordFills(receipts []session.Receipt, count int) {
+func (a *applier) recordFills(receipts []session.Receipt, count int) {
 	fills := make([]state.Fill, 0, count)
 	first, batch := 0, uint64(0)
 	for i := range receipts {
@@ -20,19 +20,19 @@ func (m *Machine) recordFills(receipts []session.Receipt, count int) {
 			continue
 		}
 		if r.Batch != batch { // a full batch is cut within an entry
-			m.recordRun(batch, fills, first)
+			a.recordRun(batch, fills, first)
 			first, batch = len(fills), r.Batch
 		}
 		fills = append(fills, r.Fills...)
 	}
-	m.recordRun(batch, fills, first)
-	m.effects.events = append(m.effects.events, Fills{Fills: fills})
+	a.recordRun(batch, fills, first)
+	a.effects.events = append(a.effects.events, Fills{Fills: fills})
 }
 
 // recordRun records the fills of the present command, from number first on, as trades of a batch.
-func (m *Machine) recordRun(batch uint64, fills []state.Fill, first int) {
+func (a *applier) recordRun(batch uint64, fills []state.Fill, first int) {
 	if first < len(fills) {
-		m.trades.Add(feed.Run{Index: m.r.index, Offset: uint32(first), Batch: batch, TimeMs: m.r.clockMs, Fills: fills[first:]})
+		a.trades.Add(feed.Run{Index: a.r.index, Offset: uint32(first), Batch: batch, TimeMs: a.r.clockMs, Fills: fills[first:]})
 	}
 }
 

@@ -59,7 +59,7 @@ func (r *Reader) Next() (Record, error) {
 	for {
 		err := r.read()
 		if errors.Is(err, io.EOF) {
-			return Record{}, r.wrong("the book ends before its last line: if nothing is missing, add the line end,%d", r.records)
+			return Record{}, r.errorf("the book ends before its last line: if nothing is missing, add the line end,%d", r.records)
 		}
 		if err != nil {
 			return Record{}, err
@@ -86,10 +86,11 @@ func (r *Reader) Next() (Record, error) {
 // end checks the number in the last line, and that nothing follows it.
 func (r *Reader) end(records uint64) error {
 	if records != r.records {
-		return r.wrong("%d records stand above, the last line says %d: add the missing lines, or correct the number", r.records, records)
+		return r.errorf("%d records stand above, the last line says %d: add the missing lines, or correct the number",
+			r.records, records)
 	}
 	if err := r.read(); err == nil {
-		return r.wrong("%q follows the last line, end,%d: remove it, or move it above", clip(strings.Join(r.row, ",")), records)
+		return r.errorf("%q follows the last line, end,%d: remove it, or move it above", clip(strings.Join(r.row, ",")), records)
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -97,7 +98,7 @@ func (r *Reader) end(records uint64) error {
 	return io.EOF
 }
 
-func (r *Reader) wrong(format string, args ...any) error {
+func (r *Reader) errorf(format string, args ...any) error {
 	line := uint64(1)
 	if r.table != nil {
 		line = r.table.Line()
@@ -113,14 +114,14 @@ func (r *Reader) begin() error {
 		version := titleLine.FindStringSubmatch(line)
 		switch {
 		case version != nil && version[1] != "1":
-			return false, r.wrong("this is version %s of the form, and this program reads version 1", version[1])
+			return false, r.errorf("this is version %s of the form, and this program reads version 1", version[1])
 		case slices.ContainsFunc(kinds(), func(k kind) bool { return recordOf(line, k.name) }):
-			return false, r.wrong("a record stands above the title: make %q the first line, and do not sort the lines", title)
+			return false, r.errorf("a record stands above the title: make %q the first line, and do not sort the lines", title)
 		}
 		return version != nil, nil
 	})
 	if err != nil {
-		return r.located(err)
+		return r.wrapError(err)
 	}
 	r.table = table
 	return r.read() // the title
@@ -136,16 +137,16 @@ func recordOf(line, kind string) bool {
 // read reads the next line that is not empty.
 func (r *Reader) read() (err error) {
 	r.row, err = r.table.Next()
-	return r.located(err)
+	return r.wrapError(err)
 }
 
-// located turns an error in the text into an error of the book.
-func (r *Reader) located(err error) error {
+// wrapError turns an error in the text into an error of the book.
+func (r *Reader) wrapError(err error) error {
 	if wrong, ok := errors.AsType[*textfile.LineError](err); ok {
 		return &LineError{Line: wrong.Line, Reason: malformed(wrong.Problem)}
 	}
 	if errors.Is(err, textfile.ErrNotText) {
-		return r.wrong("%v", err)
+		return r.errorf("%v", err)
 	}
 	if _, ok := errors.AsType[*LineError](err); ok || err == nil || errors.Is(err, io.EOF) {
 		return err
@@ -182,13 +183,13 @@ func (r *Reader) header() (bool, error) {
 			r.layouts[i] = l
 			return true, nil
 		case l.word == 0 && len(l.columns) > 0:
-			return false, r.wrong("the column names of %s have no %q: add it", l.name, missing)
+			return false, r.errorf("the column names of %s have no %q: add it", l.name, missing)
 		}
 	}
 	return false, nil
 }
 
-var joined = strings.NewReplacer(" ", "", "_", "", "-", "")
+var withoutSeparators = strings.NewReplacer(" ", "", "_", "", "-", "")
 
 // columnName makes names comparable: MAKER FEE, maker_fee and MakerFee are the same.
-func columnName(text string) string { return joined.Replace(strings.ToLower(text)) }
+func columnName(text string) string { return withoutSeparators.Replace(strings.ToLower(text)) }

@@ -40,8 +40,8 @@ func ExampleTransition() {
 		{Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: 1, Lot: 1},
 		{Kind: command.ImportAccount, Account: 7, Address: command.Address{7}},
 		{Kind: command.ImportBalance, Account: 7, Asset: 1, Amount: 10},
-		{Kind: command.Place, Market: 1, Account: 7, Side: command.Ask, Type: command.Limit, TIF: command.GTC, Price: 100, Size: 5},
-		{Kind: command.Place, Market: 1, Account: 7, Side: command.Ask, Type: command.Limit, TIF: command.GTC, Price: 101, Size: 5},
+		{Kind: command.Place, Market: 1, Account: 7, Side: command.Ask, TIF: command.GTC, Price: 100, Size: 5},
+		{Kind: command.Place, Market: 1, Account: 7, Side: command.Ask, TIF: command.GTC, Price: 101, Size: 5},
 		{Kind: command.CancelAll, Account: 7},
 	} {
 		payload = state.Apply(store, &t, &receipt, payload[:0])

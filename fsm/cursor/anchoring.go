@@ -57,7 +57,7 @@ func (e Intent) apply(c *Cursor, at Context) error {
 	if len(attempts) > maxAttempts {
 		return fmt.Errorf("more than %d attempts: %w", maxAttempts, ErrMalformed)
 	}
-	a := keep(&Anchor{
+	a := withHash(&Anchor{
 		Epoch: e.Epoch, Kind: e.Kind, First: e.First, Last: e.Last, HeaderHashes: e.HeaderHashes,
 		Account: e.Account, Nonce: e.Nonce, Attempts: attempts, Status: StatusPending, IntentMs: at.TimeMs,
 	})
@@ -142,7 +142,7 @@ type Replaced struct {
 }
 
 func (e *Replaced) fields(c *codec) {
-	c.slot(&e.Kind, &e.Account, &e.Nonce)
+	c.anchorKey(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.bytes(&e.RawTx, MaxRawTx)
 	c.flag(&e.Cancel)
@@ -184,7 +184,7 @@ type Filler struct {
 }
 
 func (e *Filler) fields(c *codec) {
-	c.slot(&e.Kind, &e.Account, &e.Nonce)
+	c.anchorKey(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.bytes(&e.RawTx, MaxRawTx)
 }
@@ -207,7 +207,7 @@ func (e Filler) apply(c *Cursor, at Context) error {
 	if len(c.anchors) >= maxAnchors {
 		return ErrTooManyAnchors
 	}
-	c.anchors = slices.Insert(c.anchors, i, keep(&Anchor{
+	c.anchors = slices.Insert(c.anchors, i, withHash(&Anchor{
 		Epoch: c.epoch.Counter, Kind: e.Kind, Account: e.Account, Nonce: e.Nonce,
 		Attempts: []Attempt{{TxHash: e.TxHash, RawTx: e.RawTx, Cancel: true}}, Status: StatusPending, IntentMs: at.TimeMs,
 	}))
@@ -225,7 +225,7 @@ type Included struct {
 }
 
 func (e *Included) fields(c *codec) {
-	c.slot(&e.Kind, &e.Account, &e.Nonce)
+	c.anchorKey(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.block(&e.Block)
 }
@@ -245,7 +245,7 @@ func (e Included) apply(c *Cursor, at Context) error {
 		}
 		return fmt.Errorf("included in another block already: %w", ErrStatus)
 	}
-	if err := c.onChain(e.Block); err != nil {
+	if err := c.checkOnChain(e.Block); err != nil {
 		return err
 	}
 	counts := !attempt.Stale && !attempt.Cancel && !a.Stale
@@ -287,7 +287,7 @@ type Failed struct {
 }
 
 func (e *Failed) fields(c *codec) {
-	c.slot(&e.Kind, &e.Account, &e.Nonce)
+	c.anchorKey(&e.Kind, &e.Account, &e.Nonce)
 	c.hash(&e.TxHash)
 	c.block(&e.Block)
 	c.text(&e.Reason)
@@ -308,7 +308,7 @@ func (e Failed) apply(c *Cursor, at Context) error {
 		}
 		return fmt.Errorf("landed in another way already: %w", ErrStatus)
 	}
-	if err := c.onChain(e.Block); err != nil {
+	if err := c.checkOnChain(e.Block); err != nil {
 		return err
 	}
 	if len(e.Reason) > MaxText {
@@ -320,7 +320,7 @@ func (e Failed) apply(c *Cursor, at Context) error {
 	c.editAnchor(i, func(a *Anchor) {
 		a.Status, a.TxHash, a.Block, a.Reason = StatusFailed, e.TxHash, e.Block, e.Reason
 	})
-	c.note(at, AuditAnchorFailed, a.First, a.Kind.String(), e.Reason)
+	c.addAudit(at, AuditAnchorFailed, a.First, a.Kind.String(), e.Reason)
 	return nil
 }
 
@@ -331,7 +331,7 @@ type AtDepth struct {
 	Nonce   uint64
 }
 
-func (e *AtDepth) fields(c *codec) { c.slot(&e.Kind, &e.Account, &e.Nonce) }
+func (e *AtDepth) fields(c *codec) { c.anchorKey(&e.Kind, &e.Account, &e.Nonce) }
 
 func (e AtDepth) apply(c *Cursor, _ Context) error {
 	i, a, err := c.anchor(e.Kind, e.Account, e.Nonce)

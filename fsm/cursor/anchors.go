@@ -62,7 +62,7 @@ type Anchor struct {
 	Reason       string   // the reason of a failure
 	IntentMs     int64
 
-	sum Hash // hash of the stored record (keep)
+	sum Hash // hash of the stored record (withHash)
 }
 
 // attempt returns the attempt with this hash.
@@ -198,7 +198,7 @@ func (s *anchorSet) anchorIndex(kind Kind, account Account, nonce uint64) (int, 
 func (s *anchorSet) editAnchor(i int, edit func(*Anchor)) {
 	a := *s.anchors[i]
 	edit(&a)
-	s.anchors[i] = keep(&a)
+	s.anchors[i] = withHash(&a)
 }
 
 func (s *anchorSet) setNextNonce(kind Kind, account Account, next uint64) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// trail keeps the actions of operators and reconciliations visible. Its digest also covers entries that are no longer kept.
-type trail struct {
+// auditTrail keeps the actions of operators and reconciliations visible. Its digest also covers entries that are no longer kept.
+type auditTrail struct {
 	audit       []AuditEntry // the newest last, at most MaxAudit
 	auditCount  uint64
 	auditDigest Hash // SHA-256 chain over every entry that was ever made
@@ -50,11 +50,11 @@ type AuditEntry struct {
 
 // Audit returns the newest audit entries, oldest first, the number of all entries that were ever made, and the running
 // digest over them.
-func (t *trail) Audit() (entries []AuditEntry, count uint64, digest Hash) {
+func (t *auditTrail) Audit() (entries []AuditEntry, count uint64, digest Hash) {
 	return slices.Clone(t.audit), t.auditCount, t.auditDigest
 }
 
-func (t *trail) note(at Context, kind AuditKind, batch uint64, subject, detail string) {
+func (t *auditTrail) addAudit(at Context, kind AuditKind, batch uint64, subject, detail string) {
 	t.auditCount++
 	e := AuditEntry{
 		Number: t.auditCount, Index: at.Index, TimeMs: at.TimeMs, Kind: kind, Batch: batch,
@@ -71,14 +71,14 @@ func (t *trail) note(at Context, kind AuditKind, batch uint64, subject, detail s
 
 // Activation notes a replicated activation in the audit trail.
 func (c *Cursor) Activation(batch uint64, detail string, at Context) {
-	c.own()
-	c.note(at, AuditActivation, batch, "", detail)
+	c.unshare()
+	c.addAudit(at, AuditActivation, batch, "", detail)
 }
 
 // Adoption notes in the audit trail that a batch of another history became part of the state.
 func (c *Cursor) Adoption(batch uint64, headerHash Hash, reason string, at Context) {
-	c.own()
-	c.note(at, AuditAdoption, batch, fmt.Sprintf("%x", headerHash), reason)
+	c.unshare()
+	c.addAudit(at, AuditAdoption, batch, fmt.Sprintf("%x", headerHash), reason)
 }
 
 // Clip returns the longest beginning of s that has at most limit bytes and ends with a whole character.

@@ -19,7 +19,7 @@ type Batch struct {
 	Commit, Verify              *Inclusion // nil until included
 	Reports                     []Report   // sorted by node
 
-	sum Hash // hash of the stored record (keep)
+	sum Hash // hash of the stored record (withHash)
 }
 
 // Execution is the zkVM layer's result for a batch.
@@ -103,7 +103,7 @@ func (l *batchList) editBatch(n uint64, edit func(*Batch)) {
 	i, _ := l.batchIndex(n)
 	b := *l.batches[i]
 	edit(&b)
-	l.batches[i] = keep(&b)
+	l.batches[i] = withHash(&b)
 }
 
 // landedBy reports whether the cursor has tx as the transaction that brought batches of this history to L1.
@@ -123,9 +123,9 @@ func (l *batchList) setInclusion(a *Anchor, in *Inclusion) {
 	}
 }
 
-// settleKept marks as deep the batches of a partly reverted anchor that stay. The block that shows the revert is later
+// markKeptAtDepth marks as deep the batches of a partly reverted anchor that stay. The block that shows the revert is later
 // than theirs, and is at depth.
-func (l *batchList) settleKept(a *Anchor, to uint64) {
+func (l *batchList) markKeptAtDepth(a *Anchor, to uint64) {
 	for n := a.First; n <= min(a.Last, to); n++ {
 		b := l.record(n)
 		if b == nil {

@@ -185,8 +185,8 @@ type record[T any] interface {
 func (b *Batch) hash() *Hash  { return &b.sum }
 func (a *Anchor) hash() *Hash { return &a.sum }
 
-// keep computes the hash of a complete record. After that the record is not written again.
-func keep[T any, R record[T]](r R) R {
+// withHash computes the hash of a complete record. After that the record is not written again.
+func withHash[T any, R record[T]](r R) R {
 	c := encoder(nil)
 	r.fields(c)
 	*r.hash() = sha256.Sum256(c.w.Buf)
@@ -203,7 +203,7 @@ func records[T any, R record[T]](c *codec, p *[]R, limit, itemBytes int) {
 			*p = new(T)
 			(*p).fields(c)
 			if c.r.Err() == nil {
-				keep(*p)
+				withHash(*p)
 			}
 		default:
 			(*p).fields(c)

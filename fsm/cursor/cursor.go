@@ -51,9 +51,9 @@ type Context struct {
 type Cursor struct {
 	batchList
 	anchorSet
-	chain
-	queue
-	trail
+	observedChain
+	depositQueue
+	auditTrail
 
 	heads          Heads
 	epoch          Epoch
@@ -91,8 +91,8 @@ func (c *Cursor) Seal(b Batch) {
 	if b.Number != c.heads.Sealed+1 {
 		panic(&InvariantError{Rule: "batch numbers have no gaps", Heads: c.heads})
 	}
-	c.own()
-	c.batches = append(c.batches, keep(&Batch{
+	c.unshare()
+	c.batches = append(c.batches, withHash(&Batch{
 		Number: b.Number, HeaderHash: b.HeaderHash, Root: b.Root,
 		FirstSequence: b.FirstSequence, LastSequence: b.LastSequence, SealedMs: b.SealedMs,
 		InboxTo: b.InboxTo,
@@ -108,8 +108,8 @@ func (c *Cursor) Clone() *Cursor {
 	return &clone
 }
 
-// own copies the slices that a clone shares, before the first write after a Clone.
-func (c *Cursor) own() {
+// unshare copies the slices that a clone shares, before the first write after a Clone.
+func (c *Cursor) unshare() {
 	if !c.shared {
 		return
 	}
@@ -146,7 +146,7 @@ func (c *Cursor) advance() {
 		b.Commit.Block.Number <= final && b.Verify.Block.Number <= final; b = c.record(h.Finalized + 1) {
 		h.Finalized++
 	}
-	c.settleInbox()
+	c.pruneInbox()
 	if i, ok := c.batchIndex(h.Finalized); ok && i > 0 {
 		c.batches = slices.Delete(c.batches, 0, i)
 	}

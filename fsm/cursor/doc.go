@@ -15,7 +15,8 @@
 //   - Call [Cursor.Apply] for each event in the order of the Raft log, with the log's index and time. It takes an event whole,
 //     or returns an [*IllegalError], counts it, and changes nothing else.
 //   - Repeat an event freely. An event that says what the cursor already holds is no error, because duties send again after a
-//     failover.
+//     failover. The exceptions: a repeated [TakenBack] is refused, and a repeated [OperatorAction] or [Ordered] is audited
+//     again.
 //   - Write from one goroutine. [Cursor.Clone] is cheap and belongs to the writer. Any number of goroutines may read a clone
 //     while nobody changes it: records are immutable once stored, and a change copies what it writes.
 //
@@ -58,6 +59,21 @@
 // A leader could ask L1 and the providers for all of this whenever it needs it. But an endpoint that lags or lies would then
 // decide what is sent, a new leader could not know of a transaction that its predecessor sent a moment ago, and two replicas
 // would disagree about a head. The record costs one log entry for each fact.
+//
+// # Adding an event
+//
+//   - Declare its type with the methods fields (its bytes) and apply (its rule), in the file of its subject. [RevertedAcked]
+//     in rollback.go is the shortest model.
+//   - Give it a row with a new number in eventTypes (event.go). Encoding, decoding, its name and its refusals follow from
+//     that row.
+//   - Add a value to the tests' list (events in property_test.go), and pin its bytes: go test -run TestPinnedBytes -rewrite.
+//
+// An older replica stops at an event that it cannot decode. So a new event also needs a new minimum version (fsm/version.go):
+// the proposer waits for that version, and applyCursor in package fsm refuses the event below it.
+//
+// If the event can change the comparison of layers, list it in sync/manager, which then compares at once. If it stores
+// something new, that field goes into codec.cursor (fields.go), into Cursor.unshare if it is a slice that is written in
+// place, and into [Cursor.Renew] if it outlives a lineage.
 //
 // # Encoding
 //

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// Event is one fact about another layer. A new event needs its type with the methods fields and apply, and a row in eventTypes.
+// Event is one fact about another layer. The package comment says how to add one.
 type Event interface {
 	// apply checks the event completely before it writes anything. It returns errRepeat if the cursor has the fact already.
 	apply(c *Cursor, at Context) error
@@ -90,7 +90,7 @@ func Name(ev Event) string { return typeOf(ev).name }
 
 // Apply applies one event. It returns nil or an [*IllegalError]. An event that repeats a recorded fact changes nothing.
 func (c *Cursor) Apply(ev Event, at Context) error {
-	c.own()
+	c.unshare()
 	switch err := ev.apply(c, at); {
 	case err == nil:
 		c.advance()

@@ -31,7 +31,7 @@ func (e *Executed) fields(c *codec) {
 }
 
 func (e Executed) apply(c *Cursor, at Context) error {
-	b, err := c.openAs(e.Batch, e.Sealed)
+	b, err := c.unfinalizedWithHeader(e.Batch, e.Sealed)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (e *Published) fields(c *codec) {
 }
 
 func (e Published) apply(c *Cursor, _ Context) error {
-	b, err := c.openAs(e.Batch, e.Sealed)
+	b, err := c.unfinalizedWithHeader(e.Batch, e.Sealed)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (e *ReplicaRoot) fields(c *codec) {
 // root than the batch: the replica may have replayed its log in between, or was replaced. A report with the batch's root
 // stays, because a majority may rest on it.
 func (e ReplicaRoot) apply(c *Cursor, _ Context) error {
-	b, err := c.openAs(e.Batch, e.Sealed)
+	b, err := c.unfinalizedWithHeader(e.Batch, e.Sealed)
 	if err != nil {
 		return err
 	}
@@ -141,8 +141,8 @@ func (e ReplicaRoot) apply(c *Cursor, _ Context) error {
 	return nil
 }
 
-// open returns the record of a batch for further evidence. A finalized batch needs none.
-func (c *Cursor) open(n uint64) (*Batch, error) {
+// unfinalized returns the record of a batch for further evidence. A finalized batch needs none.
+func (c *Cursor) unfinalized(n uint64) (*Batch, error) {
 	if n != 0 && n <= c.heads.Finalized {
 		return nil, errRepeat
 	}
@@ -153,10 +153,10 @@ func (c *Cursor) open(n uint64) (*Batch, error) {
 	return b, nil
 }
 
-// openAs is open for evidence about the batch with a certain header. Since the evidence was gathered, a rollback may have
+// unfinalizedWithHeader is unfinalized with a check of the header. Since the evidence was gathered, a rollback may have
 // given the batch's number to another one.
-func (c *Cursor) openAs(n uint64, sealed Hash) (*Batch, error) {
-	b, err := c.open(n)
+func (c *Cursor) unfinalizedWithHeader(n uint64, sealed Hash) (*Batch, error) {
+	b, err := c.unfinalized(n)
 	if err == nil && b.HeaderHash != sealed {
 		return nil, fmt.Errorf("the evidence is of %x, sealed is %x: %w", sealed[:4], b.HeaderHash[:4], ErrHeaderMismatch)
 	}

@@ -87,14 +87,14 @@ func (a *Anchor) fields(c *codec) {
 	c.ms(&a.IntentMs)
 }
 
-// slot walks the three fields that name an anchor.
-func (c *codec) slot(kind *Kind, account *Account, nonce *uint64) {
+// anchorKey walks the three fields that name an anchor.
+func (c *codec) anchorKey(kind *Kind, account *Account, nonce *uint64) {
 	enum(c, kind, Verify)
 	c.fixed(account[:])
 	c.uint(nonce)
 }
 
-func (c *codec) nonceMark(m *NonceMark) { c.slot(&m.Kind, &m.Account, &m.Next) }
+func (c *codec) nonceMark(m *NonceMark) { c.anchorKey(&m.Kind, &m.Account, &m.Next) }
 
 func (c *codec) haltRecord(h *HaltRecord) {
 	enum(c, &h.Scope, ScopeAnchoring)

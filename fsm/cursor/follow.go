@@ -8,8 +8,8 @@ import (
 // reorganization takes blocks back, and never the finalized block or one below
 // it.
 
-// chain is L1 as the cursor has observed it.
-type chain struct {
+// observedChain is L1 as the cursor has observed it.
+type observedChain struct {
 	follow Follow
 	ring   []BlockRef // consecutive numbers, the newest last
 }
@@ -25,21 +25,21 @@ type BlockRef struct {
 }
 
 // Follow returns the L1 follow point.
-func (c *chain) Follow() Follow { return c.follow }
+func (c *observedChain) Follow() Follow { return c.follow }
 
 // Ring returns the recent L1 blocks, oldest first. The caller must not change it.
-func (c *chain) Ring() []BlockRef { return c.ring }
+func (c *observedChain) Ring() []BlockRef { return c.ring }
 
 // Block returns the observed L1 block at a height, if the ring still has it.
-func (c *chain) Block(number uint64) (BlockRef, bool) {
+func (c *observedChain) Block(number uint64) (BlockRef, bool) {
 	if len(c.ring) == 0 || number < c.ring[0].Number || number > c.ring[len(c.ring)-1].Number {
 		return BlockRef{}, false
 	}
 	return c.ring[number-c.ring[0].Number], true
 }
 
-// onChain checks a block against the observed chain.
-func (c *chain) onChain(b BlockRef) error {
+// checkOnChain checks a block against the observed chain.
+func (c *observedChain) checkOnChain(b BlockRef) error {
 	if b.Number > c.follow.Latest.Number {
 		return fmt.Errorf("block %d, follow point %d: %w", b.Number, c.follow.Latest.Number, ErrUnobserved)
 	}
@@ -49,8 +49,8 @@ func (c *chain) onChain(b BlockRef) error {
 	return nil
 }
 
-// joins checks that the new blocks continue the observed chain.
-func (c *chain) joins(e L1Observed) error {
+// checkExtends checks that the new blocks continue the observed chain.
+func (c *observedChain) checkExtends(e L1Observed) error {
 	if len(e.Ring) > MaxRing {
 		return fmt.Errorf("%d blocks: %w", len(e.Ring), ErrMalformed)
 	}
@@ -111,7 +111,7 @@ func (e L1Observed) apply(c *Cursor, _ Context) error {
 		return fmt.Errorf("latest %d after %d, safe %d after %d, finalized %d after %d: %w", e.Latest.Number, f.Latest.Number,
 			e.Safe.Number, f.Safe.Number, e.Finalized.Number, f.Finalized.Number, ErrOutOfOrder) // an endpoint that lags
 	}
-	if err := c.joins(e); err != nil {
+	if err := c.checkExtends(e); err != nil {
 		return err
 	}
 	ring := c.ring
@@ -173,7 +173,7 @@ func (e L1Reorg) apply(c *Cursor, at Context) error {
 	before := c.heads
 	c.heads.Committed, c.heads.Proven = c.heads.Finalized, c.heads.Finalized
 	c.advance()
-	c.note(at, AuditReorg, c.heads.Committed, "", fmt.Sprintf(
+	c.addAudit(at, AuditReorg, c.heads.Committed, "", fmt.Sprintf(
 		"blocks %d to %d taken back: committed %d to %d, proven %d to %d, %d deposits orphaned",
 		e.Ancestor.Number+1, from.Number, before.Committed, c.heads.Committed, before.Proven, c.heads.Proven, orphaned))
 	return nil

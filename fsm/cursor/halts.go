@@ -60,7 +60,7 @@ func (c *Cursor) Halted(scope command.Scope) bool {
 
 // Halt halts those of the scopes that Unhalted returns for the reason.
 func (c *Cursor) Halt(scope command.Scope, reason, exit string, at Context) {
-	c.own()
+	c.unshare()
 	c.halt(scope, reason, exit, at)
 }
 
@@ -86,7 +86,7 @@ func (c *Cursor) halt(scope command.Scope, reason, exit string, at Context) {
 			Scope: s, Cause: causeOf(reason), Reason: Clip(reason, MaxText), Exit: Clip(exit, MaxText), Index: at.Index, TimeMs: at.TimeMs,
 		})
 		slices.SortFunc(c.halts, func(a, b HaltRecord) int { return int(a.Scope) - int(b.Scope) })
-		c.note(at, AuditHalt, 0, scopeName(s), reason)
+		c.addAudit(at, AuditHalt, 0, scopeName(s), reason)
 	}
 }
 
@@ -95,10 +95,10 @@ func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
 	if !c.Halted(scope) {
 		return c.refuse("resume", 0, ErrNothingHalted)
 	}
-	c.own()
+	c.unshare()
 	for _, h := range slices.Clone(c.halts) {
 		if h.Scope&scope != 0 {
-			c.note(at, AuditResume, 0, scopeName(h.Scope), reason)
+			c.addAudit(at, AuditResume, 0, scopeName(h.Scope), reason)
 		}
 	}
 	c.halts = slices.DeleteFunc(c.halts, func(h HaltRecord) bool { return h.Scope&scope != 0 })

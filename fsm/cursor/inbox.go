@@ -36,15 +36,15 @@ type Inbox struct {
 	ToHash   Hash
 }
 
-// queue is the record of the L1 queue.
-type queue struct {
+// depositQueue is the record of the L1 queue.
+type depositQueue struct {
 	inboxFrom uint64     // entries below this index are consumed for good
 	inboxHash Hash       // the rolling hash there
 	inbox     []*Deposit // consecutive indices from inboxFrom on, at most MaxInbox
 }
 
 // Inbox returns the range of the record.
-func (q *queue) Inbox() Inbox {
+func (q *depositQueue) Inbox() Inbox {
 	in := Inbox{From: q.inboxFrom, To: q.inboxFrom + uint64(len(q.inbox)), ToHash: q.inboxHash}
 	if n := len(q.inbox); n > 0 {
 		in.ToHash = q.inbox[n-1].Hash
@@ -53,15 +53,15 @@ func (q *queue) Inbox() Inbox {
 }
 
 // Deposit returns a recorded entry of the L1 queue.
-func (q *queue) Deposit(index uint64) (Deposit, bool) {
+func (q *depositQueue) Deposit(index uint64) (Deposit, bool) {
 	if index < q.inboxFrom || index-q.inboxFrom >= uint64(len(q.inbox)) {
 		return Deposit{}, false
 	}
 	return *q.inbox[index-q.inboxFrom], true
 }
 
-// recorded checks entries that repeat the record, and refuses those that contradict it.
-func (q *queue) recorded(ds []Deposit) error {
+// checkRepeat checks entries that repeat the record, and refuses those that contradict it.
+func (q *depositQueue) checkRepeat(ds []Deposit) error {
 	for i := range ds {
 		seen, ok := q.Deposit(ds[i].Index)
 		switch {
@@ -76,7 +76,7 @@ func (q *queue) recorded(ds []Deposit) error {
 }
 
 // orphanDeposits removes the entries from blocks above a height.
-func (q *queue) orphanDeposits(above uint64) (orphaned int) {
+func (q *depositQueue) orphanDeposits(above uint64) (orphaned int) {
 	keep := len(q.inbox)
 	for keep > 0 && q.inbox[keep-1].Block.Number > above {
 		keep--
@@ -117,7 +117,7 @@ func (e Deposited) apply(c *Cursor, _ Context) error {
 	}
 	in := c.Inbox()
 	if first := e.Deposits[0].Index; first < in.To {
-		return c.recorded(e.Deposits)
+		return c.checkRepeat(e.Deposits)
 	} else if first > in.To {
 		return fmt.Errorf("deposit %d, next is %d: %w", first, in.To, ErrInboxGap)
 	}
@@ -130,7 +130,7 @@ func (e Deposited) apply(c *Cursor, _ Context) error {
 	}
 	for i := range e.Deposits {
 		d := &e.Deposits[i]
-		if err := c.continues(d, in.To+uint64(i), hash, last); err != nil {
+		if err := c.checkDeposit(d, in.To+uint64(i), hash, last); err != nil {
 			return fmt.Errorf("deposit %d: %w", d.Index, err)
 		}
 		hash, last = d.Hash, d.Block
@@ -141,8 +141,8 @@ func (e Deposited) apply(c *Cursor, _ Context) error {
 	return nil
 }
 
-// continues checks that an entry may be at index, after an entry with the given rolling hash and block.
-func (c *Cursor) continues(d *Deposit, index uint64, hash Hash, last BlockRef) error {
+// checkDeposit checks that an entry may be at index, after an entry with the given rolling hash and block.
+func (c *Cursor) checkDeposit(d *Deposit, index uint64, hash Hash, last BlockRef) error {
 	switch {
 	case d.Index != index:
 		return fmt.Errorf("next is %d: %w", index, ErrInboxGap)
@@ -153,11 +153,11 @@ func (c *Cursor) continues(d *Deposit, index uint64, hash Hash, last BlockRef) e
 	case d.Block.Number < last.Number, d.Block.Number == last.Number && last != (BlockRef{}) && d.Block.Hash != last.Hash:
 		return fmt.Errorf("block %d after %d: %w", d.Block.Number, last.Number, ErrBlockMismatch)
 	}
-	return c.onChain(d.Block)
+	return c.checkOnChain(d.Block)
 }
 
-// settleInbox removes the entries that the newest finalized batch has consumed.
-func (c *Cursor) settleInbox() {
+// pruneInbox removes the entries that the newest finalized batch has consumed.
+func (c *Cursor) pruneInbox() {
 	b := c.record(c.heads.Finalized)
 	if b == nil || b.InboxTo <= c.inboxFrom {
 		return
@@ -176,7 +176,7 @@ func (c *Cursor) settleInbox() {
 // has the entries that are no longer recorded.
 func (c *Cursor) RewindInbox(next uint64, hash Hash) {
 	if next < c.inboxFrom {
-		c.own()
+		c.unshare()
 		c.inboxFrom, c.inboxHash, c.inbox = next, hash, nil
 	}
 }

@@ -19,9 +19,9 @@ func (c *Cursor) Genesis(lineage [16]byte, at Context) error {
 	if c.epoch.Lineage != ([16]byte{}) {
 		return c.refuse("genesis", 0, ErrLineage)
 	}
-	c.own()
+	c.unshare()
 	c.epoch.Lineage = lineage
-	c.note(at, AuditGenesis, 0, fmt.Sprintf("%x", lineage), "")
+	c.addAudit(at, AuditGenesis, 0, fmt.Sprintf("%x", lineage), "")
 	return nil
 }
 
@@ -32,10 +32,11 @@ func (c *Cursor) NewEpoch(contractCounter, l1Block uint64, l1Hash Hash, at Conte
 	if c.epoch.Lineage == ([16]byte{}) || next == ^uint64(0) {
 		return 0, c.refuse("epoch", 0, ErrMalformed)
 	}
-	c.own()
+	c.unshare()
 	next++
 	c.epoch.Counter, c.epoch.ContractCounter, c.epoch.L1Block, c.epoch.L1Hash = next, contractCounter, l1Block, l1Hash
-	c.note(at, AuditEpoch, 0, fmt.Sprintf("%d", next), fmt.Sprintf("contract %d at L1 block %d %x", contractCounter, l1Block, l1Hash))
+	c.addAudit(at, AuditEpoch, 0, fmt.Sprintf("%d", next),
+		fmt.Sprintf("contract %d at L1 block %d %x", contractCounter, l1Block, l1Hash))
 	return next, nil
 }
 
@@ -59,15 +60,16 @@ type Standing struct {
 }
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
-// rollbacks and settings stay. Anchors, verdicts and the follow point are removed.
+// rollbacks and settings stay. Anchors, verdicts, the follow point, recorded
+// deposits and the reconciliation are removed.
 func (c *Cursor) Renew(s Standing, at Context) error {
 	if s.Lineage == ([16]byte{}) || s.Lineage == c.epoch.Lineage {
 		return fmt.Errorf("renew as %x: %w", s.Lineage, ErrLineage)
 	}
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
-		trail: c.trail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings,
-		queue: queue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
+		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings,
+		depositQueue: depositQueue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
 			Proven: s.Proven, Finalized: s.Finalized,
@@ -79,7 +81,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 			(b.Execution == nil || len(b.Refs) == 0 || b.Commit == nil || b.Number <= s.Proven && b.Verify == nil) {
 			return fmt.Errorf("renew: batch %d stands on L1 without evidence: %w", b.Number, ErrMalformed)
 		}
-		next.batches = append(next.batches, keep(&b))
+		next.batches = append(next.batches, withHash(&b))
 		next.heads.Sealed = b.Number
 	}
 	if err := next.wellFormed(); err != nil {
@@ -88,7 +90,8 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	before := c.epoch.Lineage
 	*c = *next
 	c.shared = true // earlier clones share the slices that stayed
-	c.own()
-	c.note(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage), fmt.Sprintf("goes on from lineage %x: %s", before, s.Detail))
+	c.unshare()
+	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage),
+		fmt.Sprintf("goes on from lineage %x: %s", before, s.Detail))
 	return nil
 }

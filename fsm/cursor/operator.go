@@ -37,7 +37,7 @@ func (e OperatorAction) apply(c *Cursor, at Context) error {
 	if e.Subject != "" {
 		detail += " " + Clip(e.Subject, MaxSubject)
 	}
-	c.note(at, AuditOperator, 0, Clip(e.Who, MaxWho), detail)
+	c.addAudit(at, AuditOperator, 0, Clip(e.Who, MaxWho), detail)
 	return nil
 }
 
@@ -67,7 +67,7 @@ func (e Concluded) apply(c *Cursor, at Context) error {
 	if slices.ContainsFunc(c.audit[i:], func(a AuditEntry) bool { return a.Kind == AuditOutcome && strings.HasPrefix(a.Detail, of) }) {
 		return errRepeat
 	}
-	c.note(at, AuditOutcome, 0, call.Subject, of+Clip(e.Outcome, MaxSubject))
+	c.addAudit(at, AuditOutcome, 0, call.Subject, of+Clip(e.Outcome, MaxSubject))
 	return nil
 }
 
@@ -82,7 +82,7 @@ type Ordered struct {
 }
 
 func (e *Ordered) fields(c *codec) {
-	c.slot(&e.Kind, &e.Account, &e.Nonce)
+	c.anchorKey(&e.Kind, &e.Account, &e.Nonce)
 	c.flag(&e.Cancel)
 	c.text(&e.Reason)
 }
@@ -99,6 +99,6 @@ func (e Ordered) apply(c *Cursor, at Context) error {
 	if e.Cancel {
 		what = "cancel"
 	}
-	c.note(at, AuditOrder, c.anchors[i].First, e.Kind.String(), fmt.Sprintf("%s nonce %d: %s", what, e.Nonce, e.Reason))
+	c.addAudit(at, AuditOrder, c.anchors[i].First, e.Kind.String(), fmt.Sprintf("%s nonce %d: %s", what, e.Nonce, e.Reason))
 	return nil
 }

@@ -78,7 +78,7 @@ func (c *codec) proof(p *Proof) {
 // apply records a proof. A further proof of the same program changes nothing, unless it names the recorded one as wrong.
 // A proof of another program or system replaces the recorded one, which the contract would no longer accept.
 func (e Proved) apply(c *Cursor, at Context) error {
-	b, err := c.open(e.Batch)
+	b, err := c.unfinalized(e.Batch)
 	if err != nil {
 		return err
 	}

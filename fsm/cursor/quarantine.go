@@ -27,10 +27,10 @@ func (c *Cursor) Quarantine(node string, batch uint64, evidence []byte, at Conte
 	case c.Quarantined(node):
 		return nil
 	}
-	c.own()
+	c.unshare()
 	c.quarantines = append(c.quarantines, QuarantineRecord{
 		Node: node, Batch: batch, Evidence: slices.Clone(evidence), Index: at.Index, TimeMs: at.TimeMs,
 	})
-	c.note(at, AuditQuarantine, batch, node, "")
+	c.addAudit(at, AuditQuarantine, batch, node, "")
 	return nil
 }

@@ -39,7 +39,7 @@ func (e *Held) fields(c *codec) {
 }
 
 func (e Held) apply(c *Cursor, _ Context) error {
-	b, err := c.open(e.Batch)
+	b, err := c.unfinalized(e.Batch)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (e Held) apply(c *Cursor, _ Context) error {
 	case e.Kind == Verify && e.Batch > c.heads.Committed:
 		return ErrNotCommitted
 	}
-	if err := c.onChain(e.Block); err != nil {
+	if err := c.checkOnChain(e.Block); err != nil {
 		return err
 	}
 	c.editBatch(e.Batch, func(b *Batch) {
@@ -84,7 +84,7 @@ func (e *TakenBack) fields(c *codec) {
 }
 
 func (e TakenBack) apply(c *Cursor, at Context) error {
-	if err := c.onChain(e.Block); err != nil {
+	if err := c.checkOnChain(e.Block); err != nil {
 		return err
 	}
 	switch {
@@ -101,7 +101,7 @@ func (e TakenBack) apply(c *Cursor, at Context) error {
 		if a.Last <= e.To || a.Stale || a.Status != StatusIncluded && a.Status != StatusAtDepth || a.Block.Number > e.Block.Number {
 			continue
 		}
-		c.settleKept(a, e.To)
+		c.markKeptAtDepth(a, e.To)
 		c.editAnchor(i, func(a *Anchor) { a.Status, a.Reason = StatusFailed, ReasonTakenBack }) // its transaction stays in its block
 	}
 	for n := e.To + 1; n <= c.heads.Sealed; n++ {
@@ -109,7 +109,7 @@ func (e TakenBack) apply(c *Cursor, at Context) error {
 	}
 	before := c.heads
 	c.heads.Committed, c.heads.Proven = min(c.heads.Committed, e.To), min(c.heads.Proven, e.To)
-	c.note(at, AuditTakenBack, e.To, "", fmt.Sprintf("as of L1 block %d %x: committed %d to %d, proven %d to %d",
+	c.addAudit(at, AuditTakenBack, e.To, "", fmt.Sprintf("as of L1 block %d %x: committed %d to %d, proven %d to %d",
 		e.Block.Number, e.Block.Hash, before.Committed, c.heads.Committed, before.Proven, c.heads.Proven))
 	return nil
 }
@@ -173,7 +173,8 @@ func (e Planned) apply(c *Cursor, at Context) error {
 	c.reconciliation = &Reconciliation{
 		Number: number, Plan: p, Outcome: UnderWay, BeganMs: at.TimeMs, Index: at.Index, TimeMs: at.TimeMs,
 	}
-	c.note(at, AuditReconciliation, p.To, p.Who, fmt.Sprintf("%s from batch %d, adopts %d: %s", p.Action, p.To, len(p.Adopts), p.Reason))
+	c.addAudit(at, AuditReconciliation, p.To, p.Who,
+		fmt.Sprintf("%s from batch %d, adopts %d: %s", p.Action, p.To, len(p.Adopts), p.Reason))
 	return nil
 }
 
@@ -218,7 +219,8 @@ func (e Stepped) apply(c *Cursor, at Context) error {
 	next.Step, next.Outcome, next.Detail, next.Index, next.TimeMs = e.Step, e.Outcome, e.Detail, at.Index, at.TimeMs
 	c.reconciliation = &next
 	if e.Outcome != UnderWay {
-		c.note(at, AuditReconciliation, r.Plan.To, r.Plan.Who, fmt.Sprintf("%s %s at %s: %s", r.Plan.Action, e.Outcome, e.Step, e.Detail))
+		c.addAudit(at, AuditReconciliation, r.Plan.To, r.Plan.Who,
+			fmt.Sprintf("%s %s at %s: %s", r.Plan.Action, e.Outcome, e.Step, e.Detail))
 	}
 	return nil
 }

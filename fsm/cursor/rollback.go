@@ -46,7 +46,7 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 	if err := c.CanRollBackTo(n); err != nil {
 		return RollbackRecord{}, err
 	}
-	c.own()
+	c.unshare()
 	rec := RollbackRecord{
 		Number: uint64(len(c.rollbacks)) + 1, To: n, From: c.heads.Sealed, AppliedTo: applied, AppliedFrom: c.heads.Applied,
 		Reason: reason, Evidence: slices.Clone(evidence), Index: at.Index, TimeMs: at.TimeMs,
@@ -67,7 +67,8 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 	h.Applied, h.Sealed, h.Executed, h.Published = applied, n, min(h.Executed, n), min(h.Published, n)
 	h.Committed, h.Proven = min(h.Committed, n), min(h.Proven, n)
 	c.advance()
-	c.note(at, AuditRollback, n, "", fmt.Sprintf("from batch %d, sequence %d to %d: %s", rec.From, rec.AppliedFrom, applied, reason))
+	c.addAudit(at, AuditRollback, n, "",
+		fmt.Sprintf("from batch %d, sequence %d to %d: %s", rec.From, rec.AppliedFrom, applied, reason))
 	return rec, nil
 }
 

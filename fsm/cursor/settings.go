@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// An operator's value of a setting goes over the genesis and over every replica's configuration. A cursor without such values
+// An operator's value of a setting overrides the genesis and every replica's configuration. A cursor without such values
 // has the encoding and the digest that minimum version 1 knows.
 
 // Setting is a key of the configuration that an operator may change while the cluster runs. Its values never change their

@@ -43,7 +43,7 @@ const (
 	CauseLag                            // a head is behind
 	CauseUnreachable                    // a layer or a provider did not answer
 	CauseMoving                         // the chain moved while it was read, or an endpoint is behind
-	CauseBehind                         // the replica has not applied what another layer shows
+	CauseBehind                         // another layer shows a batch that the replica has not applied
 	CauseAbsent                         // every provider answered, and none has the payload yet
 	CauseWrongBytes                     // a provider has other bytes under the payload's name
 	CauseContradiction                  // two sources contradict each other about the same batch or block
@@ -145,7 +145,7 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	if !v.Finding.Stops() {
 		return
 	}
-	c.note(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
+	c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
 	if v.Finding != Divergent || v.Pair == LocalDA || v.Pair == LocalL1 || v.Pair == L1DA {
 		c.halt(ScopeAnchoring, v.Pair.String()+" "+v.Finding.String()+": "+v.Detail, v.Exit(), at)
 	}

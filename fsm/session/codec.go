@@ -124,13 +124,13 @@ func (r *record) readOptions(in *command.Reader) {
 	}
 }
 
-// hasPrint is set in a receipt's status if a fingerprint follows.
-const hasPrint = 0x80
+// hasFingerprint is set in a receipt's status if a fingerprint follows.
+const hasFingerprint = 0x80
 
-func writeReceipt(w *command.Writer, r *stored) {
-	if r.print != 0 {
-		w.U8(uint8(r.Status) | hasPrint)
-		w.U64(r.print)
+func writeReceipt(w *command.Writer, r *storedReceipt) {
+	if r.fingerprint != 0 {
+		w.U8(uint8(r.Status) | hasFingerprint)
+		w.U64(r.fingerprint)
 	} else {
 		w.U8(uint8(r.Status))
 	}
@@ -149,11 +149,11 @@ func writeReceipt(w *command.Writer, r *stored) {
 	}
 }
 
-func readReceipt(r *command.Reader) (x stored) {
+func readReceipt(r *command.Reader) (x storedReceipt) {
 	status := r.U8()
-	x.Status = Status(status &^ hasPrint)
-	if status&hasPrint != 0 {
-		if x.print = r.U64(); x.print == 0 || x.Status != Executed {
+	x.Status = Status(status &^ hasFingerprint)
+	if status&hasFingerprint != 0 {
+		if x.fingerprint = r.U64(); x.fingerprint == 0 || x.Status != Executed {
 			r.Fail(command.ErrValue)
 		}
 	}
@@ -260,12 +260,12 @@ func (l *Loader) readSession(id uint64, r *command.Reader) {
 	if r.Err() != nil {
 		return
 	}
-	s.receipts = make([]stored, n)
+	s.receipts = make([]storedReceipt, n)
 	for i := range s.receipts {
 		x := readReceipt(r)
 		x.Session, x.Sequence = s.id, s.low+1+uint64(i)
 		s.receipts[i] = x
-		t.hold(s, x.weight())
+		t.addHeld(s, x.weight())
 	}
 	s.readOptions(r)
 	if _, taken := t.byNonce[s.nonce]; taken {
@@ -273,5 +273,5 @@ func (l *Loader) readSession(id uint64, r *command.Reader) {
 	}
 	t.byNonce[s.nonce] = s.id
 	t.sessions = append(t.sessions, s)
-	t.mark(s)
+	t.markDirty(s)
 }

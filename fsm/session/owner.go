@@ -51,7 +51,7 @@ func (t *Table) fences(r *record, owner uint64) bool {
 	return owner != 0 && Reference(r.id, owner) != t.reference(r)
 }
 
-// Own begins to give sessions owners, to record the transition of each receipt, and to bound what all sessions hold.
+// Own begins to give sessions owners, to record the transition of each receipt, and to bound the receipts of all sessions.
 func (t *Table) Own(maxHeld int) { t.limits.Owners, t.limits.MaxHeld = true, maxHeld }
 
 // Resume makes the caller the session's owner and returns its reference.
@@ -94,11 +94,11 @@ func fingerprint(t *command.Transition) uint64 {
 	return max(h, 1)
 }
 
-// answers reports whether a stored receipt can belong to a transition. Receipts from before sessions had owners have no
+// matches reports whether a stored receipt can belong to a transition. Receipts from before sessions had owners have no
 // fingerprint, so they are compared by their effect.
-func (s *stored) answers(t *command.Transition) bool {
-	if s.print != 0 {
-		return s.print == fingerprint(t)
+func (s *storedReceipt) matches(t *command.Transition) bool {
+	if s.fingerprint != 0 {
+		return s.fingerprint == fingerprint(t)
 	}
 	if s.Status != Executed || s.Code != state.Accepted {
 		return true

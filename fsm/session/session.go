@@ -86,11 +86,11 @@ type revertedRanges struct {
 	ranges  []Range // sorted, disjoint
 }
 
-type stored struct {
+type storedReceipt struct {
 	Receipt
-	print  uint64 // the transition's fingerprint; 0 if the table had no owners
-	hashed bool
-	hash   [32]byte
+	fingerprint uint64 // the transition's fingerprint; 0 if the table had no owners
+	hashed      bool
+	hash        [32]byte
 }
 
 type record struct {
@@ -100,11 +100,11 @@ type record struct {
 	next     uint64
 	low      uint64
 	lastMs   int64
-	resumed  uint64   // how often the session was resumed; determines its owner
-	refuseMs int64    // how long it has used client ids refused; 0 for not at all
-	receipts []stored // of sequences next-len(receipts) to next-1
-	array    []stored // that receipts is a part of, or nil
-	held     int      // receipts and their fills
+	resumed  uint64          // how often the session was resumed; determines its owner
+	refuseMs int64           // how long the table keeps the client ids of its orders; 0 for not at all
+	receipts []storedReceipt // of sequences next-len(receipts) to next-1
+	array    []storedReceipt // the backing array of receipts, or nil
+	held     int             // receipts and their fills
 
 	written uint64   // generation of the last write
 	digest  [32]byte // its part of the table's sum
@@ -204,11 +204,11 @@ func (t *Table) open(nonce [16]byte, owner string, nowMs int64, most int) (uint6
 	}
 	id := t.next
 	t.next++
-	t.own()
+	t.unshare()
 	r := &record{id: id, nonce: nonce, owner: owner, next: 1, lastMs: nowMs, written: t.generation}
 	t.sessions = append(t.sessions, r)
 	t.byNonce[nonce] = id
-	t.mark(r)
+	t.markDirty(r)
 	return t.reference(r), nil
 }
 
@@ -264,7 +264,7 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 		answer.Status = Acknowledged
 	default:
 		first := &r.receipts[sequence-r.base()]
-		if !first.answers(&s.Transition) {
+		if !first.matches(&s.Transition) {
 			answer.Status = Conflict
 			return answer, false
 		}
@@ -283,15 +283,15 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 	}
 	r := t.edit(i)
 	r.next++
-	kept := stored{Receipt: receipt}
+	kept := storedReceipt{Receipt: receipt}
 	if t.limits.Owners {
-		kept.print = fingerprint(of)
+		kept.fingerprint = fingerprint(of)
 	}
 	if len(r.receipts) == cap(r.receipts) {
 		r.makeRoom()
 	}
 	r.receipts = append(r.receipts, kept)
-	t.hold(r, kept.weight())
+	t.addHeld(r, kept.weight())
 	t.useID(r, of, &receipt.Receipt)
 }
 
@@ -299,7 +299,7 @@ func (t *Table) Record(receipt Receipt, of *command.Transition) {
 // sliding window allocates nothing.
 func (r *record) makeRoom() {
 	if n := len(r.receipts); len(r.array) <= 2*n {
-		r.array = make([]stored, 2*n+1)
+		r.array = make([]storedReceipt, 2*n+1)
 	}
 	n := copy(r.array, r.receipts)
 	clear(r.array[n:])
@@ -322,7 +322,7 @@ func (t *Table) Ack(reference, low uint64, nowMs int64) {
 	drop := low + 1 - r.base()
 	r.low = low
 	for i := range r.receipts[:drop] {
-		t.hold(r, -r.receipts[i].weight())
+		t.addHeld(r, -r.receipts[i].weight())
 	}
 	kept := r.receipts[drop:]
 	if uint64(len(kept)) < drop { // frees the memory of the removed ones
@@ -336,12 +336,12 @@ func (t *Table) Sweep(nowMs int64) {
 	if t.AnyExpired(nowMs) {
 		t.removeAll(func(r *record) bool { return t.expired(r, nowMs) })
 	}
-	t.relieve(nowMs)
+	t.expireIdle(nowMs)
 	t.freeIDs(nowMs)
 }
 
 func (t *Table) removeAll(gone func(*record) bool) {
-	t.own()
+	t.unshare()
 	t.sessions = slices.DeleteFunc(t.sessions, func(r *record) bool {
 		if !gone(r) {
 			return false
@@ -378,8 +378,8 @@ func (t *Table) Revert(id uint64, removed Range) {
 		r := t.edit(k)
 		base := r.base()
 		for s := max(removed.From, base); s <= removed.To && s < r.next; s++ {
-			t.hold(r, 1-r.receipts[s-base].weight())
-			r.receipts[s-base] = stored{Receipt: Receipt{Session: id, Sequence: s, Status: Reverted}}
+			t.addHeld(r, 1-r.receipts[s-base].weight())
+			r.receipts[s-base] = storedReceipt{Receipt: Receipt{Session: id, Sequence: s, Status: Reverted}}
 		}
 	}
 }
@@ -445,7 +445,7 @@ func (t *Table) live(id uint64, nowMs int64) (int, bool) {
 
 func (t *Table) expired(r *record, nowMs int64) bool { return nowMs-r.lastMs > t.limits.ExpiryMs }
 
-func (t *Table) own() {
+func (t *Table) unshare() {
 	if t.shared {
 		t.sessions = slices.Clone(t.sessions)
 		t.shared = false
@@ -456,18 +456,18 @@ func (t *Table) own() {
 func (t *Table) edit(i int) *record {
 	r := t.sessions[i]
 	if r.written != t.generation {
-		t.own()
+		t.unshare()
 		clone := *r
 		clone.receipts, clone.array = slices.Clone(r.receipts), nil
 		clone.written = t.generation
 		r = &clone
 		t.sessions[i] = r
 	}
-	t.mark(r)
+	t.markDirty(r)
 	return r
 }
 
-func (t *Table) mark(r *record) {
+func (t *Table) markDirty(r *record) {
 	if !r.dirty {
 		r.dirty = true
 		t.dirty = append(t.dirty, r.id)
@@ -475,7 +475,7 @@ func (t *Table) mark(r *record) {
 }
 
 func (t *Table) remove(i int) {
-	t.own()
+	t.unshare()
 	t.forget(t.sessions[i])
 	t.sessions = slices.Delete(t.sessions, i, i+1)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// Account 7 offers 10 units at 100. Account 8 buys 4 of them, and then bids more than it can pay.
+// Account 7 offers 10 units at 100. Account 8 buys 4 of them for a fee of 1 %, and then bids more than it can pay.
 func Example() {
 	store := state.NewNative(1)
 	var receipt state.Receipt
@@ -20,7 +20,7 @@ func Example() {
 	}
 	apply(command.Transition{Kind: command.RegisterAsset, Asset: 1, Address: command.Address{1}})
 	apply(command.Transition{Kind: command.RegisterAsset, Asset: 2, Address: command.Address{2}})
-	apply(command.Transition{Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: 1, Lot: 1, TakerFee: 10_000}) // 1 %
+	apply(command.Transition{Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: 1, Lot: 1, TakerFee: 10_000})
 	apply(command.Transition{Kind: command.ImportAccount, Account: 7, Address: command.Address{7}})
 	apply(command.Transition{Kind: command.ImportAccount, Account: 8, Address: command.Address{8}})
 	apply(command.Transition{Kind: command.ImportBalance, Account: 7, Asset: 1, Amount: 10})

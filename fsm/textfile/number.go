@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// marks are the characters that may only separate thousands. A point or a comma may also begin a fraction.
-var marks = strings.NewReplacer("\u00a0", " ", "\u202f", " ", "\u2009", " ", "\u2007", " ", "'", " ", "’", " ", "_", " ")
+// groupMarks are the characters that may only separate thousands. A point or a comma may also begin a fraction.
+var groupMarks = strings.NewReplacer("\u00a0", " ", "\u202f", " ", "\u2009", " ", "\u2007", " ", "'", " ", "’", " ", "_", " ")
 
 // numeral matches digits in groups, and an optional exponent.
 var numeral = regexp.MustCompile(`^(\d+(?:[ ,.]\d+)*)(?:[eE]([+-]?\d{1,3}))?$`)
@@ -44,7 +44,7 @@ func scaled(text string, decimals int) (string, error) {
 	case strings.ContainsRune("-−(", []rune(text)[0]):
 		return "", errors.New("is negative: no number in a book is")
 	}
-	parts := numeral.FindStringSubmatch(marks.Replace(text))
+	parts := numeral.FindStringSubmatch(groupMarks.Replace(text))
 	if parts == nil && decimals > 0 {
 		return "", errors.New("is not a number: write digits and a decimal point alone, such as 1234.5")
 	}

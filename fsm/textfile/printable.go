@@ -60,10 +60,10 @@ type escaper struct{ to io.Writer }
 // Write implements io.Writer.
 func (e escaper) Write(b []byte) (int, error) {
 	text := b
-	if bytes.ContainsFunc(b, moves) {
+	if bytes.ContainsFunc(b, needsEscape) {
 		text = nil
 		for _, r := range string(b) {
-			if !moves(r) {
+			if !needsEscape(r) {
 				text = utf8.AppendRune(text, r)
 				continue
 			}
@@ -78,5 +78,5 @@ func (e escaper) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// moves reports whether a character other than a line end is not printable.
-func moves(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }
+// needsEscape reports whether a character other than a line end is not printable.
+func needsEscape(r rune) bool { return r != '\n' && !unicode.IsPrint(r) }

@@ -30,18 +30,18 @@ var errLongLine = fmt.Errorf("is longer than %d bytes: look for a line end that 
 // may use it.
 type Table struct {
 	rows   *csv.Reader
-	source allowance
+	source lineLimiter
 	above  uint64 // lines above the first one that rows reads
 	line   uint64
 }
 
-// allowance fails a read that takes more bytes than a line may have.
-type allowance struct {
+// lineLimiter fails a read that takes more bytes than a line may have.
+type lineLimiter struct {
 	in   io.Reader
 	left int
 }
 
-func (a *allowance) Read(p []byte) (int, error) {
+func (a *lineLimiter) Read(p []byte) (int, error) {
 	if a.left <= 0 {
 		return 0, errLongLine
 	}

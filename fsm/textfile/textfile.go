@@ -23,8 +23,8 @@ var (
 	ErrTooLarge = errors.New("the file is too large")
 )
 
-// binary lists the first bytes of files that people mistake for text files, each with a way to get text.
-var binary = []struct{ begins, advice string }{
+// binaryFormats lists the first bytes of files that people mistake for text files, each with a way to get text.
+var binaryFormats = []struct{ begins, advice string }{
 	{"PK\x03\x04", "it is a workbook or a zip archive: save the sheet as CSV, or unpack the archive"},
 	{"\xd0\xcf\x11\xe0", "it is an old Excel workbook: save the sheet as CSV"},
 	{"\x1f\x8b", "it is compressed: unpack it with gunzip"},
@@ -34,15 +34,14 @@ var binary = []struct{ begins, advice string }{
 	{"%PDF", "it is a PDF: export the text itself"},
 }
 
-// NewReader returns a reader of in's text. It reads only as far as its caller does, and keeps a few kilobytes in
-// memory.
+// NewReader returns a reader of in's text. It reads about 64 KiB ahead of its caller, and keeps no more in memory.
 func NewReader(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReaderSize(in, 1<<16)
 	head, err := buffered.Peek(512)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
-	for _, b := range binary {
+	for _, b := range binaryFormats {
 		if bytes.HasPrefix(head, []byte(b.begins)) {
 			return nil, fmt.Errorf("%w: %s", ErrNotText, b.advice)
 		}
@@ -58,13 +57,13 @@ func NewReader(in io.Reader) (io.Reader, error) {
 	default:
 		return nil, fmt.Errorf("%w: it holds zero bytes: name another file, or save this one as text", ErrNotText)
 	}
-	return transform.NewReader(transform.NewReader(buffered, utf.BOMOverride(fallback)), cleaner{}), nil
+	return transform.NewReader(transform.NewReader(buffered, utf.BOMOverride(fallback)), normalizer{}), nil
 }
 
-// cleaner ends every line with a line feed, and decodes bytes that are not UTF-8 as Windows-1252.
-type cleaner struct{ transform.NopResetter }
+// normalizer ends every line with a line feed, and decodes bytes that are not UTF-8 as Windows-1252.
+type normalizer struct{ transform.NopResetter }
 
-func (cleaner) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+func (normalizer) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
 	for nSrc < len(src) {
 		if run := plain(src[nSrc:]); run > 0 {
 			n := copy(dst[nDst:], src[nSrc:nSrc+run])

@@ -11,10 +11,10 @@ import (
 
 // The order book frees a client id when its order is filled or cancelled. A session may ask the table to refuse used ids
 // for longer. Then an order that its client sends again after a timeout is not executed twice, whichever session the
-// client sends it in. The table never forgets an id early: at its bounds, the sessions that ask wait.
+// client sends it in. The table never forgets an id early: at its bounds, orders of these sessions must wait.
 
 const (
-	// MaxRefuseMs is the longest time for which a session can have used ids refused.
+	// MaxRefuseMs is the longest time for which a session can ask the table to keep its client ids.
 	MaxRefuseMs = 24 * 60 * 60 * 1000
 	// MaxUsed is how many used ids the table keeps.
 	MaxUsed = 1 << 20

@@ -15,7 +15,7 @@ func TestTwin(t *testing.T) {
 	for i := range want {
 		want[i] = byte(r.Uint32())
 	}
-	w := newTwin()
+	w := newPipe()
 	read := make(chan error)
 	go func() { read <- iotest.TestReader(w, want) }()
 	for rest := want; len(rest) > 0; {

@@ -8,23 +8,23 @@ import (
 // A client that acknowledges nothing leaves its receipts to the cluster until its session expires. All sessions together
 // keep a bounded number of receipts and fills. From half of the bound on, idle sessions expire early, those that hold the
 // most first. At the bound, a session gets no more than smallWindow unacknowledged receipts. Many sessions can still add up,
-// so at lastResort times the bound each gets one.
+// so at hardLimitFactor times the bound each gets one.
 
 const (
-	smallWindow = 1 << 10
-	lastResort  = 3
+	smallWindow     = 1 << 10
+	hardLimitFactor = 3
 	// RestMs is how long a session is idle before it may expire early: its program may be about to resume it.
 	RestMs = 60_000
 )
 
-// weight is what a receipt counts for.
-func (s *stored) weight() int { return 1 + len(s.Fills) }
+// weight returns the receipt's share of Limits.MaxHeld.
+func (s *storedReceipt) weight() int { return 1 + len(s.Fills) }
 
 // Held returns how many receipts and fills all sessions keep.
 func (t *Table) Held() int { return t.held }
 
-// hold changes what a session holds.
-func (t *Table) hold(r *record, n int) {
+// addHeld adds n to the receipts and fills that a session holds.
+func (t *Table) addHeld(r *record, n int) {
 	r.held += n
 	t.held += n
 }
@@ -34,15 +34,15 @@ func (t *Table) full(r *record) bool {
 	window := uint64(t.limits.MaxInFlight)
 	if t.limits.MaxHeld > 0 && t.held >= t.limits.MaxHeld {
 		window = min(window, smallWindow)
-		if t.held >= lastResort*t.limits.MaxHeld {
+		if t.held >= hardLimitFactor*t.limits.MaxHeld {
 			window = 1
 		}
 	}
 	return r.next-r.low > window
 }
 
-// relieve expires idle sessions until the others have half of the bound.
-func (t *Table) relieve(nowMs int64) {
+// expireIdle expires idle sessions until the others have half of the bound.
+func (t *Table) expireIdle(nowMs int64) {
 	excess := t.held - t.limits.MaxHeld/2
 	if t.limits.MaxHeld == 0 || excess <= 0 {
 		return

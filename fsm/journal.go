@@ -75,40 +75,40 @@ func (r *Reader) AppendBook(list []OrderChange, market uint32, side command.Side
 	return list, more
 }
 
-// bookNotes is the native store that a command is applied to. It notes the command's changes.
-type bookNotes struct {
+// recordingStore wraps the native store, and records the changes of resting orders that one command makes.
+type recordingStore struct {
 	*state.Native
 	changed []OrderChange
 	fills   []state.Fill // of a batch that is derived from its payload
 }
 
-// beginNotes makes r.books ready for a command.
-func (r *replica) beginNotes() {
-	r.books = bookNotes{Native: r.store, changed: r.books.changed[:0]}
+// beginRecording makes r.recorder ready for a command.
+func (r *replica) beginRecording() {
+	r.recorder = recordingStore{Native: r.store, changed: r.recorder.changed[:0]}
 }
 
 // InsertOrder implements state.Store.
-func (n *bookNotes) InsertOrder(k state.OrderKey, o state.Order) {
-	n.changed = append(n.changed, OrderChange{OrderKey: k, After: o.Remaining})
-	n.Native.InsertOrder(k, o)
+func (s *recordingStore) InsertOrder(k state.OrderKey, o state.Order) {
+	s.changed = append(s.changed, OrderChange{OrderKey: k, After: o.Remaining})
+	s.Native.InsertOrder(k, o)
 }
 
 // UpdateOrder implements state.Store.
-func (n *bookNotes) UpdateOrder(k state.OrderKey, o state.Order) {
-	n.note(k, o.Remaining)
-	n.Native.UpdateOrder(k, o)
+func (s *recordingStore) UpdateOrder(k state.OrderKey, o state.Order) {
+	s.record(k, o.Remaining)
+	s.Native.UpdateOrder(k, o)
 }
 
 // RemoveOrder implements state.Store.
-func (n *bookNotes) RemoveOrder(k state.OrderKey, o state.Order) {
-	n.note(k, 0)
-	n.Native.RemoveOrder(k, o)
+func (s *recordingStore) RemoveOrder(k state.OrderKey, o state.Order) {
+	s.record(k, 0)
+	s.Native.RemoveOrder(k, o)
 }
 
-func (n *bookNotes) note(k state.OrderKey, after uint64) {
-	_, before, _ := n.Order(k.ID)
-	n.changed = append(n.changed, OrderChange{OrderKey: k, Before: before.Remaining, After: after})
+func (s *recordingStore) record(k state.OrderKey, after uint64) {
+	_, before, _ := s.Order(k.ID)
+	s.changed = append(s.changed, OrderChange{OrderKey: k, Before: before.Remaining, After: after})
 }
 
-// keepNotes hands the notes of a command that took effect to the journal.
-func (m *Machine) keepNotes() { m.effects.orders = slices.Clone(m.r.books.changed) }
+// keepOrderChanges hands the order changes of a command that took effect to the journal.
+func (a *applier) keepOrderChanges() { a.effects.orders = slices.Clone(a.r.recorder.changed) }

@@ -1,0 +1,71 @@
+package fsm
+
+import (
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
+
+// addressBook finds accounts by their L1 address. It knows every account that
+// exists, and perhaps some that a rollback removed. So it looks each id up in
+// the state before it returns it, and its answers depend on the state alone.
+type addressBook struct {
+	lowest map[command.Address]uint64
+	others map[command.Address]map[uint64]struct{} // for addresses that an import gave to several accounts
+}
+
+func newAddressBook() *addressBook {
+	return &addressBook{lowest: map[command.Address]uint64{}, others: map[command.Address]map[uint64]struct{}{}}
+}
+
+// loadAddressBook makes the address book of a state.
+func loadAddressBook(v state.Ascender) (*addressBook, error) {
+	b := newAddressBook()
+	err := state.AscendAccounts(v, func(id uint64, a state.Account) bool {
+		b.add(a.Address, id)
+		return true
+	})
+	return b, err
+}
+
+// apply adds the accounts that transitions created.
+func (b *addressBook) apply(ts []command.Transition) {
+	for i := range ts {
+		if t := &ts[i]; t.Kind == command.ImportAccount || t.Kind == command.Deposit {
+			b.add(t.Address, t.Account)
+		}
+	}
+}
+
+// add takes constant time, because an import may give all accounts the same
+// address.
+func (b *addressBook) add(address command.Address, id uint64) {
+	lowest, known := b.lowest[address]
+	if !known || id <= lowest {
+		b.lowest[address] = id
+	}
+	if !known || id == lowest {
+		return
+	}
+	if b.others[address] == nil {
+		b.others[address] = map[uint64]struct{}{}
+	}
+	b.others[address][max(id, lowest)] = struct{}{}
+}
+
+// find returns the lowest account with an address.
+func (b *addressBook) find(s *state.Native, address command.Address) (id uint64, found bool) {
+	has := func(id uint64) bool {
+		a, ok := s.Account(id)
+		return ok && a.Address == address
+	}
+	lowest, known := b.lowest[address]
+	if !known || has(lowest) {
+		return lowest, known
+	}
+	for other := range b.others[address] { // a rollback removed the lowest
+		if (!found || other < id) && has(other) {
+			id, found = other, true
+		}
+	}
+	return id, found
+}

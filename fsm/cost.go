@@ -1,0 +1,64 @@
+package fsm
+
+import "github.com/holdfast-rollup/holdfast/fsm/state"
+
+// The zkVM layer executes every batch again, in an executor with little memory. So the machine counts the cost of that while
+// it applies transitions, and no batch costs more than MaxBatchCost. The leader cuts a batch at half of that, between two log
+// entries. If a group of submissions costs more than is left, the machine itself cuts the batch between two of them. The
+// group is then in several batches, and each receipt names its own. If the leader has meanwhile proposed a Cut, the machine
+// refuses it with ErrStaleSeal.
+//
+// Apply does not wait for the batches that a group fills: they queue for their seals. The queue has a limit (maxCuts). Once
+// it is full, each further cut first seals the oldest batch and waits for it. So under a lasting flood the machine takes
+// transitions no faster than it seals batches. Several batches may then be sealed at one Raft index, and the machine refuses
+// the leader's Seal of any of them with ErrStaleSeal.
+//
+// A single transition cannot be divided. It trades with at most state.MaxTouched resting orders. The rest of the order is then
+// dropped, like that of an IOC order, and the receipt has the size that was filled.
+//
+// These bounds hold from minimum version 2 on (command.Genesis, command.Activate), because the entries of an older log must give
+// the same batches as before. Adopted batches are not bounded.
+
+// MaxBatchCost is the most that a batch may cost. A transition costs 1, and each record
+// that the batch touches costs recordCost, because the executor needs the record's path
+// in the tree. One unit takes a core up to 15 µs, and the guest 400 bytes
+// (go test ./sync/zkvm -run '^$' -bench Bound).
+const MaxBatchCost = 1 << 18
+
+const recordCost = 4
+
+// maxTransitionCost is the most that one submission adds to the cost.
+const maxTransitionCost = recordCost*state.MaxRecords + state.MaxTouched
+
+// depositCost is the most that a deposit adds: it touches the records of an
+// asset, an account and a balance.
+const depositCost = recordCost*3 + 1
+
+// One submission always fits into an empty batch.
+var _ [MaxBatchCost - maxTransitionCost]struct{}
+
+// cost returns the cost of the open batch.
+func (r *replica) cost() int { return recordCost*r.store.Touched() + len(r.open.transitions) }
+
+// maxCuts is how many batches may wait for their seal. Each takes up to 10 MB.
+const maxCuts = 32
+
+// makeRoom makes sure that the open batch can take a further cost, and cuts it if it
+// cannot. It returns false, with nothing changed, if no further batch can be cut.
+func (a *applier) makeRoom(more int) (ok bool, err error) {
+	r := a.r
+	if r.minVersion < BoundedBatches || r.cost()+more <= MaxBatchCost {
+		return true, nil
+	}
+	if r.cursor.Full(len(r.cuts)) {
+		return false, nil
+	}
+	if len(r.cuts) == maxCuts {
+		r.cursor.SetApplied(r.store.Counters().Sequence)
+		if err = a.sealOldest(); err != nil {
+			return false, err
+		}
+	}
+	r.enqueueSealing(true)
+	return true, nil
+}
