@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// addressBook: what it finds is the lowest account that exists with the address, in whatever order accounts came and
-// whichever of them rollbacks removed. An address may have very many accounts.
+// The address book finds the lowest existing account with an address, after any order of additions and rollbacks. An address
+// may have very many accounts.
 func TestAddressBookFindsTheLowest(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		book, store := newAddressBook(), state.NewNative(1)

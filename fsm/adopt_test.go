@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// history is what another sequencer of the same lineage sealed: n batches after the setup's.
+// history returns the batches that another sequencer of the same lineage sealed: the setup's, and n more.
 func history(tb testing.TB, kind batch.PayloadKind, seed uint64, n int) (*harness, []*fsm.SealedBatch) {
 	tb.Helper()
 	limits := testLimits()
@@ -48,7 +48,7 @@ func (h *harness) allSealed() (out []*fsm.SealedBatch) {
 
 func sha(b []byte) [32]byte { return sha256.Sum256(b) }
 
-// fingerprint is over the newest sealed state, the open one, and what stands beside the root, but for the time.
+// fingerprint covers the newest sealed state, the open batch, and the state outside the root, without the clock.
 func (h *harness) fingerprint() string {
 	h.t.Helper()
 	digest := sha256.New()
@@ -95,8 +95,8 @@ func (h *harness) adopt(header [command.HeaderBytes]byte, payload []byte, piece 
 	return r
 }
 
-// Rollback and re-derivation from DA with every root proved. What another history sealed is adopted batch by
-// batch and gives the same roots and headers; the clients' removed submissions stay reverted, and trading goes on.
+// After a rollback the machine adopts the batches of another history, and gets the same roots and headers. The clients'
+// removed submissions stay reverted, and trading goes on.
 func TestAdoptionGivesTheForeignHistory(t *testing.T) {
 	_, foreign := history(t, batch.PayloadTransitions, 1000, 4)
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
@@ -111,7 +111,7 @@ func TestAdoptionGivesTheForeignHistory(t *testing.T) {
 	if r := h.rollback(1); r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	h.ms = 100_000 // later than whatever was sealed
+	h.ms = 100_000 // later than every seal
 	for i, b := range foreign[1:] {
 		before := len(h.seals)
 		if r := h.adopt(header(b.Header), b.Payload, 1+i*100); r.Err != nil || r.Root != b.Header.PostRoot || r.Batch != b.Header.Number {
@@ -144,7 +144,7 @@ func TestAdoptionGivesTheForeignHistory(t *testing.T) {
 	}
 }
 
-// A batch that does not come out as its header says is refused whole: digest, root and what follows are as before.
+// The machine refuses a batch whose execution does not give its header. Digest, root and later batches are unaffected.
 func TestAdoptionRefusesWhatDoesNotComeOut(t *testing.T) {
 	_, foreign := history(t, batch.PayloadTransitions, 1000, 2)
 	good := foreign[1]
@@ -191,7 +191,7 @@ func TestAdoptionRefusesWhatDoesNotComeOut(t *testing.T) {
 	for i, bad := range []command.Transition{
 		{Kind: command.Withdraw, Account: 1, Asset: 2, Amount: 1 << 60, Address: command.Address{9}}, // rejected
 		{Kind: command.Place, Market: 1, Account: 1, TIF: command.GTC, Price: 1000, Size: 10, Decimals: 3},
-		{Kind: command.Deposit, Account: 1, Asset: 1, Amount: 5, Address: command.Address{1}}, // invented: the queue's hash tells
+		{Kind: command.Deposit, Account: 1, Asset: 1, Amount: 5, Address: command.Address{1}}, // invented, so the queue's hash differs
 	} {
 		wrong(fmt.Sprintf("transition %d", i), derived, func(h *batch.Header, p *[]byte) {
 			ts, err := batch.DecodePayload(*p, batch.DefaultLimits())
@@ -214,7 +214,7 @@ func TestAdoptionRefusesWhatDoesNotComeOut(t *testing.T) {
 	}
 }
 
-// Pieces come in order, or from the beginning; a snapshot between them loses none.
+// Each piece continues the one before, or begins the batch again. A snapshot between two pieces loses none.
 func TestAdoptionInPieces(t *testing.T) {
 	_, foreign := history(t, batch.PayloadTransitions, 1000, 1)
 	b := foreign[1]
@@ -243,8 +243,8 @@ func TestAdoptionInPieces(t *testing.T) {
 	}
 }
 
-// Local = L1 after a reconciliation, whatever rollbacks and adoptions came before, and a twin that was given
-// the same log by way of snapshots is the same.
+// The local state equals L1's after a reconciliation, after any order of rollbacks and adoptions. A second machine that
+// applies the same log, with restores in between, has the same state.
 func TestAdoptionsAndRollbacksInAnyOrder(t *testing.T) {
 	_, one := history(t, batch.PayloadTransitions, 1000, 3)
 	_, two := history(t, batch.PayloadTransitions, 2000, 3)
@@ -293,7 +293,7 @@ func TestAdoptionsAndRollbacksInAnyOrder(t *testing.T) {
 	})
 }
 
-// A replayer proves every root and hands over what a machine restores and goes on with, under both payload kinds.
+// A replayer checks every root, and writes a snapshot from which a machine continues, under both payload kinds.
 func TestReplayerRebuildsAState(t *testing.T) {
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
@@ -325,7 +325,7 @@ func TestReplayerRebuildsAState(t *testing.T) {
 	}
 }
 
-// handOver restores a machine from what the replayer hands over, under a new lineage, and has it seal a batch.
+// handOver restores a machine from the replayer's snapshot, under a new lineage, and has it seal a batch.
 func handOver(t *testing.T, p *fsm.Replayer, last *fsm.SealedBatch, kind batch.PayloadKind) *fsm.Machine {
 	t.Helper()
 	genesis := command.Genesis{Lineage: [16]byte{9}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(kind), Limits: testLimits()}
@@ -356,8 +356,8 @@ func handOver(t *testing.T, p *fsm.Replayer, last *fsm.SealedBatch, kind batch.P
 	return h.m
 }
 
-// What comes back can go back to whatever is not final, though the state that the replay began at had thinned
-// out its versions there, and though the replay was interrupted.
+// A recovered machine can roll back to any batch that is not final. This holds even if the replay began at a state without
+// those versions, and was interrupted.
 func TestReplayerKeepsWhatIsNotFinal(t *testing.T) {
 	const final, sealed = 15, 100 // versions 12 and 16 are kept
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
@@ -420,8 +420,8 @@ func TestReplayerKeepsWhatIsNotFinal(t *testing.T) {
 	}
 }
 
-// A dry run: what L1 holds is executed on a scratch tree above a version that stays as it is, and the keys that differ
-// come out of two versions.
+// A dry run executes L1's batches on a scratch tree, and leaves the version below it unchanged. A diff of two versions gives
+// the keys that differ.
 func TestReplayOnAVersionChangesNothing(t *testing.T) {
 	_, foreign := history(t, batch.PayloadTransitions, 1000, 3)
 	h, own := history(t, batch.PayloadTransitions, 2000, 3)
@@ -464,7 +464,7 @@ func TestReplayOnAVersionChangesNothing(t *testing.T) {
 	}
 }
 
-// What an adopted batch credits is what the record of the L1 queue has, at the depth that a credit wants.
+// Invariant 10: the deposits of an adopted batch must be in the cursor's record, as deep on L1 as for a Credit.
 func TestAdoptedDepositsAreTheQueues(t *testing.T) {
 	x, f, chain := beginAt(t, 0)
 	x.seal()

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// However many batches wait for their finality, no replica ends of it: the next one is not cut before some are final.
+// A backlog of batches that are not final stops no replica: at the limit the machine refuses to cut another one.
 func TestBatchesThatWaitForFinalityAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("seals a million batches")

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
-// benchConfig is what a replica runs with.
+// benchConfig is the configuration of a real replica.
 func benchConfig() fsm.Config {
 	return fsm.Config{
 		Hasher: func(digests, blocks []byte) {
@@ -113,7 +113,8 @@ func (x *exchange) commitEntry(frame []byte) time.Duration {
 	return took
 }
 
-// span is what a command took: by the clock, and of this thread's processor time, which neighbours disturb less.
+// span has the durations of a command: by the clock, and in this thread's processor time, which other processes disturb
+// less.
 type span struct{ wall, cpu []time.Duration }
 
 func (s *span) time(fn func()) {
@@ -126,8 +127,8 @@ func (s *span) time(fn func()) {
 
 func (s *span) report(b *testing.B, what string) {
 	b.Helper()
-	report(b, middle(s.wall), "ms-"+what)
-	report(b, middle(s.cpu), "cpu-ms-"+what)
+	report(b, median(s.wall), "ms-"+what)
+	report(b, median(s.cpu), "cpu-ms-"+what)
 }
 
 // threadTime is 0 where the system does not say.
@@ -139,13 +140,13 @@ func threadTime() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// command applies a command and lets go of the log.
+// command applies a command without keeping its log entry.
 func (x *exchange) command(kind command.Type, body []byte) {
 	x.log = nil
 	x.must(kind, body)
 }
 
-func middle(d []time.Duration) time.Duration {
+func median(d []time.Duration) time.Duration {
 	slices.Sort(d)
 	return d[len(d)/2]
 }
@@ -184,10 +185,8 @@ func BenchmarkApply(b *testing.B) {
 	b.ReportMetric(float64(mallocs)/float64(n), "allocs/transition")
 }
 
-// BenchmarkMillion measures what a replica with a million records does seldom: 150,000 accounts with six records and
+// BenchmarkMillion measures the rare operations of a replica with a million records: 150,000 accounts with six records and
 // 100,000 orders. Times are medians, in milliseconds.
-//
-//	go test ./fsm -run '^$' -bench Million -benchtime 9x
 func BenchmarkMillion(b *testing.B) {
 	x := trading(b, 150_000, 100_000)
 	b.Run("Seal", func(b *testing.B) { x.t = b; x.benchSeal(b) })
@@ -216,8 +215,8 @@ func (x *exchange) changes(b *testing.B) (n int) {
 	return n
 }
 
-// benchSeal: for how long Apply stops at a cut and at a seal, how long an entry of 64 takes at the most beside the
-// sealing, and how long the sealing is under way.
+// benchSeal measures how long Apply stops at a cut and at a seal, the longest entry of 64 during the sealing, and how long
+// the sealing runs.
 func (x *exchange) benchSeal(b *testing.B) {
 	b.Helper()
 	var cut, seal span
@@ -248,8 +247,8 @@ func (x *exchange) benchSeal(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 	cut.report(b, "cut")
 	seal.report(b, "seal")
-	report(b, middle(beside), "ms-longest-entry")
-	report(b, middle(sealing), "ms-sealing")
+	report(b, median(beside), "ms-longest-entry")
+	report(b, median(sealing), "ms-sealing")
 	b.ReportMetric(float64(changed), "changes")
 }
 
@@ -266,7 +265,7 @@ func (x *exchange) benchUndo(b *testing.B) {
 		changed = x.changes(b)
 		to := command.Rollback{ToBatch: x.m.Position().Batch - 1, Reason: "bench", TimeMs: x.now()}
 		undo.time(func() { x.command(command.TypeRollback, to.Append(nil)) })
-		for i, id := range x.sessions { // the removed sequences stay used up: the next one is what the session says
+		for i, id := range x.sessions { // the removed sequence numbers stay used, so ask the session for the next one
 			x.next[i] = x.last(id)
 		}
 	}
@@ -285,7 +284,7 @@ func (x *exchange) last(id uint64) (sequence uint64) {
 	return sequence
 }
 
-// A waiting reads for how long the system let this thread wait for a core, in all.
+// waiting reads how long this thread has waited for a core in total.
 type waiting struct{ schedstat *os.File }
 
 // newWaiting locks the thread, until the benchmark ends; it reads zeros where the system does not say.
@@ -312,7 +311,7 @@ func (w waiting) total() (d time.Duration) {
 	return d
 }
 
-// gaps are the times between entries of 64: by the clock, and less what the thread waited for a core.
+// gaps are the times between entries of 64: by the clock, and without the thread's waits for a core.
 type gaps struct{ wall, own []time.Duration }
 
 // between commits entries until it is told to stop. Seals are left out.
@@ -332,7 +331,7 @@ func (x *exchange) between(w waiting, until func() bool) (g gaps) {
 	return g
 }
 
-// A stall is the longest of gaps, and what one in a hundred exceeds, one value for each stretch.
+// stall has the longest gap and the 99th percentile of each stretch.
 type stall struct{ wall, own, wall99, own99 []time.Duration }
 
 func (s *stall) add(g gaps) {
@@ -349,14 +348,14 @@ func (s *stall) add(g gaps) {
 
 func (s *stall) report(b *testing.B, what string) {
 	b.Helper()
-	report(b, middle(s.wall), "ms-longest-gap-"+what)
-	report(b, middle(s.own), "ms-longest-own-gap-"+what)
-	report(b, middle(s.wall99), "ms-p99-gap-"+what)
-	report(b, middle(s.own99), "ms-p99-own-gap-"+what)
+	report(b, median(s.wall), "ms-longest-gap-"+what)
+	report(b, median(s.own), "ms-longest-own-gap-"+what)
+	report(b, median(s.wall99), "ms-p99-gap-"+what)
+	report(b, median(s.own99), "ms-p99-own-gap-"+what)
 }
 
-// benchSnapshot: the capture, and the gaps between entries of 64 while it is written, beside those in a stretch as long
-// without a snapshot. A thread's wait for a core is the neighbours' doing as well: own gaps leave it out.
+// benchSnapshot measures the capture, and the gaps between entries of 64 while it is written. The baseline is an equally
+// long stretch without a snapshot. The "own" gaps leave out waits for a core, which other processes cause too.
 func (x *exchange) benchSnapshot(b *testing.B) {
 	b.Helper()
 	var capture, persist []time.Duration
@@ -382,8 +381,8 @@ func (x *exchange) benchSnapshot(b *testing.B) {
 		without.add(x.between(w, func() bool { return time.Now().After(end) }))
 	}
 	b.ReportMetric(0, "ns/op")
-	report(b, middle(capture), "ms-capture")
-	report(b, middle(persist), "ms-persist")
+	report(b, median(capture), "ms-capture")
+	report(b, median(persist), "ms-persist")
 	beside.report(b, "beside")
 	without.report(b, "without")
 }
@@ -412,8 +411,8 @@ func (x *exchange) benchRestore(b *testing.B) {
 		took = append(took, time.Since(start))
 	}
 	b.ReportMetric(0, "ns/op")
-	report(b, middle(took), "ms-restore")
-	b.ReportMetric(float64(leaves)/middle(took).Seconds(), "leaves/s")
+	report(b, median(took), "ms-restore")
+	b.ReportMetric(float64(leaves)/median(took).Seconds(), "leaves/s")
 }
 
 // BenchmarkReplay: the goal is 100,000 transitions/s on two cores with every root checked.

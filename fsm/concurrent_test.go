@@ -93,9 +93,9 @@ func conserved(r *fsm.Reader) error {
 	return err
 }
 
-// Decoder of snapshots: no panic, no memory for what is not there, and what is accepted snapshots to the same bytes.
+// Restore never panics, and allocates no memory for absent bytes. A restored machine writes the same snapshot again.
 func FuzzRestore(f *testing.F) {
-	h, _ := full(f)
+	h, _ := richMachine(f)
 	f.Add(h.snapshot())
 	f.Add(newHarness(f, testConfig()).snapshot())
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// crash is a machine whose book holds one-lot bids of accounts 2 to 4, into which account 1 can sell.
-func crash(t *testing.T, minVersion uint32, bids int) (*harness, *flow) {
+// withBids is a machine whose book holds one-lot bids of accounts 2 to 4, into which account 1 can sell.
+func withBids(t *testing.T, minVersion uint32, bids int) (*harness, *flow) {
 	t.Helper()
 	limits := testLimits()
 	limits.SessionInFlight, limits.RetainedBytes = 1<<17, 1<<30
@@ -38,7 +38,7 @@ func crash(t *testing.T, minVersion uint32, bids int) (*harness, *flow) {
 	return h, f
 }
 
-// sealAll seals what was cut and what is open, as a leader does.
+// sealAll seals the cut batches and the open one, as a leader does.
 func (h *harness) sealAll() {
 	h.t.Helper()
 	for !h.m.Status().AllSealed() {
@@ -59,15 +59,15 @@ func sales(f *flow, seed uint64, lots int) (subs []command.Submission) {
 	return subs
 }
 
-// mostExpensive is what the state machine leaves room for: a transition that trades with as many orders as it may.
+// mostExpensive is the cost that the machine reserves for a submission: that of a trade with state.MaxTouched orders.
 const mostExpensive = 4*state.MaxRecords + state.MaxTouched
 
-// A group that costs more than a batch may is shared among batches. The twin is given the submissions one by one and is
-// sealed whenever the next one might not fit: receipts, batches and roots are the same.
+// The machine divides a group that exceeds MaxBatchCost among batches. A second machine gets the submissions one by one, and
+// is sealed whenever the next one might not fit. Both have the same receipts, batches and roots.
 func TestGroupIsSharedAmongBatches(t *testing.T) {
 	for lots, batches := range map[int]uint64{1000: 1, 95_000: 2} {
-		h, f := crash(t, 2, lots)
-		twin, fTwin := crash(t, 1, lots)
+		h, f := withBids(t, 2, lots)
+		twin, fTwin := withBids(t, 1, lots)
 		before, beforeTwin := h.m.Position().Batch, twin.m.Position().Batch
 		got := h.submit(sales(f, 7, lots)...).Receipts
 		for i, s := range sales(fTwin, 7, lots) {
@@ -103,10 +103,10 @@ func TestGroupIsSharedAmongBatches(t *testing.T) {
 	}
 }
 
-// Where as many batches wait for their seal as may, a group that needs another one seals the first. The seal that comes for
-// it then finds another batch.
+// If the queue of cut batches is full, a group that needs another batch seals the oldest one. The leader's Seal of that
+// batch is then stale.
 func TestGroupSealsABatchThatWaits(t *testing.T) {
-	h, f := crash(t, 2, 60_000)
+	h, f := withBids(t, 2, 60_000)
 	for range fsm.MaxCuts {
 		h.submit(sales(f, 8, 1)...)
 		if err := h.m.MakeRoom(); err != nil {
@@ -127,7 +127,7 @@ func TestGroupSealsABatchThatWaits(t *testing.T) {
 
 // A rollback to a batch that ends within a group keeps the group's trades of that batch.
 func TestRollbackWithinAGroupKeepsItsEarlierTrades(t *testing.T) {
-	h, f := crash(t, 2, 70_000)
+	h, f := withBids(t, 2, 70_000)
 	receipts := h.submit(sales(f, 7, 70_000)...).Receipts
 	h.sealAll()
 	if r := h.rollback(receipts[0].Batch); r.Err != nil || receipts[len(receipts)-1].Batch == receipts[0].Batch {

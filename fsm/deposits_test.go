@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// l1 is a chain of which the harness's cursor is told.
+// l1 is a fake chain that reports its blocks to the harness's cursor.
 type l1 struct {
 	h      *harness
 	fork   byte
@@ -90,8 +90,8 @@ func beginAt(tb testing.TB, depth uint32) (*harness, *flow, *l1) {
 	return h, f, &l1{h: h}
 }
 
-// A deposit is credited as the replicated record of the L1 queue has it, once, at finality; what
-// does not match the record is refused.
+// Invariant 10: a deposit is credited once, at finality, as the cursor recorded it. A Credit that does not match the record
+// is refused.
 func TestCreditFollowsTheRecord(t *testing.T) {
 	h, f, chain := beginAt(t, 0)
 	if r := h.submit(f.submission(command.Transition{Kind: command.Deposit, Account: 1, Asset: 1, Amount: 5, Address: command.Address{1}})).Receipts[0]; r.Code != state.NotSubmittable || r.Status != session.Executed {
@@ -141,7 +141,7 @@ func TestCreditFollowsTheRecord(t *testing.T) {
 	refused(3, 4, fsm.ErrIntakeHalted)
 }
 
-// A deposit of an asset that is not registered with its token keeps the queue waiting, and says so.
+// A deposit blocks the queue until its asset is registered with its token. Creditable names the reason.
 func TestDepositOfAnUnknownAsset(t *testing.T) {
 	h, f, chain := beginAt(t, 1)
 	chain.mine(0, 1)
@@ -164,8 +164,8 @@ func TestDepositOfAnUnknownAsset(t *testing.T) {
 	}
 }
 
-// Batches that consumed orphaned deposits roll back with the local state, on every replica alike,
-// also on one that was restored in between; what they held is kept until it is acknowledged.
+// Every replica, even a restored one, rolls back the batches that consumed orphaned deposits. It keeps the removed batches
+// until the sequencer acknowledges them.
 func TestOrphanedDepositsRollBackInTheSameCommand(t *testing.T) {
 	h, f, chain := beginAt(t, 1)
 	h.seal()
@@ -204,7 +204,7 @@ func TestOrphanedDepositsRollBackInTheSameCommand(t *testing.T) {
 		if err := x.credit(1, 3); err != nil {
 			t.Error(err)
 		}
-		if got := x.balance(2<<32 + 2); got != 151 { // a new account, under an id that nobody had before the rollback
+		if got := x.balance(2<<32 + 2); got != 151 { // a new account, under an id that no account had before the rollback
 			t.Errorf("the account has %d", got)
 		}
 		x.seal()

@@ -14,28 +14,27 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// A book that was imported is exported as it was, but for the places of its records: importing what was exported gives the
-// bytes again.
+// An export has the records of the imported book, perhaps in another order. A second import and export gives the same bytes.
 func TestExportedBookIsTheImportedOne(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		first := bookOf(rt, existing(rapid.Uint64().Draw(rt, "seed"), rapid.IntRange(0, 60).Draw(rt, "orders")))
+		first := bookOf(rt, existingBook(rapid.Uint64().Draw(rt, "seed"), rapid.IntRange(0, 60).Draw(rt, "orders")))
 		once := exported(rt, first)
 		if again := exported(rt, once); !bytes.Equal(again, once) {
 			rt.Fatalf("exported again it is another book:\n%s\n%s", once, again)
 		}
-		if a, b := what(rt, first), what(rt, once); a.Records != b.Records || a.Accounts != b.Accounts || a.Orders != b.Orders || a.Markets != b.Markets || len(a.Assets) != len(b.Assets) {
+		if a, b := summaryOf(rt, first), summaryOf(rt, once); a.Records != b.Records || a.Accounts != b.Accounts || a.Orders != b.Orders || a.Markets != b.Markets || len(a.Assets) != len(b.Assets) {
 			rt.Fatalf("imported %+v, exported %+v", a, b)
 		}
 	})
 }
 
-func what(tb rapid.TB, text []byte) fsm.Imported {
+func summaryOf(tb rapid.TB, text []byte) fsm.Imported {
 	tb.Helper()
-	_, what, err := fsm.ImportBook(testConfig(), bytes.NewReader(text))
+	_, summary, err := fsm.ImportBook(testConfig(), bytes.NewReader(text))
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return what
+	return summary
 }
 
 // exported imports a book, and exports the snapshot that a history begins with.
@@ -56,9 +55,9 @@ func exported(tb rapid.TB, text []byte) []byte {
 	return out.Bytes()
 }
 
-// After any trading the book that is exported can be imported, whole: nobody loses anything that was not traded away.
+// After any trading the exported book can be imported, and every asset keeps its supply.
 func TestExportAfterTrading(t *testing.T) {
-	h, f := full(t)
+	h, f := richMachine(t)
 	h.trade(f, 1, 40)
 	var out bytes.Buffer
 	if _, err := fsm.ExportBook(testConfig(), bytes.NewReader(h.snapshot()), 1, &out); !errors.Is(err, fsm.ErrUnsealed) {
@@ -76,7 +75,7 @@ func TestExportAfterTrading(t *testing.T) {
 	if at.Batch != h.m.Status().Batch || at.Root != h.m.Status().Root {
 		t.Errorf("exported at %+v, the state is at %+v", at, h.m.Status().Position)
 	}
-	imported := what(t, out.Bytes())
+	imported := summaryOf(t, out.Bytes())
 	if imported.Orders == 0 || imported.Accounts == 0 {
 		t.Errorf("exported %+v", imported)
 	}

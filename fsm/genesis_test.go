@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// existing is the setup as a book, with so many orders that do not cross: bids below 1000, asks from there on.
-func existing(seed uint64, orders int) (ts []command.Transition) {
+// existingBook returns the setup as a book, with a number of orders that do not cross: bids below 1000, asks from there on.
+func existingBook(seed uint64, orders int) (ts []command.Transition) {
 	ts = setup()
 	ts = ts[:len(ts)-1]
 	for i := range orders {
@@ -68,11 +68,10 @@ func imported(tb rapid.TB, ts []command.Transition) (*fsm.Replayer, fsm.Imported
 	return p, what
 }
 
-// A genesis import is nothing but its transitions. A book at batch 0 has the root of the history that submitted
-// them one by one, and its orders the same ids.
+// An imported book has the same root and order ids as a history that submitted its transitions one by one.
 func TestImportIsItsTransitions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		ts := existing(rapid.Uint64().Draw(rt, "seed"), rapid.IntRange(0, 60).Draw(rt, "orders"))
+		ts := existingBook(rapid.Uint64().Draw(rt, "seed"), rapid.IntRange(0, 60).Draw(rt, "orders"))
 		p, what := imported(rt, ts)
 		h := newHarness(t, testConfig())
 		h.limits.SessionInFlight = 1000
@@ -95,14 +94,14 @@ func TestImportIsItsTransitions(t *testing.T) {
 	})
 }
 
-// A history that begins with a book goes on from it: batch 1 begins at the book's root and the sequence after it, a
-// rollback to batch 0 is the book again, a snapshot brings it back, and whoever has the book can replay the rest.
+// A history continues from its book: batch 1 begins at the book's root and the next sequence number. A rollback to batch 0
+// gives the book again, and a snapshot restores it. A replayer with the book can replay the later batches.
 func TestHistoryFromABook(t *testing.T) {
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
 			limits := testLimits()
 			limits.RecentVersions = 64
-			p, what := imported(t, existing(1, 200))
+			p, what := imported(t, existingBook(1, 200))
 			genesis := command.Genesis{Lineage: lineage, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(kind), Limits: limits, TimeMs: 900}
 			var snapshot, again bytes.Buffer
 			if err := errors.Join(p.WriteGenesis(&snapshot, genesis), p.WriteGenesis(&again, genesis)); err != nil {
@@ -150,9 +149,9 @@ func TestHistoryFromABook(t *testing.T) {
 	}
 }
 
-// A book is taken whole or not at all, and the line that is wrong is named.
+// A book is imported whole or not at all. The error names the wrong line.
 func TestBooksThatAreRefused(t *testing.T) {
-	good := string(bookOf(t, existing(1, 20)))
+	good := string(bookOf(t, existingBook(1, 20)))
 	for _, c := range []struct {
 		name, from, to string
 		line           uint64

@@ -104,7 +104,7 @@ func (h *harness) seal() {
 	h.must(command.TypeSeal, command.Seal{Number: n, TimeMs: h.now(), ProgramVersion: 1}.Append(nil))
 }
 
-// cut closes the open batch, should the machine let it.
+// cut proposes a Cut of the open batch, which the machine may refuse.
 func (h *harness) cut() *fsm.Result {
 	n := h.m.Status().Open.Number
 	return h.apply(command.TypeCut, command.Cut{Number: n, TimeMs: h.now(), ProgramVersion: 1}.Append(nil))

@@ -44,7 +44,7 @@ func script(tb testing.TB, t *rapid.T, steps int) (*harness, []*fsm.Result) {
 			if rapid.IntRange(0, 3).Draw(t, "roll back") == 0 {
 				note(h.rollback(rapid.Uint64Range(heads.Finalized, heads.Sealed).Draw(t, "to")))
 			}
-		case 8: // a retry of something that took effect
+		case 8: // a retry of an executed submission
 			if f.next > 0 {
 				seq := rapid.Uint64Range(1, f.next).Draw(t, "retry")
 				note(h.submit(command.Submission{Session: f.session, Sequence: seq, Transition: f.transition(7)}))
@@ -54,7 +54,7 @@ func script(tb testing.TB, t *rapid.T, steps int) (*harness, []*fsm.Result) {
 			note(h.apply(command.TypeResume, command.Resume{Scope: command.ScopeAnchoring, Reason: "r", TimeMs: h.now()}.Append(nil)))
 		case 10:
 			note(h.apply(command.TypeEpoch, command.Epoch{ContractCounter: 1, TimeMs: h.now()}.Append(nil)))
-		case 11: // entries that carry no command reach a BatchingFSM too (facts of raft)
+		case 11: // entries that carry no command reach a BatchingFSM too
 			h.index++
 			note(h.commit(&raft.Log{Index: h.index, Type: raft.LogConfiguration, Data: []byte("configuration")}))
 		case 12:
@@ -197,7 +197,7 @@ func TestHeadersFollow(t *testing.T) {
 	}
 }
 
-// Invariant 8: a retry gets the first receipt; what is unknown or out of order is refused and changes nothing.
+// Invariant 8: a retry gets the first receipt. An unknown session or a gap in the sequence is refused, and changes nothing.
 func TestSubmissionsTakeEffectOnce(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	sub := f.submission(f.transition(3))
@@ -249,7 +249,7 @@ func TestRejectionIsAReceipt(t *testing.T) {
 	}
 }
 
-// The seal command says when, nothing else: stale, early, empty and wrong-version seals are refused with a type.
+// The machine refuses a seal with a typed error if it is stale, early, empty or of the wrong program version.
 func TestSealRefusals(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	seal := func(n uint64, version uint32) error {
@@ -290,7 +290,7 @@ func TestSealRefusals(t *testing.T) {
 	}
 }
 
-// The genesis's limits rule, and a restored replica goes on under them: no replica brings its own.
+// The limits come from the genesis, on a restored replica too.
 func TestGenesisLimitsRule(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.limits.Sessions, h.limits.SessionInFlight = 2, 3
@@ -381,7 +381,8 @@ func TestHaltedIntake(t *testing.T) {
 	}
 }
 
-// The anchor epoch is one above the own and the contract's counter; who asked for another is told.
+// The next anchor epoch is one above both the cursor's and the contract's counter. A command that expects another is
+// refused.
 func TestEpoch(t *testing.T) {
 	h, _ := begin(t, testLimits(), batch.PayloadTransitions)
 	epoch := func(want, contract uint64) *fsm.Result {

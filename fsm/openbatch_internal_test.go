@@ -2,8 +2,7 @@ package fsm
 
 import "testing"
 
-// An open batch of rejections alone is never sealed: what it remembers of its
-// submissions stays bounded, and forgets none.
+// An open batch with only rejections is never sealed. Its origins stay bounded, and still cover every submission.
 func TestOriginsStayBounded(t *testing.T) {
 	const sessions, rounds = 100, 4000
 	var o openBatch

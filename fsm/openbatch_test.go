@@ -10,11 +10,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// The largest batch that can be open, of the transitions that are dearest to
-// encode, decodes under the limits that everybody decodes with.
+// The largest open batch, of the transitions with the longest encoding, decodes under the default limits.
 func TestLargestBatchDecodes(t *testing.T) {
 	const n = fsm.MaxOpenTransitions + state.MaxTouched
-	dearest := []func(i uint64) command.Transition{
+	longest := []func(i uint64) command.Transition{
 		func(i uint64) command.Transition {
 			x := number(i, 1)
 			a := command.Address{}
@@ -36,10 +35,10 @@ func TestLargestBatchDecodes(t *testing.T) {
 			}
 		},
 	}
-	for k, dear := range dearest {
+	for k, build := range longest {
 		ts := make([]command.Transition, n)
 		for i := range ts {
-			ts[i] = dear(uint64(i))
+			ts[i] = build(uint64(i))
 		}
 		b := batch.EncodePayload(nil, ts)
 		t.Logf("%s: %d bytes a transition", ts[k].Kind, len(b)/n)
@@ -49,8 +48,7 @@ func TestLargestBatchDecodes(t *testing.T) {
 	}
 }
 
-// A full open batch takes nothing more, a seal opens it again, and nothing of
-// what was refused counts as executed.
+// A full open batch refuses submissions until it is sealed. A refused submission does not count as executed.
 func TestFullBatchHaltsIntake(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	h.seal()

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 )
 
-// twin.go: the reader gets what is written, however it is cut, and a writer that is done waits for nobody.
+// The pipe's reader gets the written bytes, however they are divided, and a writer that is done does not wait.
 func TestTwin(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	want := make([]byte, 1<<20)
@@ -24,7 +24,7 @@ func TestTwin(t *testing.T) {
 		if _, err := w.Write(part); err != nil {
 			t.Fatal(err)
 		}
-		clear(part) // the writer's again
+		clear(part) // the writer may reuse its buffer
 		rest = rest[n:]
 	}
 	w.end()

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// A committed entry that cannot be decoded, or that panics, stops the replica: nobody is acknowledged,
-// nothing more is applied, no snapshot is taken, OnFatal is called once.
+// A committed entry that cannot be decoded, or that panics, stops the replica. It acknowledges no client, applies nothing
+// more, takes no snapshot, and calls OnFatal once.
 func TestPoison(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"empty frame":            {},
@@ -62,7 +62,7 @@ func TestPoison(t *testing.T) {
 	}
 }
 
-// facts of raft: a panic in Apply would still answer the future with success; here it poisons.
+// After a panic in Apply, Raft would still answer the future with success. So the machine recovers and poisons itself.
 func TestPanicPoisons(t *testing.T) {
 	config := testConfig()
 	broken := false

@@ -13,8 +13,8 @@ const module = "github.com/holdfast-rollup/holdfast/"
 
 var purePackages = []string{"command", "state", "session", "tree", "batch", "cursor", "feed"}
 
-// The pure packages take no order from a Go map. A map may be read and
-// written by key; whoever needs its keys takes them through slices.Sorted, which removes the order.
+// The pure packages take no order from a Go map. They may read and write a map by key, and list its keys only through
+// slices.Sorted.
 func TestPurePackagesTakeNoOrderFromMaps(t *testing.T) {
 	for _, pkg := range loadPure(t) {
 		for _, file := range pkg.Syntax {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// A payload that fails the native store takes no replica down: the store is loaded anew from the tree.
+// If a payload makes the native store fail, the replica loads the store again from the tree and continues.
 func TestFailedStoreIsLoadedAnew(t *testing.T) {
 	m := New(Config{})
 	index := uint64(0)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// records are a version's, in its stream's bytes.
+// records returns the records of a version as the bytes of its stream.
 func records(tb testing.TB, m *fsm.Machine, n uint64) (out []byte, root tree.Hash) {
 	tb.Helper()
 	v, err := m.View(n)
@@ -81,8 +81,8 @@ func TestFoldedVersions(t *testing.T) {
 	}
 }
 
-// Invariant 1, retention is a function of replicated state: replicas that were restored at any time
-// keep, fold and thin out the same versions as one that never was, and write the same snapshot.
+// Invariant 1: retention is a function of replicated state. Replicas that were restored at any time keep, fold and thin out
+// the same versions as one that never was, and write the same snapshot.
 func TestRestoredReplicasKeepTheSameVersions(t *testing.T) {
 	thinned := 0
 	for seed := range uint64(12) {
@@ -165,8 +165,8 @@ func (h *harness) someStep(f *flow, draw func(of, n uint64) uint64) {
 	}
 }
 
-// A rollback to the finalized batch is possible whenever it became final. Where its own version was
-// thinned out before, the payloads from the kept one below it on stay, in a snapshot too.
+// A rollback to the finalized batch is always possible. If its version was thinned out before it became final, the machine
+// and its snapshots keep the payloads from the nearest older version on.
 func TestRollbackToAFinalizedBatchWithoutAVersion(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	const late, finalized = 80, 7

@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// gate is a hasher that waits while the gate is shut: a sealing that takes as long as a test wants.
+// gate is a hasher that blocks while the gate is shut, so that a test decides how long a sealing takes.
 type gate struct{ shut atomic.Pointer[chan struct{}] }
 
 func (g *gate) hash(digests, blocks []byte) {
@@ -51,8 +51,8 @@ func gated(tb testing.TB) (*harness, *gate) {
 	return newHarness(tb, config), g
 }
 
-// overlap runs one random schedule on two machines: one cuts and seals later, with its sealing held back, the other
-// seals where the first cuts. Where one has a command alone, the other's log has an entry without one.
+// overlap runs one random schedule on two machines. The first cuts, and seals later while its sealing is held back. The
+// second seals where the first cuts. If only one gets a command, the other gets an entry without a command.
 type overlap struct {
 	t      *rapid.T
 	a, b   *harness
@@ -83,7 +83,7 @@ func (h *harness) skip() {
 	h.commit(&raft.Log{Index: h.index, Type: raft.LogConfiguration, Data: []byte("none")})
 }
 
-// cut cuts by a command, and where a batch waits already as a group of submissions does.
+// cut cuts by a command. If a batch waits already, it cuts as a costly group of submissions does.
 func (o *overlap) cut() {
 	s := o.a.m.Status()
 	if s.Open.Transitions == 0 {
@@ -133,7 +133,7 @@ func (o *overlap) seal() {
 	}
 }
 
-// agree compares what is sealed.
+// agree compares the sealed batches.
 func (o *overlap) agree() {
 	pa, pb := o.a.m.Position(), o.b.m.Position()
 	if pa != pb {
@@ -170,7 +170,7 @@ func (o *overlap) both(kind command.Type, body []byte) {
 
 func (o *overlap) event(ev cursor.Event) { o.both(command.TypeCursor, cursor.Append(nil, ev)) }
 
-// execute moves the executed head, so that versions are let go while the tree is the sealing's.
+// execute moves the executed head, so that retention releases versions while the sealing owns the tree.
 func (o *overlap) execute() {
 	for range rapid.IntRange(1, 4).Draw(o.t, "batches") {
 		b, err := o.a.m.SealedHeader(o.a.m.Cursor().Heads().Executed + 1)
@@ -240,8 +240,8 @@ func (o *overlap) restart() {
 	o.a, o.gate = next, g
 }
 
-// Invariant 1: what is sealed is a function of the log, whenever the sealing is done; entries and
-// snapshots do not wait for it, rollbacks and seals do.
+// Invariant 1: a sealed batch is a function of the log, whenever its sealing ends. Entries and snapshots do not wait for the
+// sealing; rollbacks and seals do.
 func TestOverlappedSealIsTheSerialOne(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		kind := rapid.SampledFrom([]batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff}).Draw(rt, "kind")
@@ -279,7 +279,7 @@ func TestOverlappedSealIsTheSerialOne(t *testing.T) {
 	})
 }
 
-// Between cut and seal the batch is nowhere to be seen, and a second cut is refused; a seal must name it.
+// Between cut and seal no reader sees the batch. A second cut is refused, and a seal must name the cut batch.
 func TestCutShowsNothing(t *testing.T) {
 	h, g := gated(t)
 	f := h.begin(batch.PayloadTransitions)
@@ -359,7 +359,7 @@ func TestRollbackRemovesTheCutBatch(t *testing.T) {
 	}
 }
 
-// The tree's statistics are those of the newest seal, on a restored machine too, where the newest version alone is in it.
+// The tree's statistics are those of the newest seal. The tree of a restored machine has only the newest version.
 func TestTreeStatisticsAfterRestore(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.begin(batch.PayloadTransitions)
@@ -370,7 +370,7 @@ func TestTreeStatisticsAfterRestore(t *testing.T) {
 	}
 }
 
-// What fails beside Apply acknowledges nobody either: the command that joins the sealing poisons.
+// If the sealing's goroutine fails, the command that waits for it poisons the machine.
 func TestFailingSealingPoisons(t *testing.T) {
 	for name, join := range map[string]func(h *harness) *fsm.Result{
 		"seal": func(h *harness) *fsm.Result {
@@ -404,7 +404,7 @@ func TestFailingSealingPoisons(t *testing.T) {
 	}
 }
 
-// WaitSealing returns when a seal would not wait, and with the context's error; Close leaves nothing behind.
+// WaitSealing returns when a seal would not wait, or with the context's error. Close leaves no goroutine behind.
 func TestWaitSealing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, g := gated(t)

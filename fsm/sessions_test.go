@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// An order that is sent again after a timeout buys once if its session asks for it, whichever session sends it. A
+// If a session refuses used client ids, an order that is sent again after a timeout buys once, whichever session sends it. A
 // restored replica agrees, and a rollback frees the ids of the orders that it removes.
 func TestUsedClientIDIsRefused(t *testing.T) {
 	h := newHarness(t, testConfig())
@@ -56,7 +56,7 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 	}
 }
 
-// Below the minimum version no session can ask for it, and the log of an older release has the same results as before.
+// Below the minimum version no session can refuse used client ids, so the log of an older release keeps its results.
 func TestRefusalNeedsItsVersion(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.minVersion = 1

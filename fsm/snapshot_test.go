@@ -18,7 +18,7 @@ import (
 
 func reader(b []byte) io.ReadCloser { return io.NopCloser(bytes.NewReader(b)) }
 
-// facts of raft: an empty state's snapshot must persist and restore.
+// Raft may take a snapshot of the empty state, so that must persist and restore.
 func TestEmptySnapshot(t *testing.T) {
 	h := newHarness(t, testConfig())
 	other := h.restart(testConfig())
@@ -36,17 +36,17 @@ func TestEmptySnapshot(t *testing.T) {
 	}
 }
 
-// A replica that restarts can still state the seals that nobody may have recorded yet.
+// A restored replica can still report the seals that the cursor may not have recorded yet.
 func TestRestoredReplicaStandsForItsSeals(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	want := slices.Concat(h.seals[:3], h.seals[4:]) // the fourth was rolled back and sealed anew
 	if got := h.restart(testConfig()).m.Unfinalized(); !slices.Equal(got, want) {
 		t.Fatalf("states %+v, before the restart %+v", got, want)
 	}
 }
 
-// full has sealed batches, thinned versions, an open batch, receipts, a rollback and cursor evidence.
-func full(tb testing.TB) (*harness, *flow) {
+// richMachine has sealed batches, thinned versions, an open batch, receipts, a rollback and cursor evidence.
+func richMachine(tb testing.TB) (*harness, *flow) {
 	tb.Helper()
 	h, f := begin(tb, testLimits(), batch.PayloadTransitions)
 	for i := range uint64(4) {
@@ -63,9 +63,9 @@ func full(tb testing.TB) (*harness, *flow) {
 	return h, f
 }
 
-// A flipped bit anywhere in a snapshot is found and named, and the old state stands.
+// Restore refuses a snapshot with a flipped bit, names the section, and keeps the old state.
 func TestEveryFlippedBitIsRefused(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	good := h.snapshot()
 	victim, vf := begin(t, testLimits(), batch.PayloadTransitions)
 	before := victim.m.Position()
@@ -83,7 +83,7 @@ func TestEveryFlippedBitIsRefused(t *testing.T) {
 	if victim.m.Position() != before {
 		t.Fatal("a refused snapshot moved the state")
 	}
-	victim.trade(vf, 1, 5) // still at work
+	victim.trade(vf, 1, 5) // the machine still works
 	if err := victim.m.Restore(reader(good)); err != nil {
 		t.Fatalf("the untouched snapshot: %v", err)
 	}
@@ -92,7 +92,7 @@ func TestEveryFlippedBitIsRefused(t *testing.T) {
 // Restore recomputes the root. A snapshot whose leaves were changed and whose SHA-256 was made to fit is
 // refused all the same.
 func TestForgedLeavesAreRefused(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	good := h.snapshot()
 	balance := state.Balance{Available: 1_000_000}.Append(nil)
 	at := bytes.Index(good, balance)
@@ -128,7 +128,7 @@ func TestActivationSurvivesRestore(t *testing.T) {
 	}
 }
 
-// A program version that is retired after another one was activated: what goes back behind that is sealed under the new one.
+// After a rollback behind an activation, new batches are sealed under the new program version.
 func TestActivationAfterARollback(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	h.seal()
@@ -153,7 +153,7 @@ func TestActivationAfterARollback(t *testing.T) {
 
 // A snapshot that was cut, or goes on after its end, is refused.
 func TestTruncatedSnapshot(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	good := h.snapshot()
 	for n := 0; n < len(good); n += max(1, len(good)/400) {
 		if err := newHarness(t, testConfig()).m.Restore(reader(good[:n])); !errors.Is(err, fsm.ErrSnapshot) {
@@ -167,7 +167,7 @@ func TestTruncatedSnapshot(t *testing.T) {
 
 // A restored replica snapshots to the very same bytes, and so does one that was never restored.
 func TestSnapshotIsCanonical(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	good := h.snapshot()
 	if !bytes.Equal(good, h.snapshot()) {
 		t.Error("two snapshots of one state differ")
@@ -177,9 +177,9 @@ func TestSnapshotIsCanonical(t *testing.T) {
 	}
 }
 
-// Persist streams while Apply goes on; what it writes is the state at the capture.
+// Persist streams while Apply goes on, and writes the state at the capture.
 func TestPersistBesideApply(t *testing.T) {
-	h, f := full(t)
+	h, f := richMachine(t)
 	want := h.snapshot()
 	s, err := h.m.Snapshot()
 	if err != nil {
@@ -202,7 +202,7 @@ func TestPersistBesideApply(t *testing.T) {
 
 // A sink that fails is cancelled, and the error comes back.
 func TestPersistFailure(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	s, err := h.m.Snapshot()
 	if err != nil {
 		t.Fatal(err)
@@ -214,8 +214,7 @@ func TestPersistFailure(t *testing.T) {
 	}
 }
 
-// After Restore a replica can do all that the others can: roll back to any unfinalized batch, build the
-// witness of any unexecuted one, answer retries.
+// A restored replica can roll back to any unfinalized batch, build the witness of any unexecuted one, and answer retries.
 func TestRestoredReplicaCanDoAll(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	for i := range uint64(12) {
@@ -251,8 +250,8 @@ func TestRestoredReplicaCanDoAll(t *testing.T) {
 	}
 }
 
-// Invariant 6: what a rollback removed answers REVERTED for ever, also after a restore and after the session is
-// gone; resubmission takes a new sequence and a new header reuses the number.
+// Invariant 6: a submission that a rollback removed answers REVERTED for ever, even after a restore and after its session
+// ended. A resubmission takes a new sequence number, and a new header reuses the batch number.
 func TestRollbackAnswersReverted(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	h.seal()
@@ -292,7 +291,7 @@ func TestRollbackAnswersReverted(t *testing.T) {
 	if fresh.Hash == old.Hash || fresh.Header.ParentHash != old.Header.ParentHash {
 		t.Error("number 2 was not given again under a new header")
 	}
-	// A checkpoint with what a rollback removed is what a recovery may begin at: the state that it hands over restores.
+	// A recovery may begin at a checkpoint that has reverted batches. The snapshot that it writes must restore.
 	replay, err := fsm.ReplayFrom(testConfig(), bytes.NewReader(h.snapshot()))
 	if err != nil {
 		t.Fatal(err)
@@ -348,8 +347,8 @@ func (h *harness) anchor(n uint64) {
 	}
 }
 
-// Invariant 2: finalized never moves back; what retention let go answers VERSION_RELEASED, and a
-// rollback to a thinned version replays from an older one.
+// Invariant 2: finalized never moves back. Released versions answer VERSION_RELEASED, and a rollback to a thinned version
+// replays from an older one.
 func TestRetentionAndFinality(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	for i := range uint64(44) {
@@ -434,9 +433,9 @@ func TestRetentionUnderPressure(t *testing.T) {
 	}
 }
 
-// A changed snapshot whose SHA-256 was made to fit is refused, or it is the canonical snapshot of what it restores to.
+// A changed snapshot with a matching SHA-256 is refused, or it is the canonical snapshot of the restored state.
 func TestRefittedSnapshots(t *testing.T) {
-	h, _ := full(t)
+	h, _ := richMachine(t)
 	good, accepted := h.snapshot(), 0
 	for i := range uint64(1500) {
 		bad := bytes.Clone(good)
@@ -470,8 +469,7 @@ func refit(b []byte) []byte {
 	return append(body, sum[:]...)
 }
 
-// Invariant 2: Raft may bring a snapshot that is older than the state. The
-// replica does not go back, says so, and goes on where it was.
+// Invariant 2: Raft may bring a snapshot that is older than the state. The replica refuses it, and continues.
 func TestOlderSnapshotIsRefused(t *testing.T) {
 	h, f := begin(t, testLimits(), batch.PayloadTransitions)
 	h.seal()

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// assemble puts columns into a container of its own, from the words of the package comment.
+// assemble puts columns into a container by the documented layout, without the package's encoder.
 func assemble(schema batch.Schema, rows uint64, cols []batch.Column) []byte {
 	b := []byte{1, byte(schema)}
 	b = binary.AppendUvarint(b, rows)
@@ -30,8 +30,7 @@ func assemble(schema batch.Schema, rows uint64, cols []batch.Column) []byte {
 	return slices.Concat(b, sizes, data)
 }
 
-// edit changes, adds or removes a few bytes inside columns, so that the container stays whole and the decoders'
-// own rules decide.
+// edit changes, adds or removes a few bytes inside columns. The container stays valid, so the rules for columns decide.
 func edit(t *rapid.T, cols []batch.Column) []batch.Column {
 	out := make([]batch.Column, len(cols))
 	for i, c := range cols {
@@ -57,7 +56,7 @@ func edit(t *rapid.T, cols []batch.Column) []batch.Column {
 	return out
 }
 
-// One value has one encoding. Whatever is accepted, however it was made, is what the encoder writes.
+// One value has one encoding: the encoder writes exactly the bytes that the decoder accepted.
 func TestAcceptedEntriesAreCanonical(t *testing.T) {
 	var enc batch.Encoder
 	var dec batch.Decoder
@@ -98,7 +97,7 @@ func TestAcceptedPayloadsAreCanonical(t *testing.T) {
 	})
 }
 
-// The rules that random edits rarely meet, one by one: each is a second way to write something that has a first.
+// Each case is a second encoding of a value, which the decoder must refuse. Random edits rarely find these.
 func TestSecondSpellings(t *testing.T) {
 	place := command.Transition{Kind: command.Place, Market: 1, Account: 5, ClientID: 1, Price: 30, Size: 40}
 	cancel := command.Transition{Kind: command.Cancel, Order: 9}

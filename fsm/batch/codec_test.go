@@ -19,7 +19,7 @@ func number() *rapid.Generator[uint64] {
 		rapid.Uint64(), rapid.Uint64Range(1<<63-2, 1<<63+2), rapid.Just(^uint64(0)))
 }
 
-// anyTransition draws any value of any field: the codec must carry what fsm/state would reject.
+// anyTransition draws any value of any field: the codec must also carry transitions that fsm/state rejects.
 func anyTransition() *rapid.Generator[command.Transition] {
 	return rapid.Custom(func(t *rapid.T) command.Transition {
 		wide := func(name string) uint64 {
@@ -47,7 +47,7 @@ func anyTransition() *rapid.Generator[command.Transition] {
 	})
 }
 
-// orderTransition draws what a market does, with few accounts and markets, so that dictionaries repeat.
+// orderTransition draws a market's usual transitions, with few accounts and markets, so that dictionary entries repeat.
 func orderTransition() *rapid.Generator[command.Transition] {
 	return rapid.Custom(func(t *rapid.T) command.Transition {
 		tr := command.Transition{

@@ -76,8 +76,7 @@ func payloadBytes(ts []command.Transition, size int) int {
 	return 1000 * total / n
 }
 
-// issue: an entry takes at most 10 bytes per transition with session data, payload columns at most 7, on the
-// generator's flow.
+// On the generator's flow, an entry with its session data takes at most 10 bytes per transition, and a payload at most 7.
 func TestBytesPerTransition(t *testing.T) {
 	submitted, accepted := generated(t, flowLength)
 	for _, size := range []int{256, 1024, 4096} {
@@ -104,7 +103,7 @@ func oneSession(subs []command.Submission) []command.Submission {
 	return out
 }
 
-// Where the bytes of a payload are.
+// The directory takes at most 100 bytes. The log shows the size of each column.
 func TestColumnSizes(t *testing.T) {
 	submitted, accepted := generated(t, 40_000)
 	e := flowEntry(submitted[:4096])
@@ -176,7 +175,7 @@ func BenchmarkPayload(b *testing.B) {
 	})
 }
 
-// BenchmarkRow is what the columns are beside.
+// BenchmarkRow measures the row encoding, as a baseline for the columns.
 func BenchmarkRow(b *testing.B) {
 	_, accepted := generated(b, 30_000)
 	accepted = accepted[:20_000]

@@ -105,7 +105,7 @@ func FuzzDecodeRow(f *testing.F) {
 	})
 }
 
-// Columns finds the boundaries of whatever the decoders accept, and the columns are all of it but the directory.
+// Columns finds the boundaries in every accepted input, and the columns cover all bytes behind the directory.
 func FuzzColumns(f *testing.F) {
 	_, accepted := generated(f, 100)
 	f.Add(batch.EncodePayload(nil, accepted[:20]))

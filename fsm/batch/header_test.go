@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// Header hash = batch identity. These bytes are what the contract and the guest hash too.
+// The header hash identifies the batch. The contract and the guest hash the same bytes.
 func TestHeaderVector(t *testing.T) {
 	h := someHeader()
 	b := h.Append(nil)
@@ -35,7 +35,7 @@ func TestHeaderVector(t *testing.T) {
 	}
 }
 
-// Each field has its own place: changing any byte changes the decoded header or makes it refused.
+// Each field has its own place: after a change of any byte, the header decodes to another value or is refused.
 func TestEveryHeaderByteCounts(t *testing.T) {
 	h := someHeader()
 	b := h.Append(nil)
@@ -60,7 +60,7 @@ func TestEveryHeaderByteCounts(t *testing.T) {
 	}
 }
 
-// What no batch's header can say is refused.
+// A header that breaks a rule of Validate is refused.
 func TestHeaderRules(t *testing.T) {
 	for name, change := range map[string]func(*batch.Header){
 		"number 0":               func(h *batch.Header) { h.Number = 0 },
@@ -84,7 +84,7 @@ func TestHeaderRules(t *testing.T) {
 	}
 }
 
-// invariant 3: batch n+1's pre-root is batch n's post-root; no gap in numbers, sequences or inbox positions.
+// Invariant 3: batch n+1's pre-root is batch n's post-root. Numbers, sequences and inbox positions have no gap.
 func TestFollows(t *testing.T) {
 	parent := someHeader()
 	next := batch.Header{
@@ -156,7 +156,7 @@ func mustRefuse(t *testing.T, root tree.Hash, w *batch.Withdrawal, p batch.Withd
 	}
 }
 
-// A twin of the withdrawals root from the words of the package comment, recursively.
+// A recursive second implementation of the documented layout gives the same withdrawals root.
 func TestWithdrawalsRootTwin(t *testing.T) {
 	hash := func(domain byte, parts ...[]byte) []byte {
 		h := sha256.New()
@@ -200,7 +200,7 @@ func TestWithdrawalsRootTwin(t *testing.T) {
 	})
 }
 
-// The root of no withdrawals and of five, fixed.
+// The roots of no withdrawals and of five are pinned.
 func TestWithdrawalVectors(t *testing.T) {
 	for n, want := range map[int]string{
 		0: "06f9971135d2ff6b64c9273e7084cf07f5f9a6e01851e12c25dbf6e358916aed",

@@ -40,14 +40,14 @@ func recording(tb testing.TB) io.Reader {
 	return r
 }
 
-// failer is what *testing.T and *rapid.T have in common here.
+// failer has the methods of *testing.T and *rapid.T that these tests need.
 type failer interface {
 	Helper()
 	Fatal(args ...any)
 	Fatalf(format string, args ...any)
 }
 
-// agree runs a flow through the state-transition function and the model, and returns what payloads record.
+// agree runs a flow through the state-transition function and the model, and returns the normalised transitions.
 func agree(t failer, flow workload.Flow, n int) (payload []command.Transition, rejected int) {
 	t.Helper()
 	store := state.NewTreeStore(tree.New(tree.Options{}), state.NewMapIndex())
@@ -90,8 +90,8 @@ func agree(t failer, flow workload.Flow, n int) (payload []command.Transition, r
 	return payload[setup:], rejected
 }
 
-// Two independent readings of the same rules agree on a market's flow, and it is what replicas record that the
-// figures are of.
+// The state-transition function and the independent model agree on the generator's flow. So the sizes measured with the
+// model are those of real payloads.
 func TestGeneratedFlowTwin(t *testing.T) {
 	m, err := workload.Generator(1, workload.Options{Accounts: 500})
 	if err != nil {
@@ -101,7 +101,8 @@ func TestGeneratedFlowTwin(t *testing.T) {
 	t.Logf("%d transitions recorded, %d rejected", len(payload), rejected)
 }
 
-// issue: the recorded flow ends in one book whoever replays it; its payload and entry sizes are reported.
+// The state-transition function and the model end the recorded flow in the same book. The test reports its payload and entry
+// sizes.
 func TestRecordedFlowTwin(t *testing.T) {
 	b, err := workload.Bitstamp(recording(t))
 	if err != nil {
@@ -124,7 +125,7 @@ func TestRecordedFlowTwin(t *testing.T) {
 	}
 }
 
-// random is a flow of everything that orders can do, in a space small enough that most of it interacts.
+// random is a flow of all kinds of orders, in a space so small that most of them interact.
 type random struct {
 	t    *rapid.T
 	left int
@@ -179,7 +180,7 @@ func (r *random) Next(t *command.Transition) bool {
 	return true
 }
 
-// Two independent readings of the same rules agree on whatever orders can do.
+// The state-transition function and the independent model agree on random flows.
 func TestRandomFlowTwin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		agree(t, &random{t: t, left: rapid.IntRange(1, 60).Draw(t, "steps")}, 1<<30)

@@ -164,7 +164,7 @@ func TestBombs(t *testing.T) {
 				_, err = batch.DecodeDiff(b, batch.DefaultLimits())
 			}
 		}
-		// The error itself takes a few; a thousand rows would take more bytes than any of this in one.
+		// The error itself takes a few allocations.
 		if n := testing.AllocsPerRun(10, refuse); n > 12 {
 			t.Errorf("%s: %v allocations", name, n)
 		}
@@ -194,7 +194,7 @@ func TestDecodeEntryReusesMemory(t *testing.T) {
 	}
 }
 
-// The codec against the row encoding, on a market's flow.
+// The columns and the row encoding carry the same values, on a market's flow.
 func TestRowsAgree(t *testing.T) {
 	submitted, _ := generated(t, 3000)
 	e := flowEntry(submitted)
@@ -219,7 +219,7 @@ func TestRowsAgree(t *testing.T) {
 	}
 }
 
-// A diff comes back, sorted as it was.
+// A diff decodes to the same changes in the same order.
 func TestDiffComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		keys := rapid.SliceOfNDistinct(rapid.SliceOfN(rapid.ByteRange(0, 3), 1, 6), 0, 30, func(k []byte) string { return string(k) }).Draw(t, "keys")
@@ -252,7 +252,7 @@ func sortChanges(cs []tree.Change) {
 	}
 }
 
-// Changes that are none of a net diff are the caller's mistake: an assertion that stays on.
+// EncodeDiff panics if its changes are not a net diff, because that is a defect of the caller.
 func TestEncodeDiffAsserts(t *testing.T) {
 	for name, changes := range map[string][]tree.Change{
 		"unsorted":            {{Key: []byte{2}}, {Key: []byte{1}}},

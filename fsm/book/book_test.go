@@ -57,7 +57,7 @@ func written(tb rapid.TB, rs []book.Record) []byte {
 	return out.Bytes()
 }
 
-// doc.go "Form": every field of every kind, and the numbers of records.
+// The reader reads every field of every kind, and numbers the records.
 func TestRead(t *testing.T) {
 	got, err := records(iotest.OneByteReader(strings.NewReader(small)))
 	if err != nil {
@@ -89,7 +89,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// doc.go "What is read": each form gives the records of the clean book, at the lines where they stand.
+// Each form that doc.go lists gives the records of the clean book, with their line numbers.
 func TestForms(t *testing.T) {
 	want, err := records(strings.NewReader(small))
 	if err != nil {
@@ -175,7 +175,7 @@ func TestAddressChecksum(t *testing.T) {
 	}
 }
 
-// doc.go "What is read": anything else is refused, by its place, with the cause and the fix.
+// The reader refuses every other form, and names the place, the cause and the fix.
 func TestMalformed(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
@@ -240,7 +240,7 @@ func TestMalformed(t *testing.T) {
 	}
 }
 
-// What no book holds is not written.
+// The writer refuses a record that no book can hold.
 func TestWriteRefuses(t *testing.T) {
 	w := book.NewWriter(io.Discard)
 	for _, tr := range []command.Transition{
@@ -252,7 +252,7 @@ func TestWriteRefuses(t *testing.T) {
 	}
 }
 
-// doc.go "Form": whatever a record holds, it is read as it was written.
+// Any record is read as it was written.
 func TestRoundTrip(t *testing.T) {
 	n64, n32 := rapid.Uint64(), rapid.Uint32()
 	address := rapid.Custom(func(t *rapid.T) (a command.Address) {
@@ -296,7 +296,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// Whatever a file is, it is refused by the number of a line, or its records are written in the one form that gives them again.
+// The reader refuses a file with a line number, or its records survive being written and read again.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(small))
 	f.Add([]byte("holdfast book 1\nend,0\n"))

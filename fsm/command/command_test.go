@@ -145,7 +145,7 @@ func TestCommandsRoundTrip(t *testing.T) {
 	}
 }
 
-// The layout is wire-stable: these bytes stand in logs.
+// The layout never changes, because Raft logs hold these bytes.
 func TestEncodingsAreStable(t *testing.T) {
 	halt := command.Halt{Scope: command.ScopeAnchoring, Reason: "no", Exit: "x", TimeMs: -2}
 	want := []byte{2, 2, 'n', 'o', 1, 'x', 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe}
@@ -168,7 +168,7 @@ func TestEncodingsAreStable(t *testing.T) {
 	}
 }
 
-// A genesis without a minimum version is encoded as before there was one.
+// A genesis with minimum version 0 is encoded without that field.
 func TestGenesisMinVersion(t *testing.T) {
 	old := command.Genesis{ChainID: 1, TimeMs: 7}
 	versioned := old
@@ -185,7 +185,7 @@ func TestGenesisMinVersion(t *testing.T) {
 	}
 }
 
-// Commands are versioned; what this binary does not know is a typed error.
+// A frame of an unknown version or type gives a typed error.
 func TestFrame(t *testing.T) {
 	kind, body, err := command.DecodeFrame(command.EncodeFrame([]byte{}, command.TypeSeal, []byte("body")))
 	if kind != command.TypeSeal || string(body) != "body" || err != nil {
@@ -252,7 +252,7 @@ func TestReaderRefuses(t *testing.T) {
 	}
 }
 
-// What a reader would refuse is not written: an undecodable committed frame would stop every replica.
+// The writer panics at a value that a reader would refuse: an undecodable committed frame would stop every replica.
 func TestWriterAssertsLimits(t *testing.T) {
 	for name, write := range map[string]func(){
 		"reason": func() { command.Rollback{Reason: strings.Repeat("x", command.MaxReason+1)}.Append(nil) },
@@ -271,7 +271,7 @@ func TestWriterAssertsLimits(t *testing.T) {
 	}
 }
 
-// Names are what metrics and logs show; a number without a name still shows itself.
+// Metrics and logs show these names. A value without a name shows its number.
 func TestNames(t *testing.T) {
 	seen := map[string]bool{}
 	for k := command.Place; k <= command.MaxKind; k++ {
@@ -294,7 +294,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Every byte string is refused, or is exactly what its frame and command encode to.
+// Every byte string is refused, or its frame and command encode to the same bytes again.
 func FuzzDecode(f *testing.F) {
 	f.Add(command.EncodeFrame(nil, command.TypeHalt, command.Halt{Scope: 1, Reason: "r"}.Append(nil)))
 	f.Add(command.EncodeFrame(nil, command.TypeRollback, command.Rollback{Evidence: []byte{1, 2}}.Append(nil)))

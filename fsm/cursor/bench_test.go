@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// Between a seal and its finality lie a quarter of an hour on a main network, and a day if L1 is away for one: every
-// replica digests the cursor at each seal, while Apply waits.
+// Every replica computes the cursor's digest at each seal, while Apply waits. The cursor holds a quarter of an hour of
+// batches on a main network, and a day of them after an L1 outage of a day.
 func BenchmarkDigest(b *testing.B) {
 	for _, batches := range []uint64{16, 1_000, 20_000} {
 		b.Run(fmt.Sprintf("%d batches", batches), func(b *testing.B) {

@@ -170,7 +170,7 @@ func (w *world) anchor(kind cursor.Kind, first, last, nonce, at uint64) {
 		cursor.AtDepth{Kind: kind, Nonce: nonce})
 }
 
-// README, heads: a batch passes all layers, each by one event with its evidence.
+// A batch passes all layers, each by one event with its evidence. The heads stay in order (invariant 2).
 func TestBatchPassesAllLayers(t *testing.T) {
 	w := newWorld(t, 3)
 	w.heads(cursor.Heads{Sealed: 3})
@@ -206,7 +206,7 @@ func TestBatchPassesAllLayers(t *testing.T) {
 	}
 }
 
-// Invariants 4 and 5: what an intent needs.
+// Invariants 4 and 5: the cursor refuses an intent that lacks a precondition.
 func TestIllegalIntents(t *testing.T) {
 	w := newWorld(t, 4)
 	w.must(executed(1), executed(2), published(1))
@@ -238,7 +238,7 @@ func TestIllegalIntents(t *testing.T) {
 	w.must(cursor.ReplicaRoot{Node: "a", Batch: 3, Sealed: hash(1003), Root: hash(2003)}, cursor.ReplicaRoot{Node: "b", Batch: 3, Sealed: hash(1003), Root: hash(1)})
 	w.refused(intent(cursor.Commit, 3, 3, 7), cursor.ErrReplicasDisagree)
 	w.refused(cursor.ReplicaRoot{Node: "a", Batch: 3, Sealed: hash(1003), Root: hash(1)}, cursor.ErrContradiction) // a majority may rest on it
-	w.must(cursor.ReplicaRoot{Node: "b", Batch: 3, Sealed: hash(1003), Root: hash(2)})                             // it never did on that
+	w.must(cursor.ReplicaRoot{Node: "b", Batch: 3, Sealed: hash(1003), Root: hash(2)})                             // no majority rests on the other root
 	w.refused(intent(cursor.Commit, 3, 3, 7), cursor.ErrReplicasDisagree)
 	if err := w.c.Quarantine("b", 3, []byte("roots"), w.at); err != nil {
 		t.Fatal(err)
@@ -300,7 +300,7 @@ func TestZKVMMismatch(t *testing.T) {
 	}
 }
 
-// Foreign and reverted stop anchoring until somebody chooses; lag does not. Every halt names its exit.
+// The findings Foreign and Reverted halt anchoring, and lag does not. Every halt says how to end it.
 func TestVerdictsThatStopAnchoring(t *testing.T) {
 	for finding, stops := range map[cursor.Finding]bool{
 		cursor.Consistent: false, cursor.Lagging: false, cursor.Stalled: false, cursor.Missing: false, cursor.Unknown: false,
@@ -334,13 +334,13 @@ func TestVerdictsThatStopAnchoring(t *testing.T) {
 	}
 }
 
-// Verdicts survive failover, with when the finding was first made and when it last changed; a halt is made by
-// the pairs whose two sides cannot both go to L1.
+// A verdict survives a failover, with the times of its first finding and of its last change. A verdict halts anchoring only
+// if the two sides of its pair cannot both go to L1.
 func TestVerdictsKeepTheirBeginning(t *testing.T) {
 	w := newWorld(t, 3)
 	say := func(index uint64, v cursor.Verdict) {
 		t.Helper()
-		w.at = cursor.Context{Index: index - 1, TimeMs: int64(index)*10 - 5} // which the next event moves on
+		w.at = cursor.Context{Index: index - 1, TimeMs: int64(index)*10 - 5} // the next event advances it
 		w.must(v)
 	}
 	stands := func(first, changed uint64) {
@@ -390,7 +390,7 @@ func verdict(pair cursor.Pair, n uint64, f cursor.Finding, detail string) cursor
 	return cursor.Verdict{Pair: pair, Batch: n, Finding: f, Cause: cause, Detail: detail}
 }
 
-// The audit trail is bounded in memory; its digest covers what is gone.
+// The audit trail is bounded in memory. Its digest also covers the dropped entries.
 func TestAuditIsBounded(t *testing.T) {
 	w := newWorld(t, 0)
 	seen := map[cursor.Hash]bool{}
@@ -430,7 +430,7 @@ func TestAssertions(t *testing.T) {
 	}
 }
 
-// One lineage, once.
+// The lineage is set only once.
 func TestGenesisOnce(t *testing.T) {
 	w := newWorld(t, 0)
 	if err := w.c.Genesis([16]byte{2}, w.at); !errors.Is(err, cursor.ErrLineage) {
@@ -444,7 +444,7 @@ func TestGenesisOnce(t *testing.T) {
 	}
 }
 
-// A halt's reason is cut to what a cursor may hold: the longest verdict would else poison every replica at the next seal.
+// A halt's reason is cut to MaxText. Otherwise the longest verdict would poison every replica at the next seal.
 func TestLongestVerdictHaltsAndEncodes(t *testing.T) {
 	w := newWorld(t, 1)
 	w.must(verdict(cursor.LocalL1, 1, cursor.Foreign, strings.Repeat("x", cursor.MaxText)))

@@ -37,7 +37,7 @@ func (w *world) inbox(from, to uint64) {
 	}
 }
 
-// The record has no gaps, follows the contract's rolling hash, and names observed blocks alone.
+// Invariant 10: the record has no gaps, follows the contract's rolling hash, and names only observed blocks.
 func TestIllegalDeposits(t *testing.T) {
 	w := newWorld(t, 1)
 	good := w.queue(block(99, 0), block(100, 0))
@@ -79,7 +79,7 @@ func (w *world) seen(n uint64) cursor.BlockRef {
 	return b
 }
 
-// Credited once finalized, or at the depth that the genesis asks.
+// A deposit may be credited once its block is finalized, or at the depth that the genesis asks for.
 func TestCreditable(t *testing.T) {
 	w := newWorld(t, 1)
 	w.observe(104, 0, 0)
@@ -103,7 +103,7 @@ func TestCreditable(t *testing.T) {
 	check(0, 3)
 }
 
-// A reorganization rewinds the inbox; what a finalized batch consumed is let go.
+// A reorganization rewinds the inbox. The entries that a finalized batch consumed are removed.
 func TestInboxRewindsAndSettles(t *testing.T) {
 	w := newWorld(t, 0)
 	w.observe(106, 0, 0)
@@ -141,7 +141,7 @@ func TestInboxRewindsAndSettles(t *testing.T) {
 	}
 }
 
-// The record is bounded; a clone keeps what it had.
+// The record is bounded, and a clone keeps its entries.
 func TestInboxIsBounded(t *testing.T) {
 	w := newWorld(t, 1)
 	at := w.seen(100)
@@ -160,8 +160,8 @@ func TestInboxIsBounded(t *testing.T) {
 	}
 }
 
-// The record against a dumb model, a list: whatever blocks come and go, it is the prefix of the queue that canonical
-// blocks hold, and its rolling hash is the queue's.
+// The record agrees with a plain list. After any reorganizations it is the prefix of the queue in canonical blocks, with the
+// queue's rolling hash.
 func TestInboxAgainstModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t, 0)

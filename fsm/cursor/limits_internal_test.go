@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// An L1 that finalizes nothing for long leaves anchors that nothing removes. The next one waits: what exceeds its limit can
-// not be encoded, and every replica would stop at the same entry of the log.
+// Anchors pile up while L1 finalizes nothing. At the limit the cursor refuses the next one: a longer list cannot be encoded,
+// and would stop every replica at the same log entry.
 func TestAnchorsThatWaitForFinalityAreBounded(t *testing.T) {
 	c, at := New(), Context{}
 	if err := c.Genesis([16]byte{1}, at); err != nil {
@@ -38,7 +38,7 @@ func TestAnchorsThatWaitForFinalityAreBounded(t *testing.T) {
 			t.Errorf("%s: %v", Name(ev), err)
 		}
 	}
-	if err := c.NonceFree(intent); !errors.Is(err, ErrTooManyAnchors) { // who asks before has nothing refused
+	if err := c.NonceFree(intent); !errors.Is(err, ErrTooManyAnchors) { // a caller that asks first avoids the refusal
 		t.Errorf("asked before: %v", err)
 	}
 	if _, err := Decode(c.Append(nil)); err != nil {

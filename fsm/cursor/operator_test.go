@@ -57,7 +57,7 @@ func TestOperatorActionIsCut(t *testing.T) {
 	}
 }
 
-// What somebody halts stays halted when L1 agrees again, whichever came first.
+// An operator's halt stays when L1 agrees again, whichever halt came first.
 func TestHaltsThatAReconciliationMustNotEnd(t *testing.T) {
 	const both = cursor.ScopeIntake | cursor.ScopeAnchoring
 	for _, operatorFirst := range []bool{true, false} {

@@ -11,8 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// model is a dumb second cursor: it knows the heads' rules and nothing else. It is told which events were accepted and
-// says from the evidence alone where every head must be.
+// model is a naive second cursor that knows only the rules of the heads. It computes every head from the accepted events.
 type model struct {
 	sealed     uint64
 	executed   map[uint64]bool
@@ -82,7 +81,7 @@ func (m *model) accept(ev cursor.Event) {
 	case cursor.Held:
 		m.depth[e.Kind][e.Batch] = e.Block.Number
 	case cursor.TakenBack:
-		for k, a := range m.anchors { // what stays of an anchor is deep: the block that shows it is
+		for k, a := range m.anchors { // the batches that stay are at depth, like the block of the revert
 			if a.block == 0 || a.block > e.Block.Number || a.last <= e.To {
 				continue
 			}
@@ -243,9 +242,9 @@ func draw(t *rapid.T, c *cursor.Cursor, fork uint64) cursor.Event {
 	}
 }
 
-// Invariant 2 and the cursor's rules against a dumb model: the heads are what the accepted evidence says, no
-// head moves back but by rollback or reorganization, finalized never; the encoding is canonical at every step, a clone
-// does not change, and a refused event changes nothing.
+// Invariant 2, against the model: the heads follow from the accepted evidence. A head moves back only by a rollback or a
+// reorganization, and finalized never does. At every step the encoding is canonical, a clone does not change, and a refused
+// event changes nothing.
 func TestCursorAgainstModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w, m, fork := newWorld(t, 2), newModel(), uint64(0)
@@ -261,7 +260,7 @@ func TestCursorAgainstModel(t *testing.T) {
 				m.sealed++
 			case 1:
 				n := rapid.Uint64Range(before.Finalized, before.Sealed).Draw(rt, "to")
-				if before.Committed <= n && rapid.IntRange(0, 3).Draw(rt, "roll back") == 0 { // what L1 holds stays: other cases have their own tests
+				if before.Committed <= n && rapid.IntRange(0, 3).Draw(rt, "roll back") == 0 { // committed batches stay: other cases have their own tests
 					if _, err := w.c.RollbackTo(n, n, "r", nil, w.at); err != nil {
 						rt.Fatal(err)
 					}
@@ -398,7 +397,7 @@ func TestEventEncoding(t *testing.T) {
 	}
 }
 
-// Decoders: no panic, no second encoding of anything.
+// The decoders never panic, and accept no second encoding of a value.
 func FuzzDecodeEvent(f *testing.F) {
 	for _, ev := range events() {
 		f.Add(cursor.Append(nil, ev))
@@ -413,7 +412,7 @@ func FuzzDecodeEvent(f *testing.F) {
 		}
 		w := newWorld(t, 5)
 		w.ready(4)
-		_ = w.apply(ev) // whatever decodes can be applied
+		_ = w.apply(ev) // no decoded event makes Apply panic
 	})
 }
 

@@ -50,7 +50,7 @@ func TestProofIsRecorded(t *testing.T) {
 	}
 }
 
-// A program key that was replaced makes its proofs worthless: a proof of the new one takes their place.
+// After a change of the program key, a proof of the new program replaces the recorded one.
 func TestProofOfAnotherProgramReplaces(t *testing.T) {
 	w := newWorld(t, 1)
 	w.ready(1)
@@ -64,7 +64,7 @@ func TestProofOfAnotherProgramReplaces(t *testing.T) {
 	}
 }
 
-// A recorded proof that turns out not to hold is replaced by an event that names it, and by no other.
+// Only an event that names an invalid recorded proof replaces it.
 func TestWrongProofIsReplacedByName(t *testing.T) {
 	w := newWorld(t, 1)
 	w.ready(1)
@@ -84,7 +84,7 @@ func TestWrongProofIsReplacedByName(t *testing.T) {
 	}
 }
 
-// A proof goes with its batch, and the batch that takes its number begins without one: the old proof does not fit it.
+// A rollback removes a batch's proof. The batch that takes its number begins without one, and refuses the old proof.
 func TestRollbackDropsProofs(t *testing.T) {
 	w := newWorld(t, 2)
 	w.ready(2)
@@ -119,7 +119,7 @@ func TestProofSurvivesReorganization(t *testing.T) {
 	}
 }
 
-// The decoder refuses what the encoder never writes.
+// The decoder refuses an empty proof, which the encoder never writes.
 func TestDecodeRefusesEmptyProof(t *testing.T) {
 	w := newWorld(t, 1)
 	w.ready(1)

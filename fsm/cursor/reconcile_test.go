@@ -17,7 +17,7 @@ func held(kind cursor.Kind, n, at uint64) cursor.Held {
 	return cursor.Held{Kind: kind, Batch: n, HeaderHash: hash(1000 + n), TxHash: tx(kind, n, 9), Block: block(at, 0)}
 }
 
-// An adopted batch passes the layers like any other, each by one event; that L1 holds it is one of them.
+// An adopted batch passes the layers like any other. A Held event records that L1 has it.
 func TestHeldBatchesAdvanceInOrder(t *testing.T) {
 	w := newWorld(t, 3)
 	w.refused(held(cursor.Commit, 1, 100), cursor.ErrNotExecuted)
@@ -43,8 +43,8 @@ func TestHeldBatchesAdvanceInOrder(t *testing.T) {
 	w.heads(cursor.Heads{Sealed: 3, Executed: 3, Published: 3, Committed: 2, Proven: 1, Finalized: 1})
 }
 
-// A guardian's revert is a fact with evidence; what it took back may go out again at new nonces, what it left
-// stays, and a reorganization that removes the revert brings the anchors back.
+// A guardian's revert is recorded with its block. The reverted batches may be anchored again at new nonces, and the others
+// stay. A reorganization that removes the revert brings the anchors back.
 func TestTakenBackFreesBatches(t *testing.T) {
 	w := newWorld(t, 4)
 	w.ready(4)
@@ -79,7 +79,7 @@ func TestTakenBackFreesBatches(t *testing.T) {
 	w.refused(cursor.TakenBack{To: 0, Block: block(110, 0)}, cursor.ErrFinalized)
 }
 
-// What was gathered about a batch is never taken for the one that has its number after a rollback.
+// Evidence about a batch never counts for the batch that has its number after a rollback.
 func TestEvidenceIsOfTheBatchThatIsSealed(t *testing.T) {
 	w := newWorld(t, 1)
 	old := published(1)
@@ -120,7 +120,7 @@ func TestAdoptedContentOfAStaleAnchorIsNotForeign(t *testing.T) {
 	}
 }
 
-// One reconciliation at a time, its plan and its last step where the next leader finds them.
+// One reconciliation runs at a time. The next leader finds its plan and its last step in the cursor.
 func TestReconciliationsAreRecorded(t *testing.T) {
 	w := newWorld(t, 3)
 	plan := adoption(2)

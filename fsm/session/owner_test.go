@@ -10,7 +10,7 @@ import (
 
 var owned = session.Limits{MaxInFlight: 4, MaxSessions: 3, ExpiryMs: 100, Owners: true}
 
-// Invariant 8: whoever resumes a session fences the owner before off; a plain id passes.
+// Invariant 8: a program that resumes a session fences off the previous owner. A plain id is still accepted.
 func TestResumeFences(t *testing.T) {
 	table := session.New(owned)
 	first := open(t, table, 1, 0)
@@ -87,7 +87,7 @@ func TestReceiptIsOfItsTransition(t *testing.T) {
 	}
 }
 
-// A receipt of a table without owners does not say of which transition it is: it is compared by what it did.
+// A receipt of a table without owners has no fingerprint, so the table compares a retry with the receipt's effect.
 func TestOldReceiptsAreCompared(t *testing.T) {
 	table := session.New(limits)
 	place := command.Transition{Kind: command.Place, Market: 1 << 31, Side: command.Ask, Size: 5}

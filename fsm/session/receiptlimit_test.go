@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// Receipts that nobody acknowledges are bounded in sum: at the bound their sessions get no more, others go on, and idle
-// sessions expire early, the largest first. A table that was loaded from a snapshot does the same.
+// The unacknowledged receipts of all sessions are bounded. At the bound, sessions that hold many get no more, and the others
+// go on. Idle sessions expire early, the largest first. A table that was loaded from a snapshot does the same.
 func TestHeldReceiptsAreBounded(t *testing.T) {
 	const most, minute = 8 << 10, 60_000
 	bounded := session.Limits{MaxInFlight: most, MaxSessions: 200, ExpiryMs: 1 << 40, MaxHeld: most}

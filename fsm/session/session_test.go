@@ -16,7 +16,7 @@ import (
 
 var limits = session.Limits{MaxInFlight: 4, MaxSessions: 3, ExpiryMs: 100}
 
-// receipt is what executing a submission might give.
+// receipt returns a plausible receipt of an executed submission.
 func receipt(id, sequence, salt uint64) session.Receipt {
 	r := session.Receipt{
 		Receipt: state.Receipt{Order: salt, Sequence: salt + 1, Remaining: sequence},
@@ -31,7 +31,7 @@ func receipt(id, sequence, salt uint64) session.Receipt {
 	return r
 }
 
-// submission is the one that a session makes under this number; an amendment has receipts of every kind.
+// submission returns a session's submission under a sequence number. It is an amend, which fits receipts of every kind.
 func submission(id, sequence uint64) *command.Submission {
 	return &command.Submission{Session: id, Sequence: sequence, Transition: command.Transition{Kind: command.Amend, Size: sequence}}
 }
@@ -101,8 +101,8 @@ func TestAnswers(t *testing.T) {
 	check(id, 8, 206, session.Expired)
 }
 
-// A retried open finds the first session; another owner does not; the number of sessions is bounded, and expiry makes
-// room; no number is given twice.
+// A retried open finds the first session, unless another owner sends it. The number of sessions is bounded, and expiry makes
+// room. No id is given twice.
 func TestOpen(t *testing.T) {
 	table := session.New(limits)
 	a := open(t, table, 1, 0)
@@ -132,7 +132,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// An answer that was never let through may not be recorded.
+// Record panics at a receipt that Check did not let through.
 func TestRecordAsserts(t *testing.T) {
 	table := session.New(limits)
 	id := open(t, table, 1, 0)
@@ -199,8 +199,8 @@ func (w *twin) submit(id, sequence, salt uint64, now int64) session.Receipt {
 	return r
 }
 
-// The table against its twin; the digest is a function of the content; a capture does not change and loads to an equal
-// table.
+// The table agrees with its twin, and its digest depends on the content alone. A capture does not change, and loads to an
+// equal table.
 func TestTableAgainstTwin(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		table, w, now := session.New(limits), &twin{sessions: map[uint64]*twinSession{}, reverted: map[[2]uint64]bool{}}, int64(0)
@@ -250,7 +250,7 @@ func TestTableAgainstTwin(t *testing.T) {
 				}
 			}
 			if rapid.IntRange(0, 3).Draw(rt, "digest") == 0 {
-				table.Digest() // when it is asked for does not matter
+				table.Digest() // an earlier call must not change later digests
 			}
 		}
 		for i, c := range captures {
@@ -355,7 +355,7 @@ func TestDigestSeesDifferences(t *testing.T) {
 	}
 }
 
-// A loader refuses what no capture gives.
+// A loader refuses records that no capture writes.
 func TestLoaderRefuses(t *testing.T) {
 	table := session.New(limits)
 	id := open(t, table, 1, 0)

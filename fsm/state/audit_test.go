@@ -5,9 +5,9 @@ import (
 	"math/bits"
 )
 
-// Audit checks the native store's structure against itself: every order is in all its places and
-// nowhere else, lists run both ways, the trie and the list of levels agree, sums are sums, tables hold
-// what exists, free lists and what is used make up each slab.
+// Audit checks the native store's structure. Every order is in all its places and nowhere else, and lists run both ways. The
+// trie agrees with the list of levels, sums are right, and tables hold exactly the existing records. Each slot of a slab is
+// free or in use.
 func (n *Native) Audit() error {
 	if n.err != nil {
 		return n.err
@@ -161,7 +161,7 @@ func (n *Native) auditOwners(seen map[uint32]uint32) error {
 	return nil
 }
 
-// audit checks that a slot holds nothing that the batch's end should have let go.
+// audit checks that a slot holds nothing that the end of the batch should have released.
 func (a *account) audit() error {
 	for p, asset := range a.assets {
 		if zero := a.balances[p] == (Balance{}); zero != (asset == 0) && (a.marks>>p&1 == 0 || asset == 0) {

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// fuzzed turns bytes into transitions: what a flow of the seed would do next, with one field of it
-// replaced by the fuzzer's choice.
+// fuzzed turns bytes into transitions: the next ones of the seed's flow, each with one field replaced by the fuzzer's
+// choice.
 func fuzzed(t command.Transition, field byte, value uint64) command.Transition {
 	switch field % 20 {
 	case 0:
@@ -59,8 +59,8 @@ func fuzzed(t command.Transition, field byte, value uint64) command.Transition {
 	return t
 }
 
-// Conservation, no panic, order of the book, and a rejection that changes nothing, for any
-// transitions whatever; what was accepted replays to the same root.
+// For any transitions: assets are conserved (invariant 7), nothing panics, the book stays sorted, and a rejection changes
+// nothing. The accepted transitions replay to the same root.
 func FuzzApply(f *testing.F) {
 	f.Add(uint64(1), []byte{})
 	f.Add(uint64(2), bytes.Repeat([]byte{0xff}, 45))
@@ -94,7 +94,7 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// A state that no transition wrote, as a forged witness could hold, may fail the store, never panic.
+// A forged witness may hold a state that no transition wrote. That may fail the store, but never panics.
 func FuzzApplyOnForgedState(f *testing.F) {
 	f.Add(uint64(1), []byte("\x00\x01\x02"))
 	f.Add(uint64(9), bytes.Repeat([]byte{7, 3, 0x80}, 40))

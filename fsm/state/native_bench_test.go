@@ -193,8 +193,8 @@ func benchmarkRecorded(b *testing.B) {
 	b.ReportMetric(float64(len(ts)), "transitions")
 }
 
-// BenchmarkNative measures one transition of the generated flow on the native store alone, with what a
-// batch of 20,000 costs at its end spread over it.
+// BenchmarkNative measures one transition of the generated flow on the native store alone, including its share of the work
+// at the end of a batch of 20,000.
 func BenchmarkNative(b *testing.B) {
 	f, err := workload.Generator(1, workload.Options{})
 	if err != nil {
@@ -286,8 +286,8 @@ func commit(b *testing.B, t *tree.Tree, n *state.Native) tree.Version {
 	return v
 }
 
-// BenchmarkNativeAtAMillion measures what is done once, on a state of a million leaves: the load from a
-// version, taking 20,000 net changes, and the way back over a batch of 10,000.
+// BenchmarkNativeAtAMillion measures rare operations on a state of a million leaves: loading a version, taking 20,000 net
+// changes, and rewinding a batch of 10,000.
 func BenchmarkNativeAtAMillion(b *testing.B) {
 	t, n, base := largeState(b)
 	b.Run("load", func(b *testing.B) {

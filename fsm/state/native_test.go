@@ -47,7 +47,7 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// apply gives one transition to both stores and compares what they say.
+// apply gives one transition to both stores and compares their receipts.
 func (p *pair) apply(t failer, in command.Transition) *state.Receipt {
 	t.Helper()
 	recorded, mine := len(p.ref.payload), len(p.payload)
@@ -71,7 +71,7 @@ func sameReceipt(a, b *state.Receipt) bool {
 	return slices.Equal(a.Fills, b.Fills) && gocmp.Equal(x, y)
 }
 
-// seal ends the batch on both and compares the roots. No change is one that changes nothing.
+// seal ends the batch on both and compares the roots. Every net change must really change a record.
 func (p *pair) seal(t failer, f *flow.Flow) {
 	t.Helper()
 	if err := p.native.Audit(); err != nil {
@@ -244,7 +244,7 @@ func (p *pair) compareBook(t failer, market uint32, side command.Side) {
 	}
 }
 
-// compareRecords reads both stores by key, and in order of key where withdrawals are not meant.
+// compareRecords reads both stores by key, and by scans that leave out withdrawals.
 func (p *pair) compareRecords(t failer) {
 	t.Helper()
 	prefixes := [][]byte{{1}, {2}, {3}, {4}, {5}, {7}, {7, 1}, {8}, {9}}
@@ -299,8 +299,8 @@ func records(t failer, v state.Ascender, prefix, from []byte) (out []tree.KV) {
 	return out
 }
 
-// The native store is the tree store, whatever the batch cuts, rollbacks, reloads and
-// discarded batches: same receipts, same normalised payload, same roots, same answers.
+// The native store agrees with the tree store across batch cuts, rollbacks, reloads and discarded batches: in receipts,
+// normalised payloads, roots and reads.
 func TestNativeIsTheTreeStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		source := flow.New(rapid.Uint64().Draw(t, "seed"))
@@ -347,8 +347,8 @@ func (p *pair) discard(t failer) {
 	}
 }
 
-// The same by the fuzzer's choice: edits of transitions as in FuzzApply, and after each run of them a
-// seal, a rewind, a reload or a discard.
+// The two stores also agree on the fuzzer's transitions (as in FuzzApply), with a seal, a rewind, a reload or a discard
+// after each run.
 func FuzzNative(f *testing.F) {
 	f.Add(uint64(1), []byte{})
 	f.Add(uint64(2), bytes.Repeat([]byte{14, 0xff, 0, 0, 0, 0, 0, 0, 0x10, 3}, 12))

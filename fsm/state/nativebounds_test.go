@@ -29,9 +29,8 @@ func ask(id, price uint64) (state.OrderKey, state.Order) {
 	return state.OrderKey{Market: 1, Side: command.Ask, Price: price, ID: id}, state.Order{Account: 1, Remaining: 1}
 }
 
-// Bounded whatever prices come. A side's trie never has more nodes than levels, nothing grows
-// by prices that came and went, and the best is the best, for runs, powers of two, digits that share as
-// little as they can, and prices from everywhere.
+// For any prices, a side's trie has no more nodes than levels, removed prices leave nothing behind, and Best is right. The
+// prices are runs, powers of two, numbers that share few digits, and random ones.
 func TestPricesCannotInflateTheLadder(t *testing.T) {
 	const levels = 1 << 12
 	for name, price := range map[string]func(i uint64) uint64{
@@ -88,8 +87,8 @@ func spread(i uint64, digit int) (out uint64) {
 	return out
 }
 
-// Ids that somebody chose must not meet: whatever their pattern, a probe stays short, because the
-// tables are keyed. What collides under one seed does not under another.
+// A client cannot choose ids that collide: the tables are keyed, so probes stay short for any pattern. Ids that collide
+// under one seed do not under another.
 func TestChosenIdsDoNotCollide(t *testing.T) {
 	const count = 1 << 14
 	met := state.Colliding(1, 2000)
@@ -331,8 +330,7 @@ func TestNativeWithLargeBooks(t *testing.T) {
 	}
 }
 
-// native.go: methods that only read may run side by side while nobody writes. The race detector sees it
-// if one of them writes.
+// Methods that only read may run concurrently while no goroutine writes. The race detector finds one that writes.
 func TestReadersOfANativeShareIt(t *testing.T) {
 	p, source := newPair(9), flow.New(9)
 	for range 400 {

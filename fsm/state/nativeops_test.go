@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// ops drives both stores below the transition function, so that any price, size, id and number of
-// assets occurs, not only what accounts can pay for.
+// ops drives both stores below the transition function. So any price, size, id and number of assets occurs, even those that
+// no account can pay for.
 type ops struct {
 	*pair
 	next  uint64 // id of the next order
@@ -43,8 +43,8 @@ func (o *ops) both(fn func(s state.Store)) {
 	fn(o.native)
 }
 
-// drawTick draws a price in ticks: near its neighbours, or anywhere, or next to a power of two, where
-// keys part late or early.
+// drawTicks draws a price in ticks: near its neighbours, or anywhere, or next to a power of two, where keys differ in a late
+// or an early digit.
 func drawTicks(t *rapid.T) uint64 {
 	switch rapid.IntRange(0, 3).Draw(t, "kind of price") {
 	case 0:
@@ -122,7 +122,7 @@ func (o *ops) step(t *rapid.T) {
 	}
 }
 
-// relist finds again which orders rest, after a way back.
+// relist finds the resting orders again after a rewind.
 func (o *ops) relist(t *rapid.T) {
 	o.live = o.live[:0]
 	if err := state.AscendOrders(o.ref.tree, func(k state.OrderKey, _ state.Order) bool {
@@ -157,8 +157,8 @@ func nativeOperations(t *rapid.T) {
 	o.seal(t, nil)
 }
 
-// The native store is the tree store for any prices, sizes and balances whatever, in and out
-// of the places that an account has for its first balances.
+// The native store agrees with the tree store for any prices, sizes and balances, inside and outside an account's slots for
+// its first balances.
 func TestNativeOperations(t *testing.T) { rapid.Check(t, nativeOperations) }
 
 func FuzzNativeOperations(f *testing.F) { f.Fuzz(rapid.MakeFuzz(nativeOperations)) }

@@ -41,8 +41,7 @@ func TestPayloadColumnsCarryTheNormalisedForm(t *testing.T) {
 	}
 }
 
-// A rollback to a kept version and a rebuilt index leave nothing of what was undone: the
-// same transitions afterwards lead to the same receipts and root.
+// After a rollback to a kept version and a rebuild of the index, the same transitions lead to the same receipts and root.
 func TestRollbackLeavesNothingBehind(t *testing.T) {
 	w, f := newWorld(), flow.New(5)
 	var inputs []command.Transition

@@ -82,8 +82,8 @@ func bookIs(t *testing.T, w *world, side command.Side, want ...[2]uint64) {
 	}
 }
 
-// A bid locks price x remaining plus its highest fee; a fill is at the maker's price, fees round
-// up per fill, and what a bid locked beyond its cost is available again.
+// A bid locks price x remaining plus its highest fee. A fill is at the maker's price, and fees round up per fill. The amount
+// that a bid locked beyond its cost is available again.
 func TestFillMovesExactAmounts(t *testing.T) {
 	w := exchange(t)
 	// 10 units at 50.00: each costs 5000/100 = 50, fee cap 0.2 % of 50 = 0.1 -> 1; locks 10 x 51.
@@ -160,7 +160,7 @@ func TestTimeInForce(t *testing.T) {
 	bookIs(t, w, command.Bid, [2]uint64{post, 5})
 }
 
-// A market bid spends no more than is available, fees included, and drops what is left.
+// A market bid spends no more than is available, fees included, and drops its remaining size.
 func TestMarketOrders(t *testing.T) {
 	market := func(account uint64, side command.Side, size uint64) command.Transition {
 		return command.Transition{
@@ -215,7 +215,7 @@ func TestSelfTradePrevention(t *testing.T) {
 	}
 }
 
-// contracts: same price and smaller size keeps id and priority; otherwise the order is queued anew.
+// An amend to the same price and a smaller size keeps id and priority. Any other amend queues the order anew.
 func TestAmend(t *testing.T) {
 	amend := func(id, price, size uint64) command.Transition {
 		return command.Transition{Kind: command.Amend, Account: alice, Order: id, Price: price, Size: size}
@@ -272,7 +272,7 @@ func TestClientOrderIDs(t *testing.T) {
 	accept(t, w, in) // free again
 }
 
-// contracts: cancel-all is recorded as one cancel per order, sorted by id, one sequence number each.
+// A cancel-all is recorded as one cancel per order, sorted by id, with one sequence number each.
 func TestCancelAll(t *testing.T) {
 	w := exchange(t)
 	accept(t, w, order(alice, command.Ask, 7000, 1)) // 13
@@ -294,8 +294,8 @@ func TestCancelAll(t *testing.T) {
 	expect(t, w, command.Transition{Kind: command.CancelAll, Account: alice}, state.NothingToCancel)
 }
 
-// No transition touches more than MaxTouched resting orders: what a taker has left is dropped and
-// nothing crosses, a fill-or-kill order is rejected, a cancel-all takes the oldest and the next one the rest.
+// No transition touches more than MaxTouched resting orders. A taker drops its remaining size, so the book does not cross. A
+// fill-or-kill order is rejected. A cancel-all takes the oldest orders, and the next one the rest.
 func TestMaxTouched(t *testing.T) {
 	const n = state.MaxTouched
 	rest := func() *world {
@@ -400,7 +400,7 @@ func TestInbox(t *testing.T) {
 	other := in
 	other.Address = command.Address{7}
 	expect(t, w, other, state.AddressMismatch)
-	in.Amount = 0 // what L1 queued is consumed
+	in.Amount = 0 // every deposit that L1 queued must be accepted
 	accept(t, w, in)
 	hash := state.InboxHash([32]byte{}, 0, command.Address{1}, command.Address{8}, 5)
 	hash = state.InboxHash(hash, 1, command.Address{1}, command.Address{8}, 0)
@@ -412,7 +412,7 @@ func TestInbox(t *testing.T) {
 	expect(t, w, command.Transition{Kind: command.EndImport}, state.ImportClosed)
 }
 
-// Check is only worth something if it can fail: each rule broken by hand is reported.
+// Check reports each rule that the test breaks by hand.
 func TestCheckFindsBrokenStates(t *testing.T) {
 	key := func(id, price uint64, side command.Side) []byte {
 		return state.AppendOrderKey(nil, state.OrderKey{Market: 1, Side: side, Price: price, ID: id})

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// world is a tree store with what a test wants to know about it.
+// world is a tree store with its tree and index, for tests to inspect.
 type world struct {
 	tree    *tree.Tree
 	index   *state.MapIndex
@@ -37,9 +37,8 @@ func (w *world) apply(t command.Transition) *state.Receipt {
 	return &w.receipt
 }
 
-// The rules of the transition function, stated twice: receipts, balances, books, withdrawals and the
-// inbox agree with the slow twin after every transition of a random flow, and "a rejection
-// changes nothing inside" holds by comparison of roots.
+// Receipts, balances, books, withdrawals and the inbox agree with the slow twin after every transition of a random flow. A
+// rejection leaves the root unchanged.
 func TestAgreesWithTheTwin(t *testing.T) {
 	seeds, steps := 60, 700
 	if testing.Short() {
@@ -54,12 +53,12 @@ func TestAgreesWithTheTwin(t *testing.T) {
 
 func compareWithTwin(t *testing.T, seed uint64, steps int) {
 	t.Helper()
-	w, dumb, f := newWorld(), newTwin(), flow.New(seed)
+	w, model, f := newWorld(), newTwin(), flow.New(seed)
 	for i := range steps {
 		in := f.Next()
 		before, recorded := w.tree.Root(), len(w.payload)
 		got := w.apply(in)
-		want := dumb.apply(in)
+		want := model.apply(in)
 		if err := w.store.Err(); err != nil {
 			t.Fatalf("step %d: %+v: %v", i, in, err)
 		}
@@ -75,22 +74,22 @@ func compareWithTwin(t *testing.T, seed uint64, steps int) {
 		}
 		f.Observe(&in, got)
 		if i%10 == 0 || i == steps-1 {
-			compareStates(t, w, dumb)
+			compareStates(t, w, model)
 		}
 	}
 }
 
-func compareStates(t *testing.T, w *world, dumb *twin) {
+func compareStates(t *testing.T, w *world, model *twin) {
 	t.Helper()
 	if err := state.Check(w.tree); err != nil {
 		t.Fatalf("check: %v", err)
 	}
-	for at, owned := range dumb.owned {
+	for at, owned := range model.owned {
 		b, _, err := state.ReadBalance(w.tree, at.account, at.asset)
 		if err != nil {
 			t.Fatalf("read balance: %v", err)
 		}
-		locked := dumb.locked(at.account, at.asset)
+		locked := model.locked(at.account, at.asset)
 		if num(b.Locked).Cmp(locked) != 0 || new(big.Int).Add(num(b.Available), num(b.Locked)).Cmp(owned) != 0 {
 			t.Fatalf("account %d, asset %d: %+v, twin owns %s and locks %s", at.account, at.asset, b, owned, locked)
 		}
@@ -108,7 +107,7 @@ func compareStates(t *testing.T, w *world, dumb *twin) {
 	var want []twinOrder
 	for market := range uint32(flow.Markets + 3) {
 		for side := range command.Ask + 1 {
-			for _, o := range dumb.book(market, side) {
+			for _, o := range model.book(market, side) {
 				want = append(want, *o)
 			}
 		}
@@ -116,43 +115,43 @@ func compareStates(t *testing.T, w *world, dumb *twin) {
 	if !slices.Equal(got, want) {
 		t.Fatalf("books in key order:\n%+v\ntwin, by price and time:\n%+v", got, want)
 	}
-	compareRest(t, w, dumb)
+	compareRest(t, w, model)
 }
 
-func compareRest(t *testing.T, w *world, dumb *twin) {
+func compareRest(t *testing.T, w *world, model *twin) {
 	t.Helper()
 	counters, err := state.ReadCounters(w.tree)
 	if err != nil {
 		t.Fatalf("counters: %v", err)
 	}
-	want := state.Counters{Sequence: dumb.seq, Withdrawals: uint64(len(dumb.out)), ImportEnded: dumb.closed}
+	want := state.Counters{Sequence: model.seq, Withdrawals: uint64(len(model.out)), ImportEnded: model.closed}
 	if counters != want {
 		t.Fatalf("counters %+v, twin %+v", counters, want)
 	}
 	inbox, err := state.ReadInbox(w.tree)
-	if err != nil || inbox != (state.Inbox{Next: dumb.inbox, Hash: dumb.inboxHash}) {
-		t.Fatalf("inbox %+v (%v), twin %d %x", inbox, err, dumb.inbox, dumb.inboxHash)
+	if err != nil || inbox != (state.Inbox{Next: model.inbox, Hash: model.inboxHash}) {
+		t.Fatalf("inbox %+v (%v), twin %d %x", inbox, err, model.inbox, model.inboxHash)
 	}
 	var out []state.Withdrawal
 	if err = state.AscendWithdrawals(w.tree, 0, func(x state.Withdrawal) bool {
 		out = append(out, x)
 		return true
-	}); err != nil || !slices.Equal(out, dumb.out) {
-		t.Fatalf("withdrawals %+v (%v), twin %+v", out, err, dumb.out)
+	}); err != nil || !slices.Equal(out, model.out) {
+		t.Fatalf("withdrawals %+v (%v), twin %+v", out, err, model.out)
 	}
 	rebuilt, err := state.RebuildIndex(w.tree)
-	if err != nil || rebuilt.Len() != len(dumb.orders) || w.index.Len() != len(dumb.orders) {
-		t.Fatalf("index of %d orders, rebuilt of %d (%v), twin %d", w.index.Len(), rebuilt.Len(), err, len(dumb.orders))
+	if err != nil || rebuilt.Len() != len(model.orders) || w.index.Len() != len(model.orders) {
+		t.Fatalf("index of %d orders, rebuilt of %d (%v), twin %d", w.index.Len(), rebuilt.Len(), err, len(model.orders))
 	}
 	for _, x := range []*state.MapIndex{w.index, rebuilt} {
-		compareIndex(t, x, dumb)
+		compareIndex(t, x, model)
 	}
 }
 
-func compareIndex(t *testing.T, x *state.MapIndex, dumb *twin) {
+func compareIndex(t *testing.T, x *state.MapIndex, model *twin) {
 	t.Helper()
 	mine := map[uint64][]uint64{}
-	orders := slices.Clone(dumb.orders)
+	orders := slices.Clone(model.orders)
 	slices.SortFunc(orders, func(a, b *twinOrder) int { return cmp.Compare(a.id, b.id) })
 	for _, o := range orders {
 		mine[o.account] = append(mine[o.account], o.id)

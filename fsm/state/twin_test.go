@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// twin is the slow, dumb exchange that the transition function is compared
+// twin is the slow, naive exchange that the transition function is compared
 // with: maps, one unsorted list of orders, big integers, locked funds summed
 // from scratch whenever they are asked for. It shares no code with the package.
 type twin struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// batch is a sealed batch with what a guest needs to execute it.
+// sealed is a sealed batch with the inputs that a guest needs to execute it.
 type sealed struct {
 	payload []command.Transition
 	pre     tree.Version
@@ -127,8 +127,8 @@ func TestFalseHintsNeverChangeARoot(t *testing.T) {
 	}
 }
 
-// Running into a pruned subtree is an error, never a wrong answer: a payload that the witness
-// was not recorded for ends with tree.ErrPruned or a rejection, and what it reads is never invented.
+// Reading a pruned subtree is an error, never a wrong answer. A payload that the witness was not recorded for ends with
+// tree.ErrPruned or a rejection, or gives the right result.
 func TestAnotherPayloadOnAWitnessIsRefusedOrRight(t *testing.T) {
 	w, batches := runBatches(11, []int{400, 20, 60})
 	view, err := w.tree.View(batches[1].pre)
@@ -167,7 +167,7 @@ func TestAnotherPayloadOnAWitnessIsRefusedOrRight(t *testing.T) {
 	}
 }
 
-// Replay accepts what Apply records and nothing else.
+// Replay accepts only the normalised transitions that Apply records.
 func TestReplayRefusesWhatApplyWouldNotRecord(t *testing.T) {
 	w, _ := runBatches(3, []int{300})
 	var mine []uint64
@@ -209,7 +209,7 @@ func TestReplayRefusesWhatApplyWouldNotRecord(t *testing.T) {
 	}
 }
 
-// A codec may be bounded: encoded hints decode to themselves, and nothing else decodes.
+// Encoded hints decode to themselves, and no other bytes decode.
 func TestHintsEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var hints []state.Hint

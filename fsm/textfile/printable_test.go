@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
-// Nothing in a text ends a line, a cell or a colour, or turns the direction of what follows.
+// An escaped text cannot end a line, a cell or a colour, or change the direction of the text after it.
 func TestPrintable(t *testing.T) {
 	for text, want := range map[string]string{
 		"node1":                      "node1",
@@ -29,7 +29,7 @@ func TestPrintable(t *testing.T) {
 	}
 }
 
-// What Escape changes in a document is how it looks, not what it says.
+// Escape changes the bytes of a JSON document, but not its values.
 func TestEscape(t *testing.T) {
 	const text = "\u202eevil\u2066 \x7f\u009b1m é 名 \U000e0001"
 	var out bytes.Buffer

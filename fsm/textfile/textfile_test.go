@@ -59,7 +59,7 @@ func TestEncodingsAndLineEnds(t *testing.T) {
 	}
 }
 
-// Marks of several bytes stand across the ends of buffers.
+// Characters and line ends of several bytes may span the end of a buffer.
 func TestLongText(t *testing.T) {
 	for _, mark := range []string{"é", "€", "\U0001f600", "\r\n"} {
 		for shift := range 4 {
@@ -72,7 +72,7 @@ func TestLongText(t *testing.T) {
 	}
 }
 
-// A file that holds no text is refused with the way to text, a large one by its size.
+// A binary file is refused with advice on how to get text, and a large one for its size.
 func TestRefused(t *testing.T) {
 	for begins, says := range map[string]string{
 		"PK\x03\x04rest": "save the sheet as CSV", "\x1f\x8b\x08": "gunzip", "\xfd7zXZ\x00": "unxz", "abc\x00\x01": "zero bytes",

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// again is a fold as a reader of its frames gets it.
-func again(t failer, f *Fold) *Fold {
+// reread returns a copy of a fold that was read from its frames.
+func reread(t failer, f *Fold) *Fold {
 	out := &Fold{}
 	for _, frame := range f.Frames() {
 		if err := out.Add(frame); err != nil {
@@ -21,7 +21,7 @@ func again(t failer, f *Fold) *Fold {
 	return out
 }
 
-// changeSome makes random changes, and in them records that come, go and change.
+// changeSome adds, removes and changes random records.
 func changeSome(r *rapid.T, x *Tree, m twin) {
 	for range rapid.IntRange(0, 12).Draw(r, "changes") {
 		key := rapid.SliceOfN(rapid.ByteRange(0, 3), 4, 4).Draw(r, "key")
@@ -40,8 +40,8 @@ func changeSome(r *rapid.T, x *Tree, m twin) {
 	}
 }
 
-// Reverse diffs to the older versions. Whatever was folded onto what, and joined with what, unfolds to the older
-// version's root and records, in the newer one's tree and above another one.
+// Any fold, and any join of folds, unfolds to the older version's root and records: in the newer version's tree, and above
+// another tree.
 func TestFoldUnfolds(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		x, m := New(Options{}), twin{}
@@ -58,12 +58,12 @@ func TestFoldUnfolds(t *testing.T) {
 			if err != nil {
 				r.Fatal(err)
 			}
-			folds = append(folds, again(r, f))
+			folds = append(folds, reread(r, f))
 		}
 		to := rapid.IntRange(0, last).Draw(r, "unfold")
 		chain := folds[:last-to]
 		if cut := rapid.IntRange(0, len(chain)).Draw(r, "joined"); cut > 0 {
-			chain = append([]*Fold{again(r, Join(chain[:cut]...))}, chain[cut:]...)
+			chain = append([]*Fold{reread(r, Join(chain[:cut]...))}, chain[cut:]...)
 		}
 		base, err := x.View(views[last].Version())
 		if err != nil {
@@ -94,7 +94,7 @@ func TestFoldUnfolds(t *testing.T) {
 	})
 }
 
-// A fold that leads elsewhere gives no view, and the view that it was to lie above is closed.
+// If a fold leads to another root, Unfold returns no view, and closes the view below.
 func TestUnfoldChecksTheRoot(t *testing.T) {
 	v, _ := fuzzTree(t)
 	f := &Fold{}
@@ -109,7 +109,7 @@ func TestUnfoldChecksTheRoot(t *testing.T) {
 	}
 }
 
-// What is no frame of a fold is refused; what is one comes out as it came.
+// A fold refuses a malformed frame, and returns a valid one unchanged.
 func FuzzFold(f *testing.F) {
 	f.Add([]byte{1, 0, 7}, []byte{1, 3, 8, 'a', 'b'})
 	f.Add([]byte{2, 1, 7, 7}, []byte{2, 0, 7, 7})

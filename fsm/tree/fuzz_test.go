@@ -24,7 +24,7 @@ func fuzzTree(tb testing.TB) (*View, twin) {
 	return sealed(tb, x), m
 }
 
-// Whatever bytes come: no proof of the fixed root says anything untrue.
+// No bytes prove anything untrue under the fixed root.
 func FuzzProof(f *testing.F) {
 	v, m := fuzzTree(f)
 	for _, k := range []string{"\x04\x1d\x01", "\x04\x1d\x02", "\x05", "\xFF"} {
@@ -60,7 +60,7 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-// Whatever bytes come: a witness of the fixed root answers truly or not at all.
+// Any witness of the fixed root gives true answers or errors.
 func FuzzWitness(f *testing.F) {
 	v, m := fuzzTree(f)
 	for _, k := range []string{"\x04\x1d\x01", "\x05", "\xFF"} {
@@ -104,8 +104,7 @@ func FuzzWitness(f *testing.F) {
 	})
 }
 
-// Whatever bytes come: a stream that loads is a tree, and writes the same
-// records again.
+// Any stream that loads is a tree, and writes the same records again.
 func FuzzStream(f *testing.F) {
 	v, _ := fuzzTree(f)
 	f.Add(streamOf(f, v))

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
-// What collections did: how often they stopped the world, from asking to going on, and of that until it stood. A thread
-// that the system takes off its core meanwhile is in there, so neighbours are, whatever the heap.
+// Metrics of the garbage collector: its pauses in total, and their part until all goroutines had stopped. They include the time
+// for which the system took a thread off its core, so other processes affect them.
 const (
 	pausesTotal    = "/sched/pauses/total/gc:seconds"
 	pausesStopping = "/sched/pauses/stopping/gc:seconds"
@@ -36,7 +36,7 @@ func readPauses(name string) pauses {
 	return pauses{slices.Clone(h.Counts), h.Buckets}
 }
 
-// since leaves out what was before.
+// since subtracts an earlier histogram.
 func (p pauses) since(before pauses) pauses {
 	for i := range p.counts {
 		p.counts[i] -= before.counts[i]
@@ -86,7 +86,7 @@ func scanned() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// A load seals batches of a tree and takes every other one back, and notes what that took.
+// A load seals batches of a tree, rolls every other one back, and records the durations.
 type load struct {
 	x           *Tree
 	batches     [][]Change
@@ -118,12 +118,10 @@ func (l *load) round(b *testing.B) {
 	l.n++
 }
 
-// BenchmarkLarge measures a tree of as many leaves as HOLDFAST_TREE_LEAVES says: changes a second with eight versions
-// kept, the rollback of one, bytes a leaf, and how long collections that run beside it all the time stop the world (ms,
-// of them until it stood: -stopping), beside the same with a tree of 10,000 leaves in the same run. What the large tree
-// adds to the memory that a collection scans is scan-B/leaf.
-//
-//	HOLDFAST_TREE_LEAVES=10000000 go test ./fsm/tree -run xxx -bench Large -benchtime 41x -timeout 30m
+// BenchmarkLarge measures a tree of HOLDFAST_TREE_LEAVES leaves: changes a second with eight versions kept, the rollback of
+// one, and bytes a leaf. The garbage collector runs all the time, and its pauses are reported in ms (-stopping: the part
+// until all goroutines had stopped). A tree of 10,000 leaves in the same run is the baseline. scan-B/leaf is the memory that
+// the large tree adds to each scan.
 func BenchmarkLarge(b *testing.B) {
 	leaves, err := strconv.Atoi(os.Getenv("HOLDFAST_TREE_LEAVES"))
 	if err != nil {

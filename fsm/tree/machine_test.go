@@ -34,9 +34,9 @@ type pinned struct {
 	m    twin
 }
 
-// machine drives a tree and the twin. Versions share structure, any is
-// released at the cost of what only it used, rollback to a kept one, numbers are
-// never used again, a reader's pin only delays freeing.
+// machine drives a tree and the twin. It checks that versions share structure, that a release frees only the nodes of that
+// version, and that a rollback reaches any kept one. Version numbers are never used again, and a reader's pin only delays
+// freeing.
 type machine struct {
 	x      *Tree
 	now    twin
@@ -145,7 +145,7 @@ func (s *machine) Rollback(r *rapid.T) {
 	s.now = maps.Clone(s.kept[v])
 }
 
-// undo rolls back and checks that the changes lead from what was to what is.
+// undo rolls back, and checks that the returned changes lead from the old state to the new one.
 func (s *machine) undo(r *rapid.T, v Version) {
 	changes, err := s.x.Undo(v)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
-// Where a tree lies changes no root, and Stats counts what the tables were given.
+// Options.Memory changes no root, and Stats counts the memory that the tables got.
 func TestMemoryChangesNoRoot(t *testing.T) {
 	l := workload.NewLeaves(11, 20_000)
 	var memory fast.Memory
@@ -39,7 +39,7 @@ func TestMemoryChangesNoRoot(t *testing.T) {
 	checkSlots(t, x)
 }
 
-// A table that lay in less memory than it needs would be somebody else's.
+// The tree panics if Options.Memory returns too few bytes, because its table would overlap other memory.
 func TestTooLittleMemoryPanics(t *testing.T) {
 	for name, m := range map[string]Memory{
 		"short": func(n int) []byte { return make([]byte, n-1) },

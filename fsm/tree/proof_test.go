@@ -117,8 +117,7 @@ func TestForgedProofsAreRefused(t *testing.T) {
 	}
 }
 
-// "labels from 248 up, 0xFFFF aside, are refused", in a branch and in
-// a commitment.
+// Labels from 248 up, except 0xFFFF, are refused in a branch and in a commitment.
 func TestLabelsFrom248Up(t *testing.T) {
 	a := leafOf("\x10a", "1")
 	for label := 248; label <= 0xFFFF; label++ {
@@ -143,8 +142,8 @@ func TestLabelsFrom248Up(t *testing.T) {
 	}
 }
 
-// "a pruned subtree is accepted only if the prefix known from a
-// revealed leaf below its parent, plus its side, lies outside the range".
+// A range proof may prune a subtree only if the subtree lies outside the range. Its prefix follows from its side and from a
+// revealed leaf below its parent.
 func TestRangeProofMustShowWhatIsInRange(t *testing.T) {
 	l := func(k byte) *forged { return leafOf(string([]byte{k, 0xFF}), string([]byte{k})) }
 	a, b, c, d := l(0x00), l(0x40), l(0x80), l(0xC0)

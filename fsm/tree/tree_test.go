@@ -319,7 +319,7 @@ func readAll(t *testing.T, v *View) {
 	}
 }
 
-// Reading and changing what is there allocates nothing.
+// Reading and changing existing records allocates nothing.
 func TestNoAllocation(t *testing.T) {
 	l := workload.NewLeaves(5, 1000)
 	x, keys := buildTree(t, l, Options{}), l.Keys
@@ -330,7 +330,7 @@ func TestNoAllocation(t *testing.T) {
 		"Next":  func() { _, _, _, _ = x.Next(keys[i%1000][:6], keys[i%1000]) },
 		"Put":   func() { _ = x.Put(keys[i%1000], val) },
 	} {
-		for range 2000 { // the lists have their room
+		for range 2000 { // until the lists stop growing
 			f()
 			i++
 		}

@@ -1,7 +1,7 @@
 package tree
 
-// The dumb twin: a sorted map, hashed from scratch, that shares no code with the
-// tree. And the leak check that every property runs after every step.
+// The twin is a sorted map that is hashed from scratch, and shares no code with the tree. This file also has the leak
+// check that every property runs after every step.
 
 import (
 	"bytes"
@@ -87,9 +87,9 @@ func goroutines(n int, fn func(int)) {
 	wg.Wait()
 }
 
-// checkSlots fails unless every slot is in exactly one place: free, or in use by
-// the working version or a kept one, or in limbo; and unless each kept version's
-// dead list holds exactly what it and its predecessors saw last.
+// checkSlots fails unless every slot is in exactly one place: free, in use by the working version or a kept one, or in
+// limbo. It also checks that each kept version's dead list holds exactly the slots that died since the kept version before
+// it.
 func checkSlots(t failer, x *Tree) {
 	t.Helper()
 	x.collect()
@@ -126,7 +126,7 @@ func checkSlots(t failer, x *Tree) {
 		seen := map[handle]bool{}
 		reach(v.root, seen)
 		maps.Copy(used, seen)
-		// What dies between kept[i] and the next one is on the next one's list.
+		// Slots that die between kept[i] and the next version are on the next one's list.
 		gone := 0
 		for h := range seen {
 			if !later[h] {

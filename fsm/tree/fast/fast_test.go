@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
 )
 
-// tree.Hasher: it is SHA-256, whatever the number of blocks; lengths that do not fit panic.
+// Hash is SHA-256 for any number of blocks, and panics if the lengths do not fit.
 func TestHash(t *testing.T) {
 	for n := range 40 {
 		blocks := make([]byte, 64*n)
@@ -33,7 +33,7 @@ func TestHash(t *testing.T) {
 	fast.Hash(make([]byte, 32), make([]byte, 128))
 }
 
-// tree.Parallel: every number once, and all have returned.
+// Parallel calls fn once with every number, and returns after all calls.
 func TestParallel(t *testing.T) {
 	for _, n := range []int{0, 1, 100} {
 		var calls, sum atomic.Int64

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// No byte is given twice, from however many goroutines it is asked for, and all are zero and aligned.
+// Concurrent callers never get the same byte twice, and every piece is zeroed and aligned.
 func TestPiecesAreDisjointZeroAndAligned(t *testing.T) {
 	sizes := []int{512 << 10, 256 << 10, 32 << 10, 1, 100, 128 << 10, 3 << 20}
 	var p Memory
@@ -38,7 +38,7 @@ func TestPiecesAreDisjointZeroAndAligned(t *testing.T) {
 	}
 }
 
-// What is taken is given to the last byte, if the sizes fit.
+// Memory gives out a slab to its last byte, if the sizes fit.
 func TestRestsAreUsed(t *testing.T) {
 	var p Memory
 	p.Take(slab - 100<<10)
