@@ -155,12 +155,13 @@ func TestActivationAfterARollback(t *testing.T) {
 func TestTruncatedSnapshot(t *testing.T) {
 	h, _ := richMachine(t)
 	good := h.snapshot()
+	m := newHarness(t, testConfig()).m // a refused snapshot leaves it empty
 	for n := 0; n < len(good); n += max(1, len(good)/400) {
-		if err := newHarness(t, testConfig()).m.Restore(reader(good[:n])); !errors.Is(err, fsm.ErrSnapshot) {
+		if err := m.Restore(reader(good[:n])); !errors.Is(err, fsm.ErrSnapshot) {
 			t.Fatalf("%d of %d bytes: %v", n, len(good), err)
 		}
 	}
-	if err := newHarness(t, testConfig()).m.Restore(reader(append(bytes.Clone(good), 0))); !errors.Is(err, fsm.ErrSnapshot) {
+	if err := m.Restore(reader(append(bytes.Clone(good), 0))); !errors.Is(err, fsm.ErrSnapshot) {
 		t.Fatalf("one byte more: %v", err)
 	}
 }

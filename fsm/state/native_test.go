@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -68,7 +69,7 @@ func (p *pair) apply(t failer, in command.Transition) *state.Receipt {
 func sameReceipt(a, b *state.Receipt) bool {
 	x, y := *a, *b
 	x.Fills, y.Fills = nil, nil
-	return slices.Equal(a.Fills, b.Fills) && gocmp.Equal(x, y)
+	return slices.Equal(a.Fills, b.Fills) && reflect.DeepEqual(x, y)
 }
 
 // seal ends the batch on both and compares the roots. Every net change must really change a record.

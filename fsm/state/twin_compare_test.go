@@ -62,8 +62,8 @@ func compareWithTwin(t *testing.T, seed uint64, steps int) {
 		if err := w.store.Err(); err != nil {
 			t.Fatalf("step %d: %+v: %v", i, in, err)
 		}
-		if diff := gocmp.Diff(&want, got, cmpopts.EquateEmpty()); diff != "" {
-			t.Fatalf("step %d: %+v: receipt (-twin +got):\n%s", i, in, diff)
+		if !sameReceipt(&want, got) {
+			t.Fatalf("step %d: %+v: receipt (-twin +got):\n%s", i, in, gocmp.Diff(&want, got, cmpopts.EquateEmpty()))
 		}
 		if got.Code != state.Accepted {
 			if w.tree.Root() != before || len(w.payload) != recorded {
