@@ -1,3 +1,5 @@
+// Package fast has the parts of a tree that need a whole machine: the vectorised hasher, all cores and huge pages. Package tree
+// is also built for guests, which have none of these.
 package fast
 
 import (

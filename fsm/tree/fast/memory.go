@@ -1,6 +1,6 @@
 package fast
 
-// No byte is given out twice, and every piece
+// What must always hold here: no byte is given out twice, and every piece
 // begins at a multiple of 64 bytes.
 
 import (

@@ -1,7 +1,5 @@
 // Command agree prints the digest of a seeded flow. A test builds it for
 // another platform and compares the output with its own digest.
-//
-//	go run ./fsm/state/internal/agree SEED TRANSITIONS EVERY
 package main
 
 import (
