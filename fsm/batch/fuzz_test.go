@@ -14,7 +14,7 @@ func fuzzLimits() batch.Limits {
 	return batch.Limits{Bytes: 1 << 16, Transitions: 500, Acks: 20, Changes: 500}
 }
 
-// Every decoder accepts exactly what its encoder writes: what is accepted encodes to the same bytes again.
+// Every decoder accepts only the output of its encoder: a decoded value encodes to the same bytes again.
 
 func FuzzDecodePayload(f *testing.F) {
 	_, accepted := generated(f, 400)

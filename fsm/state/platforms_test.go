@@ -89,7 +89,7 @@ func buildAgree(t *testing.T, platform ...string) string {
 	return program
 }
 
-// nativeDigest returns the program's arguments for a seed and what it must print.
+// nativeDigest returns the program's arguments for a seed and its expected output.
 func nativeDigest(t *testing.T, seed int) (args []string, want string) {
 	t.Helper()
 	const transitions, every = 3000, 250
