@@ -255,7 +255,7 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 			return nil //nolint:nilerr // the refusal stands in the result
 		}
 	}
-	before, halts := r.cursor.Heads(), len(r.cursor.Halts())
+	before, halts := r.cursor.Heads(), r.cursor.Halts()
 	result.Err = r.cursor.Apply(ev, r.at())
 	if result.Err != nil {
 		a.stats.IllegalEvents.Add(1)
@@ -265,7 +265,7 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 	if r.cursor.Heads() != before {
 		r.retain()
 	}
-	if len(r.cursor.Halts()) != halts {
+	if !slices.Equal(r.cursor.Halts(), halts) {
 		a.effects.events = append(a.effects.events, Halted{Halts: r.cursor.Halts()})
 	}
 	switch ev := ev.(type) {

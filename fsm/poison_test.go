@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // A committed entry that cannot be decoded, or that panics, stops the replica. It acknowledges no client, applies nothing
@@ -159,5 +161,30 @@ func TestSubscriptions(t *testing.T) {
 	}
 	if fast.Err() != nil || sealed != 5 || fills == 0 || rolled != 1 || halted != 1 {
 		t.Errorf("err %v, sealed %d, fills %d, rolled back %d, halted %d", fast.Err(), sealed, fills, rolled, halted)
+	}
+}
+
+// A halt that only an operator may end replaces one that a reconciliation may end. Subscribers hear of both.
+func TestSubscribersHearOfAReplacedHalt(t *testing.T) {
+	h, f := begin(t, testLimits(), batch.PayloadTransitions)
+	h.trade(f, 0, 20)
+	h.seal()
+	sub := h.m.Subscribe(100)
+	first := command.Halt{Scope: command.ScopeAnchoring, Reason: cursor.L1Differs.Mark("r"), Exit: "e", TimeMs: h.now()}
+	h.must(command.TypeHalt, first.Append(nil))
+	for _, node := range []string{"n1", "n2"} { // the second wrong root halts
+		if r := h.event(cursor.Executed{Batch: 1, Sealed: h.seals[0].HeaderHash, Root: cursor.Hash{1}, Node: node}); r.Err != nil {
+			t.Fatal(r.Err)
+		}
+	}
+	sub.Close()
+	var causes []cursor.HaltCause
+	for ev := range sub.C() {
+		if e, ok := ev.(fsm.Halted); ok {
+			causes = append(causes, e.Halts[0].Cause)
+		}
+	}
+	if want := []cursor.HaltCause{cursor.L1Differs, cursor.NeedsOperator}; !slices.Equal(causes, want) {
+		t.Errorf("heard of halts with the causes %v, want %v", causes, want)
 	}
 }
