@@ -50,7 +50,7 @@
 //
 // With credentials every connection is mutual TLS, and every caller has an
 // identity (package cluster/mtls). Its roles come from the configuration's table,
-// or else from the organizational units of its certificate. The table in roles.go
+// or else from the organizational units of its certificate. The table in guard5_roles.go
 // has the role that each method needs. A method without a row is refused.
 //
 // A follower that passes a call on names the caller in headers. The leader accepts
@@ -67,17 +67,17 @@
 // # Limits
 //
 // rpc/LIMITS.md has every limit with the answer beyond it. A request is
-// measured before it is decoded (register.go, and package wire for its lists).
-// Calls and their bytes count towards one budget (budget.go), over gRPC
-// (calls.go) and over HTTP (http.go). If a caller holds too much, or for too
+// measured before it is decoded (guard3_size.go, and package wire for its lists).
+// Calls and their bytes count towards one budget (guard2_budget.go), over gRPC
+// (guard2_calls.go) and over HTTP (guard2_http.go). If a caller holds too much, or for too
 // long, the server closes its connection. A stream takes no more requests while
 // its caller has thousands of receipts to read. Identities share the transitions
-// in flight (inflight.go).
+// in flight (guard8_inflight.go).
 //
 // Proofs and range reads have few places on the processor, in threads that give
-// way to submissions, and their callers take turns (places.go). Watchers, reads
+// way to submissions, and their callers take turns (guard8_slots.go). Watchers, reads
 // of the open state, long requests and scrapes each get a share of the time
-// (pace.go).
+// (guard8_pace.go).
 //
 // # Submissions
 //

@@ -88,7 +88,7 @@ func (s *Server) readAside(ctx context.Context, work func() error) (err error) {
 	return cmp.Or(refused, err)
 }
 
-// readBatch calls fn with the state of batch n, once the caller has a place on the processor (places.go).
+// readBatch calls fn with the state of batch n, once the caller has a place on the processor (guard8_slots.go).
 func (s *Server) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
 	view, err := s.cfg.Machine.View(n)
 	if err != nil {

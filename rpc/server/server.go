@@ -164,7 +164,7 @@ type Server struct {
 	inFlight  *inFlight
 	withdrawn *withdrawn
 
-	expiredLook atomic.Int64 // when the sessions were last searched for expired ones (once.go), in log time
+	expiredLook atomic.Int64 // when the sessions were last searched for expired ones (submit_once.go), in log time
 	replayed    atomic.Bool  // a read barrier has passed since the start
 }
 

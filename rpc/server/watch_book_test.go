@@ -315,7 +315,7 @@ func (r *reader) compare(q *sequencer) {
 	})
 }
 
-// book.go: snapshot and changes make the book of every position, also where another replica goes on, and after rollbacks.
+// watch_book.go: snapshot and changes make the book of every position, also where another replica goes on, and after rollbacks.
 func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 	for seed := range uint64(4) {
 		synctest.Test(t, func(t *testing.T) {
@@ -372,7 +372,7 @@ func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 	}
 }
 
-// book.go: a watcher whose mark is too old gets the whole book, and one that falls behind is told so.
+// watch_book.go: a watcher whose mark is too old gets the whole book, and one that falls behind is told so.
 func TestABookOfWhichTooMuchChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -408,7 +408,7 @@ func TestABookOfWhichTooMuchChanged(t *testing.T) {
 	})
 }
 
-// book.go: a watch that begins before anything was traded can be resumed.
+// watch_book.go: a watch that begins before anything was traded can be resumed.
 func TestAnEmptyBookHasAMark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -426,7 +426,7 @@ func TestAnEmptyBookHasAMark(t *testing.T) {
 	})
 }
 
-// book.go: a replica that has not applied the genesis or the market yet sends a watcher with a mark to another replica.
+// watch_book.go: a replica that has not applied the genesis or the market yet sends a watcher with a mark to another replica.
 func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
 	req := &pb.WatchBookRequest{Market: 1, After: &pb.BookMark{Lineage: (&[16]byte{1})[:], Index: 9}}
 	for want, m := range map[wire.Reason]*fsm.Machine{
@@ -443,7 +443,7 @@ func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
 	}
 }
 
-// bookencode.go: a large book comes in several messages, of which the last says where it stands.
+// watch_book_encode.go: a large book comes in several messages, of which the last says where it stands.
 func TestALargeBookComesInParts(t *testing.T) {
 	levels := wire.NewBook()
 	for i := range uint64(messageRows) {
@@ -467,7 +467,7 @@ func TestALargeBookComesInParts(t *testing.T) {
 	}
 }
 
-// book.go: a replica has no copy of a book without watchers, and still sends every change after a mark.
+// watch_book.go: a replica has no copy of a book without watchers, and still sends every change after a mark.
 func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
 	for _, byOrder := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -500,7 +500,7 @@ func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
 	}
 }
 
-// book.go: the first change after a quiet time goes out at once, and the next ones together, each as its own update.
+// watch_book.go: the first change after a quiet time goes out at once, and the next ones together, each as its own update.
 func TestUpdatesOfABusyBookGoOutTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t.Context(), t)
@@ -531,7 +531,7 @@ func (m busyMachine) Read(fn func(*fsm.Reader) error) error {
 	return m.Machine.Read(fn)
 }
 
-// bookcopy.go: a large book is read in pieces, and orders come and go in between, those at a piece's end too.
+// watch_book_copy.go: a large book is read in pieces, and orders come and go in between, those at a piece's end too.
 func TestABookIsCopiedWhileItChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(3, 0))

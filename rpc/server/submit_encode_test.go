@@ -33,7 +33,7 @@ func drawReceipt(t *rapid.T) session.Receipt {
 	return r
 }
 
-// encode.go: byte for byte what the generated code makes of the same values.
+// submit_encode.go: byte for byte what the generated code makes of the same values.
 func TestAnswerAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var receipts []session.Receipt
@@ -55,7 +55,7 @@ func TestAnswerAgainstGeneratedCode(t *testing.T) {
 	})
 }
 
-// encode.go: what watchers get is what the generated code makes of it.
+// submit_encode.go: what watchers get is what the generated code makes of it.
 func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, f := range drawReceipt(t).Fills {

@@ -271,7 +271,7 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 	return b
 }
 
-// joinBook joins a book. The first watcher makes the copy, in a place (places.go).
+// joinBook joins a book. The first watcher makes the copy, in a place (guard8_slots.go).
 func (s *Server) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
 	m := s.cfg.Machine
 	if err := m.Read(func(r *fsm.Reader) error { return needMarket(r.Records(), key.market) }); err != nil {

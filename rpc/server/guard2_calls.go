@@ -23,7 +23,7 @@ const (
 	messageHead = 5
 )
 
-// call is one stream of a connection. A call over HTTP has a nil *call, whose methods do nothing (http.go counts it).
+// call is one stream of a connection. A call over HTTP has a nil *call, whose methods do nothing (guard2_http.go counts it).
 type call struct {
 	conn *meteredConn
 

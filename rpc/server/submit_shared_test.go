@@ -81,7 +81,7 @@ func sendShared(ctx context.Context, s *Server, requests ...[]*pb.SubmitOneReque
 	return stream.taken, err
 }
 
-// shared.go: each call takes one message of its identity's rate, and a call beyond the rate takes none.
+// submit_shared.go: each call takes one message of its identity's rate, and a call beyond the rate takes none.
 func TestSharedCallsCountInTheRate(t *testing.T) {
 	for name, c := range map[string]struct {
 		rate        int
@@ -140,7 +140,7 @@ func (o submitOnes) Call(_ context.Context, method, code string, took time.Durat
 
 func (submitOnes) Submitted(context.Context, int, cluster.Outcome, time.Duration) {}
 
-// shared.go: each call that the cluster took is measured as SubmitOne. The others are not, because the client repeats them.
+// submit_shared.go: each call that the cluster took is measured as SubmitOne. The others are not, because the client repeats them.
 func TestSharedCallsAreMeasured(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader slowLeader

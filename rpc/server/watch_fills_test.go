@@ -49,7 +49,7 @@ func sizes(t *testing.T, l *fillLog, after *mark) []uint64 {
 	return out
 }
 
-// history.go: everything after the floor is held without a hole, and a mark before it is refused.
+// watch_history.go: everything after the floor is held without a hole, and a mark before it is refused.
 func TestFillLogResumes(t *testing.T) {
 	l := newFillLog(8)
 	l.reset(10)
@@ -121,7 +121,7 @@ func TestSlowWatcherIsTold(t *testing.T) {
 	}
 }
 
-// history.go: whoever watches while the history begins anew, after an interruption or a snapshot, is woken and told, and never
+// watch_history.go: whoever watches while the history begins anew, after an interruption or a snapshot, is woken and told, and never
 // given a hole.
 func TestInterruptedWatcherIsTold(t *testing.T) {
 	for name, interrupt := range map[string]func(*fillLog){
@@ -199,7 +199,7 @@ func watched[M any](t *testing.T, began func(), n int, watch func(grpc.ServerStr
 	return m
 }
 
-// history.go: a mark that another replica gave, which was ahead of this one, is not answered with what came before it.
+// watch_history.go: a mark that another replica gave, which was ahead of this one, is not answered with what came before it.
 func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
@@ -235,7 +235,7 @@ func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	}
 }
 
-// fills.go: whoever watches a quiet account can resume however many fills others had, and does not get a message for each.
+// watch_fills.go: whoever watches a quiet account can resume however many fills others had, and does not get a message for each.
 func TestAWatchOfAQuietAccountCanBeResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: newLedger(t).machine, FillHistory: 64})

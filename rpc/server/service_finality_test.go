@@ -53,7 +53,7 @@ func (l *ledger) trade(number uint64) {
 	l.apply(command.TypeSeal, command.Seal{Number: number, TimeMs: 4, ProgramVersion: 1}.Append(nil))
 }
 
-// finality.go: what is applied while somebody waits for it is found by the end of the wait, although it moves no head; and
+// service_finality.go: what is applied while somebody waits for it is found by the end of the wait, although it moves no head; and
 // without a wait nobody waits.
 func TestWaitEndsWithALook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -36,7 +36,7 @@ func silent[M any](ctx context.Context) *sent[M] {
 	return &sent[M]{ctx: ctx, messages: make(chan *M, 8), began: func() {}}
 }
 
-// contact.go: all who wait for news at a replica that is cut off are told so, also the second time; an election ends no wait.
+// readiness.go: all who wait for news at a replica that is cut off are told so, also the second time; an election ends no wait.
 func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peers := &cuttable{}

@@ -8,7 +8,7 @@ import (
 
 // Some work cannot run in a thread that makes way: gRPC's goroutines write to watchers, and a read of the open state holds a
 // lock that the state machine needs. Such work gets a share of the time, in pieces so short that an order waits little
-// behind one. Callers take turns (places.go).
+// behind one. Callers take turns (guard8_slots.go).
 
 const (
 	// paceSlack is how far work may be ahead of its share before it waits. A timer cannot wait much less.

@@ -21,7 +21,7 @@ import (
 )
 
 // These tests run gRPC's own client and server, so they fail if a version of gRPC reads, queues or ends calls differently
-// from what calls.go assumes.
+// from what guard2_calls.go assumes.
 
 // callRig is a server with all its options, over connections in memory. Its service answers a request that is a number with so
 // many bytes: once (One), or for each request (Each). Wait takes a request and Deaf none, and neither answers.

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// withdrawn.go: the batch of each withdrawal is found after a restart, after a replay of the log, and after a rollback; what
+// withdrawal_index.go: the batch of each withdrawal is found after a restart, after a replay of the log, and after a rollback; what
 // was not noted is not known.
 func TestWithdrawnBatches(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "withdrawals")
