@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -32,6 +33,13 @@ func (f *failure) Error() string { return f.message }
 func fail(reason wire.Reason, format string, args ...any) error {
 	return &failure{reason: reason, message: fmt.Sprintf(format, args...)}
 }
+
+// RefusedError is the error of a call that a replica could carry out and refuses. It says why, and what to do instead.
+type RefusedError struct{ Err error }
+
+func (e *RefusedError) Error() string { return e.Err.Error() }
+
+func (e *RefusedError) Unwrap() error { return e.Err }
 
 // checkLength refuses a text whose number of bytes is out of bounds.
 func checkLength(field, text string, least, most int) error {
@@ -186,4 +194,16 @@ func refused(err error) error {
 		return fail(reason, "%v", err)
 	}
 	return fail(wire.ReasonRefused, "%v", err)
+}
+
+// propose commits a command. If the state machine refuses the command, the refusal is the error.
+func propose(ctx context.Context, c Cluster, t command.Type, body []byte) (*fsm.Result, error) {
+	r, err := c.Propose(ctx, t, body)
+	if err != nil {
+		return nil, err
+	}
+	if r.Err != nil {
+		return nil, refused(r.Err)
+	}
+	return r, nil
 }

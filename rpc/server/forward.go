@@ -29,6 +29,8 @@ const forwardedKey = "holdfast-forwarded-by"
 // forwarder keeps connections to the leaders that it has forwarded calls to. Each identity has its own, because a
 // connection has a limit of calls, and the leader closes one whose answers are not read.
 type forwarder struct {
+	nodeID      string
+	cluster     Cluster
 	maxBytes    int
 	credentials *mtls.Store // nil for plaintext
 
@@ -40,8 +42,11 @@ type forwarder struct {
 // route is a replica, its address, and the identity whose calls go there.
 type route struct{ id, addr, who string }
 
-func newForwarder(maxBytes int, own *mtls.Store) *forwarder {
-	return &forwarder{maxBytes: maxBytes, credentials: own, conns: map[route]*grpc.ClientConn{}}
+func newForwarder(cfg *Config) *forwarder {
+	return &forwarder{
+		nodeID: cfg.NodeID, cluster: cfg.Cluster, maxBytes: cfg.MaxMessageBytes, credentials: cfg.Credentials,
+		conns: map[route]*grpc.ClientConn{},
+	}
 }
 
 func (f *forwarder) conn(at route) (*grpc.ClientConn, error) {
@@ -88,28 +93,44 @@ func (f *forwarder) close() error {
 // passOn returns the connection to the leader, and a context for the caller's call
 // there. It fails with NOT_LEADER if no leader is known, or if another replica has
 // already passed the call on.
-func (s *Server) passOn(ctx context.Context) (context.Context, *grpc.ClientConn, error) {
+func (f *forwarder) passOn(ctx context.Context) (context.Context, *grpc.ClientConn, error) {
 	if len(metadata.ValueFromIncomingContext(ctx, forwardedKey)) > 0 {
-		id, addr := s.cfg.Cluster.Leader()
+		id, addr := f.cluster.Leader()
 		return nil, nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
 	}
-	conn, err := s.leaderConn(callerOf(ctx).who)
+	conn, err := f.leaderConn(callerOf(ctx).who)
 	if err != nil {
 		return nil, nil, err
 	}
-	if ctx, err = s.outgoing(ctx); err != nil {
+	if ctx, err = f.outgoing(ctx); err != nil {
 		return nil, nil, err
 	}
 	return ctx, conn, nil
 }
 
 // leaderConn returns an identity's connection to the leader, if another replica leads.
-func (s *Server) leaderConn(who string) (*grpc.ClientConn, error) {
-	id, addr := s.cfg.Cluster.Leader()
-	if addr == "" || id == s.cfg.NodeID {
+func (f *forwarder) leaderConn(who string) (*grpc.ClientConn, error) {
+	id, addr := f.cluster.Leader()
+	if addr == "" || id == f.nodeID {
 		return nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
 	}
-	return s.peers.conn(route{id, addr, who})
+	return f.conn(route{id, addr, who})
+}
+
+// outgoing adds the caller's identity to a call that is passed on.
+func (f *forwarder) outgoing(ctx context.Context) (context.Context, error) {
+	pairs := appendCallerSpan(ctx, []string{forwardedKey, f.nodeID})
+	if f.credentials != nil {
+		c := callerOf(ctx)
+		if !c.proven {
+			return nil, errors.New("pass a call on: the caller's identity is unknown")
+		}
+		pairs = append(pairs, forwardedIdentityKey, c.who)
+		for _, u := range c.units {
+			pairs = append(pairs, forwardedUnitKey, u)
+		}
+	}
+	return metadata.AppendToOutgoingContext(ctx, pairs...), nil
 }
 
 // clientMethod is a method of a service, as the expression pb.AdminServiceClient.Halt gives it.
@@ -117,9 +138,9 @@ type clientMethod[S, Q, A any] = func(service S, ctx context.Context, req Q, opt
 
 // forward passes a call on to the leader.
 func forward[S, Q, A any](
-	ctx context.Context, s *Server, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, *A], req Q,
+	ctx context.Context, f *forwarder, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, *A], req Q,
 ) (*A, error) {
-	ctx, conn, err := s.passOn(ctx)
+	ctx, conn, err := f.passOn(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -129,10 +150,10 @@ func forward[S, Q, A any](
 
 // relay passes an operation on to the leader, and its messages back to the caller.
 func relay[S, Q, A any](
-	s *Server, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, grpc.ServerStreamingClient[A]],
+	f *forwarder, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, grpc.ServerStreamingClient[A]],
 	req Q, out grpc.ServerStreamingServer[A],
 ) error {
-	ctx, conn, err := s.passOn(out.Context())
+	ctx, conn, err := f.passOn(out.Context())
 	if err != nil {
 		return err
 	}

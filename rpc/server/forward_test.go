@@ -108,7 +108,7 @@ func TestPassedStreamEndsWithItsReason(t *testing.T) {
 		}
 		cancel()
 	}
-	if err := s.peers.close(); err != nil {
+	if err := s.forwarder.close(); err != nil {
 		t.Error(err)
 	}
 }

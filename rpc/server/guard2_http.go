@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -19,16 +16,6 @@ import (
 
 // Package web serves the same services over HTTP. Its calls pass the same interceptors. They count towards the
 // same budget as those of gRPC.
-
-// Backend returns a gRPC server without a listener, for the calls that package web receives over HTTP, and the names of
-// its services.
-func (s *Server) Backend() (backend *grpc.Server, services []string) {
-	g := grpc.NewServer(
-		grpc.ForceServerCodecV2(s.codec), grpc.MaxRecvMsgSize(s.cfg.MaxMessageBytes),
-		grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream),
-	)
-	return g, s.serve(registrar{Server: g, to: s})
-}
 
 // textFactor is how many bytes of JSON a request may have for each byte of its limit in encoded form.
 const textFactor = 2
@@ -158,15 +145,6 @@ func (x *Exchange) abort() {
 		_, _ = x.control.SetReadDeadline(past), x.control.SetWriteDeadline(past)
 	}
 	x.over = true
-}
-
-// httpPeerKey is the context key for the identity of an HTTP caller.
-type httpPeerKey struct{}
-
-// WithPeer adds the caller's identity to an HTTP request's context. The certificate must have been verified for this
-// request.
-func WithPeer(ctx context.Context, p mtls.Peer) context.Context {
-	return context.WithValue(ctx, httpPeerKey{}, p)
 }
 
 // callerByHTTP names a caller as gRPC's connections do: by its identity, or without one by its host.

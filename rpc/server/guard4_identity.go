@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -46,10 +45,27 @@ func callerOf(ctx context.Context) caller {
 	return c
 }
 
+// authenticator finds the identity and the roles of callers.
+type authenticator struct {
+	nodeID      string
+	cluster     Cluster
+	credentials *mtls.Store       // nil for plaintext
+	roles       map[string][]Role // Config.Roles
+}
+
+// welcome decides whether a peer may open a connection: every client of the cluster may, and every
+// member.
+func (a *authenticator) welcome(p mtls.Peer) error {
+	if p.Kind == mtls.Node && !a.knows(p.Name) {
+		return fmt.Errorf("%w: %s is not a member of the cluster", mtls.ErrIdentity, p.Identity)
+	}
+	return nil
+}
+
 // identify returns the caller, or an error if its identity is missing or cannot be believed.
-func (s *Server) identify(ctx context.Context) (caller, error) {
+func (a *authenticator) identify(ctx context.Context) (caller, error) {
 	via := metadata.ValueFromIncomingContext(ctx, forwardedKey)
-	if s.cfg.Credentials == nil {
+	if a.credentials == nil {
 		c := caller{who: "plaintext"}
 		if p, ok := peer.FromContext(ctx); ok {
 			c.who += " " + hostOf(p.Addr)
@@ -72,7 +88,7 @@ func (s *Server) identify(ctx context.Context) (caller, error) {
 	case p.Kind != mtls.Node && passedOn:
 		return caller{}, fail(wire.ReasonDenied, "%s is not a replica; only replicas may pass calls on", p.Identity)
 	case !passedOn:
-		return s.known(p.Identity, p.Units), nil
+		return a.known(p.Identity, p.Units), nil
 	case len(via) != 1 || via[0] != p.Name:
 		return caller{}, fail(wire.ReasonDenied, "%s passes a call on as %q; it must give its own name, once", p.Identity, via)
 	case len(identity) != 1:
@@ -82,28 +98,20 @@ func (s *Server) identify(ctx context.Context) (caller, error) {
 	if err != nil || original.Kind != mtls.Client {
 		return caller{}, fail(wire.ReasonDenied, "%s passes a call on for %q, which is not a client of this cluster", p.Identity, identity[0])
 	}
-	c := s.known(original, units)
+	c := a.known(original, units)
 	c.via = p.Name
 	return c, nil
 }
 
-func hostOf(addr net.Addr) string {
-	host, _, err := net.SplitHostPort(addr.String())
-	if err != nil {
-		return addr.Network()
-	}
-	return host
-}
-
 // known gives an identity its roles: those of the configuration if it names the
 // identity, those of the certificate's units otherwise.
-func (s *Server) known(id mtls.Identity, units []string) caller {
+func (a *authenticator) known(id mtls.Identity, units []string) caller {
 	c := caller{who: id.String(), units: units, proven: true}
 	if id.Kind == mtls.Node {
 		c.roles = []Role{roleNode}
 		return c
 	}
-	if roles, ok := s.cfg.Roles[c.who]; ok {
+	if roles, ok := a.roles[c.who]; ok {
 		c.roles = roles
 		return c
 	}
@@ -116,57 +124,24 @@ func (s *Server) known(id mtls.Identity, units []string) caller {
 }
 
 // knows reports whether a replica of this id is a member.
-func (s *Server) knows(id string) bool {
+func (a *authenticator) knows(id string) bool {
 	named := func(p cluster.PeerStatus) bool { return p.ID == id }
-	return id == s.cfg.NodeID || slices.ContainsFunc(s.cfg.Cluster.Status().Peers, named)
+	return id == a.nodeID || slices.ContainsFunc(a.cluster.Status().Peers, named)
 }
 
-// Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.
-func (s *Server) Permits(p mtls.Peer, need Role) bool {
-	return slices.ContainsFunc(s.known(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
-}
-
-// authorize refuses a call for which the caller has no role.
-func (s *Server) authorize(c caller, method string, row rule, known bool) error {
-	switch {
-	case !c.proven:
-		return nil
-	case !known:
-		return fail(wire.ReasonDenied, "no role may call %s", method)
-	case row.role == roleAny || row.members && c.node() || slices.ContainsFunc(c.roles, func(r Role) bool { return r.covers(row.role) }):
-		return nil
+func hostOf(addr net.Addr) string {
+	host, _, err := net.SplitHostPort(addr.String())
+	if err != nil {
+		return addr.Network()
 	}
-	return fail(wire.ReasonDenied, "%s has %s; %s needs the role %s", c.who, rolesText(c.roles), method, row.role)
+	return host
 }
 
-// welcome decides whether a peer may open a connection: every client of the cluster may, and every
-// member.
-func (s *Server) welcome(p mtls.Peer) error {
-	if p.Kind == mtls.Node && !s.knows(p.Name) {
-		return fmt.Errorf("%w: %s is not a member of the cluster", mtls.ErrIdentity, p.Identity)
-	}
-	return nil
-}
+// httpPeerKey is the context key for the identity of an HTTP caller.
+type httpPeerKey struct{}
 
-func rolesText(roles []Role) string {
-	if len(roles) == 0 {
-		return "no role (organizational units of the certificate, or tls.roles of the configuration, give one)"
-	}
-	return "the roles " + joinRoles(roles)
-}
-
-// outgoing adds the caller's identity to a call that is passed on.
-func (s *Server) outgoing(ctx context.Context) (context.Context, error) {
-	pairs := appendCallerSpan(ctx, []string{forwardedKey, s.cfg.NodeID})
-	if s.cfg.Credentials != nil {
-		c := callerOf(ctx)
-		if !c.proven {
-			return nil, errors.New("pass a call on: the caller's identity is unknown")
-		}
-		pairs = append(pairs, forwardedIdentityKey, c.who)
-		for _, u := range c.units {
-			pairs = append(pairs, forwardedUnitKey, u)
-		}
-	}
-	return metadata.AppendToOutgoingContext(ctx, pairs...), nil
+// WithPeer adds the caller's identity to an HTTP request's context. The certificate must have been verified for this
+// request.
+func WithPeer(ctx context.Context, p mtls.Peer) context.Context {
+	return context.WithValue(ctx, httpPeerKey{}, p)
 }

@@ -9,7 +9,9 @@ import (
 	reflectionpb "google.golang.org/grpc/reflection/grpc_reflection_v1"
 	reflectionalphapb "google.golang.org/grpc/reflection/grpc_reflection_v1alpha"
 
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // If an identity needs a role, a method without a row in the table is refused.
@@ -74,6 +76,31 @@ type rule struct {
 	large bool
 	// members marks a method that replicas may also call in their own name.
 	members bool
+}
+
+// authorize refuses a call for which the caller has no role.
+func authorize(c caller, method string, row rule, known bool) error {
+	switch {
+	case !c.proven:
+		return nil
+	case !known:
+		return fail(wire.ReasonDenied, "no role may call %s", method)
+	case row.role == roleAny || row.members && c.node() || slices.ContainsFunc(c.roles, func(r Role) bool { return r.covers(row.role) }):
+		return nil
+	}
+	return fail(wire.ReasonDenied, "%s has %s; %s needs the role %s", c.who, rolesText(c.roles), method, row.role)
+}
+
+func rolesText(roles []Role) string {
+	if len(roles) == 0 {
+		return "no role (organizational units of the certificate, or tls.roles of the configuration, give one)"
+	}
+	return "the roles " + joinRoles(roles)
+}
+
+// Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.
+func (s *Server) Permits(p mtls.Peer, need Role) bool {
+	return slices.ContainsFunc(s.auth.known(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
 }
 
 // SmallRequest is the largest request of a method that is not large, in bytes.

@@ -46,6 +46,14 @@ func newShares(r Rate, largest int) *shares {
 	return &shares{rate: r, burst: largest, of: map[string]*share{}}
 }
 
+// forCaller returns a caller's rate limits; nil for a replica, and without TLS.
+func (l *shares) forCaller(c caller) *share {
+	if !c.proven || c.node() {
+		return nil
+	}
+	return l.share(c.who, time.Now())
+}
+
 func (l *shares) share(who string, now time.Time) *share {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -66,7 +66,7 @@ func TestWatchersShareTheProcessor(t *testing.T) {
 // Slow readers leave the state machine its part of the time.
 func TestReadersLeaveTheLockFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &Server{cfg: Config{Machine: fsm.New(fsm.Config{NodeID: "n1"})}, readers: newPace(2, readShare)}
+		s := &stateReader{machine: fsm.New(fsm.Config{NodeID: "n1"}), open: newPace(2, readShare)}
 		const reads, each = 200, time.Millisecond
 		var wg sync.WaitGroup
 		start := time.Now()

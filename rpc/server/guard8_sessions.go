@@ -21,7 +21,7 @@ func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpe
 	if !fewSessions && !fewReceipts {
 		return nil
 	}
-	return q.readLocked(ctx, func(r *fsm.Reader) error {
+	return q.reader.readLocked(ctx, func(r *fsm.Reader) error {
 		if r.HasSession(open.Nonce) { // a repeated call
 			return nil
 		}
@@ -58,7 +58,7 @@ func (q *sequencer) mayHaveSpare(ctx context.Context, open *command.SessionOpen)
 		return false
 	}
 	has := 0
-	err := q.readLocked(ctx, func(r *fsm.Reader) error {
+	err := q.reader.readLocked(ctx, func(r *fsm.Reader) error {
 		r.Sessions(0, func(s session.Info) bool {
 			if s.Owner == open.Owner {
 				has++

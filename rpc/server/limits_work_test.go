@@ -82,7 +82,7 @@ func newDesk(t *testing.T) *desk {
 	limits := command.DefaultLimits()
 	limits.Sessions, limits.SessionInFlight = 65_536, 65_536
 	if err == nil {
-		_, err = s.propose(t.Context(), command.TypeGenesis, command.Genesis{
+		_, err = propose(t.Context(), s.cfg.Cluster, command.TypeGenesis, command.Genesis{
 			Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
 			Limits: limits, TimeMs: 1, MinVersion: fsm.Version,
 		}.Append(nil))

@@ -18,6 +18,23 @@ import (
 
 // Each read uses one state from beginning to end, and its answer names that state.
 
+// stateReader reads the replica's state for all services: as fresh as the caller asks, and within the share that reads have.
+type stateReader struct {
+	nodeID  string
+	cluster Cluster
+	machine Machine
+	open    *pace // reads of the open state
+	sealed  *pace // reads of sealed batches, and other long reads
+}
+
+func newStateReader(cfg *Config) *stateReader {
+	return &stateReader{
+		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine,
+		open:   newPace(aside.Processors(), readShare),
+		sealed: &pace{places: newPlaces(aside.Spare(), MaxWaitingReads), share: asideShare * float64(aside.Processors())},
+	}
+}
+
 // source is the state that a read uses.
 type source struct {
 	state    fsm.Getter
@@ -29,33 +46,33 @@ type source struct {
 
 // read waits until the state is as fresh as o asks, and calls fn with it. For the open state fn runs under the machine's
 // read lock and must not block.
-func (s *Server) read(ctx context.Context, o *pb.ReadOptions, fn func(src source) error) error {
-	if err := s.freshen(ctx, o); err != nil {
+func (sr *stateReader) read(ctx context.Context, o *pb.ReadOptions, fn func(src source) error) error {
+	if err := sr.freshen(ctx, o); err != nil {
 		return err
 	}
 	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
-		return s.atHead(o.GetHead(), o.GetBatch(), func(n uint64) error { return s.readBatch(ctx, n, o.GetWithProof(), fn) })
+		return sr.atHead(o.GetHead(), o.GetBatch(), func(n uint64) error { return sr.readBatch(ctx, n, o.GetWithProof(), fn) })
 	}
-	return s.readLocked(ctx, func(r *fsm.Reader) error {
+	return sr.readLocked(ctx, func(r *fsm.Reader) error {
 		return fn(source{state: r.Records(), open: r, position: r.Position()})
 	})
 }
 
 // readOpen reads data that is not part of the state root, such as receipts and cursor records.
-func (s *Server) readOpen(ctx context.Context, o *pb.ReadOptions, fn func(r *fsm.Reader) error) error {
-	if err := s.freshenOpen(ctx, o); err != nil {
+func (sr *stateReader) readOpen(ctx context.Context, o *pb.ReadOptions, fn func(r *fsm.Reader) error) error {
+	if err := sr.freshenOpen(ctx, o); err != nil {
 		return err
 	}
-	return s.readLocked(ctx, fn)
+	return sr.readLocked(ctx, fn)
 }
 
 // readShare is the part of the time for which readers may keep the state machine waiting.
 const readShare = 1. / 8
 
 // readLocked calls fn under the machine's read lock, at the caller's turn.
-func (s *Server) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (err error) {
-	refused := s.readers.do(ctx, party(ctx), func() (held time.Duration) {
-		err = s.cfg.Machine.Read(func(r *fsm.Reader) error {
+func (sr *stateReader) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (err error) {
+	refused := sr.open.do(ctx, party(ctx), func() (held time.Duration) {
+		err = sr.machine.Read(func(r *fsm.Reader) error {
 			defer func(start time.Time) { held = time.Since(start) }(time.Now())
 			return fn(r)
 		})
@@ -65,11 +82,11 @@ func (s *Server) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (
 }
 
 // freshenOpen is freshen for data that is not part of the state root.
-func (s *Server) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
+func (sr *stateReader) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
 	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
 		return &wire.FieldError{Field: "read.consistency", Problem: "must not be ANCHORED: this is not part of a batch's state"}
 	}
-	return s.freshen(ctx, o)
+	return sr.freshen(ctx, o)
 }
 
 // asideShare is the part of the processors for proofs and other long reads. A low priority is not enough, because sending
@@ -77,8 +94,8 @@ func (s *Server) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
 const asideShare = 1. / 16
 
 // readAside runs work at the caller's turn, in a thread that makes way for submissions.
-func (s *Server) readAside(ctx context.Context, work func() error) (err error) {
-	refused := s.sealed.do(ctx, party(ctx), func() (took time.Duration) {
+func (sr *stateReader) readAside(ctx context.Context, work func() error) (err error) {
+	refused := sr.sealed.do(ctx, party(ctx), func() (took time.Duration) {
 		err = aside.Run(func() error {
 			defer func(start time.Time) { took = time.Since(start) }(time.Now())
 			return work()
@@ -89,34 +106,34 @@ func (s *Server) readAside(ctx context.Context, work func() error) (err error) {
 }
 
 // readBatch calls fn with the state of batch n, once the caller has a place on the processor (guard8_slots.go).
-func (s *Server) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
-	view, err := s.cfg.Machine.View(n)
+func (sr *stateReader) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
+	view, err := sr.machine.View(n)
 	if err != nil {
 		return err
 	}
 	defer view.Close()
-	at := fsm.Position{Lineage: s.cfg.Machine.Position().Lineage, Batch: n, Root: view.Root()}
-	return s.readAside(ctx, func() error {
+	at := fsm.Position{Lineage: sr.machine.Position().Lineage, Batch: n, Root: view.Root()}
+	return sr.readAside(ctx, func() error {
 		return fn(source{state: view, view: view, position: at, prove: prove})
 	})
 }
 
 // freshen checks the options, and waits until the state is as fresh as they ask.
-func (s *Server) freshen(ctx context.Context, o *pb.ReadOptions) error {
+func (sr *stateReader) freshen(ctx context.Context, o *pb.ReadOptions) error {
 	level := o.GetConsistency()
 	if o.GetWithProof() && level != pb.Consistency_CONSISTENCY_ANCHORED {
-		return needsBatch(s.cfg.Machine.Position())
+		return needsBatch(sr.machine.Position())
 	}
 	if (o.GetHead() != 0 || o.GetBatch() != 0) && level != pb.Consistency_CONSISTENCY_ANCHORED {
 		return &wire.FieldError{Field: "read.consistency", Problem: "must be ANCHORED where head or batch is given"}
 	}
 	switch level {
 	case pb.Consistency_CONSISTENCY_UNSPECIFIED, pb.Consistency_CONSISTENCY_LINEARIZABLE:
-		if _, err := s.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		if _, err := sr.cluster.ReadBarrier(ctx); err != nil {
 			return readError(err)
 		}
 	case pb.Consistency_CONSISTENCY_BOUNDED:
-		if err := s.bounded(o.GetMaxStalenessMs()); err != nil {
+		if err := sr.bounded(o.GetMaxStalenessMs()); err != nil {
 			return err
 		}
 	case pb.Consistency_CONSISTENCY_LOCAL, pb.Consistency_CONSISTENCY_ANCHORED:
@@ -124,23 +141,23 @@ func (s *Server) freshen(ctx context.Context, o *pb.ReadOptions) error {
 		return &wire.FieldError{Field: "read.consistency", Problem: "must be a known value"}
 	}
 	if i := o.GetMinIndex(); i > 0 {
-		return s.cfg.Machine.WaitApplied(ctx, i)
+		return sr.machine.WaitApplied(ctx, i)
 	}
 	return nil
 }
 
 // bounded refuses a read if this replica has not heard from the leader for too long, or has too many committed entries
 // to apply.
-func (s *Server) bounded(maxMs int64) error {
+func (sr *stateReader) bounded(maxMs int64) error {
 	if maxMs <= 0 {
 		return &wire.FieldError{Field: "read.max_staleness_ms", Problem: "must be above 0 for BOUNDED"}
 	}
-	st := s.cfg.Cluster.Status()
+	st := sr.cluster.Status()
 	limit := duration(maxMs)
 	if st.LeaderID == "" || st.SinceLeader > limit {
 		return fail(wire.ReasonStale, "this replica heard from the leader %v ago; the read allows %v", st.SinceLeader, limit)
 	}
-	if st.AppliedIndex < st.CommitIndex && st.LeaderID != s.cfg.NodeID {
+	if st.AppliedIndex < st.CommitIndex && st.LeaderID != sr.nodeID {
 		if lag := st.CommitIndex - st.AppliedIndex; lag > maxCommitLag {
 			return fail(wire.ReasonStale, "this replica has %d committed entries to apply", lag)
 		}
@@ -161,11 +178,11 @@ func readError(err error) error {
 }
 
 // batchOf returns the batch that a request names, by a head or by its number.
-func (s *Server) batchOf(head pb.Head, exact uint64) (uint64, error) {
+func (sr *stateReader) batchOf(head pb.Head, exact uint64) (uint64, error) {
 	if exact > 0 {
 		return exact, nil
 	}
-	n, ok := headBatch(s.cfg.Machine.Status().Heads, head)
+	n, ok := headBatch(sr.machine.Status().Heads, head)
 	if !ok {
 		return 0, &wire.FieldError{Field: "head", Problem: "must be a known value"}
 	}
@@ -180,9 +197,9 @@ const headAttempts = 4
 
 // atHead calls read with the batch of keptAt. The head may move on meanwhile and release that batch; then it calls read
 // again with the next one.
-func (s *Server) atHead(head pb.Head, exact uint64, read func(n uint64) error) error {
+func (sr *stateReader) atHead(head pb.Head, exact uint64, read func(n uint64) error) error {
 	for attempt := 1; ; attempt++ {
-		n, err := s.keptAt(head, exact)
+		n, err := sr.keptAt(head, exact)
 		if err == nil {
 			err = read(n)
 		}
@@ -195,12 +212,12 @@ func (s *Server) atHead(head pb.Head, exact uint64, read func(n uint64) error) e
 // keptAt returns the batch whose state answers a read at a head: the newest one that has reached the head and whose
 // state is kept. Replicas release the states of some older batches, but never those of the executed and the finalized
 // head. The position in the answer names the batch.
-func (s *Server) keptAt(head pb.Head, exact uint64) (uint64, error) {
-	n, err := s.batchOf(head, exact)
+func (sr *stateReader) keptAt(head pb.Head, exact uint64) (uint64, error) {
+	n, err := sr.batchOf(head, exact)
 	if err != nil || exact > 0 {
 		return n, err
 	}
-	for _, kept := range slices.Backward(s.cfg.Machine.Status().Versions) {
+	for _, kept := range slices.Backward(sr.machine.Status().Versions) {
 		if kept > 0 && kept <= n {
 			return kept, nil
 		}
@@ -227,16 +244,21 @@ func headBatch(h cursor.Heads, head pb.Head) (uint64, bool) {
 	}
 }
 
-// proof returns the proof of one key, if the read asked for one.
-func (src source) proof(key []byte) (*pb.Proof, error) {
-	if !src.prove {
-		return nil, nil //nolint:nilnil // the caller asked for no proof
+// evidence returns the position and the proof for an answer about one key. If the record is absent and the read asked for no
+// proof of that, the error is NOT_FOUND with the text of missing and id.
+func (src source) evidence(key []byte, present bool, missing string, id uint64) (*pb.Position, *pb.Proof, error) {
+	switch {
+	case src.prove:
+		p, err := src.view.Prove(key)
+		if err != nil {
+			return nil, nil, err
+		}
+		return positionProto(src.position), proofProto(pb.ProofKind_PROOF_KIND_SINGLE, src.position, p, key), nil
+	case present:
+		return positionProto(src.position), nil, nil
+	default:
+		return nil, nil, fail(wire.ReasonNotFound, missing, id)
 	}
-	p, err := src.view.Prove(key)
-	if err != nil {
-		return nil, err
-	}
-	return proofProto(pb.ProofKind_PROOF_KIND_SINGLE, src.position, p, key), nil
 }
 
 // rangeProof returns the proof of all keys under a prefix, if the read asked for one.
@@ -254,4 +276,46 @@ func (src source) rangeProof(prefix []byte) (*pb.Proof, error) {
 
 func proofProto(kind pb.ProofKind, at fsm.Position, p tree.Proof, keys ...[]byte) *pb.Proof {
 	return &pb.Proof{Version: wire.ProofVersion, Kind: kind, Batch: at.Batch, Root: hashBytes(at.Root), Keys: keys, Encoding: p.Marshal()}
+}
+
+// newest returns n, or for 0 the newest sealed batch, once the state is as fresh as the read asks.
+func (sr *stateReader) newest(ctx context.Context, o *pb.ReadOptions, n uint64, at **pb.Position) (uint64, error) {
+	err := sr.readOpen(ctx, o, func(r *fsm.Reader) error {
+		*at = positionProto(r.Position())
+		if n == 0 {
+			n = r.Position().Batch
+		}
+		return nil
+	})
+	if err == nil && n == 0 {
+		err = fail(wire.ReasonNotSealed, "no batch is sealed yet")
+	}
+	return n, err
+}
+
+// root returns this replica's root of batch n: from the newest batch, the cursor, or the kept batch.
+func (sr *stateReader) root(n uint64) ([32]byte, error) {
+	if at := sr.machine.Position(); at.Batch == n {
+		return at.Root, nil
+	}
+	if rec, ok := sr.machine.Cursor().Batch(n); ok {
+		return rec.Root, nil
+	}
+	sealed, err := sr.machine.Sealed(n)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	return sealed.Header.PostRoot, nil
+}
+
+// headerHash returns this replica's header hash of batch n.
+func (sr *stateReader) headerHash(n uint64) ([32]byte, error) {
+	if rec, ok := sr.machine.Cursor().Batch(n); ok {
+		return rec.HeaderHash, nil
+	}
+	sealed, err := sr.machine.Sealed(n)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	return sealed.Hash, nil
 }

@@ -23,7 +23,7 @@ func (m *finalMachine) Status() fsm.Status {
 func TestReadFollowsAHeadThatMoves(t *testing.T) {
 	for exact, want := range map[uint64]error{0: nil, 4: fsm.ErrVersionReleased} {
 		m := &finalMachine{final: 4}
-		err := (&Server{cfg: Config{Machine: m}}).atHead(pb.Head_HEAD_FINALIZED, exact, func(n uint64) error {
+		err := (&stateReader{machine: m}).atHead(pb.Head_HEAD_FINALIZED, exact, func(n uint64) error {
 			if m.final = 5; n < m.final {
 				return fsm.ErrVersionReleased
 			}

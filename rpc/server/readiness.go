@@ -1,13 +1,80 @@
 package server
 
 import (
+	"context"
 	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // What must hold here: a caller that waits for news at a replica without contact to the cluster gets an error, and can
 // wait at another replica. An election does not end a wait.
+
+// readinessInterval is how often a replica checks that its state is current.
+const readinessInterval = time.Second
+
+// readiness tells the health service whether this replica's state is current.
+type readiness struct {
+	cluster  Cluster
+	machine  Machine
+	contact  *contact
+	health   *health.Server
+	services []string    // names of the registered services; health reports the state of each
+	replayed atomic.Bool // a read barrier has passed since the start
+}
+
+// run reports ready while this replica can answer a linearizable read, and notes whether a leader is known.
+func (r *readiness) run(ctx context.Context) error {
+	tick := time.NewTicker(readinessInterval)
+	defer tick.Stop()
+	for {
+		r.set(r.caughtUp(ctx))
+		leader, _ := r.cluster.Leader()
+		r.contact.look(leader != "")
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+	}
+}
+
+func (r *readiness) caughtUp(ctx context.Context) bool {
+	if r.machine.Fatal() != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, readinessInterval)
+	defer cancel()
+	if _, err := r.cluster.ReadBarrier(ctx); err != nil {
+		return false
+	}
+	r.replayed.Store(true)
+	return true
+}
+
+// awaitReplay lets a replica that has just started apply its log, before it answers from its own state. Otherwise its heads
+// would seem to have moved back. The wait is short, and there is none without a leader: operators need the answer most then.
+func (r *readiness) awaitReplay(ctx context.Context) {
+	if leader, _ := r.cluster.Leader(); leader != "" && !r.replayed.Load() {
+		r.caughtUp(ctx)
+	}
+}
+
+func (r *readiness) set(ready bool) {
+	st := healthpb.HealthCheckResponse_NOT_SERVING
+	if ready {
+		st = healthpb.HealthCheckResponse_SERVING
+	}
+	r.health.SetServingStatus("", st)
+	for _, name := range r.services {
+		r.health.SetServingStatus(name, st)
+	}
+}
 
 // leaderless is how many checks in a row, one each readinessInterval, find no leader before a replica counts as cut off.
 // An election takes less time.

@@ -19,7 +19,7 @@ func TestHealthSpeaksOfEveryService(t *testing.T) {
 	g := grpc.NewServer()
 	s.Register(g)
 	for _, ready := range []bool{false, true} {
-		s.setReady(ready)
+		s.readiness.set(ready)
 		want := map[bool]healthpb.HealthCheckResponse_ServingStatus{
 			false: healthpb.HealthCheckResponse_NOT_SERVING, true: healthpb.HealthCheckResponse_SERVING,
 		}[ready]
@@ -29,7 +29,7 @@ func TestHealthSpeaksOfEveryService(t *testing.T) {
 				continue
 			}
 			services++
-			if got, err := s.health.Check(t.Context(), &healthpb.HealthCheckRequest{Service: name}); err != nil || got.GetStatus() != want {
+			if got, err := s.readiness.health.Check(t.Context(), &healthpb.HealthCheckRequest{Service: name}); err != nil || got.GetStatus() != want {
 				t.Errorf("%s: %v, %v; want %v", name, got, err, want)
 			}
 		}

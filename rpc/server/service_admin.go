@@ -74,17 +74,6 @@ func haltText(h *cursor.HaltRecord) string {
 	return scopeName(h.Scope) + " halted: " + h.Reason + "; exit: " + h.Exit
 }
 
-// notTaken returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if intake is
-// open.
-func (s *Server) notTaken() error {
-	for _, h := range s.cfg.Machine.Cursor().Halts() {
-		if h.Scope&command.ScopeIntake != 0 {
-			return fail(wire.ReasonRefused, "%s", haltText(&h))
-		}
-	}
-	return nil
-}
-
 // operatorReason begins the reason of every halt that an operator asked for. A reconciliation ends only its own halts, never
 // these.
 const operatorReason = "operator: "
@@ -98,12 +87,12 @@ func (a *admin) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, req)
 	}
 	halt := command.Halt{
 		Scope: scope, Reason: operatorReason + req.GetReason(), Exit: "`holdfast resume --scope " + scopeName(scope) + " --reason WHY`", TimeMs: a.cfg.Cluster.TimeMs(),
 	}
-	r, err := a.propose(ctx, command.TypeHalt, halt.Append(nil))
+	r, err := propose(ctx, a.cfg.Cluster, command.TypeHalt, halt.Append(nil))
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +108,7 @@ func (a *admin) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeRe
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, req)
 	}
 	resume := command.Resume{Scope: scope, Reason: req.GetReason(), TimeMs: a.cfg.Cluster.TimeMs()}
 	r, err := a.cfg.Cluster.Propose(ctx, command.TypeResume, resume.Append(nil))
@@ -167,11 +156,11 @@ func peerProto(p *cluster.PeerStatus) *pb.Peer {
 }
 
 func (a *admin) TransferLeadership(ctx context.Context, req *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
-	if to := req.GetTo(); to != "" && !a.knows(to) {
+	if to := req.GetTo(); to != "" && !a.auth.knows(to) {
 		return nil, &wire.FieldError{Field: "to", Problem: "no replica has this name"}
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
 	}
 	if err := a.cfg.Cluster.TransferLeadership(ctx, req.GetTo()); err != nil {
 		if _, ok := errors.AsType[*cluster.TransferError](err); ok {
@@ -204,7 +193,7 @@ func (a *admin) SetLogLevel(ctx context.Context, req *pb.SetLogLevelRequest) (*p
 // SubmitLatency implements pb.AdminServiceServer. Only the leader measures submissions, so a follower asks it.
 func (a *admin) SubmitLatency(ctx context.Context, req *pb.SubmitLatencyRequest) (*pb.SubmitLatencyResponse, error) {
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.SubmitLatency, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.SubmitLatency, req)
 	}
 	resp := &pb.SubmitLatencyResponse{Leader: a.cfg.NodeID}
 	if a.cfg.SubmitLatency != nil {

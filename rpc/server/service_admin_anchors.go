@@ -29,7 +29,7 @@ func (a *admin) RetryAnchor(ctx context.Context, req *pb.RetryAnchorRequest) (*p
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.RetryAnchor, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.RetryAnchor, req)
 	}
 	if err := a.orderable(kind, req.GetNonce()); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (a *admin) CancelAnchor(ctx context.Context, req *pb.CancelAnchorRequest) (
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.CancelAnchor, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.CancelAnchor, req)
 	}
 	if err := a.orderable(kind, req.GetNonce()); err != nil {
 		return nil, err

@@ -79,7 +79,7 @@ func (a *admin) EndSessions(ctx context.Context, req *pb.EndSessionsRequest) (*p
 		return nil, &wire.FieldError{Field: "filter", Problem: "must name a session, an owner or an idle time"}
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, req)
 	}
 	var meant []uint64
 	if err := a.eachSession(f, 0, func(s *pb.OpenSession) bool {

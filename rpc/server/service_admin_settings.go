@@ -21,7 +21,7 @@ import (
 // ListSettings implements pb.AdminServiceServer.
 func (a *admin) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, req)
 	}
 	if _, err := a.cfg.Cluster.ReadBarrier(ctx); err != nil {
 		return nil, err
@@ -40,13 +40,13 @@ func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest)
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
-		return forward(ctx, a.Server, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
+		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
 	}
 	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
 		return nil, fail(wire.ReasonRefused, "settings can be changed from the minimum version %d on, and the cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`", fsm.Settings, v)
 	}
 	before := a.setting(change.Setting)
-	if _, err = a.propose(ctx, command.TypeCursor, cursor.Append(nil, change)); err != nil {
+	if _, err = propose(ctx, a.cfg.Cluster, command.TypeCursor, cursor.Append(nil, change)); err != nil {
 		return nil, err
 	}
 	return &pb.ChangeSettingResponse{Before: before, After: a.setting(change.Setting)}, nil

@@ -274,7 +274,7 @@ func reached(h cursor.Heads, head pb.Head, f *pb.Finality) bool {
 
 // waitForGroup waits for the head that the caller asked for with a group of submissions, and encodes the answer as a field
 // of the response. A rollback removes the newest transitions first, so the last accepted one stands for all.
-func (s *Server) waitForGroup(ctx context.Context, g *group, receipts []session.Receipt) ([]byte, error) {
+func (q *sequencer) waitForGroup(ctx context.Context, g *group, receipts []session.Receipt) ([]byte, error) {
 	answer := &pb.FinalityResponse{Finality: unplaced(receipts)}
 	for i := range slices.Backward(receipts) {
 		r := &receipts[i]
@@ -282,7 +282,7 @@ func (s *Server) waitForGroup(ctx context.Context, g *group, receipts []session.
 			continue
 		}
 		what := &subject{session: r.Session, sequence: r.Sequence}
-		if err := s.await(ctx, what, g.waitFor, cmp.Or(duration(g.waitMs), forEver), answer); err != nil {
+		if err := q.await(ctx, what, g.waitFor, cmp.Or(duration(g.waitMs), forEver), answer); err != nil {
 			return nil, err
 		}
 		break

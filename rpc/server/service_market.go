@@ -44,7 +44,7 @@ func (s *marketData) GetBestPrices(ctx context.Context, req *pb.GetBestPricesReq
 
 func (s *marketData) GetOrderDepth(ctx context.Context, req *pb.GetOrderDepthRequest) (*pb.GetOrderDepthResponse, error) {
 	var asks page[*pb.Order]
-	bids, at, err := list(ctx, s.Server, req.GetLimit(), req.GetRead(), func(src source, bids *page[*pb.Order]) error {
+	bids, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, bids *page[*pb.Order]) error {
 		asks.most = bids.most
 		if err := needMarket(src.state, req.GetMarket()); err != nil {
 			return err
@@ -74,19 +74,21 @@ func needMarket(records state.Getter, market uint32) error {
 
 // search reads a page of recent data. view runs under the machine's lock, and the sequence that it returns runs after it.
 // The view is taken in the place, so that waiting reads keep no old data in memory.
-func search[T any](ctx context.Context, s *Server, count uint32, o *pb.ReadOptions, view func(*fsm.Reader) (iter.Seq[T], error)) (p page[T], err error) {
+func search[T any](
+	ctx context.Context, sr *stateReader, count uint32, o *pb.ReadOptions, view func(*fsm.Reader) (iter.Seq[T], error),
+) (p page[T], err error) {
 	if p.most, err = limit("limit", count); err != nil {
 		return p, err
 	}
-	if err = s.freshenOpen(ctx, o); err != nil {
+	if err = sr.freshenOpen(ctx, o); err != nil {
 		return p, err
 	}
-	if err = s.sealed.places.take(ctx, party(ctx)); err != nil {
+	if err = sr.sealed.places.take(ctx, party(ctx)); err != nil {
 		return p, err
 	}
-	defer s.sealed.places.leave()
+	defer sr.sealed.places.leave()
 	var found iter.Seq[T]
-	if err = s.cfg.Machine.Read(func(r *fsm.Reader) (failed error) {
+	if err = sr.machine.Read(func(r *fsm.Reader) (failed error) {
 		found, failed = view(r)
 		return failed
 	}); err != nil {
@@ -111,7 +113,7 @@ func (s *marketData) ListTrades(ctx context.Context, req *pb.ListTradesRequest) 
 		before = mark{index: m.GetIndex(), offset: m.GetOffset()}
 	}
 	resp := &pb.ListTradesResponse{}
-	p, err := search(ctx, s.Server, req.GetLimit(), req.GetRead(), func(r *fsm.Reader) (iter.Seq[*pb.Trade], error) {
+	p, err := search(ctx, s.reader, req.GetLimit(), req.GetRead(), func(r *fsm.Reader) (iter.Seq[*pb.Trade], error) {
 		if _, ok := r.Account(req.GetAccount()); !ok && req.GetAccount() != 0 {
 			return nil, fail(wire.ReasonNotFound, "there is no account %d", req.GetAccount())
 		}
@@ -153,7 +155,7 @@ func (s *marketData) ListCandles(ctx context.Context, req *pb.ListCandlesRequest
 		return nil, &wire.FieldError{Field: "before_ms", Problem: "must not be negative"}
 	}
 	resp := &pb.ListCandlesResponse{}
-	p, err := search(ctx, s.Server, req.GetLimit(), req.GetRead(), func(r *fsm.Reader) (iter.Seq[*pb.Candle], error) {
+	p, err := search(ctx, s.reader, req.GetLimit(), req.GetRead(), func(r *fsm.Reader) (iter.Seq[*pb.Candle], error) {
 		candles, sinceMs := r.Candles(req.GetMarket(), intervalMs)
 		resp.Position, resp.SinceMs = positionProto(r.Position()), sinceMs
 		return func(yield func(*pb.Candle) bool) {

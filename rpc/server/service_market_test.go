@@ -185,7 +185,7 @@ func TestMarketDataWaitsForAPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t.Context(), t)
 		s := &marketData{Server: p.servers[0].Server}
-		s.sealed.places.free = 0
+		s.reader.sealed.places.free = 0
 		done := make(chan error, 1)
 		go func() {
 			_, err := s.ListTrades(t.Context(), &pb.ListTradesRequest{Read: localRead()})
@@ -195,7 +195,7 @@ func TestMarketDataWaitsForAPlace(t *testing.T) {
 		if p.submit(bidOf(1, 1)); len(done)+len(w.messages) > 0 {
 			t.Error("a read did not wait")
 		}
-		s.sealed.places.leave()
+		s.reader.sealed.places.leave()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}

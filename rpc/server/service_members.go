@@ -44,7 +44,7 @@ func memberError(err error) error {
 // ListMembers implements pb.MembersServiceServer.
 func (m *members) ListMembers(ctx context.Context, req *pb.ListMembersRequest) (*pb.ListMembersResponse, error) {
 	if leader, _ := m.cfg.Cluster.Leader(); !m.cfg.Cluster.IsLeader() && leader != "" && leader != m.cfg.NodeID {
-		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, req)
+		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, req)
 	}
 	seen := m.cfg.Cluster.Membership()
 	for i := range seen.Members { // the others may have a leader that cannot reach this replica
@@ -107,7 +107,7 @@ func (m *members) AddMember(ctx context.Context, req *pb.AddMemberRequest) (*pb.
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.AddMember, req)
+		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.AddMember, req)
 	}
 	index, err := m.cfg.Cluster.AddNonvoter(ctx, req.GetId(), req.GetAddress(), req.GetConfigurationIndex())
 	if err != nil {
@@ -122,7 +122,7 @@ func (m *members) DemoteMember(ctx context.Context, req *pb.DemoteMemberRequest)
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.DemoteMember, req)
+		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.DemoteMember, req)
 	}
 	index, err := m.cfg.Cluster.Demote(ctx, req.GetId(), req.GetConfigurationIndex(), req.GetForce())
 	if err != nil {
@@ -137,7 +137,7 @@ func (m *members) RemoveMember(ctx context.Context, req *pb.RemoveMemberRequest)
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return forward(ctx, m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.RemoveMember, req)
+		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.RemoveMember, req)
 	}
 	index, err := m.cfg.Cluster.Remove(ctx, req.GetId(), req.GetConfigurationIndex(), req.GetForce())
 	if err != nil {
@@ -152,7 +152,7 @@ func (m *members) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStr
 		return err
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return relay(m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.PromoteMember, req, out)
+		return relay(m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.PromoteMember, req, out)
 	}
 	index, err := m.cfg.Cluster.Promote(out.Context(), req.GetId(), req.GetConfigurationIndex(), req.GetForce(), catchingUp(req.GetId(), func(c *pb.CatchUp) error {
 		return out.Send(&pb.PromoteMemberResponse{Progress: c})
@@ -181,7 +181,7 @@ func (m *members) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStr
 		}
 	}
 	if !m.cfg.Cluster.IsLeader() {
-		return relay(m.Server, pb.NewMembersServiceClient, pb.MembersServiceClient.ReplaceMember, req, out)
+		return relay(m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.ReplaceMember, req, out)
 	}
 	index, err := m.cfg.Cluster.Replace(out.Context(), cluster.Replacement{
 		ID: req.GetId(), NewID: req.GetNewId(), NewAddr: req.GetNewAddress(), Seen: req.GetConfigurationIndex(), Force: req.GetForce(),

@@ -61,7 +61,7 @@ func (o *operations) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStre
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
-		return relay(o.Server, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, out)
+		return relay(o.forwarder, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, out)
 	}
 	heads, err := op.Synchronize(out.Context(), until, telling(func(p *pb.Progress) error {
 		return out.Send(&pb.SynchronizeResponse{Progress: p})
@@ -138,7 +138,7 @@ func (o *operations) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamin
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
-		return relay(o.Server, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, out)
+		return relay(o.forwarder, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, out)
 	}
 	done, err := op.Reconcile(out.Context(), order, req.GetDryRun(), telling(func(p *pb.Progress) error {
 		return out.Send(&pb.ReconcileResponse{Progress: p})

@@ -41,11 +41,6 @@ const (
 type prover struct {
 	pb.UnimplementedProverServiceServer
 	*Server
-	fetches chan struct{}
-}
-
-func newProver(s *Server) *prover {
-	return &prover{Server: s, fetches: make(chan struct{}, maxFetches)}
 }
 
 // provers returns this replica's Prover, or refuses if it has none.
@@ -95,7 +90,7 @@ func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Lea
 		return nil, err
 	}
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, pb.NewProverServiceClient, pb.ProverServiceClient.LeaseJob, req)
+		return forward(ctx, p.forwarder, pb.NewProverServiceClient, pb.ProverServiceClient.LeaseJob, req)
 	}
 	name := req.GetProver()
 	if c := callerOf(ctx); c.proven {
@@ -146,7 +141,7 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 		return nil, err
 	}
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, pb.NewProverServiceClient, there, req)
+		return forward(ctx, p.forwarder, pb.NewProverServiceClient, there, req)
 	}
 	resp, err := here(provers, id)
 	if err != nil {
@@ -213,7 +208,7 @@ func (p *prover) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreami
 
 func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb.ProofQueueResponse, error) {
 	if !p.cfg.Cluster.IsLeader() {
-		return forward(ctx, p.Server, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, req)
+		return forward(ctx, p.forwarder, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, req)
 	}
 	resp := &pb.ProofQueueResponse{ProofPolicy: p.cfg.ProofPolicy, Leader: p.cfg.NodeID, Term: p.cfg.Cluster.Status().Term}
 	if p.cfg.Prover == nil {

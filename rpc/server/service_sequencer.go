@@ -44,7 +44,7 @@ func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest)
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
 	}
 	owner := req.GetOwner()
 	if c := callerOf(ctx); c.proven {
@@ -60,7 +60,7 @@ func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest)
 	} else if err := q.roomForSession(ctx, &open); err != nil {
 		return nil, err
 	}
-	r, err := q.propose(ctx, command.TypeSessionOpen, body)
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionOpen, body)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequ
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
 	}
 	if err := q.mine(ctx, req.GetSession()); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequ
 		return resp, nil
 	}
 	resume := command.SessionResume{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
-	r, err := q.propose(ctx, command.TypeSessionResume, fsm.RefuseUsed(resume.Append(nil), req.GetRefuseUsedIdsMs()))
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionResume, fsm.RefuseUsed(resume.Append(nil), req.GetRefuseUsedIdsMs()))
 	if err != nil {
 		return nil, err
 	}
@@ -121,13 +121,13 @@ func (q *sequencer) CloseSession(ctx context.Context, req *pb.CloseSessionReques
 		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession, req)
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession, req)
 	}
 	if err := q.mine(ctx, req.GetSession()); err != nil {
 		return nil, err
 	}
 	cl := command.SessionClose{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
-	r, err := q.propose(ctx, command.TypeSessionClose, cl.Append(nil))
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionClose, cl.Append(nil))
 	if err != nil {
 		return nil, err
 	}
@@ -149,15 +149,4 @@ func (q *sequencer) mine(ctx context.Context, reference uint64) error {
 		}
 		return nil
 	})
-}
-
-func (s *Server) propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	r, err := s.cfg.Cluster.Propose(ctx, t, body)
-	if err != nil {
-		return nil, err
-	}
-	if r.Err != nil {
-		return nil, refused(r.Err)
-	}
-	return r, nil
 }

@@ -38,18 +38,16 @@ func limit(field string, n uint32) (int, error) {
 
 func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb.GetAssetResponse, error) {
 	resp := &pb.GetAssetResponse{}
-	err := s.read(ctx, req.GetRead(), func(src source) error {
+	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		a, ok, err := state.ReadAsset(src.state, req.GetAsset())
 		if err != nil {
 			return err
 		}
 		if ok {
 			resp.Asset = assetProto(req.GetAsset(), a)
-		} else if !src.prove { // a proof shows the absence
-			return fail(wire.ReasonNotFound, "there is no asset %d", req.GetAsset())
 		}
-		resp.Position = positionProto(src.position)
-		resp.Proof, err = src.proof(state.AppendAssetKey(nil, req.GetAsset()))
+		raw := state.AppendAssetKey(nil, req.GetAsset())
+		resp.Position, resp.Proof, err = src.evidence(raw, ok, "there is no asset %d", uint64(req.GetAsset()))
 		return err
 	})
 	return resp, err
@@ -57,18 +55,16 @@ func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb
 
 func (s *stateReads) GetMarket(ctx context.Context, req *pb.GetMarketRequest) (*pb.GetMarketResponse, error) {
 	resp := &pb.GetMarketResponse{}
-	err := s.read(ctx, req.GetRead(), func(src source) error {
+	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		m, ok, err := state.ReadMarket(src.state, req.GetMarket())
 		if err != nil {
 			return err
 		}
 		if ok {
 			resp.Market = marketProto(req.GetMarket(), m)
-		} else if !src.prove { // a proof shows the absence
-			return fail(wire.ReasonNotFound, "there is no market %d", req.GetMarket())
 		}
-		resp.Position = positionProto(src.position)
-		resp.Proof, err = src.proof(state.AppendMarketKey(nil, req.GetMarket()))
+		raw := state.AppendMarketKey(nil, req.GetMarket())
+		resp.Position, resp.Proof, err = src.evidence(raw, ok, "there is no market %d", uint64(req.GetMarket()))
 		return err
 	})
 	return resp, err
@@ -80,18 +76,16 @@ func (s *stateReads) GetAccount(ctx context.Context, req *pb.GetAccountRequest) 
 		return nil, missing
 	}
 	resp := &pb.GetAccountResponse{}
-	err := s.read(ctx, req.GetRead(), func(src source) error {
+	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		a, ok, err := state.ReadAccount(src.state, id)
 		if err != nil {
 			return err
 		}
 		if ok {
 			resp.Account = &pb.Account{Id: id, Address: bytes.Clone(a.Address[:])}
-		} else if !src.prove { // a proof shows the absence
-			return fail(wire.ReasonNotFound, "there is no account %d", id)
 		}
-		resp.Position = positionProto(src.position)
-		resp.Proof, err = src.proof(state.AppendAccountKey(nil, id))
+		raw := state.AppendAccountKey(nil, id)
+		resp.Position, resp.Proof, err = src.evidence(raw, ok, "there is no account %d", id)
 		return err
 	})
 	return resp, err
@@ -110,7 +104,7 @@ func (s *stateReads) account(ctx context.Context, req *pb.GetAccountRequest) (id
 	if err != nil {
 		return 0, err
 	}
-	if err = s.freshen(ctx, req.GetRead()); err != nil {
+	if err = s.reader.freshen(ctx, req.GetRead()); err != nil {
 		return 0, err
 	}
 	return id, s.cfg.Machine.Read(func(r *fsm.Reader) error {
@@ -124,7 +118,7 @@ func (s *stateReads) account(ctx context.Context, req *pb.GetAccountRequest) (id
 
 func (s *stateReads) ListBalances(ctx context.Context, req *pb.ListBalancesRequest) (*pb.ListBalancesResponse, error) {
 	resp := &pb.ListBalancesResponse{}
-	err := s.read(ctx, req.GetRead(), func(src source) error {
+	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		err := state.AscendBalances(src.state, req.GetAccount(), func(asset uint32, b state.Balance) bool {
 			resp.Balances = append(resp.Balances, &pb.Balance{Asset: asset, Available: b.Available, Locked: b.Locked})
 			return true
@@ -161,7 +155,7 @@ func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb
 	var key state.OrderKey
 	found := false
 	if req.GetRead().GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED { // a batch has no index of ids: the present one serves
-		err := s.freshen(ctx, req.GetRead())
+		err := s.reader.freshen(ctx, req.GetRead())
 		if err == nil {
 			err = s.cfg.Machine.Read(func(r *fsm.Reader) error {
 				key, found = findOrder(r, req)
@@ -173,7 +167,7 @@ func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb
 		}
 	}
 	resp := &pb.GetOrderResponse{}
-	return resp, s.read(ctx, req.GetRead(), func(src source) error {
+	return resp, s.reader.read(ctx, req.GetRead(), func(src source) error {
 		if src.open != nil { // under one lock with the read, because an amendment gives the order another id
 			key, found = findOrder(src.open, req)
 		}
@@ -186,11 +180,9 @@ func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb
 		}
 		if ok {
 			resp.Order = orderProto(key, order)
-		} else if !src.prove { // a proof shows the absence
-			return fail(wire.ReasonNotFound, "order %d does not rest in this state", key.ID)
 		}
-		resp.Position = positionProto(src.position)
-		resp.Proof, err = src.proof(state.AppendOrderKey(nil, key))
+		raw := state.AppendOrderKey(nil, key)
+		resp.Position, resp.Proof, err = src.evidence(raw, ok, "order %d does not rest in this state", key.ID)
 		return err
 	})
 }
@@ -211,7 +203,7 @@ func (s *stateReads) GetDepth(ctx context.Context, req *pb.GetDepthRequest) (*pb
 		return nil, &wire.FieldError{Field: "read.with_proof", Problem: "depth is proved by VerifyService.Prove with a range of the book"}
 	}
 	resp := &pb.GetDepthResponse{}
-	err = s.read(ctx, req.GetRead(), func(src source) error {
+	err = s.reader.read(ctx, req.GetRead(), func(src source) error {
 		resp.Position = positionProto(src.position)
 		return depth(src, req.GetMarket(), n, resp)
 	})
@@ -236,7 +228,7 @@ func depth(src source, market uint32, n int, resp *pb.GetDepthResponse) error {
 
 func (s *stateReads) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb.GetBatchResponse, error) {
 	resp := &pb.GetBatchResponse{}
-	newest, err := s.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
+	newest, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
 	if err != nil {
 		return nil, err
 	}
@@ -244,23 +236,8 @@ func (s *stateReads) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb
 	return resp, err
 }
 
-// newest returns n, or for 0 the newest sealed batch, once the state is as fresh as the read asks.
-func (s *Server) newest(ctx context.Context, o *pb.ReadOptions, n uint64, at **pb.Position) (uint64, error) {
-	err := s.readOpen(ctx, o, func(r *fsm.Reader) error {
-		*at = positionProto(r.Position())
-		if n == 0 {
-			n = r.Position().Batch
-		}
-		return nil
-	})
-	if err == nil && n == 0 {
-		err = fail(wire.ReasonNotSealed, "no batch is sealed yet")
-	}
-	return n, err
-}
-
 // batch describes batch n and the furthest head that has reached it.
-func (s *Server) batch(n uint64) (*pb.Batch, error) {
+func (s *stateReads) batch(n uint64) (*pb.Batch, error) {
 	sealed, err := s.cfg.Machine.Sealed(n)
 	if err != nil {
 		return nil, err
@@ -300,7 +277,7 @@ func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest
 		return nil, err
 	}
 	resp := &pb.ListBatchesResponse{}
-	newest, err := s.newest(ctx, req.GetRead(), req.GetNewest(), &resp.Position)
+	newest, err := s.reader.newest(ctx, req.GetRead(), req.GetNewest(), &resp.Position)
 	if reasonOf(err) == wire.ReasonNotSealed {
 		return resp, nil
 	}
@@ -322,11 +299,11 @@ func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest
 
 func (s *stateReads) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.GetRootResponse, error) {
 	resp := &pb.GetRootResponse{}
-	n, err := s.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
+	n, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
 	if err != nil {
 		return nil, err
 	}
-	root, err := s.root(n)
+	root, err := s.reader.root(n)
 	if err != nil {
 		return nil, err
 	}
@@ -334,27 +311,12 @@ func (s *stateReads) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.G
 	return resp, nil
 }
 
-// root returns this replica's root of batch n: from the newest batch, the cursor, or the kept batch.
-func (s *Server) root(n uint64) ([32]byte, error) {
-	if at := s.cfg.Machine.Position(); at.Batch == n {
-		return at.Root, nil
-	}
-	if rec, ok := s.cfg.Machine.Cursor().Batch(n); ok {
-		return rec.Root, nil
-	}
-	sealed, err := s.cfg.Machine.Sealed(n)
-	if err != nil {
-		return [32]byte{}, err
-	}
-	return sealed.Header.PostRoot, nil
-}
-
 func (s *stateReads) GetReceipt(ctx context.Context, req *pb.GetReceiptRequest) (*pb.GetReceiptResponse, error) {
 	if req.GetSession() == 0 || req.GetSequence() == 0 {
 		return nil, &wire.FieldError{Field: "sequence", Problem: "session and sequence must not be 0"}
 	}
 	resp := &pb.GetReceiptResponse{}
-	err := s.readOpen(ctx, req.GetRead(), func(r *fsm.Reader) error {
+	err := s.reader.readOpen(ctx, req.GetRead(), func(r *fsm.Reader) error {
 		receipt := r.Receipt(req.GetSession(), req.GetSequence())
 		if receipt.Status == session.UnknownSession || receipt.Status == session.Gap {
 			return fail(wire.ReasonNotFound, "session %d has no sequence %d", req.GetSession(), req.GetSequence())

@@ -32,14 +32,16 @@ func (p *page[T]) add(item T) bool {
 }
 
 // list reads a page of records from one state.
-func list[T any](ctx context.Context, s *Server, count uint32, o *pb.ReadOptions, ascend func(source, *page[T]) error) (p page[T], at *pb.Position, err error) {
+func list[T any](
+	ctx context.Context, sr *stateReader, count uint32, o *pb.ReadOptions, ascend func(source, *page[T]) error,
+) (p page[T], at *pb.Position, err error) {
 	if p.most, err = limit("limit", count); err != nil {
 		return p, nil, err
 	}
 	if o.GetWithProof() {
 		return p, nil, &wire.FieldError{Field: "read.with_proof", Problem: "lists are proved by VerifyService.Prove with a range"}
 	}
-	err = s.read(ctx, o, func(src source) error {
+	err = sr.read(ctx, o, func(src source) error {
 		at = positionProto(src.position)
 		return ascend(src, &p)
 	})
@@ -47,7 +49,7 @@ func list[T any](ctx context.Context, s *Server, count uint32, o *pb.ReadOptions
 }
 
 func (s *stateReads) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) (*pb.ListAssetsResponse, error) {
-	p, at, err := list(ctx, s.Server, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Asset]) error {
+	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Asset]) error {
 		return state.AscendAssets(src.state, func(id uint32, a state.Asset) bool {
 			return id <= req.GetAfter() || p.add(assetProto(id, a))
 		})
@@ -59,7 +61,7 @@ func (s *stateReads) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) 
 }
 
 func (s *stateReads) ListMarkets(ctx context.Context, req *pb.ListMarketsRequest) (*pb.ListMarketsResponse, error) {
-	p, at, err := list(ctx, s.Server, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Market]) error {
+	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Market]) error {
 		return state.AscendMarkets(src.state, func(id uint32, m state.Market) bool {
 			return id <= req.GetAfter() || p.add(marketProto(id, m))
 		})
@@ -77,7 +79,7 @@ func (s *stateReads) ListOrders(ctx context.Context, req *pb.ListOrdersRequest) 
 	}
 	p := page[*pb.Order]{most: most}
 	resp := &pb.ListOrdersResponse{}
-	err = s.readOpen(ctx, req.GetRead(), func(r *fsm.Reader) error {
+	err = s.reader.readOpen(ctx, req.GetRead(), func(r *fsm.Reader) error {
 		resp.Position = positionProto(r.Position())
 		if _, ok := r.Account(req.GetAccount()); !ok {
 			return fail(wire.ReasonNotFound, "there is no account %d", req.GetAccount())

@@ -42,7 +42,7 @@ func activationProto(a command.Activate) *pb.Activation {
 // Activate implements pb.UpgradeServiceServer.
 func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.ActivateResponse, error) {
 	if !u.cfg.Cluster.IsLeader() {
-		return forward(ctx, u.Server, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, req)
+		return forward(ctx, u.forwarder, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, req)
 	}
 	s := u.cfg.Machine.Status()
 	last := command.Activate{ProgramVersion: s.Genesis.ProgramVersion}
@@ -65,7 +65,7 @@ func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.A
 		}
 	}
 	for {
-		_, err := u.propose(ctx, command.TypeActivate, a.Append(nil))
+		_, err := propose(ctx, u.cfg.Cluster, command.TypeActivate, a.Append(nil))
 		if err == nil {
 			return &pb.ActivateResponse{Activation: activationProto(a)}, nil
 		}

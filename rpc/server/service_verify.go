@@ -13,11 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Bounds of one proof.
-const (
-	maxProveKeys  = wire.MaxProofKeys
-	maxProveRange = 10_000
-)
+// maxProveRange is the most records in the proof of a range.
+const maxProveRange = 10_000
 
 type verifier struct {
 	pb.UnimplementedVerifyServiceServer
@@ -59,8 +56,8 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 	if req.GetFirstOnly() && req.GetRange() == nil {
 		return nil, &wire.FieldError{Field: "first_only", Problem: "needs a range"}
 	}
-	if len(req.GetKeys()) > maxProveKeys {
-		return nil, &wire.FieldError{Field: "keys", Problem: fmt.Sprintf("has %d; at most %d", len(req.GetKeys()), maxProveKeys)}
+	if len(req.GetKeys()) > wire.MaxProofKeys {
+		return nil, &wire.FieldError{Field: "keys", Problem: fmt.Sprintf("has %d; at most %d", len(req.GetKeys()), wire.MaxProofKeys)}
 	}
 	keys := make([][]byte, len(req.GetKeys()))
 	for i, k := range req.GetKeys() {
@@ -70,7 +67,7 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 		}
 	}
 	var resp *pb.ProveResponse
-	err := v.atHead(req.GetHead(), req.GetBatch(), func(n uint64) (failed error) {
+	err := v.reader.atHead(req.GetHead(), req.GetBatch(), func(n uint64) (failed error) {
 		resp, failed = v.proveAt(ctx, n, keys, req)
 		return failed
 	})
@@ -82,7 +79,7 @@ func (v *verifier) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb
 	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
 		resp.Header = sealed.Header.Append(nil)
 	}
-	err = v.readBatch(ctx, n, true, func(src source) error {
+	err = v.reader.readBatch(ctx, n, true, func(src source) error {
 		resp.Position = positionProto(src.position)
 		span := req.GetRange()
 		if req.GetFirstOnly() {
@@ -96,7 +93,7 @@ func (v *verifier) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb
 	if err != nil {
 		return nil, err
 	}
-	hash, err := v.headerHash(n)
+	hash, err := v.reader.headerHash(n)
 	if err != nil {
 		return nil, err
 	}
@@ -166,24 +163,12 @@ func boundedRange(view *tree.View, r *pb.KeyRange) error {
 	return nil
 }
 
-// headerHash returns this replica's header hash of batch n.
-func (s *Server) headerHash(n uint64) ([32]byte, error) {
-	if rec, ok := s.cfg.Machine.Cursor().Batch(n); ok {
-		return rec.HeaderHash, nil
-	}
-	sealed, err := s.cfg.Machine.Sealed(n)
-	if err != nil {
-		return [32]byte{}, err
-	}
-	return sealed.Hash, nil
-}
-
 func (v *verifier) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) (*pb.VerifyProofResponse, error) {
 	n := req.GetProof().GetBatch()
 	if n == 0 {
 		return nil, &wire.FieldError{Field: "proof.batch", Problem: "must not be 0"}
 	}
-	root, err := v.root(n)
+	root, err := v.reader.root(n)
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +177,7 @@ func (v *verifier) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) 
 	resp := &pb.VerifyProofResponse{Position: positionProto(at)}
 	var records []wire.Record
 	var fault error
-	if err := v.readAside(ctx, func() error {
+	if err := v.reader.readAside(ctx, func() error {
 		records, fault = wire.CheckProof(root, req.GetProof())
 		return nil
 	}); err != nil {
@@ -216,15 +201,15 @@ func (v *verifier) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest
 	n := req.GetBatch()
 	if n == 0 {
 		var err error
-		if n, err = v.batchOf(pb.Head_HEAD_COMMITTED, 0); err != nil {
+		if n, err = v.reader.batchOf(pb.Head_HEAD_COMMITTED, 0); err != nil {
 			return nil, err
 		}
 	}
-	root, err := v.root(n)
+	root, err := v.reader.root(n)
 	if err != nil {
 		return nil, err
 	}
-	hash, err := v.headerHash(n)
+	hash, err := v.reader.headerHash(n)
 	if err != nil {
 		return nil, err
 	}
@@ -242,7 +227,7 @@ func (v *verifier) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest
 }
 
 func (v *verifier) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*pb.ConsistencyResponse, error) {
-	v.awaitReplay(ctx)
+	v.readiness.awaitReplay(ctx)
 	resp := &pb.ConsistencyResponse{
 		Consistent: true, ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
 	}
@@ -260,7 +245,7 @@ func (v *verifier) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*
 }
 
 func (v *verifier) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersResponse, error) {
-	v.awaitReplay(ctx)
+	v.readiness.awaitReplay(ctx)
 	c := v.cfg.Machine.Cursor()
 	heads, follow := v.cfg.Machine.Status().Heads, c.Follow()
 	resp := &pb.LayersResponse{

@@ -38,12 +38,12 @@ func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsR
 		return nil, &wire.FieldError{Field: "limit", Problem: fmt.Sprintf("is %d; at most %d", req.GetLimit(), maxWithdrawals)}
 	}
 	limit := int(cmp.Or(req.GetLimit(), defaultWithdrawals))
-	n, err := v.batchOf(pb.Head_HEAD_SEALED, 0)
+	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
 	if err != nil {
 		return nil, err
 	}
 	resp := &pb.ListWithdrawalsResponse{}
-	err = v.readBatch(ctx, n, true, func(src source) error {
+	err = v.reader.readBatch(ctx, n, true, func(src source) error {
 		resp.Position = positionProto(src.position)
 		return state.AscendWithdrawals(src.view, req.GetFirst(), func(w state.Withdrawal) bool {
 			if len(req.GetAddress()) == 0 || slices.Equal(req.GetAddress(), w.Address[:]) {
@@ -189,12 +189,12 @@ func (v *verifier) numbered(ctx context.Context, header *batch.Header, payload [
 
 // recorded returns the state's record of a withdrawal, which is kept for ever.
 func (v *verifier) recorded(ctx context.Context, index uint64) (found state.Withdrawal, err error) {
-	n, err := v.batchOf(pb.Head_HEAD_SEALED, 0)
+	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
 	if err != nil {
 		return found, err
 	}
 	known := false
-	err = v.readBatch(ctx, n, true, func(src source) error {
+	err = v.reader.readBatch(ctx, n, true, func(src source) error {
 		return state.AscendWithdrawals(src.view, index, func(w state.Withdrawal) bool {
 			found, known = w, w.Index == index
 			return false

@@ -67,7 +67,7 @@ func (q *sequencer) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, er
 
 // passOne passes a SubmitOne on to the leader, in its encoded form.
 func (q *sequencer) passOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
-	ctx, conn, err := q.passOn(ctx)
+	ctx, conn, err := q.forwarder.passOn(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
 	reference, err := q.openForOne(ctx, req.GetKey())
 	if err != nil {
@@ -49,7 +49,7 @@ func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (
 	}
 	if req.GetKey() == "" { // without a key, no caller can ask for this receipt again
 		end := command.SessionClose{Session: reference, TimeMs: q.cfg.Cluster.TimeMs()}
-		if _, err := q.propose(ctx, command.TypeSessionClose, end.Append(nil)); err != nil {
+		if _, err := propose(ctx, q.cfg.Cluster, command.TypeSessionClose, end.Append(nil)); err != nil {
 			q.log.InfoContext(ctx, "the session of a single transition stays open until it expires", "error", err)
 		}
 	}
@@ -63,6 +63,17 @@ func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (
 		}
 	}
 	return resp, nil
+}
+
+// notTaken returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if intake is
+// open.
+func (q *sequencer) notTaken() error {
+	for _, h := range q.cfg.Machine.Cursor().Halts() {
+		if h.Scope&command.ScopeIntake != 0 {
+			return fail(wire.ReasonRefused, "%s", haltText(&h))
+		}
+	}
+	return nil
 }
 
 // openForOne opens the session of one transition, or finds the session that an earlier call with the same key has
@@ -83,7 +94,7 @@ func (q *sequencer) openForOne(ctx context.Context, key string) (reference uint6
 	if err = q.roomForOne(&open); err != nil {
 		return 0, err
 	}
-	r, err := q.propose(ctx, command.TypeSessionOpen, open.Append(nil))
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionOpen, open.Append(nil))
 	if err != nil {
 		return 0, err
 	}

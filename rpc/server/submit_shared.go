@@ -36,7 +36,7 @@ func (q *sequencer) submitShared(stream grpc.ServerStream) error {
 	if err := stream.SendHeader(nil); err != nil { // the client sends nothing before it has them
 		return err
 	}
-	return q.serveStream(stream, &sharedStream{sequencer: q, share: q.shareOf(callerOf(stream.Context()))})
+	return q.serveStream(stream, &sharedStream{sequencer: q, share: q.shares.forCaller(callerOf(stream.Context()))})
 }
 
 func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err error) {

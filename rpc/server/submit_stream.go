@@ -171,7 +171,7 @@ func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, wi
 func (q *sequencer) passStream(stream grpc.ServerStream) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
-	fctx, conn, err := q.passOn(ctx)
+	fctx, conn, err := q.forwarder.passOn(ctx)
 	if err != nil {
 		return err
 	}

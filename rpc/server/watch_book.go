@@ -272,27 +272,27 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 }
 
 // joinBook joins a book. The first watcher makes the copy, in a place (guard8_slots.go).
-func (s *Server) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
-	m := s.cfg.Machine
+func (q *sequencer) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
+	m := q.cfg.Machine
 	if err := m.Read(func(r *fsm.Reader) error { return needMarket(r.Records(), key.market) }); err != nil {
 		return nil, err
 	}
-	if b := s.books.join(key); b != nil {
+	if b := q.books.join(key); b != nil {
 		return b, nil
 	}
-	if err := s.sealed.places.take(ctx, party(ctx)); err != nil {
+	if err := q.reader.sealed.places.take(ctx, party(ctx)); err != nil {
 		return nil, err
 	}
-	defer s.sealed.places.leave()
-	if b := s.books.join(key); b != nil {
+	defer q.reader.sealed.places.leave()
+	if b := q.books.join(key); b != nil {
 		return b, nil
 	}
 	c, journal, err := readBook(m, key) // at the usual priority, because the machine waits for its readers
 	if err != nil {
 		return nil, err
 	}
-	b := s.books.add(c, journal.Floor, c.past(journal.After(journal.Floor)))
-	s.books.advance(m) // run may have passed the copy's position
+	b := q.books.add(c, journal.Floor, c.past(journal.After(journal.Floor)))
+	q.books.advance(m) // run may have passed the copy's position
 	return b, nil
 }
 

@@ -230,7 +230,7 @@ func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	if change.GetMark().GetIndex() != 14 || change.GetGap() {
 		t.Errorf("behind the heads of 13 came %v", change)
 	}
-	if err := s.peers.close(); err != nil {
+	if err := s.forwarder.close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -283,14 +283,14 @@ func TestForwardedCallIsNotForwardedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := s.passOn(t.Context()); err != nil {
+	if _, _, err := s.forwarder.passOn(t.Context()); err != nil {
 		t.Errorf("the first time: %v", err)
 	}
 	again := metadata.NewIncomingContext(t.Context(), metadata.Pairs(forwardedKey, "n3"))
-	if _, _, err := s.passOn(again); reasonOf(err) != wire.ReasonNotLeader {
+	if _, _, err := s.forwarder.passOn(again); reasonOf(err) != wire.ReasonNotLeader {
 		t.Errorf("the second time: %v", err)
 	}
-	if err := s.peers.close(); err != nil {
+	if err := s.forwarder.close(); err != nil {
 		t.Error(err)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
-	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // headHistory is how many changes are kept for watchers that resume. That is hours of batches, with one each second.
@@ -140,29 +139,5 @@ func (c *headChange) proto(lineage [16]byte) *pb.WatchHeadsResponse {
 	return &pb.WatchHeadsResponse{
 		Heads: headsProto(c.heads), Position: p, Mark: &pb.HeadsMark{Lineage: p.GetLineage(), Index: p.GetIndex()},
 		Move: c.move, Rollbacks: c.rollbacks,
-	}
-}
-
-// indexMark returns the index of the mark in a request; nil if the request has none.
-func (s *Server) indexMark(given bool, lineage []byte, index uint64) (*uint64, error) {
-	if !given {
-		return nil, nil //nolint:nilnil // no mark is a choice, not a fault
-	}
-	return &index, s.sameLineage(lineage)
-}
-
-// sameLineage refuses a mark from another lineage.
-func (s *Server) sameLineage(lineage []byte) error {
-	here := s.cfg.Machine.Position().Lineage
-	if len(lineage) != len(here) {
-		return &wire.FieldError{Field: "after.lineage", Problem: "must have 16 bytes"}
-	}
-	switch here {
-	case [16]byte(lineage):
-		return nil
-	case [16]byte{}: // this replica has not applied the genesis yet, and another one may serve the mark
-		return fsm.ErrNoLineage
-	default:
-		return fail(wire.ReasonLineageChanged, "the mark is of lineage %x; this cluster's is %x", lineage, here)
 	}
 }

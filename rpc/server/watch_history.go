@@ -138,3 +138,27 @@ func follow(ctx context.Context, m Machine, begin func(), each func(fsm.Event)) 
 	}
 	return nil
 }
+
+// indexMark returns the index of the mark in a request; nil if the request has none.
+func (q *sequencer) indexMark(given bool, lineage []byte, index uint64) (*uint64, error) {
+	if !given {
+		return nil, nil //nolint:nilnil // no mark is a choice, not a fault
+	}
+	return &index, q.sameLineage(lineage)
+}
+
+// sameLineage refuses a mark from another lineage.
+func (s *Server) sameLineage(lineage []byte) error {
+	here := s.cfg.Machine.Position().Lineage
+	if len(lineage) != len(here) {
+		return &wire.FieldError{Field: "after.lineage", Problem: "must have 16 bytes"}
+	}
+	switch here {
+	case [16]byte(lineage):
+		return nil
+	case [16]byte{}: // this replica has not applied the genesis yet, and another one may serve the mark
+		return fsm.ErrNoLineage
+	default:
+		return fail(wire.ReasonLineageChanged, "the mark is of lineage %x; this cluster's is %x", lineage, here)
+	}
+}

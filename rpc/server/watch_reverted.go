@@ -149,9 +149,9 @@ func (q *sequencer) AcknowledgeReverted(ctx context.Context, req *pb.Acknowledge
 		return nil, &wire.FieldError{Field: "rollback", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return forward(ctx, q.Server, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
 	}
-	r, err := q.propose(ctx, command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: req.GetRollback()}))
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: req.GetRollback()}))
 	if err != nil {
 		return nil, err
 	}
