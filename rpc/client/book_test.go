@@ -71,7 +71,7 @@ func ExampleClient_WatchBookByOrder() {
 	// seen enough
 }
 
-// book.go: the copy goes on at another replica behind its last update.
+// If its replica dies, a watch continues at another one after its last update, without a second snapshot.
 func TestWatchBookGoesOnAtAnotherReplica(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})

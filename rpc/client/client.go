@@ -216,8 +216,8 @@ func perhapsApplied(err error) bool {
 	}
 }
 
-// judges reports whether a replica refused the request because of its content. It would have refused any earlier try too.
-func judges(err error) bool {
+// refusedForContent reports whether a replica refused the request because of its content. It would have refused any earlier try too.
+func refusedForContent(err error) bool {
 	switch wire.ErrorDetails(err).Reason {
 	case "", wire.ReasonUnauthenticated, wire.ReasonDenied:
 		return false
@@ -243,7 +243,7 @@ func (c *Client) repeat(ctx context.Context, write, applied bool, try func(ctx c
 			applied = applied || write && perhapsApplied(err)
 		}
 		if !retryable(err) && ctx.Err() == nil {
-			if applied && !judges(err) {
+			if applied && !refusedForContent(err) {
 				return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 			}
 			return err
@@ -261,17 +261,17 @@ func (c *Client) repeat(ctx context.Context, write, applied bool, try func(ctx c
 // ErrUnknownOutcome.
 func gaveUp(write bool, last, ctxErr error) error {
 	if write {
-		return fmt.Errorf("%w: %w (last try: %w)", ErrUnknownOutcome, ctxErr, said{last})
+		return fmt.Errorf("%w: %w (last try: %w)", ErrUnknownOutcome, ctxErr, tryError{last})
 	}
-	return fmt.Errorf("%w (last try: %w)", ctxErr, said{last})
+	return fmt.Errorf("%w (last try: %w)", ctxErr, tryError{last})
 }
 
-// said is the error of a try, without the words that gRPC puts around it.
-type said struct{ error }
+// tryError is the error of a try, without the words that gRPC puts around it.
+type tryError struct{ error }
 
-func (s said) Unwrap() error { return s.error }
+func (s tryError) Unwrap() error { return s.error }
 
-func (s said) Error() string {
+func (s tryError) Error() string {
 	text := status.Convert(s.error).Message()
 	if _, cause, dialled := strings.Cut(text, "Error while dialing: "); dialled {
 		return strings.TrimSuffix(cause, `"`)

@@ -62,11 +62,11 @@ func mustAccept(tb testing.TB, s *client.Session, x command.Transition) *pb.Rece
 	return r
 }
 
-// on calls one replica directly.
-func on[R any](tb testing.TB, c *client.Client, addr string, fn func(ctx context.Context, conn grpc.ClientConnInterface) (R, error)) (R, error) {
+// callAt calls one replica directly.
+func callAt[R any](tb testing.TB, c *client.Client, addr string, fn func(ctx context.Context, conn grpc.ClientConnInterface) (R, error)) (R, error) {
 	tb.Helper()
 	var out R
-	err := led(func() error {
+	err := retryWithoutLeader(func() error {
 		return c.At(within(tb, time.Minute), addr, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			out, err = fn(ctx, conn)
 			return err
@@ -87,7 +87,7 @@ func TestWritesOnAFollowerAreForwarded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	resp, err := on(t, c, f.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
+	resp, err := callAt(t, c, f.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
 		return pb.NewSequencerServiceClient(conn).SubmitOne(ctx, &pb.SubmitOneRequest{Session: id, Submission: sub})
 	})
 	if err != nil {
@@ -96,9 +96,9 @@ func TestWritesOnAFollowerAreForwarded(t *testing.T) {
 	if resp.GetLeader() != l.id || resp.GetReceipt().GetCode() != 0 {
 		t.Errorf("reply %v, want leader %s", resp, l.id)
 	}
-	// linearizable on a follower: the read that comes after the acknowledgement sees it.
+	// A linearizable read after the acknowledgement sees the order, also on a follower.
 	for _, r := range g.replicas {
-		o, err := on(t, c, r.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetOrderResponse, error) {
+		o, err := callAt(t, c, r.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetOrderResponse, error) {
 			return pb.NewStateServiceClient(conn).GetOrder(ctx, &pb.GetOrderRequest{Account: 1, ClientOrderId: 77})
 		})
 		if err != nil {
@@ -110,7 +110,7 @@ func TestWritesOnAFollowerAreForwarded(t *testing.T) {
 	}
 }
 
-// A stream through a follower is joined with one to the leader, in order, with every receipt once.
+// A follower forwards a stream to the leader. Every receipt comes once, in order.
 func TestStreamThroughAFollower(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -155,8 +155,8 @@ func checkStream(t *testing.T, s *client.Session, groups, size int, during func(
 	return st
 }
 
-// README "a failover": clients retry with the same session and sequence and get the same receipt;
-// nothing acknowledged is lost and nothing runs twice.
+// Invariants 6 and 8: after a failover the stream repeats its groups with the same session and sequence numbers. No
+// acknowledged order is lost, and none runs twice.
 func TestStreamSurvivesTheLeader(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -171,7 +171,7 @@ func TestStreamSurvivesTheLeader(t *testing.T) {
 		t.Error("the stream did not begin again although its leader is gone")
 	}
 	// 60 groups of 20 orders of size 1: every one rests exactly once.
-	resp, err := on(t, c, g.leader().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetDepthResponse, error) {
+	resp, err := callAt(t, c, g.leader().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetDepthResponse, error) {
 		return pb.NewStateServiceClient(conn).GetDepth(ctx, &pb.GetDepthRequest{Market: 1, Levels: 100})
 	})
 	if err != nil {
@@ -186,7 +186,7 @@ func TestStreamSurvivesTheLeader(t *testing.T) {
 	}
 }
 
-// Transfer of leadership under a session: the next submit goes on at the new leader.
+// After a transfer of leadership, a session's next submission goes to the new leader.
 func TestTransferLeadership(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3, cluster: func(c *cluster.Config) {
@@ -196,14 +196,14 @@ func TestTransferLeadership(t *testing.T) {
 	c := g.client(nil, g.follower().rpc, old.rpc)
 	s := openWith(t, c, setup()...)
 	to := g.follower()
-	r, err := on(t, c, to.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.TransferLeadershipResponse, error) {
+	r, err := callAt(t, c, to.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.TransferLeadershipResponse, error) {
 		return pb.NewAdminServiceClient(conn).TransferLeadership(ctx, &pb.TransferLeadershipRequest{To: to.id})
 	})
 	if err != nil || r.GetFrom() != old.id {
 		t.Fatalf("%v, %v", r, err)
 	}
 	mustAccept(t, s, bid(10, 1, 0))
-	if _, err := on(t, c, to.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.TransferLeadershipResponse, error) {
+	if _, err := callAt(t, c, to.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.TransferLeadershipResponse, error) {
 		return pb.NewAdminServiceClient(conn).TransferLeadership(ctx, &pb.TransferLeadershipRequest{To: "nobody"})
 	}); status.Code(err) != codes.InvalidArgument {
 		t.Errorf("transfer to nobody: %v", err)
@@ -223,7 +223,7 @@ func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := on(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
+		r, err := callAt(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
 			return pb.NewSequencerServiceClient(conn).SubmitOne(ctx, &pb.SubmitOneRequest{Session: session, Submission: m})
 		})
 		return r.GetReceipt(), err
@@ -260,7 +260,7 @@ func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
 			t.Errorf("%s: %v, %v", name, r, submitErr)
 		}
 	}
-	kept, err := on(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetReceiptResponse, error) {
+	kept, err := callAt(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetReceiptResponse, error) {
 		return pb.NewStateServiceClient(conn).GetReceipt(ctx, &pb.GetReceiptRequest{Session: id, Sequence: next})
 	})
 	if err != nil || kept.GetReceipt().GetOrderId() != first.GetOrderId() {
@@ -279,7 +279,7 @@ func TestReplayedAndOutOfOrderSubmissions(t *testing.T) {
 	}
 }
 
-// issue "bad input": what depends on the state is a receipt with a code, and changes nothing.
+// A transition that the state rejects gets a receipt with a code, not an error.
 func TestBusinessRejectionsAreReceipts(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -307,7 +307,7 @@ func TestBusinessRejectionsAreReceipts(t *testing.T) {
 	}
 }
 
-// issue "bad input": malformed and oversized requests are refused with a clear error before they reach the log.
+// Malformed and oversized requests are refused as INVALID before they reach the log.
 func TestBadRequests(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -316,7 +316,7 @@ func TestBadRequests(t *testing.T) {
 	addr := g.replicas[0].rpc
 	good := &pb.Submission{Sequence: 1, Transition: &pb.Transition{Kind: &pb.Transition_EndImport{EndImport: &pb.EndImport{}}}}
 	stream := func(req *pb.SubmitRequest) error {
-		_, err := on(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitResponse, error) {
+		_, err := callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitResponse, error) {
 			st, err := pb.NewSequencerServiceClient(conn).Submit(ctx)
 			if err != nil {
 				return nil, err
@@ -348,7 +348,7 @@ func TestBadRequests(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	_, err := on(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.OpenSessionResponse, error) {
+	_, err := callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.OpenSessionResponse, error) {
 		return pb.NewSequencerServiceClient(conn).OpenSession(ctx, &pb.OpenSessionRequest{Nonce: []byte{1}})
 	})
 	if status.Code(err) != codes.InvalidArgument {
@@ -359,7 +359,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-// Every halt has an exit, on any replica; repeating it is harmless.
+// Any replica takes the call that ends a halt, and repeating the call is harmless.
 func TestResumeEndsAHalt(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -369,7 +369,7 @@ func TestResumeEndsAHalt(t *testing.T) {
 		t.Fatal(err, r)
 	}
 	resume := func(addr string, scope pb.HaltScope, reason string) (*pb.ResumeResponse, error) {
-		return on(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ResumeResponse, error) {
+		return callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ResumeResponse, error) {
 			return pb.NewAdminServiceClient(conn).Resume(ctx, &pb.ResumeRequest{Scope: scope, Reason: reason})
 		})
 	}
@@ -389,7 +389,7 @@ func TestResumeEndsAHalt(t *testing.T) {
 	if r, err := resume(g.replicas[0].rpc, pb.HaltScope_HALT_SCOPE_INTAKE, "why"); err != nil || r.GetResumed() || len(r.GetHalts()) != 1 {
 		t.Errorf("resume of what is not halted: %v, %v", r, err)
 	}
-	for i, r := range g.replicas { // whoever leads, two of them forward
+	for i, r := range g.replicas { // two of them forward the call
 		resp, err := resume(r.rpc, pb.HaltScope_HALT_SCOPE_ANCHORING, "the cause is gone")
 		if err != nil || resp.GetResumed() != (i == 0) {
 			t.Errorf("resume at %s: %v, %v", r.id, resp, err)
@@ -400,14 +400,14 @@ func TestResumeEndsAHalt(t *testing.T) {
 	}
 }
 
-// A halt that somebody asked for stops that scope on whichever replica it is asked, once, names its exit, and is
-// none that a reconciliation ends.
+// Any replica takes an operator's halt. It stops its scope, is recorded once, and names its exit. Its reason begins with
+// "operator: ", so no reconciliation ends it.
 func TestHaltStopsUntilItIsResumed(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	halt := func(addr string, scope pb.HaltScope, reason string) (*pb.HaltResponse, error) {
-		return on(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.HaltResponse, error) {
+		return callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.HaltResponse, error) {
 			return pb.NewAdminServiceClient(conn).Halt(ctx, &pb.HaltRequest{Scope: scope, Reason: reason})
 		})
 	}
@@ -422,7 +422,7 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	reason := "local/l1 divergent " + strings.Repeat("y", 400) // what the reason says is not what made the halt
+	reason := "local/l1 divergent " + strings.Repeat("y", 400) // it looks like the reason of a verdict
 	for i, r := range g.replicas {
 		resp, err := halt(r.rpc, pb.HaltScope_HALT_SCOPE_INTAKE, reason)
 		if err != nil || resp.GetHalted() != (i == 0) || len(resp.GetHalts()) != 1 {
@@ -437,7 +437,7 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 		t.Errorf("halts %v", cur.Halts())
 	}
 	s := openWith(t, c)
-	receipt, err := on(t, c, g.leader().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
+	receipt, err := callAt(t, c, g.leader().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
 		m, err := wire.SubmissionProto(&command.Submission{
 			Session: s.State().ID, Sequence: 1, Transition: command.Transition{Kind: command.RegisterAsset, Asset: 1, Decimals: 2},
 		})
@@ -449,7 +449,7 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 	if err != nil || receipt.GetReceipt().GetStatus() != pb.ReceiptStatus_RECEIPT_STATUS_HALTED {
 		t.Errorf("a submission while intake is halted: %v, %v", receipt, err)
 	}
-	_, err = on(t, c, g.follower().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOnceResponse, error) {
+	_, err = callAt(t, c, g.follower().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOnceResponse, error) {
 		m, merr := wire.SubmissionProto(&command.Submission{Transition: command.Transition{Kind: command.CancelAll, Account: 1}})
 		if merr != nil {
 			return nil, merr
@@ -461,8 +461,8 @@ func TestHaltStopsUntilItIsResumed(t *testing.T) {
 	}
 }
 
-// An oversized message is refused by the transport's limit, and the connection lives on.
-// An order that sweeps a book has more fills than a request may have bytes: it is executed by the time they are counted.
+// The receipt of an order that sweeps a book may be larger than a request may be: the cluster has executed the order before
+// the number of its fills is known.
 func TestAnswersAreAsLargeAsWhatHappened(t *testing.T) {
 	const resting, bytes = 4000, 64 << 10
 	g := startGroup(t, options{replicas: 1, server: func(c *server.Config) { c.MaxMessageBytes = bytes }})
@@ -481,8 +481,8 @@ func TestAnswersAreAsLargeAsWhatHappened(t *testing.T) {
 	}
 }
 
-// Whatever ends the tries of a submission, its sequence is not given to another one while it may have been executed: that one
-// would get the first one's receipt.
+// Invariant 8: after a try that may have taken effect, every failure is an unknown outcome. Otherwise another transition would
+// get the sequence number, and with it the first one's receipt.
 func TestFateIsUnknownUntilItIsTold(t *testing.T) {
 	g := startGroup(t, options{replicas: 1})
 	for name, after := range map[string]func(c *client.Client) error{
@@ -524,6 +524,7 @@ func TestFateIsUnknownUntilItIsTold(t *testing.T) {
 	}
 }
 
+// The transport refuses an oversized message, and the connection stays usable.
 func TestOversizedMessage(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -532,7 +533,7 @@ func TestOversizedMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }()
-	_, err = on(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.VerifyProofResponse, error) {
+	_, err = callAt(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.VerifyProofResponse, error) {
 		return pb.NewVerifyServiceClient(conn).VerifyProof(ctx, &pb.VerifyProofRequest{Proof: &pb.Proof{Batch: 1, Encoding: make([]byte, 5<<20)}})
 	})
 	if status.Code(err) != codes.ResourceExhausted {
@@ -541,7 +542,7 @@ func TestOversizedMessage(t *testing.T) {
 	openWith(t, c, setup()...)
 }
 
-// The window of a session: a stream that is faster than its acknowledgements is slowed down, not broken.
+// A stream that is faster than its acknowledgements stays within the session's window, and does not reconnect.
 func TestStreamKeepsWithinTheSessionsWindow(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, limits: limits(32, 4, 60_000)})
@@ -610,7 +611,7 @@ func TestWatchFillsResumes(t *testing.T) {
 	}
 }
 
-// The heads now, then each change.
+// WatchHeads sends the present heads, and then each change.
 func TestWatchHeads(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -633,7 +634,7 @@ func TestWatchHeads(t *testing.T) {
 	}
 }
 
-// Proofs are given at sealed batches; with linearizable they are an error that names the newest.
+// Proofs exist at sealed batches. A linearizable read with a proof gets an error that names the newest batch.
 func TestProofsNeedABatch(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -642,7 +643,7 @@ func TestProofsNeedABatch(t *testing.T) {
 	b := g.seal()
 	addr := g.replicas[0].rpc
 	get := func(o *pb.ReadOptions) (*pb.GetAccountResponse, error) {
-		return on(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetAccountResponse, error) {
+		return callAt(t, c, addr, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetAccountResponse, error) {
 			return pb.NewStateServiceClient(conn).GetAccount(ctx, &pb.GetAccountRequest{Account: 1, Read: o})
 		})
 	}
@@ -685,7 +686,7 @@ func TestProofsNeedABatch(t *testing.T) {
 	}
 }
 
-// The client trusts no node: whatever a replica changes in a proof, the client notices.
+// The client trusts no replica: it notices every change of a proof.
 func TestClientVerifiesAgainstItsOwnL1(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -711,7 +712,7 @@ func TestClientVerifiesAgainstItsOwnL1(t *testing.T) {
 	if err != nil || len(all) != 1 {
 		t.Errorf("%v, %v", all, err)
 	}
-	honest, err := on(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ProveResponse, error) {
+	honest, err := callAt(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ProveResponse, error) {
 		return pb.NewVerifyServiceClient(conn).Prove(ctx, &pb.ProveRequest{Keys: []*pb.RecordKey{
 			{Record: &pb.RecordKey_Balance{Balance: &pb.BalanceKey{Account: 1, Asset: 1}}}, {Record: &pb.RecordKey_Account{Account: 5}},
 		}})
@@ -729,7 +730,7 @@ func TestClientVerifiesAgainstItsOwnL1(t *testing.T) {
 			t.Fatalf("byte %d flipped: %v", i, err)
 		}
 	}
-	// A replica whose whole state is another: its proof holds under the root it states, not under L1's.
+	// The replica has another state: its proof holds under its own root, not under L1's.
 	other := *b
 	other.Header.PostRoot[0] ^= 1
 	l1.put(&other)
@@ -750,7 +751,7 @@ func TestClientVerifiesAgainstItsOwnL1(t *testing.T) {
 	}
 }
 
-// staleVerifier answers every question with one proof.
+// staleVerifier answers every request with the same proof.
 type staleVerifier struct {
 	pb.UnimplementedVerifyServiceServer
 
@@ -761,7 +762,7 @@ func (v *staleVerifier) Prove(context.Context, *pb.ProveRequest) (*pb.ProveRespo
 	return &pb.ProveResponse{Proof: v.proof}, nil
 }
 
-// A replica that answers for an older batch than the one that was asked for is caught, though its proof holds.
+// The client refuses a valid proof of an older batch than the one that it asked for.
 func TestProofOfAnotherBatchIsCaught(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -776,7 +777,7 @@ func TestProofOfAnotherBatchIsCaught(t *testing.T) {
 	prefix := state.AppendBalancePrefix(nil, 1)
 	key, end := state.AppendBalanceKey(nil, 1, 1), tree.PrefixEnd(prefix)
 	ask := func(req *pb.ProveRequest) *pb.Proof {
-		resp, err := on(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ProveResponse, error) {
+		resp, err := callAt(t, c, g.replicas[0].rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ProveResponse, error) {
 			return pb.NewVerifyServiceClient(conn).Prove(ctx, req)
 		})
 		if err != nil {
@@ -864,7 +865,7 @@ func TestReads(t *testing.T) {
 	}
 }
 
-// What operators and checkers ask: status, layers, verdicts, configuration, health.
+// A follower serves the calls of operators and checkers: status, layers, verdicts, configuration, health.
 func TestStatusLayersAndHealth(t *testing.T) {
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
@@ -874,7 +875,7 @@ func TestStatusLayersAndHealth(t *testing.T) {
 	if err := f.machine.WaitApplied(within(t, time.Minute), g.leader().machine.AppliedIndex()); err != nil {
 		t.Fatal(err)
 	}
-	_, err := on(t, c, f.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (struct{}, error) {
+	_, err := callAt(t, c, f.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (struct{}, error) {
 		hc := healthpb.NewHealthClient(conn)
 		for ctx.Err() == nil { // ready means caught up, which a follower is soon
 			h, err := hc.Check(ctx, &healthpb.HealthCheckRequest{Service: pb.StateService_ServiceDesc.ServiceName})
@@ -912,8 +913,8 @@ func TestStatusLayersAndHealth(t *testing.T) {
 	}
 }
 
-// Without a majority, a write ends as unknown
-// or refused when its context does, and a linearizable read does not answer. A watch ends, so that its caller looks elsewhere.
+// Without a majority, a write has an unknown outcome when its context ends, and a linearizable read gets no answer. A watch
+// ends with STALE, so that its caller tries another replica.
 func TestWithoutAMajority(t *testing.T) {
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)

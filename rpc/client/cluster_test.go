@@ -55,7 +55,7 @@ func listener(tb testing.TB) net.Listener {
 	return l
 }
 
-// limits of a session's window, of how many there may be, and of their idle time.
+// limits returns limits with a session's window, the number of sessions, and their idle time.
 func limits(window, sessions uint32, expiryMs int64) command.Limits {
 	return command.Limits{
 		SessionInFlight: window, Sessions: sessions, SessionExpiryMs: expiryMs, RecentVersions: 8, RetainedBytes: 1 << 26,
@@ -84,8 +84,8 @@ func startGroup(tb testing.TB, o options) *group {
 	return g
 }
 
-// catchUp waits until every replica knows the leader and has applied all that is committed. An acknowledgement shows that for
-// the leader alone.
+// catchUp waits until every replica knows the leader and has applied all committed entries. An acknowledgement shows that only
+// for the leader.
 func (g *group) catchUp() {
 	g.t.Helper()
 	for _, r := range g.replicas {
@@ -145,8 +145,8 @@ func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, r
 	return r
 }
 
-// led makes a call again while no leader is known: a busy machine may elect another one at any time.
-func led(call func() error) error {
+// retryWithoutLeader repeats a call while no leader is known: on a busy machine an election may come at any time.
+func retryWithoutLeader(call func() error) error {
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if err := call(); wire.ErrorDetails(err).Reason != wire.ReasonNotLeader || time.Now().After(deadline) {
 			return err
@@ -154,7 +154,7 @@ func led(call func() error) error {
 	}
 }
 
-// leader waits for one that takes writes.
+// leader waits for a leader that takes writes.
 func (g *group) leader() *replica {
 	g.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -218,7 +218,7 @@ func (g *group) client(l1 client.AnchorReader, endpoints ...string) *client.Clie
 	return c
 }
 
-// seal seals the open batch and gives it.
+// seal seals the open batch and returns it.
 func (g *group) seal() *fsm.SealedBatch {
 	g.t.Helper()
 	l := g.leader()

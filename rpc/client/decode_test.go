@@ -44,7 +44,7 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// decode.go: whatever the bytes, the hand-written decoder and the generated code agree.
+// compareAnswer checks that the hand-written decoder and the generated code agree about b.
 func compareAnswer(t failer, b []byte, n int) {
 	t.Helper()
 	want := &pb.SubmitResponse{}

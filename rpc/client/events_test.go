@@ -15,7 +15,7 @@ import (
 )
 
 // events opens a stream of server-sent events. The result reads the fields of the next event.
-func (s *site) events(path, lastID string) func() map[string]string {
+func (s *httpAPI) events(path, lastID string) func() map[string]string {
 	s.t.Helper()
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL+path, http.NoBody)
 	if err != nil {
@@ -38,7 +38,7 @@ func (s *site) events(path, lastID string) func() map[string]string {
 	}
 }
 
-// A watch as server-sent events resumes behind an event's id, and names what is wrong with its request.
+// A watch as server-sent events resumes after an event's id. A bad request gets an error.
 func TestHTTPServerSentEvents(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})

@@ -85,14 +85,14 @@ func check(err error) {
 	}
 }
 
-// serve starts a cluster of one replica, and says where it answers.
+// serve starts a cluster of one replica, and returns its address.
 func serve() (endpoints []string, stop func()) {
 	tb := &exampleTB{}
 	g := startGroup(tb, options{replicas: 1})
 	return []string{g.replicas[0].rpc}, tb.end
 }
 
-// exampleTB is what startGroup needs of a test.
+// exampleTB is the part of testing.TB that startGroup needs.
 type exampleTB struct {
 	testing.TB
 	cleanups []func()

@@ -49,7 +49,7 @@ func OfBatch(n uint64) *pb.FinalityRequest {
 // Finality asks some replica how far a submission, transition or batch has come. With wait_ms 0 it answers at once.
 func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	resp, err := Ask(ctx, c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality, req)
-	return resp, about("ask for finality", err)
+	return resp, withAction("ask for finality", err)
 }
 
 // WaitFor waits until the subject of a request has reached the head, at any replica and across failovers. The error is a
@@ -69,16 +69,16 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REACHED:
 			return resp, nil
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REVERTED:
-			return resp, &RevertedError{Subject: subject(of)}
+			return resp, &RevertedError{Subject: subjectText(of)}
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED:
-			return resp, fmt.Errorf("%s: %w", subject(of), ErrRejected)
+			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrRejected)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN:
 			if req.MinIndex == 0 { // the replica may be behind the one that answered the submission
-				if req.MinIndex, err = c.committed(ctx); err == nil {
+				if req.MinIndex, err = c.commitIndex(ctx); err == nil {
 					continue
 				}
 			}
-			return resp, fmt.Errorf("%s: %w", subject(of), ErrUnknownTransition)
+			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrUnknownTransition)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, pb.FinalityOutcome_FINALITY_OUTCOME_UNSPECIFIED: // ask again
 		}
 		if ctx.Err() != nil {
@@ -87,8 +87,8 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 	}
 }
 
-// committed returns the leader's commit index.
-func (c *Client) committed(ctx context.Context) (uint64, error) {
+// commitIndex returns the leader's commit index.
+func (c *Client) commitIndex(ctx context.Context) (uint64, error) {
 	_, leader, err := c.FindLeader(ctx)
 	if err != nil {
 		return 0, err
@@ -97,7 +97,7 @@ func (c *Client) committed(ctx context.Context) (uint64, error) {
 	return now.GetCommitIndex(), err
 }
 
-func subject(of *pb.FinalityRequest) string {
+func subjectText(of *pb.FinalityRequest) string {
 	switch x := of.GetSubject().(type) {
 	case *pb.FinalityRequest_Submission:
 		return fmt.Sprintf("sequence %d of session %d", x.Submission.GetSequence(), x.Submission.GetSession())

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// executed records that the zkVM layer states the same as a batch.
+// executed records that the zkVM program computed the batch's root.
 func (g *group) executed(b *fsm.SealedBatch) {
 	g.t.Helper()
 	ev := cursor.Executed{Batch: b.Header.Number, Sealed: b.Hash, Root: b.Header.PostRoot, HeaderHash: b.Hash, Node: "a"}
@@ -28,23 +28,23 @@ func (g *group) executed(b *fsm.SealedBatch) {
 	}
 }
 
-type waited struct {
+type waitResult struct {
 	resp *pb.FinalityResponse
 	err  error
 }
 
-// wait waits at one replica, beside the test.
-func (g *group) wait(addr string, of *pb.FinalityRequest, head pb.Head) <-chan waited {
+// wait waits for a head at one replica, in a goroutine.
+func (g *group) wait(addr string, of *pb.FinalityRequest, head pb.Head) <-chan waitResult {
 	c, ctx := g.client(nil, addr), within(g.t, 60*time.Second)
-	out := make(chan waited, 1)
+	out := make(chan waitResult, 1)
 	go func() {
 		resp, err := c.WaitFor(ctx, of, head)
-		out <- waited{resp, err}
+		out <- waitResult{resp, err}
 	}()
 	return out
 }
 
-func (g *group) settled(of <-chan waited, head pb.Head, batch uint64) {
+func (g *group) wantReached(of <-chan waitResult, head pb.Head, batch uint64) {
 	g.t.Helper()
 	w := <-of
 	f := w.resp.GetFinality()
@@ -53,14 +53,14 @@ func (g *group) settled(of <-chan waited, head pb.Head, batch uint64) {
 	}
 }
 
-// Issue, finality: per transition and per batch, on any replica, waiting until the head is there.
+// Any replica waits until a submission, a transition or a batch has reached a head.
 func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	s := openWith(t, g.client(nil), setup()...)
 	r := mustAccept(t, s, bid(5, 1, 1))
 	later := mustAccept(t, s, bid(5, 1, 2))
-	var sealed, executed []<-chan waited
+	var sealed, executed []<-chan waitResult
 	for _, x := range g.replicas {
 		for _, of := range []*pb.FinalityRequest{client.OfReceipt(r), client.OfAccepted(r.GetAcceptedSequence()), client.OfBatch(1)} {
 			sealed = append(sealed, g.wait(x.rpc, of, pb.Head_HEAD_SEALED))
@@ -73,7 +73,7 @@ func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
 	}
 	b := g.seal()
 	for _, w := range sealed {
-		g.settled(w, pb.Head_HEAD_SEALED, 1)
+		g.wantReached(w, pb.Head_HEAD_SEALED, 1)
 	}
 	for _, w := range executed {
 		select {
@@ -82,11 +82,11 @@ func TestWaitsForHeadsOnAnyReplica(t *testing.T) {
 		default:
 		}
 	}
-	// An acknowledged receipt takes nothing away from those who wait.
+	// The waits go on although the next submission acknowledges their receipt.
 	mustAccept(t, s, bid(5, 1, 3))
 	g.executed(b)
 	for _, w := range executed {
-		g.settled(w, pb.Head_HEAD_EXECUTED, 1)
+		g.wantReached(w, pb.Head_HEAD_EXECUTED, 1)
 	}
 }
 
@@ -100,13 +100,13 @@ func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
 	kept := mustAccept(t, s, bid(5, 1, 1))
 	g.seal()
 	lost := mustAccept(t, s, bid(5, 1, 2))
-	var waits, stays []<-chan waited
+	var waits, stays []<-chan waitResult
 	for _, x := range g.replicas {
 		for _, of := range []*pb.FinalityRequest{client.OfReceipt(lost), client.OfAccepted(lost.GetAcceptedSequence())} {
 			waits = append(waits, g.wait(x.rpc, of, pb.Head_HEAD_EXECUTED))
 		}
 		stays = append(stays, g.wait(x.rpc, client.OfReceipt(kept), pb.Head_HEAD_SEALED))
-		// so that the wait has begun before the rollback: a wait by number knows of removals since then alone
+		// Lets the waits begin before the rollback: a wait by number notices only later removals.
 		if _, err := g.client(nil, x.rpc).Finality(within(t, time.Minute), client.OfReceipt(lost)); err != nil {
 			t.Fatal(err)
 		}
@@ -120,7 +120,7 @@ func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
 		}
 	}
 	for _, w := range stays {
-		g.settled(w, pb.Head_HEAD_SEALED, 2)
+		g.wantReached(w, pb.Head_HEAD_SEALED, 2)
 	}
 	again := mustAccept(t, s, bid(7, 1, 3)) // takes the numbers of the lost one
 	if again.GetAcceptedSequence() != lost.GetAcceptedSequence() || again.GetBatch() != sealed.Header.Number {
@@ -141,8 +141,7 @@ func TestWaitsEndWithRevertedWhenARollbackRemovesIt(t *testing.T) {
 	}
 }
 
-// A submission can itself wait: for a head, or until its deadline, and the receipt comes in any case. What would wait for
-// ever is refused before anything happens.
+// A submission can wait for a head. Its receipt comes even if the wait ends first. The server refuses an invalid wait.
 func TestSubmissionsWaitForAHead(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -154,7 +153,7 @@ func TestSubmissionsWaitForAHead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return on(t, c, g.follower().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
+		return callAt(t, c, g.follower().rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitOneResponse, error) {
 			return pb.NewSequencerServiceClient(conn).SubmitOne(ctx, &pb.SubmitOneRequest{Session: id, Submission: sub, WaitFor: head, WaitMs: waitMs})
 		})
 	}
@@ -186,8 +185,8 @@ func TestSubmissionsWaitForAHead(t *testing.T) {
 	}
 }
 
-// WatchHeads resumes behind its mark on any replica, without a change missed or repeated, and says why heads moved; a
-// rollback is one of its changes.
+// WatchHeads resumes after its mark on any replica, and neither misses nor repeats a change. Each change says why the heads
+// moved; a rollback is one of the reasons.
 func TestWatchHeadsResumesAnywhere(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -245,8 +244,8 @@ func TestWatchHeadsResumesAnywhere(t *testing.T) {
 	}
 }
 
-// Issue, reads at a head: the state as of the newest batch at that head that is kept, with a proof, on every replica, also
-// where its version is folded.
+// On every replica, a read at a head gets the state of the newest kept batch at that head, with a proof. That holds also after
+// the tree has folded the batch's version.
 func TestReadsAtAHead(t *testing.T) {
 	t.Parallel()
 	few := limits(64, 8, 1_000_000)
@@ -270,7 +269,7 @@ func TestReadsAtAHead(t *testing.T) {
 		for head, batch := range map[pb.Head]uint64{pb.Head_HEAD_SEALED: 7, pb.Head_HEAD_EXECUTED: 7, pb.Head_HEAD_PUBLISHED: 5} {
 			options := client.AtHead(head, true)
 			options.MinIndex = last.GetIndex()
-			resp, err := on(t, c, x.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
+			resp, err := callAt(t, c, x.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
 				return pb.NewStateServiceClient(conn).ListBalances(ctx, &pb.ListBalancesRequest{Account: 1, Read: options})
 			})
 			if err != nil {

@@ -13,14 +13,14 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// hanging is a replica that does not answer the first submission.
-type hanging struct {
+// hangingReplica is a replica that does not answer the first submission.
+type hangingReplica struct {
 	pb.UnimplementedSequencerServiceServer
 	calls    atomic.Int32
 	deadline atomic.Bool // the first one came with a deadline
 }
 
-func (h *hanging) SubmitOne(ctx context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+func (h *hangingReplica) SubmitOne(ctx context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
 	if h.calls.Add(1) == 1 {
 		_, ok := ctx.Deadline()
 		h.deadline.Store(ok)
@@ -32,13 +32,13 @@ func (h *hanging) SubmitOne(ctx context.Context, req *pb.SubmitOneRequest) (*pb.
 	}}, nil
 }
 
-// client.go: a replica that hangs costs one try, not the call; and no dial option undoes that.
+// A replica that hangs costs one try, not the whole call, even if a dial option sets another service config.
 func TestAReplicaThatHangsCostsOneTry(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &hanging{}
+	h := &hangingReplica{}
 	server := grpc.NewServer()
 	pb.RegisterSequencerServiceServer(server, h)
 	go func() { _ = server.Serve(listener) }()

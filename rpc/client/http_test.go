@@ -26,13 +26,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 )
 
-// site is a replica's API over HTTP.
-type site struct {
+// httpAPI is a replica's API over HTTP.
+type httpAPI struct {
 	t *testing.T
 	*httptest.Server
 }
 
-func serveHTTP(t *testing.T, r *replica, o web.Options) *site {
+func serveHTTP(t *testing.T, r *replica, o web.Options) *httpAPI {
 	t.Helper()
 	h, err := web.New(r.api, o)
 	if err != nil {
@@ -40,7 +40,7 @@ func serveHTTP(t *testing.T, r *replica, o web.Options) *site {
 	}
 	mux := http.NewServeMux()
 	h.Register(mux)
-	s := &site{t: t, Server: httptest.NewUnstartedServer(mux)}
+	s := &httpAPI{t: t, Server: httptest.NewUnstartedServer(mux)}
 	if o.Credentials != nil {
 		s.TLS = o.Credentials.HTTPConfig()
 		s.StartTLS()
@@ -59,7 +59,7 @@ type answer struct {
 	body   string
 }
 
-func (s *site) post(method, body string, headers ...string) answer {
+func (s *httpAPI) post(method, body string, headers ...string) answer {
 	s.t.Helper()
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodPost, s.URL+method, strings.NewReader(body))
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *site) post(method, body string, headers ...string) answer {
 	return s.do(req)
 }
 
-func (s *site) do(req *http.Request) answer {
+func (s *httpAPI) do(req *http.Request) answer {
 	s.t.Helper()
 	resp, err := s.Client().Do(req)
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *site) do(req *http.Request) answer {
 }
 
 // call makes a call that succeeds.
-func (s *site) call(method string, req, resp proto.Message) {
+func (s *httpAPI) call(method string, req, resp proto.Message) {
 	s.t.Helper()
 	text, err := protojson.Marshal(req)
 	if err != nil {
@@ -104,11 +104,11 @@ func (s *site) call(method string, req, resp proto.Message) {
 	}
 }
 
-// show has the next requests come with a client's certificate of these units.
-func (s *site) show(v *vault, units ...string) {
+// useCertificate makes the next requests show a client certificate with these organizational units.
+func (s *httpAPI) useCertificate(v *testCA, units ...string) {
 	s.t.Helper()
 	name := "x" + strings.Join(units, "")
-	v.of(mtls.Client, name, time.Hour, units...)
+	v.issue(mtls.Client, name, time.Hour, units...)
 	dir := filepath.Join(v.dir, string(mtls.Client), name)
 	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, mtls.CertificateFile), filepath.Join(dir, mtls.KeyFile))
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *site) show(v *vault, units ...string) {
 	s.Client().Transport.(*http.Transport).TLSClientConfig.Certificates = []tls.Certificate{pair}
 }
 
-// A script trades through any replica: it opens a session, submits, and reads what it did, amounts as strings.
+// A script trades through any replica: it opens a session, submits, and reads the result. Amounts are strings.
 func TestHTTPTrades(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
@@ -137,7 +137,7 @@ func TestHTTPTrades(t *testing.T) {
 	}
 }
 
-// Requests that are none are the caller's fault, and say what is wrong.
+// A malformed request gets a status that blames the caller, and a text that names the fault.
 func TestHTTPRefuses(t *testing.T) {
 	g := startGroup(t, options{replicas: 1})
 	s := serveHTTP(t, g.leader(), web.Options{})
@@ -186,8 +186,8 @@ func TestHTTPRefuses(t *testing.T) {
 	}
 }
 
-// stream begins a watch, and gives what reads its messages. Each one comes as soon as it is there.
-func (s *site) stream(method string, request proto.Message) func(into proto.Message) {
+// stream begins a watch. The result reads the next message.
+func (s *httpAPI) stream(method string, request proto.Message) func(into proto.Message) {
 	s.t.Helper()
 	text, err := protojson.Marshal(request)
 	if err != nil {
@@ -220,7 +220,7 @@ func (s *site) stream(method string, request proto.Message) func(into proto.Mess
 	}
 }
 
-// Watches go over HTTP as over gRPC. One that is resumed says that it has begun, although there is no news.
+// Watches work over HTTP as over gRPC. A resumed watch sends its headers at once, before it has any message.
 func TestHTTPWatches(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -258,8 +258,8 @@ func TestHTTPWatches(t *testing.T) {
 // The roles of a certificate are the same as over gRPC.
 func TestHTTPAsksForRoles(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 1, nil)
-	own := g.vault.of(mtls.Node, "n1", time.Hour)
+	g := startTLSGroup(t, 1, nil)
+	own := g.ca.issue(mtls.Node, "n1", time.Hour)
 	s := serveHTTP(t, g.leader(), web.Options{Credentials: own})
 	if a := s.post(pb.AdminService_Status_FullMethodName, `{}`); a.status != http.StatusUnauthorized {
 		t.Errorf("nobody asks for the status: %+v", a)
@@ -277,7 +277,7 @@ func TestHTTPAsksForRoles(t *testing.T) {
 		{[]string{"reader"}, 200, 403},
 		{[]string{"guardian"}, 200, 200},
 	} {
-		s.show(g.vault, c.units...)
+		s.useCertificate(g.ca, c.units...)
 		if a := s.post(status, `{}`); a.status != c.status {
 			t.Errorf("%v asks for the status: %+v, want %d", c.units, a, c.status)
 		}
@@ -291,7 +291,7 @@ func TestHTTPAsksForRoles(t *testing.T) {
 }
 
 // get reads a REST path.
-func (s *site) get(path string) answer {
+func (s *httpAPI) get(path string) answer {
 	s.t.Helper()
 	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.URL+path, http.NoBody)
 	if err != nil {
@@ -300,8 +300,8 @@ func (s *site) get(path string) answer {
 	return s.do(req)
 }
 
-// read makes a call that succeeds, and gives its answer as text without the position.
-func (s *site) read(path string) string {
+// read reads a REST path that must succeed, and returns the answer as text without the position.
+func (s *httpAPI) read(path string) string {
 	s.t.Helper()
 	a := s.get(path)
 	var fields map[string]json.RawMessage
@@ -319,7 +319,7 @@ func (s *site) read(path string) string {
 	return string(text)
 }
 
-// What a trading front end begins with: markets, assets, accounts by address and their orders, by plain paths.
+// REST paths serve the first reads of a trading front end: markets, assets, accounts by address, and their orders.
 func TestHTTPReads(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -393,8 +393,8 @@ func TestHTTPPlacesAnOrderInOneRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	sites := []*site{serveHTTP(t, g.follower(), web.Options{}), serveHTTP(t, g.leader(), web.Options{})}
-	place := func(s *site, key string, size int) answer {
+	sites := []*httpAPI{serveHTTP(t, g.follower(), web.Options{}), serveHTTP(t, g.leader(), web.Options{})}
+	place := func(s *httpAPI, key string, size int) answer {
 		return s.post("/v1/transitions", fmt.Sprintf(`{"key":%q,"transition":{"place":{"market":1,"account":"1","side":"SIDE_BID",
 			"type":"ORDER_TYPE_LIMIT","timeInForce":"TIME_IN_FORCE_GTC","price":"10","size":"%d"}}}`, key, size))
 	}

@@ -15,35 +15,36 @@ import (
 
 // Synchronize starts an operation, and calls fn for each of its messages until it ends. It may be repeated.
 func (c *Client) Synchronize(ctx context.Context, req *pb.SynchronizeRequest, fn func(*pb.SynchronizeResponse) error) error {
-	return stream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, fn)
+	return callStream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, fn)
 }
 
 // Verify has some replica compare all layers, and calls fn for each message.
 func (c *Client) Verify(ctx context.Context, fn func(*pb.VerifyResponse) error) error {
-	return stream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Verify, &pb.VerifyRequest{}, fn)
+	return callStream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Verify, &pb.VerifyRequest{}, fn)
 }
 
 // Reconcile removes a divergence from L1, or with dry_run says how it would. Without dry_run it is begun only once. If
 // the call is cut off, the error matches ErrUnknownOutcome, and `holdfast status` shows the reconciliation.
 func (c *Client) Reconcile(ctx context.Context, req *pb.ReconcileRequest, fn func(*pb.ReconcileResponse) error) error {
-	return stream(ctx, c, req.GetDryRun(), pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, fn)
+	return callStream(ctx, c, req.GetDryRun(), pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, fn)
 }
 
 // RecoverStatus asks some replica which sources the history could be recovered from.
 func (c *Client) RecoverStatus(ctx context.Context, fn func(*pb.RecoverStatusResponse) error) error {
 	req := &pb.RecoverStatusRequest{}
-	return stream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.RecoverStatus, req, fn)
+	return callStream(ctx, c, true, pb.NewOperationsServiceClient, pb.OperationsServiceClient.RecoverStatus, req, fn)
 }
 
 // CreateCheckpoint has some replica put a snapshot into the archive, and calls fn with its progress.
 func (c *Client) CreateCheckpoint(ctx context.Context, fn func(*pb.CreateCheckpointResponse) error) error {
 	req := &pb.CreateCheckpointRequest{}
-	return stream(ctx, c, true, pb.NewRecoveryServiceClient, pb.RecoveryServiceClient.CreateCheckpoint, req, fn)
+	return callStream(ctx, c, true, pb.NewRecoveryServiceClient, pb.RecoveryServiceClient.CreateCheckpoint, req, fn)
 }
 
-// stream reads the messages of a call. Until the first message it may begin the call again at another replica. If the
-// call must not be repeated (again is false), it does so only while no replica can have begun it, and about once at each replica.
-func stream[S, Q, T any](ctx context.Context, c *Client, again bool, service func(grpc.ClientConnInterface) S,
+// callStream reads the messages of a call. Until the first message it may begin the call again at another replica. If again is
+// false, the call must not be repeated. Then callStream tries again only while no replica can have begun the call, and about
+// once at each replica.
+func callStream[S, Q, T any](ctx context.Context, c *Client, again bool, service func(grpc.ClientConnInterface) S,
 	method func(S, context.Context, *Q, ...grpc.CallOption) (grpc.ServerStreamingClient[T], error), req *Q, fn func(*T) error,
 ) error {
 	call := func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[T], error) {

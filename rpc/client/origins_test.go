@@ -16,7 +16,7 @@ func TestHTTPOrigins(t *testing.T) {
 	open := serveHTTP(t, g.leader(), web.Options{Origins: []string{ours}})
 	for _, c := range []struct {
 		name           string
-		site           *site
+		site           *httpAPI
 		method, origin string
 		status         int
 		shared         bool
@@ -33,7 +33,7 @@ func TestHTTPOrigins(t *testing.T) {
 			for _, path := range []string{"/holdfast.v1.StateService/ListMarkets", "/v1/markets"} {
 				method := c.method
 				if method == http.MethodPost && path == "/v1/markets" {
-					continue // it is for GET, which needs no leave: a browser keeps the answer from the page
+					continue // the path takes only GET, where the browser itself hides the answer from the page
 				}
 				req, err := http.NewRequestWithContext(t.Context(), method, c.site.URL+path, strings.NewReader("{}"))
 				if err != nil {

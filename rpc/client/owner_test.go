@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
-// Invariant 8: of two programs that go on with one saved session, the last one to resume it has it. The other gets
-// ErrSessionLost, by Submit and by Stream; neither gets the other one's receipt. Where the cluster's minimum version knows
-// no owners, the receipts alone keep them apart.
+// Invariant 8: of two programs that continue one saved session, the last one to resume it is its owner. The other gets
+// ErrSessionLost, by Submit and by Stream, and neither gets the other's receipt. If the cluster's minimum version has no
+// owners, the receipts alone keep the programs apart.
 func TestSessionHasOneOwner(t *testing.T) {
 	for name, minVersion := range map[string]uint32{"with owners": fsm.Version, "without": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -47,8 +47,8 @@ func TestSessionHasOneOwner(t *testing.T) {
 	}
 }
 
-// refusing makes a client whose sessions refuse used client ids.
-func (g *group) refusing(refuse time.Duration) *client.Client {
+// refusingClient makes a client whose sessions refuse used client ids.
+func (g *group) refusingClient(refuse time.Duration) *client.Client {
 	g.t.Helper()
 	c, err := client.New(client.Config{Endpoints: g.endpoints(), RefuseUsedIDs: refuse})
 	if err != nil {
@@ -63,7 +63,7 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
 	plain := openWith(t, g.client(nil), setup()...)
-	c := g.refusing(time.Hour)
+	c := g.refusingClient(time.Hour)
 	session, err := c.OpenSession(within(t, time.Minute), "test")
 	if err != nil {
 		t.Fatal(err)
@@ -88,18 +88,18 @@ func TestUsedClientIDIsRefused(t *testing.T) {
 	mustAccept(t, again, order)
 }
 
-// Where the cluster cannot refuse used ids, no session says that it does.
+// A session that should refuse used ids fails to open if the cluster is too old for that.
 func TestRefusalNeedsItsVersion(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
-	c := g.refusing(time.Nanosecond)
+	c := g.refusingClient(time.Nanosecond)
 	if _, err := c.OpenSession(within(t, time.Minute), "test"); err == nil {
 		t.Error("opened a session that refuses nothing")
 	}
 	if _, err := c.ResumeSession(openWith(t, g.client(nil), setup()...).State()).Submit(within(t, time.Minute), bid(100, 7, 1)); err == nil {
 		t.Error("resumed a session that refuses nothing")
 	}
-	if _, err := g.refusing(25*time.Hour).OpenSession(within(t, time.Minute), "test"); err == nil {
+	if _, err := g.refusingClient(25*time.Hour).OpenSession(within(t, time.Minute), "test"); err == nil {
 		t.Error("opened a session for more than a day")
 	}
 }

@@ -17,31 +17,31 @@ import (
 // LeaseJob leases a batch to prove.
 func (c *Client) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.LeaseJobResponse, error) {
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.LeaseJob, req)
-	return resp, about("lease a job", err)
+	return resp, withAction("lease a job", err)
 }
 
 // ExtendLease tells the leader that the worker is alive.
 func (c *Client) ExtendLease(ctx context.Context, lease *pb.ProofLease) (*pb.ExtendLeaseResponse, error) {
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.ExtendLease, &pb.ExtendLeaseRequest{Lease: lease})
-	return resp, about("extend the lease", err)
+	return resp, withAction("extend the lease", err)
 }
 
 // ReleaseLease returns a job without a proof.
 func (c *Client) ReleaseLease(ctx context.Context, lease *pb.ProofLease) error {
 	_, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.ReleaseLease, &pb.ReleaseLeaseRequest{Lease: lease})
-	return about("release the lease", err)
+	return withAction("release the lease", err)
 }
 
 // SubmitProof submits the proof of the leased batch.
 func (c *Client) SubmitProof(ctx context.Context, lease *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error) {
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.SubmitProof, &pb.SubmitProofRequest{Lease: lease, Proof: proof})
-	return resp, about("submit the proof", err)
+	return resp, withAction("submit the proof", err)
 }
 
 // ProofQueue returns the leader's queue.
 func (c *Client) ProofQueue(ctx context.Context) (*pb.ProofQueueResponse, error) {
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, &pb.ProofQueueRequest{})
-	return resp, about("ask for the prover queue", err)
+	return resp, withAction("ask for the prover queue", err)
 }
 
 // ErrInputDamaged says that an input does not match the length or the hash that the replica gave, or is too long.
@@ -116,8 +116,8 @@ func LeaseEnded(err error) string {
 	}
 }
 
-// about adds to err the action that was attempted. The gRPC status stays readable.
-func about(what string, err error) error {
+// withAction adds to err the action that was attempted. The gRPC status stays readable.
+func withAction(what string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -24,18 +24,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
-// provers is the queue of whichever replica leads. A proof holds if it is the word "good".
-type provers struct {
+// fakeProofQueue is one queue for all replicas. A proof holds if it is the word "good".
+type fakeProofQueue struct {
 	*queue.Queue
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	jobs   []queue.Job
 	asked  map[string]int // about leases, by replica
 	inputs map[string]map[inputs.Key][]byte
 }
 
-func newProvers(batches ...uint64) *provers {
-	p := &provers{asked: map[string]int{}, inputs: map[string]map[inputs.Key][]byte{}}
+func newProofQueue(batches ...uint64) *fakeProofQueue {
+	p := &fakeProofQueue{asked: map[string]int{}, inputs: map[string]map[inputs.Key][]byte{}}
 	for _, n := range batches {
 		p.jobs = append(p.jobs, queue.Job{Batch: n, HeaderHash: [32]byte{byte(n)}, Ready: true})
 	}
@@ -48,7 +48,7 @@ func newProvers(batches ...uint64) *provers {
 	return p
 }
 
-func (p *provers) keep(node string, n uint64, input []byte) {
+func (p *fakeProofQueue) keep(node string, n uint64, input []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.inputs[node] == nil {
@@ -57,31 +57,34 @@ func (p *provers) keep(node string, n uint64, input []byte) {
 	p.inputs[node][inputs.Key{Batch: n, HeaderHash: [32]byte{byte(n)}}] = input
 }
 
-// at is one replica's part.
-type proversAt struct {
-	*provers
+// replicaProver is one replica's view of the queue.
+type replicaProver struct {
+	*fakeProofQueue
 	node string
 }
 
-func (p proversAt) note() {
+func (p replicaProver) note() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.asked[p.node]++
 }
 
-func (p proversAt) LeaseProof(name string, w queue.Worker, resume uint64) (queue.Assignment, error) {
+func (p replicaProver) LeaseProof(name string, w queue.Worker, resume uint64) (queue.Assignment, error) {
 	p.note()
 	l, err := p.Take(name, w, resume)
 	return queue.Assignment{Lease: l, System: cursor.ProofSP1, Program: [32]byte{9}, ProgramVersion: 2, Public: []byte("public")}, err
 }
 
-func (p proversAt) ExtendProofLease(id queue.ID) (queue.Lease, error) { p.note(); return p.Extend(id) }
+func (p replicaProver) ExtendProofLease(id queue.ID) (queue.Lease, error) {
+	p.note()
+	return p.Extend(id)
+}
 
-func (p proversAt) ReleaseProofLease(id queue.ID) error { p.note(); return p.Release(id) }
+func (p replicaProver) ReleaseProofLease(id queue.ID) error { p.note(); return p.Release(id) }
 
-func (p proversAt) ProofQueue() (queue.State, bool) { p.note(); return p.State(), true }
+func (p replicaProver) ProofQueue() (queue.State, bool) { p.note(); return p.State(), true }
 
-func (p proversAt) SubmitProof(_ context.Context, id queue.ID, proof []byte) (uint64, bool, error) {
+func (p replicaProver) SubmitProof(_ context.Context, id queue.ID, proof []byte) (uint64, bool, error) {
 	p.note()
 	l, err := p.Claim(id)
 	if errors.Is(err, queue.ErrRecorded) {
@@ -110,7 +113,7 @@ func (p proversAt) SubmitProof(_ context.Context, id queue.ID, proof []byte) (ui
 	return l.Job.Batch, false, nil
 }
 
-func (p proversAt) ProofInput(k inputs.Key) (input []byte, digest [32]byte, err error) {
+func (p replicaProver) ProofInput(k inputs.Key) (input []byte, digest [32]byte, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	input, ok := p.inputs[p.node][k]
@@ -120,16 +123,16 @@ func (p proversAt) ProofInput(k inputs.Key) (input []byte, digest [32]byte, err 
 	return input, sha256.Sum256(input), nil
 }
 
-func (p *provers) group(t *testing.T, replicas int) *group {
+func (p *fakeProofQueue) group(t *testing.T, replicas int) *group {
 	t.Helper()
 	g := startGroup(t, options{replicas: replicas, server: func(c *server.Config) {
-		c.Prover, c.ProofPolicy = proversAt{p, c.NodeID}, "sp1"
+		c.Prover, c.ProofPolicy = replicaProver{p, c.NodeID}, "sp1"
 	}})
 	p.Begin(5)
 	return g
 }
 
-func leases(t *testing.T, c *client.Client, name string, worker byte) *pb.LeaseJobResponse {
+func mustLease(t *testing.T, c *client.Client, name string, worker byte) *pb.LeaseJobResponse {
 	t.Helper()
 	resp, err := c.LeaseJob(t.Context(), &pb.LeaseJobRequest{Prover: name, Worker: bytes.Repeat([]byte{worker}, 16)})
 	if err != nil {
@@ -138,20 +141,19 @@ func leases(t *testing.T, c *client.Client, name string, worker byte) *pb.LeaseJ
 	return resp
 }
 
-// Issue 5, proofs: any replica takes the call and passes it to the leader, and each way in which a lease ends has its typed
-// refusal.
+// A follower forwards a prover's calls to the leader. Each way in which a lease ends has its own refusal.
 func TestProverCallsThroughAFollower(t *testing.T) {
-	p := newProvers(3, 4)
+	p := newProofQueue(3, 4)
 	g := p.group(t, 3)
 	c := g.client(nil, g.follower().rpc)
 
-	got := leases(t, c, "a", 1)
+	got := mustLease(t, c, "a", 1)
 	j := got.GetJob()
 	if j.GetBatch() != 3 || j.GetSystem() != "sp1" || string(j.GetPublicValues()) != "public" || j.GetProgramVersion() != 2 ||
 		j.GetMaxProofBytes() != cursor.MaxProof || got.GetExpiresMs() == 0 || got.GetLease().GetTerm() != 5 {
 		t.Fatalf("got %v", got)
 	}
-	if again := leases(t, c, "a", 1); again.GetLease().GetNumber() != got.GetLease().GetNumber() {
+	if again := mustLease(t, c, "a", 1); again.GetLease().GetNumber() != got.GetLease().GetNumber() {
 		t.Errorf("asked again, a worker got %v", again)
 	}
 	if r, err := c.ExtendLease(t.Context(), got.GetLease()); err != nil || r.GetExpiresMs() == 0 {
@@ -164,14 +166,14 @@ func TestProverCallsThroughAFollower(t *testing.T) {
 	if _, err = c.ExtendLease(t.Context(), got.GetLease()); client.LeaseEnded(err) != "refused" {
 		t.Errorf("the lease of a refused proof: %v", err)
 	}
-	if waits := leases(t, c, "a", 1); waits.GetJob() != nil || waits.GetRetryAfterMs() == 0 {
+	if waits := mustLease(t, c, "a", 1); waits.GetJob() != nil || waits.GetRetryAfterMs() == 0 {
 		t.Errorf("the prover of a wrong proof got %v", waits)
 	}
-	next := leases(t, c, "b", 2)
+	next := mustLease(t, c, "b", 2)
 	if _, err = c.SubmitProof(t.Context(), next.GetLease(), []byte("junk")); client.LeaseEnded(err) != "malformed" {
 		t.Errorf("junk: %v", err)
 	}
-	next = leases(t, c, "c", 3)
+	next = mustLease(t, c, "c", 3)
 	for _, duplicate := range []bool{false, true} {
 		if r, serr := c.SubmitProof(t.Context(), next.GetLease(), []byte("good")); serr != nil || r.GetBatch() != 3 || r.GetDuplicate() != duplicate {
 			t.Errorf("a proof that holds: %v, %v", r, serr)
@@ -181,7 +183,7 @@ func TestProverCallsThroughAFollower(t *testing.T) {
 	if _, err = c.ExtendLease(t.Context(), stale); client.LeaseEnded(err) != "stale" {
 		t.Errorf("a lease of another term: %v", err)
 	}
-	if err = c.ReleaseLease(t.Context(), leases(t, c, "d", 4).GetLease()); err != nil {
+	if err = c.ReleaseLease(t.Context(), mustLease(t, c, "d", 4).GetLease()); err != nil {
 		t.Error(err)
 	}
 
@@ -199,9 +201,9 @@ func TestProverCallsThroughAFollower(t *testing.T) {
 	}
 }
 
-// What is no request of a prover is refused as such.
+// A malformed request of a prover is refused as INVALID.
 func TestProverRequestsAreChecked(t *testing.T) {
-	g := newProvers(1).group(t, 1)
+	g := newProofQueue(1).group(t, 1)
 	c := g.client(nil)
 	conn := func(fn func(pb.ProverServiceClient) error) error {
 		return c.Read(t.Context(), func(_ context.Context, conn grpc.ClientConnInterface) error {
@@ -237,7 +239,7 @@ func TestProverRequestsAreChecked(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// Junk is bounded by size before anybody looks at it.
+	// An oversized proof is refused by its size, before it is verified.
 	huge := bytes.Repeat([]byte{1}, 5<<20)
 	if _, err := c.SubmitProof(t.Context(), &pb.ProofLease{Term: 5, Number: 1, Worker: make([]byte, 16)}, huge); status.Code(err) != codes.ResourceExhausted {
 		t.Errorf("a proof of 5 MiB: %v", err)
@@ -246,7 +248,7 @@ func TestProverRequestsAreChecked(t *testing.T) {
 
 // An input comes from whichever replica has it, whole or not at all.
 func TestInputFromAnyReplica(t *testing.T) {
-	p := newProvers(1, 2)
+	p := newProofQueue(1, 2)
 	g := p.group(t, 3)
 	input := make([]byte, 900<<10) // several messages
 	for i := range input {
@@ -271,7 +273,7 @@ func TestInputFromAnyReplica(t *testing.T) {
 	}
 }
 
-// Where no proofs are wanted, nobody gets a job, and the queue says what finality rests on.
+// A cluster that needs no proofs leases no job, and its queue names the proof policy.
 func TestNoProofsAreWanted(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
@@ -284,7 +286,7 @@ func TestNoProofsAreWanted(t *testing.T) {
 	}
 }
 
-// A recorded proof is shown with its batch, as what it is.
+// GetBatch shows a recorded proof, with its proof system.
 func TestBatchShowsItsProof(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})

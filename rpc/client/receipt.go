@@ -11,10 +11,10 @@ import (
 
 // The status of a receipt decides about its sequence number: it is used up, still free (try again), or lost with the session.
 
-// settled returns nil if the receipt settles the submission. If the submission had no effect and its number is still free, the
-// error allows another try. If the session is gone or belongs to another program, the error is ErrSessionLost; an earlier try
-// may then have had an effect.
-func settled(r *pb.Receipt) error {
+// checkSettled returns nil if the receipt settles the submission. If the submission had no effect and its number is still
+// free, the error allows another try. If the session is gone or belongs to another program, the error is ErrSessionLost; an
+// earlier try may then have had an effect.
+func checkSettled(r *pb.Receipt) error {
 	switch r.GetStatus() {
 	case pb.ReceiptStatus_RECEIPT_STATUS_GAP, pb.ReceiptStatus_RECEIPT_STATUS_HALTED, pb.ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL:
 		return &notTakenError{receipt: r}

@@ -43,15 +43,15 @@ func entries(tb testing.TB, c *client.Client, after *pb.RevertedMark, n int) (ou
 	return out
 }
 
-// The Reverted stream is rebuilt from replicated rollback records and retained payloads, resumes by (rollback
-// id, offset) on any replica, and is kept until the sequencer acknowledges it.
+// Invariant 6: WatchReverted lists the transitions that a rollback removed. It resumes by (rollback, offset) on any replica,
+// and the replicas keep the entries until the sequencer acknowledges them.
 func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)
 	g.seal()
-	mustAccept(t, s, bid(5, 10, 1)) // 9, in the batch that goes
+	mustAccept(t, s, bid(5, 10, 1)) // transition 9, in the batch that is rolled back
 	mustAccept(t, s, bid(6, 10, 2))
 	g.seal()
 	mustAccept(t, s, ask(9, 10, 3)) // open
@@ -78,7 +78,7 @@ func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 		t.Errorf("sequences %d and %d", from, all[5].GetTransition().GetAcceptedSequence())
 	}
 
-	// At another replica it goes on behind any mark, with the same entries.
+	// Another replica resumes after any mark, with the same entries.
 	other := g.client(nil, g.follower().rpc)
 	for i := range all[:5] {
 		if rest := entries(t, other, all[i].GetMark(), 5-i); !proto.Equal(rest[0], all[i+1]) || !proto.Equal(rest[len(rest)-1], all[5]) {
@@ -86,7 +86,7 @@ func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 		}
 	}
 
-	// A watcher that is there sees the next rollback; after the acknowledgement the first is gone everywhere.
+	// A watcher sees the next rollback. After the acknowledgement no replica has the first one.
 	mustAccept(t, s, bid(7, 10, 4))
 	if err := c.AcknowledgeReverted(within(t, time.Minute), 1); err != nil {
 		t.Fatal(err)
@@ -114,10 +114,10 @@ func TestWatchRevertedResumesAnywhereUntilAcknowledged(t *testing.T) {
 	}
 }
 
-// shelf is an archive, and an L1 that holds the same batches.
-type shelf map[uint64]*fsm.SealedBatch
+// fakeArchive is an archive, and an L1 that holds the same batches.
+type fakeArchive map[uint64]*fsm.SealedBatch
 
-func (s shelf) Archived(_ context.Context, hash [32]byte) (batch.Header, []byte, error) {
+func (s fakeArchive) Archived(_ context.Context, hash [32]byte) (batch.Header, []byte, error) {
 	for _, b := range s {
 		if b.Hash == hash {
 			return b.Header, b.Payload, nil
@@ -126,7 +126,7 @@ func (s shelf) Archived(_ context.Context, hash [32]byte) (batch.Header, []byte,
 	return batch.Header{}, nil, errors.New("nothing here")
 }
 
-func (s shelf) Anchored(_ context.Context, n uint64) (server.Anchored, error) {
+func (s fakeArchive) Anchored(_ context.Context, n uint64) (server.Anchored, error) {
 	if b := s[n]; b != nil {
 		return server.Anchored{Committed: true, Verified: true, HeaderHash: b.Hash, Root: b.Header.PostRoot}, nil
 	}
@@ -137,7 +137,7 @@ func (s shelf) Anchored(_ context.Context, n uint64) (server.Anchored, error) {
 // client checks it.
 func TestWithdrawalsAreProved(t *testing.T) {
 	t.Parallel()
-	old := shelf{}
+	old := fakeArchive{}
 	g := startGroup(t, options{replicas: 1, server: func(c *server.Config) { c.Archive, c.L1 = old, old }})
 	c := g.client(nil)
 	s := openWith(t, c, setup()...)

@@ -29,26 +29,25 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Identities map to roles, least privilege per method,
-// rate and size limits per identity, a replicated trail of administrative calls.
+// These tests cover identities and roles, the limits of each identity, and the audit trail.
 
-// vault issues credentials of one authority.
-type vault struct {
+// testCA issues credentials of one authority.
+type testCA struct {
 	t         testing.TB
 	authority *mtls.Authority
 	dir       string
 }
 
-func newVault(tb testing.TB) *vault {
+func newTestCA(tb testing.TB) *testCA {
 	tb.Helper()
 	a, err := mtls.NewAuthority("holdfast", time.Now(), time.Hour)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &vault{t: tb, authority: a, dir: tb.TempDir()}
+	return &testCA{t: tb, authority: a, dir: tb.TempDir()}
 }
 
-func (v *vault) of(kind mtls.Kind, name string, life time.Duration, units ...string) *mtls.Store {
+func (v *testCA) issue(kind mtls.Kind, name string, life time.Duration, units ...string) *mtls.Store {
 	v.t.Helper()
 	cert, key, err := v.authority.Issue(mtls.Request{
 		Identity: mtls.Identity{Cluster: "holdfast", Kind: kind, Name: name}, Units: units,
@@ -68,23 +67,23 @@ func (v *vault) of(kind mtls.Kind, name string, life time.Duration, units ...str
 	return s
 }
 
-// guarded is a group with TLS, and its vault.
-type guarded struct {
+// tlsGroup is a group with TLS, and its certificate authority.
+type tlsGroup struct {
 	*group
-	vault *vault
+	ca *testCA
 }
 
-func startGuarded(t *testing.T, replicas int, tune func(*server.Config)) *guarded {
+func startTLSGroup(t *testing.T, replicas int, tune func(*server.Config)) *tlsGroup {
 	t.Helper()
-	v := newVault(t)
+	v := newTestCA(t)
 	nodes := map[string]*mtls.Store{}
 	of := func(id string) *mtls.Store {
 		if nodes[id] == nil {
-			nodes[id] = v.of(mtls.Node, id, time.Hour)
+			nodes[id] = v.issue(mtls.Node, id, time.Hour)
 		}
 		return nodes[id]
 	}
-	return &guarded{vault: v, group: startGroup(t, options{
+	return &tlsGroup{ca: v, group: startGroup(t, options{
 		replicas: replicas,
 		cluster:  func(c *cluster.Config) { c.TLS = of(c.NodeID) },
 		server: func(c *server.Config) {
@@ -96,8 +95,8 @@ func startGuarded(t *testing.T, replicas int, tune func(*server.Config)) *guarde
 	})}
 }
 
-// as is a client with a certificate; its calls are tried once.
-func (g *guarded) as(own *mtls.Store, at ...string) *client.Client {
+// clientAs returns a client with a certificate.
+func (g *tlsGroup) clientAs(own *mtls.Store, at ...string) *client.Client {
 	g.t.Helper()
 	if len(at) == 0 {
 		at = g.endpoints()
@@ -112,12 +111,12 @@ func (g *guarded) as(own *mtls.Store, at ...string) *client.Client {
 	return c
 }
 
-// once calls one replica, once.
-func once[Resp any](t *testing.T, c *client.Client, at string, call func(ctx context.Context, conn grpc.ClientConnInterface) (Resp, error), headers ...string) (resp Resp, err error) {
+// callOnce calls one replica, once.
+func callOnce[Resp any](t *testing.T, c *client.Client, at string, call func(ctx context.Context, conn grpc.ClientConnInterface) (Resp, error), headers ...string) (resp Resp, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err = led(func() error {
+	err = retryWithoutLeader(func() error {
 		return c.At(metadata.AppendToOutgoingContext(ctx, headers...), at, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 			resp, err = call(ctx, conn)
 			return err
@@ -150,20 +149,20 @@ func recordCall(ctx context.Context, conn grpc.ClientConnInterface) (*pb.RecordA
 	return pb.NewAuditServiceClient(conn).RecordAction(ctx, &pb.RecordActionRequest{Who: "client/bob", Method: "m"})
 }
 
-// erase makes calls of one kind.
-func erase[Resp any](call func(context.Context, grpc.ClientConnInterface) (Resp, error)) func(context.Context, grpc.ClientConnInterface) (any, error) {
+// untyped erases the type of a call's answer, so that different calls fit into one table.
+func untyped[Resp any](call func(context.Context, grpc.ClientConnInterface) (Resp, error)) func(context.Context, grpc.ClientConnInterface) (any, error) {
 	return func(ctx context.Context, conn grpc.ClientConnInterface) (any, error) { return call(ctx, conn) }
 }
 
-// Each role may what it is for and nothing else, at the leader and through a follower alike.
+// Each role may call its own methods and no others, at the leader and through a follower.
 func TestRolesAreEnforced(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 3, func(c *server.Config) {
+	g := startTLSGroup(t, 3, func(c *server.Config) {
 		c.Roles = map[string][]server.Role{"client/table": {server.RoleOperator}, "client/out": {}}
 	})
 	calls := map[string]func(context.Context, grpc.ClientConnInterface) (any, error){
-		"status": erase(statusCall), "resume": erase(resumeCall), "config": erase(configCall), "session": erase(sessionCall),
-		"audit": erase(auditCall), "record": erase(recordCall),
+		"status": untyped(statusCall), "resume": untyped(resumeCall), "config": untyped(configCall), "session": untyped(sessionCall),
+		"audit": untyped(auditCall), "record": untyped(recordCall),
 		"health": func(ctx context.Context, conn grpc.ClientConnInterface) (any, error) {
 			return healthpb.NewHealthClient(conn).Check(ctx, &healthpb.HealthCheckRequest{})
 		},
@@ -172,20 +171,20 @@ func TestRolesAreEnforced(t *testing.T) {
 		own *mtls.Store
 		may string
 	}{
-		{g.vault.of(mtls.Client, "r", time.Hour, "reader"), "status health"},
-		{g.vault.of(mtls.Client, "s", time.Hour, "sequencer"), "status health session"},
-		{g.vault.of(mtls.Client, "p", time.Hour, "prover"), "status health"},
-		{g.vault.of(mtls.Client, "g", time.Hour, "guardian"), "status health resume audit"},
-		{g.vault.of(mtls.Client, "o", time.Hour, "operator"), "status health resume audit config"},
-		{g.vault.of(mtls.Client, "none", time.Hour), "health"},
-		{g.vault.of(mtls.Client, "king", time.Hour, "king", "OPERATOR", "node"), "health"},
-		{g.vault.of(mtls.Client, "table", time.Hour, "reader"), "status health resume audit config"}, // the table, not the certificate
-		{g.vault.of(mtls.Client, "out", time.Hour, "operator"), "health"},
+		{g.ca.issue(mtls.Client, "r", time.Hour, "reader"), "status health"},
+		{g.ca.issue(mtls.Client, "s", time.Hour, "sequencer"), "status health session"},
+		{g.ca.issue(mtls.Client, "p", time.Hour, "prover"), "status health"},
+		{g.ca.issue(mtls.Client, "g", time.Hour, "guardian"), "status health resume audit"},
+		{g.ca.issue(mtls.Client, "o", time.Hour, "operator"), "status health resume audit config"},
+		{g.ca.issue(mtls.Client, "none", time.Hour), "health"},
+		{g.ca.issue(mtls.Client, "king", time.Hour, "king", "OPERATOR", "node"), "health"},
+		{g.ca.issue(mtls.Client, "table", time.Hour, "reader"), "status health resume audit config"}, // the table, not the certificate
+		{g.ca.issue(mtls.Client, "out", time.Hour, "operator"), "health"},
 	} {
 		for _, at := range []*replica{g.leader(), g.follower()} {
-			conn := g.as(c.own, at.rpc)
+			conn := g.clientAs(c.own, at.rpc)
 			for name, call := range calls {
-				_, err := once(t, conn, at.rpc, call)
+				_, err := callOnce(t, conn, at.rpc, call)
 				allowed := strings.Contains(" "+c.may+" ", " "+name+" ")
 				if denied := status.Code(err) == codes.PermissionDenied; denied == allowed || allowed && err != nil {
 					t.Errorf("%s calls %s at %s: %v; may: %v", c.own.Identity(), name, at.id, err, allowed)
@@ -195,25 +194,25 @@ func TestRolesAreEnforced(t *testing.T) {
 	}
 }
 
-// A replica reads the others' configurations in its own name, and does nothing else that takes an operator.
+// A replica reads the others' configurations in its own name, but may not resume as an operator does.
 func TestReplicasReadConfigurations(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 3, nil)
-	own := g.vault.of(mtls.Node, g.follower().id, time.Hour)
+	g := startTLSGroup(t, 3, nil)
+	own := g.ca.issue(mtls.Node, g.follower().id, time.Hour)
 	for _, at := range []*replica{g.leader(), g.follower()} {
-		conn := g.as(own, at.rpc)
-		if _, err := once(t, conn, at.rpc, configCall); err != nil {
+		conn := g.clientAs(own, at.rpc)
+		if _, err := callOnce(t, conn, at.rpc, configCall); err != nil {
 			t.Errorf("configuration of %s: %v", at.id, err)
 		}
-		if _, err := once(t, conn, at.rpc, resumeCall); status.Code(err) != codes.PermissionDenied {
+		if _, err := callOnce(t, conn, at.rpc, resumeCall); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("resume at %s: %v", at.id, err)
 		}
 	}
 }
 
-// Who is no client of the cluster gets nowhere.
+// A caller without a valid certificate of the cluster cannot connect.
 func TestAttemptsAtTheAPI(t *testing.T) {
-	g := startGuarded(t, 1, nil)
+	g := startTLSGroup(t, 1, nil)
 	at := g.leader().rpc
 	refused := func(name string, c *client.Client) {
 		t.Helper()
@@ -233,43 +232,43 @@ func TestAttemptsAtTheAPI(t *testing.T) {
 	}
 	defer func() { _ = plain.Close() }()
 	refused("plaintext", plain)
-	stranger := newVault(t)
-	own := stranger.of(mtls.Client, "eve", time.Hour, "operator")
-	if err := mtls.Trust(filepath.Join(stranger.dir, "client", "eve"), g.vault.authority.Certificate(), false); err != nil {
+	stranger := newTestCA(t)
+	own := stranger.issue(mtls.Client, "eve", time.Hour, "operator")
+	if err := mtls.Trust(filepath.Join(stranger.dir, "client", "eve"), g.ca.authority.Certificate(), false); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := own.Reload(); err != nil {
 		t.Fatal(err)
 	}
-	refused("another authority", g.as(own, at))
-	refused("a node that is no member", g.as(g.vault.of(mtls.Node, "n9", time.Hour), at))
-	late := g.vault.of(mtls.Client, "late", 5*time.Second, "operator")
+	refused("another authority", g.clientAs(own, at))
+	refused("a node that is no member", g.clientAs(g.ca.issue(mtls.Node, "n9", time.Hour), at))
+	late := g.ca.issue(mtls.Client, "late", 5*time.Second, "operator")
 	timer := time.NewTimer(time.Until(late.Status().NotAfter) + 10*time.Millisecond)
 	<-timer.C
-	refused("an expired certificate", g.as(late, at))
-	if _, err := once(t, g.as(g.vault.of(mtls.Client, "alice", time.Hour, "reader"), at), at, statusCall); err != nil {
+	refused("an expired certificate", g.clientAs(late, at))
+	if _, err := callOnce(t, g.clientAs(g.ca.issue(mtls.Client, "alice", time.Hour, "reader"), at), at, statusCall); err != nil {
 		t.Errorf("a good one: %v", err)
 	}
 }
 
-// A client with TLS does not take a replica for another's word: whoever answers must be a node.
+// A client with TLS talks only to a server that has the certificate of a node.
 func TestClientRefusesAServerThatIsNoNode(t *testing.T) {
-	v := newVault(t)
+	v := newTestCA(t)
 	l := listener(t)
-	eve := grpc.NewServer(grpc.Creds(v.of(mtls.Client, "eve", time.Hour, "operator").ServerCredentials(mtls.IsAnyone, 8, time.Minute)))
+	eve := grpc.NewServer(grpc.Creds(v.issue(mtls.Client, "eve", time.Hour, "operator").ServerCredentials(mtls.IsAnyone, 8, time.Minute)))
 	go func() { _ = eve.Serve(l) }()
 	defer eve.Stop()
-	g := &guarded{vault: v, group: &group{t: t}}
-	_, err := once(t, g.as(v.of(mtls.Client, "alice", time.Hour), l.Addr().String()), l.Addr().String(), statusCall)
+	g := &tlsGroup{ca: v, group: &group{t: t}}
+	_, err := callOnce(t, g.clientAs(v.issue(mtls.Client, "alice", time.Hour), l.Addr().String()), l.Addr().String(), statusCall)
 	if status.Code(err) != codes.Unavailable {
 		t.Errorf("a client's certificate served: %v", err)
 	}
 }
 
-// The headers of a call that is passed on are a replica's alone, in its own name, for a client.
+// Only a replica may send the headers of a forwarded call: under its own name, and for one client.
 func TestForwardedIdentityCannotBeForged(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 3, nil)
+	g := startTLSGroup(t, 3, nil)
 	l, f := g.leader(), g.follower()
 	var third *replica
 	for _, r := range g.replicas {
@@ -277,9 +276,9 @@ func TestForwardedIdentityCannotBeForged(t *testing.T) {
 			third = r
 		}
 	}
-	reader := g.as(g.vault.of(mtls.Client, "eve", time.Hour, "reader"), l.rpc)
-	node := g.as(g.vault.of(mtls.Node, f.id, time.Hour), l.rpc)                 // what a follower holds
-	namesake := g.as(g.vault.of(mtls.Client, f.id, time.Hour, "reader"), l.rpc) // a client that is called as a replica
+	reader := g.clientAs(g.ca.issue(mtls.Client, "eve", time.Hour, "reader"), l.rpc)
+	node := g.clientAs(g.ca.issue(mtls.Node, f.id, time.Hour), l.rpc)                 // a follower's credentials
+	namesake := g.clientAs(g.ca.issue(mtls.Client, f.id, time.Hour, "reader"), l.rpc) // a client with a replica's name
 	const by, of, unit = "holdfast-forwarded-by", "holdfast-forwarded-identity", "holdfast-forwarded-unit"
 	for _, c := range []struct {
 		name    string
@@ -301,25 +300,25 @@ func TestForwardedIdentityCannotBeForged(t *testing.T) {
 		{"a follower, for a reader", node, []string{by, f.id, of, "client/r", unit, "reader"}, false},
 		{"a replica in its own name", node, nil, false},
 	} {
-		_, err := once(t, c.conn, l.rpc, resumeCall, c.headers...)
+		_, err := callOnce(t, c.conn, l.rpc, resumeCall, c.headers...)
 		if c.may && err != nil || !c.may && status.Code(err) != codes.PermissionDenied {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}
 }
 
-// Every administrative call is in the trail of every replica before it runs, in
-// its caller's name, wherever it was made; what is refused is not.
+// Every administrative call is in the trail of every replica under its caller's name, also if a follower took it. A denied
+// call is not.
 func TestAdministrativeCallsAreRecorded(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 3, nil)
-	alice := g.vault.of(mtls.Client, "alice", time.Hour, "operator")
-	eve := g.vault.of(mtls.Client, "eve", time.Hour, "reader")
+	g := startTLSGroup(t, 3, nil)
+	alice := g.ca.issue(mtls.Client, "alice", time.Hour, "operator")
+	eve := g.ca.issue(mtls.Client, "eve", time.Hour, "reader")
 	for _, at := range []*replica{g.leader(), g.follower()} {
-		if _, err := once(t, g.as(alice, at.rpc), at.rpc, resumeCall); err != nil {
+		if _, err := callOnce(t, g.clientAs(alice, at.rpc), at.rpc, resumeCall); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := once(t, g.as(eve, at.rpc), at.rpc, resumeCall); status.Code(err) != codes.PermissionDenied {
+		if _, err := callOnce(t, g.clientAs(eve, at.rpc), at.rpc, resumeCall); status.Code(err) != codes.PermissionDenied {
 			t.Fatal(err)
 		}
 	}
@@ -329,7 +328,7 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 		if err := r.machine.WaitApplied(t.Context(), g.leader().machine.AppliedIndex()); err != nil {
 			t.Fatal(err)
 		}
-		resp, err := once(t, g.as(alice, r.rpc), r.rpc, auditCall)
+		resp, err := callOnce(t, g.clientAs(alice, r.rpc), r.rpc, auditCall)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -343,7 +342,7 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 			t.Errorf("%s: %q", r.id, lines)
 		}
 		digests[hex.EncodeToString(resp.GetDigest())] = true
-		if page, err := once(t, g.as(alice, r.rpc), r.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.AuditResponse, error) {
+		if page, err := callOnce(t, g.clientAs(alice, r.rpc), r.rpc, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.AuditResponse, error) {
 			return pb.NewAuditServiceClient(conn).Audit(ctx, &pb.AuditRequest{After: 1, Limit: 1})
 		}); err != nil || len(page.GetEntries()) != 1 || page.GetEntries()[0].GetNumber() != 2 {
 			t.Errorf("a page: %v, %v", page, err)
@@ -359,10 +358,10 @@ func TestPlaintextCallsAreRecorded(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1})
 	c := g.client(nil)
-	if _, err := once(t, c, g.leader().rpc, resumeCall); err != nil {
+	if _, err := callOnce(t, c, g.leader().rpc, resumeCall); err != nil {
 		t.Fatal(err)
 	}
-	resp, err := once(t, c, g.leader().rpc, auditCall)
+	resp, err := callOnce(t, c, g.leader().rpc, auditCall)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -381,14 +380,14 @@ func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
 	change := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ChangeSettingResponse, error) {
 		return pb.NewAdminServiceClient(conn).ChangeSetting(ctx, &pb.ChangeSettingRequest{Name: "sessions.max_sessions", Value: "77"})
 	}
-	if _, err := once(t, c, g.follower().rpc, change); wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "upgrade activate") {
+	if _, err := callOnce(t, c, g.follower().rpc, change); wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(err.Error(), "upgrade activate") {
 		t.Fatalf("below the version: %v", err)
 	}
 	if strings.Contains(trail(g.leader()), "entry ") {
 		t.Errorf("below the version the trail is:\n%s", trail(g.leader()))
 	}
 	activate := command.Activate{MinVersion: fsm.Settings, ProgramVersion: 1, AtBatch: 2}.Append(nil)
-	if err := led(func() error {
+	if err := retryWithoutLeader(func() error {
 		_, err := g.leader().node.Propose(t.Context(), command.TypeActivate, activate)
 		return err
 	}); err != nil {
@@ -398,7 +397,7 @@ func TestSettingsAndOutcomesNeedTheirVersion(t *testing.T) {
 	if err := at.machine.WaitApplied(t.Context(), g.leader().machine.AppliedIndex()); err != nil {
 		t.Fatal(err)
 	}
-	if resp, err := once(t, c, at.rpc, change); err != nil || resp.GetAfter().GetSource() != "operator" {
+	if resp, err := callOnce(t, c, at.rpc, change); err != nil || resp.GetAfter().GetSource() != "operator" {
 		t.Fatalf("%v, %v", resp, err)
 	}
 	for _, r := range g.replicas {
@@ -421,13 +420,13 @@ func trail(r *replica) string {
 	return strings.Join(lines, "\n")
 }
 
-// A sequence that was used gets its first receipt, from its own identity; from
-// another it gets nothing, and neither does a new one.
+// Invariant 8: the session's own identity gets the first receipt for a used sequence number. Another identity can neither
+// replay the session nor close it.
 func TestReplays(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 3, nil)
-	alice := g.as(g.vault.of(mtls.Client, "alice", time.Hour, "sequencer"))
-	mallory := g.as(g.vault.of(mtls.Client, "mallory", time.Hour, "sequencer"))
+	g := startTLSGroup(t, 3, nil)
+	alice := g.clientAs(g.ca.issue(mtls.Client, "alice", time.Hour, "sequencer"))
+	mallory := g.clientAs(g.ca.issue(mtls.Client, "mallory", time.Hour, "sequencer"))
 	s, err := alice.OpenSession(t.Context(), "alice's own name")
 	if err != nil {
 		t.Fatal(err)
@@ -452,11 +451,11 @@ func TestReplays(t *testing.T) {
 		return failed // leadership may have moved
 	})
 	for _, at := range []string{g.leader().rpc, g.follower().rpc} {
-		again, err := once(t, alice, at, replay)
+		again, err := callOnce(t, alice, at, replay)
 		if err != nil || again.GetReceipt().GetStatus() != pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE || again.GetReceipt().GetIndex() != first.GetIndex() {
 			t.Errorf("her own: %v, %v; the first was at index %d", again, err, first.GetIndex())
 		}
-		if _, err := once(t, mallory, at, replay); status.Code(err) != codes.PermissionDenied {
+		if _, err := callOnce(t, mallory, at, replay); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("another's, alone: %v", err)
 		}
 		stream := func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.SubmitResponse, error) {
@@ -469,10 +468,10 @@ func TestReplays(t *testing.T) {
 			}
 			return up.Recv()
 		}
-		if _, err := once(t, mallory, at, stream); status.Code(err) != codes.PermissionDenied {
+		if _, err := callOnce(t, mallory, at, stream); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("another's, on a stream: %v", err)
 		}
-		if _, err := once(t, mallory, at, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.CloseSessionResponse, error) {
+		if _, err := callOnce(t, mallory, at, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.CloseSessionResponse, error) {
 			return pb.NewSequencerServiceClient(conn).CloseSession(ctx, &pb.CloseSessionRequest{Session: s.State().ID})
 		}); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("closed by another: %v", err)
@@ -483,15 +482,15 @@ func TestReplays(t *testing.T) {
 	}
 }
 
-// An identity that takes more than its share waits or is told to; others do not.
+// An identity beyond its rate limit gets OVERLOADED, and other identities do not. Oversized requests and headers are refused.
 func TestRateAndSizeLimits(t *testing.T) {
 	t.Parallel()
-	g := startGuarded(t, 1, func(c *server.Config) { c.Rate = server.Rate{Messages: 2, Bytes: 1 << 20} })
+	g := startTLSGroup(t, 1, func(c *server.Config) { c.Rate = server.Rate{Messages: 2, Bytes: 1 << 20} })
 	at := g.leader().rpc
-	greedy := g.as(g.vault.of(mtls.Client, "greedy", time.Hour, "reader"), at)
+	greedy := g.clientAs(g.ca.issue(mtls.Client, "greedy", time.Hour, "reader"), at)
 	over := 0
 	for range 200 {
-		_, err := once(t, greedy, at, statusCall)
+		_, err := callOnce(t, greedy, at, statusCall)
 		if d := wire.ErrorDetails(err); d.Reason == wire.ReasonOverloaded {
 			over++
 			if status.Code(err) != codes.ResourceExhausted || d.RetryAfter <= 0 || !strings.Contains(err.Error(), "client/greedy") {
@@ -504,8 +503,8 @@ func TestRateAndSizeLimits(t *testing.T) {
 	if over == 0 {
 		t.Error("200 calls at once were all taken, at 2 a second")
 	}
-	modest := g.as(g.vault.of(mtls.Client, "modest", time.Hour, "reader"), at)
-	if _, err := once(t, modest, at, statusCall); err != nil {
+	modest := g.clientAs(g.ca.issue(mtls.Client, "modest", time.Hour, "reader"), at)
+	if _, err := callOnce(t, modest, at, statusCall); err != nil {
 		t.Errorf("another identity pays for it: %v", err)
 	}
 	large := func(bytes int) func(context.Context, grpc.ClientConnInterface) (*pb.OpenSessionResponse, error) {
@@ -513,12 +512,12 @@ func TestRateAndSizeLimits(t *testing.T) {
 			return pb.NewSequencerServiceClient(conn).OpenSession(ctx, &pb.OpenSessionRequest{Owner: strings.Repeat("x", bytes)})
 		}
 	}
-	trader := g.as(g.vault.of(mtls.Client, "trader", time.Hour, "sequencer"), at)
-	if _, err := once(t, trader, at, large(65<<10)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "this method takes 65536") {
+	trader := g.clientAs(g.ca.issue(mtls.Client, "trader", time.Hour, "sequencer"), at)
+	if _, err := callOnce(t, trader, at, large(65<<10)); status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "this method takes 65536") {
 		t.Errorf("larger than the method takes: %v", err)
 	}
 	dial := grpc.WithDefaultCallOptions(grpc.MaxCallSendMsgSize(64 << 20))
-	conn, err := grpc.NewClient("passthrough:///"+at, dial, grpc.WithTransportCredentials(g.vault.of(mtls.Client, "big", time.Hour, "sequencer").ClientCredentials(mtls.IsAnyNode)))
+	conn, err := grpc.NewClient("passthrough:///"+at, dial, grpc.WithTransportCredentials(g.ca.issue(mtls.Client, "big", time.Hour, "sequencer").ClientCredentials(mtls.IsAnyNode)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -532,9 +531,9 @@ func TestRateAndSizeLimits(t *testing.T) {
 	}
 }
 
-// Slow-loris: connections that never finish their handshake keep nobody out.
+// Slowloris: connections that never finish their handshake keep no client out.
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
-	g := startGuarded(t, 1, nil)
+	g := startTLSGroup(t, 1, nil)
 	at := g.leader().rpc
 	for range 300 { // more than may wait
 		c, err := net.Dial("tcp", at)
@@ -543,7 +542,7 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 		}
 		defer func() { _ = c.Close() }()
 	}
-	if _, err := once(t, g.as(g.vault.of(mtls.Client, "alice", time.Hour, "reader"), at), at, statusCall); err != nil {
+	if _, err := callOnce(t, g.clientAs(g.ca.issue(mtls.Client, "alice", time.Hour, "reader"), at), at, statusCall); err != nil {
 		t.Errorf("a client that means it: %v", err)
 	}
 	slow, err := net.Dial("tcp", at)

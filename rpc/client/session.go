@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Each sequence number is given out once. The client repeats a submission until its fate is known. Until then no other
-// transition gets its number, neither from Submit nor from a Stream.
+// Each sequence number is given out once (invariant 8). The client repeats a submission until its fate is known. Until then no
+// other transition gets its number, from Submit or from a Stream.
 
 // Session is an open session: an identity for retries. Only one program may use it at a time.
 type Session struct {
@@ -68,9 +68,9 @@ func (c *Client) refuseMs() int64 {
 	return int64((c.cfg.RefuseUsedIDs + time.Millisecond - 1) / time.Millisecond)
 }
 
-// own makes this program the owner of a session that it continues, unless it is the owner already. From then on the previous
-// owner gets ErrSessionLost.
-func (s *Session) own(ctx context.Context, conn grpc.ClientConnInterface) error {
+// ensureOwner makes this program the owner of a session that it continues. From then on the previous owner gets
+// ErrSessionLost.
+func (s *Session) ensureOwner(ctx context.Context, conn grpc.ClientConnInterface) error {
 	if s.reference != 0 {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (e *UnsettledError) Error() string {
 	return fmt.Sprintf("the fate of sequence %d is unknown: submit the same transitions again first", e.Sequence)
 }
 
-// repeats returns an *UnsettledError unless subs, which begin at state.Next, equal the unsettled submissions as far as both go.
-func (s *Session) repeats(subs []byte) error {
+// checkRepeats returns an *UnsettledError unless subs, which begin at state.Next, equal the unsettled submissions as far as both go.
+func (s *Session) checkRepeats(subs []byte) error {
 	n := min(len(subs), len(s.unsettled))
 	if !bytes.Equal(subs[:n], s.unsettled[:n]) {
 		return &UnsettledError{Sequence: s.state.Next}
@@ -154,20 +154,20 @@ func (s *Session) Submit(ctx context.Context, t command.Transition) (*pb.Receipt
 	if err != nil {
 		return nil, fmt.Errorf("submit: %w", err)
 	}
-	if err = s.repeats(one); err != nil {
+	if err = s.checkRepeats(one); err != nil {
 		return nil, fmt.Errorf("submit: %w", err)
 	}
 	before := len(s.unsettled) > 0
 	var r *pb.Receipt
 	err = s.client.repeat(ctx, true, before, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
-		if err = s.own(ctx, conn); err != nil {
+		if err = s.ensureOwner(ctx, conn); err != nil {
 			return err
 		}
 		req := wire.Raw(wire.AppendRequest(make([]byte, 0, len(one)+24), s.reference, one, s.state.Next-1))
 		if r, err = s.submitOne(ctx, conn, &req); err != nil {
 			return err
 		}
-		return settled(r)
+		return checkSettled(r)
 	})
 	if err != nil {
 		switch {

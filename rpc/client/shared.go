@@ -20,11 +20,12 @@ import (
 // calls of SubmitOne follow each other closely, those of one connection share a stream, and those that wait at the same
 // time share a message. No call waits for another one, or for the stream.
 //
-// The stream only carries what succeeds. A call is an ordinary one if the stream is not open, and becomes one if the replica
-// does not take it. If the stream fails, the calls that were sent have an unknown outcome, and their sessions repeat them.
+// The stream answers only the calls that succeed. A call is an ordinary one if the stream is not open, and becomes one if the
+// replica does not take it. If the stream fails, the calls that were sent have an unknown outcome, and their sessions repeat
+// them.
 
 const (
-	// sharedPause is the time after which a stream without calls ends, and for which there is none after one has ended.
+	// A stream without calls ends after sharedPause, and the next one opens no sooner than sharedPause after that.
 	sharedPause = time.Second
 	// sharedCalls is the most calls in one message.
 	sharedCalls = 256
@@ -37,8 +38,8 @@ type sharer struct {
 
 	mu       sync.Mutex // guards the fields below; nothing blocks under it
 	open     *sharedStream
-	taken    bool      // a stream is being opened, is open, or ended less than sharedPause ago
-	lastCall time.Time // while none is taken
+	busy     bool      // a stream is being opened, is open, or ended less than sharedPause ago
+	lastCall time.Time // noted while no stream is open
 }
 
 // sharedStream is one stream of SubmitShared.
@@ -71,7 +72,7 @@ func (b *bundle) finish(answers [][]byte, err error) {
 func (s *sharer) intercept(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	request, raw := req.(*wire.Raw)
 	answer, rawToo := reply.(*wire.Raw)
-	if method != pb.SequencerService_SubmitOne_FullMethodName || !raw || !rawToo || !plain(ctx, opts) {
+	if method != pb.SequencerService_SubmitOne_FullMethodName || !raw || !rawToo || !shareable(ctx, opts) {
 		return invoke(ctx, method, req, reply, conn, opts...)
 	}
 	if b, i := s.add(conn, *request); b != nil {
@@ -91,9 +92,9 @@ func (s *sharer) intercept(ctx context.Context, method string, req, reply any, c
 	return invoke(ctx, method, req, reply, conn, opts...)
 }
 
-// plain reports whether a call has nothing of its own beside its request: no metadata, no trace, no credentials, and no wish
+// shareable reports whether a call consists of its request alone: no metadata, trace or credentials, and no option that asks
 // for headers.
-func plain(ctx context.Context, opts []grpc.CallOption) bool {
+func shareable(ctx context.Context, opts []grpc.CallOption) bool {
 	for _, o := range opts {
 		switch o.(type) {
 		case grpc.MaxRecvMsgSizeCallOption, grpc.MaxSendMsgSizeCallOption, grpc.ForceCodecV2CallOption, grpc.StaticMethodCallOption:
@@ -111,8 +112,8 @@ func (s *sharer) add(conn *grpc.ClientConn, request []byte) (b *bundle, place in
 	defer s.mu.Unlock()
 	st := s.open
 	if st == nil {
-		if !s.taken && time.Since(s.lastCall) < sharedPause {
-			s.taken = true
+		if !s.busy && time.Since(s.lastCall) < sharedPause {
+			s.busy = true
 			go s.run(conn)
 		}
 		s.lastCall = time.Now()
@@ -120,7 +121,7 @@ func (s *sharer) add(conn *grpc.ClientConn, request []byte) (b *bundle, place in
 	}
 	if n := len(st.queue); n == 0 || st.queue[n-1].calls == sharedCalls {
 		st.queue = append(st.queue, &bundle{done: make(chan struct{}), limit: time.AfterFunc(s.try, st.end)})
-		nudge(st.wake)
+		signal(st.wake)
 	}
 	b = st.queue[len(st.queue)-1]
 	b.request = wire.AppendBytes(b.request, wire.TagShared, request)
@@ -128,8 +129,8 @@ func (s *sharer) add(conn *grpc.ClientConn, request []byte) (b *bundle, place in
 	return b, b.calls - 1
 }
 
-// nudge wakes the receiver of a channel with one place, unless it has been woken already.
-func nudge(c chan struct{}) {
+// signal wakes the receiver of a channel with one place, unless it has been woken already.
+func signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -141,7 +142,7 @@ func (s *sharer) run(conn *grpc.ClientConn) {
 	defer time.AfterFunc(sharedPause, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.taken = false
+		s.busy = false
 	})
 	ctx, end := context.WithCancel(context.Background())
 	defer end()
@@ -175,7 +176,7 @@ func (s *sharer) retire(st *sharedStream) {
 		b.finish(nil, nil)
 	}
 	s.open, st.queue = nil, nil
-	nudge(st.wake)
+	signal(st.wake)
 }
 
 // send sends the bundles until the stream is retired.
@@ -224,7 +225,7 @@ func (s *sharer) receive(st *sharedStream) {
 		case b = <-st.sent:
 		default:
 		}
-		if b == nil { // an answer without a question
+		if b == nil { // an answer without a request
 			return
 		}
 		answers, err := wire.SplitShared(make([][]byte, 0, b.calls), raw)

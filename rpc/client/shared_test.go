@@ -147,10 +147,11 @@ func TestSharedStreamTakesWhatSucceeds(t *testing.T) {
 	}
 }
 
-// moody is a replica whose shared stream behaves as it is told. A receipt's order id says which way its call came.
-type moody struct {
+// faultyReplica is a replica whose shared stream has the fault that the test sets. A receipt's order id says which way its
+// call came.
+type faultyReplica struct {
 	pb.UnimplementedSequencerServiceServer
-	mood atomic.Value // string
+	fault atomic.Value // string
 }
 
 const bySubmitOne, byStream = 1, 2
@@ -161,11 +162,11 @@ func receiptBy(way uint64, req *pb.SubmitOneRequest) *pb.SubmitOneResponse {
 	}}
 }
 
-func (m *moody) SubmitOne(_ context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+func (m *faultyReplica) SubmitOne(_ context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
 	return receiptBy(bySubmitOne, req), nil
 }
 
-func (m *moody) SubmitShared(stream grpc.BidiStreamingServer[pb.SubmitSharedRequest, pb.SubmitSharedResponse]) error {
+func (m *faultyReplica) SubmitShared(stream grpc.BidiStreamingServer[pb.SubmitSharedRequest, pb.SubmitSharedResponse]) error {
 	err := stream.SendHeader(nil)
 	for err == nil {
 		var req *pb.SubmitSharedRequest
@@ -173,7 +174,7 @@ func (m *moody) SubmitShared(stream grpc.BidiStreamingServer[pb.SubmitSharedRequ
 			break
 		}
 		answers := []*pb.SubmitOneResponse{receiptBy(byStream, req.GetCalls()[0])}
-		switch m.mood.Load() {
+		switch m.fault.Load() {
 		case "hangs":
 			continue
 		case "ends":
@@ -186,11 +187,11 @@ func (m *moody) SubmitShared(stream grpc.BidiStreamingServer[pb.SubmitSharedRequ
 	return err
 }
 
-// Whatever becomes of the stream, the call gets its receipt. A call with headers of its own never takes the stream.
+// A call gets its receipt after each fault of the stream. A call with headers of its own never takes the stream.
 func TestACallOutlivesItsSharedStream(t *testing.T) {
 	for _, mood := range []string{"hangs", "ends", "refuses", "has headers", "is given up"} {
 		t.Run(mood, func(t *testing.T) {
-			m, l, server := &moody{}, listener(t), grpc.NewServer()
+			m, l, server := &faultyReplica{}, listener(t), grpc.NewServer()
 			pb.RegisterSequencerServiceServer(server, m)
 			go func() { _ = server.Serve(l) }()
 			defer server.Stop()
@@ -205,12 +206,12 @@ func TestACallOutlivesItsSharedStream(t *testing.T) {
 					t.Fatal("no call took the stream")
 				}
 			}
-			m.mood.Store(mood)
+			m.fault.Store(mood)
 			switch mood {
 			case "has headers":
 				ctx = metadata.AppendToOutgoingContext(ctx, "tenant", "a")
 			case "is given up":
-				m.mood.Store("hangs")
+				m.fault.Store("hangs")
 				if _, err = s.Submit(within(t, 20*time.Millisecond), bid(1, 1, 0)); err != nil && !errors.Is(err, client.ErrUnknownOutcome) {
 					t.Errorf("a call whose context ends: %v", err)
 				}

@@ -53,19 +53,19 @@ type Stream struct {
 	cancel  context.CancelCauseFunc
 	done    chan struct{} // closed when the worker has ended
 
-	mu     sync.Mutex // guards the fields below; nothing blocks under it
-	queue  []*queued
-	flying int           // transitions in the queue
-	room   chan struct{} // closed and made anew when the queue shrinks
-	sent   int           // groups of the queue that the current connection has sent
-	acked  uint64        // all receipts up to this sequence number were delivered
-	more   chan struct{} // capacity 1: signals that the queue grew, or that Close was called
-	closed bool
-	err    error // the reason why the worker ended
-	reopen int   // connections that the stream has made
+	mu          sync.Mutex // guards the fields below; nothing blocks under it
+	queue       []*queuedGroup
+	inFlight    int           // transitions in the queue
+	room        chan struct{} // closed and made anew when the queue shrinks
+	sent        int           // groups of the queue that the current connection has sent
+	acked       uint64        // all receipts up to this sequence number were delivered
+	more        chan struct{} // capacity 1: signals that the queue grew, or that Close was called
+	closed      bool
+	err         error // the reason why the worker ended
+	connections int   // connections that the stream has made
 }
 
-type queued struct {
+type queuedGroup struct {
 	first, last uint64
 	count       int
 	subs        []byte // encoded
@@ -97,7 +97,7 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 	if len(ts) == 0 || len(ts) > wire.MaxGroup {
 		return fmt.Errorf("send: a group has 1 to %d transitions, this has %d", wire.MaxGroup, len(ts))
 	}
-	g := &queued{first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, typicalSubmission*len(ts)), since: time.Now()}
+	g := &queuedGroup{first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, typicalSubmission*len(ts)), since: time.Now()}
 	for i := range ts {
 		var err error
 		sub := command.Submission{Session: st.session.state.ID, Sequence: g.first + uint64(i), Transition: ts[i]}
@@ -105,7 +105,7 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 			return fmt.Errorf("send: transition %d: %w", i, err)
 		}
 	}
-	if err := st.session.repeats(g.subs); err != nil {
+	if err := st.session.checkRepeats(g.subs); err != nil {
 		return fmt.Errorf("send: %w", err)
 	}
 	g.last = g.first + uint64(len(ts)) - 1
@@ -118,7 +118,7 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 		wait := st.enqueue(g)
 		if wait == nil {
 			st.session.advance(g.subs, g.count)
-			nudge(st.more)
+			signal(st.more)
 			return nil
 		}
 		select {
@@ -134,16 +134,16 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 // enqueue queues g if the window has room. Otherwise it returns a channel to wait for. A session may have a limited number of
 // unacknowledged receipts, and at most half of them are in flight. An acknowledgement travels with the next group, so the other
 // half may be delivered already but not yet acknowledged.
-func (st *Stream) enqueue(g *queued) (wait <-chan struct{}) {
+func (st *Stream) enqueue(g *queuedGroup) (wait <-chan struct{}) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	limit := st.session.window / 2
-	full := len(st.queue) >= st.cfg.Window || limit > 0 && st.flying+g.count > limit
+	full := len(st.queue) >= st.cfg.Window || limit > 0 && st.inFlight+g.count > limit
 	if full && len(st.queue) > 0 {
 		return st.room
 	}
 	st.queue = append(st.queue, g)
-	st.flying += g.count
+	st.inFlight += g.count
 	return nil
 }
 
@@ -153,7 +153,7 @@ func (st *Stream) Close(ctx context.Context) error {
 	st.mu.Lock()
 	st.closed = true
 	st.mu.Unlock()
-	nudge(st.more)
+	signal(st.more)
 	select {
 	case <-st.done:
 	case <-ctx.Done():
@@ -180,7 +180,7 @@ func (st *Stream) Close(ctx context.Context) error {
 func (st *Stream) Reconnects() int {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	return max(0, st.reopen-1)
+	return max(0, st.connections-1)
 }
 
 func (st *Stream) failure() error {
@@ -240,7 +240,7 @@ func (st *Stream) connect(addr string) error {
 	}
 	ctx, cancel := context.WithCancelCause(st.ctx)
 	defer cancel(nil)
-	if err = st.session.own(ctx, conn); err != nil {
+	if err = st.session.ensureOwner(ctx, conn); err != nil {
 		return err
 	}
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}
@@ -250,7 +250,7 @@ func (st *Stream) connect(addr string) error {
 	}
 	st.mu.Lock()
 	st.sent = 0
-	st.reopen++
+	st.connections++
 	st.mu.Unlock()
 	var heard atomic.Int64 // answers that have come
 	var owned sync.WaitGroup
@@ -379,7 +379,7 @@ func (st *Stream) deliver(raw []byte) error {
 			return fmt.Errorf("the server gave a receipt of session %d, sequence %d for session %d, sequence %d",
 				r.GetSession(), r.GetSequence(), st.session.state.ID, g.first+uint64(i))
 		}
-		if err := settled(r); err != nil {
+		if err := checkSettled(r); err != nil {
 			return err
 		}
 	}
@@ -387,7 +387,7 @@ func (st *Stream) deliver(raw []byte) error {
 	st.queue[0] = nil
 	st.queue = st.queue[1:]
 	st.sent--
-	st.flying -= g.count
+	st.inFlight -= g.count
 	st.acked = g.last
 	close(st.room)
 	st.room = make(chan struct{})

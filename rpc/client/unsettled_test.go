@@ -18,36 +18,36 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// ledger is a replica that executes the first order under each sequence and whose answers may get lost. A receipt names its
-// order by the client's id.
-type ledger struct {
+// lossyReplica executes the first order under each sequence number, and may lose its answers. A receipt names its order by the
+// client's id.
+type lossyReplica struct {
 	pb.UnimplementedSequencerServiceServer
 
-	mu     sync.Mutex        // guards what follows
+	mu     sync.Mutex        // guards the fields below
 	orders map[uint64]uint64 // executed, by sequence
-	fate
+	faults
 }
 
-// fate is what becomes of a session and of answers.
-type fate struct {
+// faults are the failures that a lossyReplica plays.
+type faults struct {
 	halted  bool  // intake
 	expired bool  // the session
-	after   error // comes in the place of answers; nil: they arrive
+	after   error // replaces each answer; nil if answers arrive
 	once    bool  // after is for one answer, and the session expires with it
 }
 
-func (l *ledger) set(f fate) {
+func (l *lossyReplica) set(f faults) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.fate = f
+	l.faults = f
 }
 
-func (l *ledger) execute(session uint64, sub *pb.Submission) (*pb.Receipt, error) {
+func (l *lossyReplica) execute(session uint64, sub *pb.Submission) (*pb.Receipt, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f := l.fate
+	f := l.faults
 	if f.once {
-		l.fate = fate{expired: true}
+		l.faults = faults{expired: true}
 	}
 	r := &pb.Receipt{Session: session, Sequence: sub.GetSequence(), Status: pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE}
 	if f.halted {
@@ -66,12 +66,12 @@ func (l *ledger) execute(session uint64, sub *pb.Submission) (*pb.Receipt, error
 	return r, f.after
 }
 
-func (l *ledger) SubmitOne(_ context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
+func (l *lossyReplica) SubmitOne(_ context.Context, req *pb.SubmitOneRequest) (*pb.SubmitOneResponse, error) {
 	r, err := l.execute(req.GetSession(), req.GetSubmission())
 	return &pb.SubmitOneResponse{Receipt: r}, err
 }
 
-func (l *ledger) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.SubmitResponse]) error {
+func (l *lossyReplica) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.SubmitResponse]) error {
 	for {
 		req, err := stream.Recv()
 		if err != nil {
@@ -92,13 +92,13 @@ func (l *ledger) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.Sub
 	}
 }
 
-// session is a new one at l, and how to end l.
-func (l *ledger) session(t *testing.T) (s *client.Session, stop func()) {
+// session serves l, and returns a new session at it and a function that stops l.
+func (l *lossyReplica) session(t *testing.T) (s *client.Session, stop func()) {
 	t.Helper()
 	return l.sessionWith(t, client.Config{})
 }
 
-func (l *ledger) sessionWith(t *testing.T, cfg client.Config) (s *client.Session, stop func()) {
+func (l *lossyReplica) sessionWith(t *testing.T, cfg client.Config) (s *client.Session, stop func()) {
 	t.Helper()
 	l.orders = map[uint64]uint64{}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -129,7 +129,7 @@ func orders(ids ...uint64) []command.Transition {
 	return ts
 }
 
-// stream sends groups, closes the stream, and gives the ids that came back.
+// stream sends groups, closes the stream, and returns the ids of the receipts.
 func stream(ctx context.Context, s *client.Session, groups ...[]command.Transition) (ids []uint64, err error) {
 	st := s.Stream(context.WithoutCancel(ctx), client.StreamConfig{StallTimeout: 200 * time.Millisecond}, func(r client.Result) {
 		for _, x := range r.Receipts {
@@ -143,8 +143,7 @@ func stream(ctx context.Context, s *client.Session, groups ...[]command.Transiti
 	return ids, err
 }
 
-// session.go: a sequence is given out once. Whoever left it without a receipt, and whoever comes next, a new order gets no old
-// one's receipt.
+// Invariant 8: after an unknown outcome of Submit or of a Stream, no new order gets the receipt of an old one.
 func TestNoOrderGetsAnothersReceipt(t *testing.T) {
 	for name, lose := range map[string]func(context.Context, *client.Session) error{
 		"Submit": func(ctx context.Context, s *client.Session) error {
@@ -157,12 +156,12 @@ func TestNoOrderGetsAnothersReceipt(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &ledger{fate: fate{after: errCut}}
+			l := &lossyReplica{faults: faults{after: errCut}}
 			s, _ := l.session(t)
 			if err := lose(within(t, 300*time.Millisecond), s); !errors.Is(err, client.ErrUnknownOutcome) {
 				t.Fatal(err)
 			}
-			l.set(fate{})
+			l.set(faults{})
 			var unsettled *client.UnsettledError
 			if r, err := s.Submit(within(t, time.Minute), orders(9)[0]); !errors.As(err, &unsettled) || unsettled.Sequence != 1 {
 				t.Errorf("another order by Submit: %v, %v", r, err)
@@ -184,24 +183,24 @@ func TestNoOrderGetsAnothersReceipt(t *testing.T) {
 	}
 }
 
-// doc.go: a failure is definite only if nothing can have happened, by this call or one before.
+// A failure is definite only if neither this call nor an earlier one can have taken effect.
 func TestWhatMayHaveHappenedIsNoDefiniteFailure(t *testing.T) {
 	order := orders(1)[0]
-	denied := fate{after: status.Error(codes.PermissionDenied, "not here")}
+	denied := faults{after: status.Error(codes.PermissionDenied, "not here")}
 	for name, c := range map[string]struct {
 		before  bool // a call before got no answer
-		now     fate
+		now     faults
 		unknown bool
 		lost    bool
 	}{
-		"the session is lost":                   {now: fate{expired: true}, lost: true},
-		"the session is lost between two tries": {now: fate{after: errCut, once: true}, lost: true, unknown: true},
-		"the session is lost between two calls": {before: true, now: fate{expired: true}, lost: true, unknown: true},
+		"the session is lost":                   {now: faults{expired: true}, lost: true},
+		"the session is lost between two tries": {now: faults{after: errCut, once: true}, lost: true, unknown: true},
+		"the session is lost between two calls": {before: true, now: faults{expired: true}, lost: true, unknown: true},
 		"refused":                               {now: denied},
 		"refused after another call":            {before: true, now: denied, unknown: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &ledger{fate: fate{after: errCut}}
+			l := &lossyReplica{faults: faults{after: errCut}}
 			s, _ := l.session(t)
 			if c.before {
 				if _, err := s.Submit(within(t, 100*time.Millisecond), order); !errors.Is(err, client.ErrUnknownOutcome) {
@@ -218,15 +217,15 @@ func TestWhatMayHaveHappenedIsNoDefiniteFailure(t *testing.T) {
 	}
 }
 
-// hangUp ends a caller's context when a try has failed.
-type hangUp struct {
+// cancelOnLog ends a caller's context when a try has failed.
+type cancelOnLog struct {
 	slog.Handler
 	end func()
 }
 
-func (hangUp) Enabled(context.Context, slog.Level) bool { return true }
+func (cancelOnLog) Enabled(context.Context, slog.Level) bool { return true }
 
-func (h hangUp) Handle(context.Context, slog.Record) error {
+func (h cancelOnLog) Handle(context.Context, slog.Record) error {
 	h.end()
 	return nil
 }
@@ -235,12 +234,12 @@ func (h hangUp) Handle(context.Context, slog.Record) error {
 func TestAHaltIsNoUnknownOutcome(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		ctx, end := context.WithCancel(t.Context())
-		l := &ledger{fate: fate{halted: true}}
-		s, _ := l.sessionWith(t, client.Config{Logger: slog.New(hangUp{slog.DiscardHandler, end})})
+		l := &lossyReplica{faults: faults{halted: true}}
+		s, _ := l.sessionWith(t, client.Config{Logger: slog.New(cancelOnLog{slog.DiscardHandler, end})})
 		if cut {
-			l.set(fate{after: errCut})
+			l.set(faults{after: errCut})
 			_, _ = s.Submit(ctx, orders(1)[0])
-			l.set(fate{halted: true})
+			l.set(faults{halted: true})
 		}
 		if _, err := s.Submit(ctx, orders(1)[0]); errors.Is(err, client.ErrUnknownOutcome) != cut || !errors.Is(err, context.Canceled) {
 			t.Errorf("after a call without an answer %v: %v", cut, err)
@@ -249,9 +248,9 @@ func TestAHaltIsNoUnknownOutcome(t *testing.T) {
 	}
 }
 
-// A stream that has ended takes nothing: nobody would send it.
+// A stream that has ended refuses groups, because it would never send them.
 func TestAnEndedStreamTakesNothing(t *testing.T) {
-	l := &ledger{fate: fate{expired: true}}
+	l := &lossyReplica{faults: faults{expired: true}}
 	s, _ := l.session(t)
 	st := s.Stream(t.Context(), client.StreamConfig{Window: 1 << 20}, func(client.Result) {})
 	ctx := within(t, time.Minute)
@@ -275,7 +274,7 @@ func TestAnEndedStreamTakesNothing(t *testing.T) {
 func TestAnsweredStreamsEndWithoutAReplica(t *testing.T) {
 	for name, gone := range map[string]bool{"there is none": true, "it hangs": false} {
 		t.Run(name, func(t *testing.T) {
-			s, stop := new(ledger).session(t)
+			s, stop := new(lossyReplica).session(t)
 			answered := make(chan struct{})
 			st := s.Stream(t.Context(), client.StreamConfig{StallTimeout: 200 * time.Millisecond}, func(client.Result) { close(answered) })
 			if err := st.Send(within(t, time.Minute), orders(1)); err != nil {

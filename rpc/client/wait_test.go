@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// client.go: a caller that has given up gets no further try, even if the backoff has passed too.
+// A caller that has given up gets no further try, even if the backoff has passed too.
 func TestAnEndedContextEndsTheWait(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -77,11 +77,11 @@ func once(f func()) func() {
 	return sync.OnceFunc(f)
 }
 
-// opens asks a replica for a stream.
-type opens[M any] func(context.Context, pb.SequencerServiceClient) (grpc.ServerStreamingClient[M], error)
+// watchOpener asks a replica for the stream of a watch.
+type watchOpener[M any] func(context.Context, pb.SequencerServiceClient) (grpc.ServerStreamingClient[M], error)
 
-// announced calls begun when the replica begins to answer.
-func (o opens[M]) announced(begun func()) func(context.Context, grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
+// notifying returns an opener that also calls begun when the replica begins to answer.
+func (o watchOpener[M]) notifying(begun func()) func(context.Context, grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
 	return func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
 		stream, err := o(ctx, pb.NewSequencerServiceClient(conn))
 		if err == nil {
@@ -96,7 +96,7 @@ func (o opens[M]) announced(begun func()) func(context.Context, grpc.ClientConnI
 // watch keeps an endless stream going, at any replica, until ctx ends or take fails. open asks for the messages after the
 // last one that take got, so that none is missed or repeated. take reports whether the message had news. begun is called
 // each time that a replica begins to answer.
-func watch[M any](ctx context.Context, c *Client, what string, open opens[M], begun func(), take func(*M) (news bool, err error)) error {
+func watch[M any](ctx context.Context, c *Client, what string, open watchOpener[M], begun func(), take func(*M) (news bool, err error)) error {
 	for n, released := 0, 0; ; n++ {
 		addr := c.target(false)
 		conn, err := c.conn(addr)
@@ -108,7 +108,7 @@ func watch[M any](ctx context.Context, c *Client, what string, open opens[M], be
 					n, released = 0, 0
 				}
 				return stop
-			}, open.announced(begun))
+			}, open.notifying(begun))
 		}
 		if stop != nil {
 			return stop

@@ -16,15 +16,15 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// quiet is a replica that ends the first watch before there was any fill of the account.
-type quiet struct {
+// quietReplica is a replica that ends the first watch before there was any fill of the account.
+type quietReplica struct {
 	pb.UnimplementedSequencerServiceServer
 	began, passed *pb.FillMark
 	calls         atomic.Int32
-	resumed       atomic.Bool // the second watch begins where the first had come to
+	resumed       atomic.Bool // the second watch began at the last mark of the first
 }
 
-func (q *quiet) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse]) error {
+func (q *quietReplica) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse]) error {
 	if q.calls.Add(1) == 1 {
 		for _, m := range []*pb.FillMark{q.began, q.passed} {
 			if err := stream.Send(&pb.WatchFillsResponse{Mark: m}); err != nil {
@@ -45,13 +45,13 @@ func (q *quiet) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamin
 	return stream.Context().Err()
 }
 
-// watch.go: what is traded between the loss of a replica and the next watch is seen although no fill came before the loss.
+// A watch that loses its replica before any fill still resumes from a mark, and misses no fill in between.
 func TestWatchFillsResumesBeforeTheFirstFill(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	q := &quiet{
+	q := &quietReplica{
 		began:  &pb.FillMark{Lineage: make([]byte, 16), Index: 7, Offset: ^uint32(0)},
 		passed: &pb.FillMark{Lineage: make([]byte, 16), Index: 8, Offset: 3},
 	}

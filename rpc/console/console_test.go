@@ -23,7 +23,7 @@ func get(t *testing.T, path, tag string) *httptest.ResponseRecorder {
 	return w
 }
 
-// The page and all that it names are served with their types and the policy, and a browser that has them gets nothing anew.
+// The page and its files are served with their types and the policy. A browser that has them gets 304.
 func TestPageIsServedWhole(t *testing.T) {
 	page := get(t, "/", "")
 	paths := []string{"/"}
@@ -77,7 +77,7 @@ func TestPageNamesNoOtherHost(t *testing.T) {
 	}
 	for _, e := range entries {
 		for _, url := range regexp.MustCompile(`(?:https?:)?//[a-z0-9-]+\.[a-z0-9.-]+`).FindAllString(get(t, "/"+e.Name(), "").Body.String(), -1) {
-			if url != "http://www.w3.org" { // the names of XML's vocabularies, which nobody loads
+			if url != "http://www.w3.org" { // XML namespaces, which browsers do not load
 				t.Errorf("%s names %s", e.Name(), url)
 			}
 		}

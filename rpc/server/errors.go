@@ -62,8 +62,7 @@ func needsBatch(at fsm.Position) error {
 	}
 }
 
-// codeOf returns the status code of a reason: the middle column of the table in
-// doc.go.
+// codeOf returns the status code of a reason: the middle column of the table in rpc/README.md.
 func codeOf(r wire.Reason) codes.Code {
 	switch r {
 	case wire.ReasonNotLeader, wire.ReasonNotApplied, wire.ReasonShuttingDown, wire.ReasonBroken, wire.ReasonStale, wire.ReasonUnavailableL1:
@@ -131,26 +130,26 @@ func statusError(err error) error {
 	)
 	switch {
 	case errors.As(err, &unknown):
-		return build(wire.ReasonUnknownOutcome, err.Error(), nil, 0, nil)
+		return newStatus(wire.ReasonUnknownOutcome, err.Error(), nil, 0, nil)
 	case errors.As(err, &notLeader):
-		return build(wire.ReasonNotLeader, err.Error(), leaderMeta(notLeader), 0, nil)
+		return newStatus(wire.ReasonNotLeader, err.Error(), leaderMeta(notLeader), 0, nil)
 	case errors.As(err, &overload):
-		return build(wire.ReasonOverloaded, err.Error(), nil, overload.RetryAfter, nil)
+		return newStatus(wire.ReasonOverloaded, err.Error(), nil, overload.RetryAfter, nil)
 	case errors.As(err, &noRoom):
-		return build(wire.ReasonDiskFull, err.Error(), nil, noRoom.RetryAfter, nil)
+		return newStatus(wire.ReasonDiskFull, err.Error(), nil, noRoom.RetryAfter, nil)
 	case errors.As(err, &tooLarge):
-		return build(wire.ReasonInvalid, err.Error(), nil, 0, nil)
+		return newStatus(wire.ReasonInvalid, err.Error(), nil, 0, nil)
 	case errors.As(err, &field):
-		return build(wire.ReasonInvalid, field.Error(), nil, 0, &errdetails.BadRequest{
+		return newStatus(wire.ReasonInvalid, field.Error(), nil, 0, &errdetails.BadRequest{
 			FieldViolations: []*errdetails.BadRequest_FieldViolation{{Field: field.Field, Description: field.Problem}},
 		})
 	case errors.As(err, &no):
-		return build(wire.ReasonRefused, no.Error(), nil, 0, nil)
+		return newStatus(wire.ReasonRefused, no.Error(), nil, 0, nil)
 	case errors.As(err, &own):
-		return build(own.reason, own.message, own.meta, 0, nil)
+		return newStatus(own.reason, own.message, own.meta, 0, nil)
 	}
 	if reason, ok := sentinelReason(err); ok {
-		return build(reason, err.Error(), nil, 0, nil)
+		return newStatus(reason, err.Error(), nil, 0, nil)
 	}
 	if _, ok := status.FromError(err); ok { // after the errors above, which may wrap a status
 		return err
@@ -171,7 +170,7 @@ func leaderMeta(e *cluster.NotLeaderError) map[string]string {
 	return map[string]string{wire.MetaLeader: e.LeaderID, wire.MetaLeaderAddress: e.LeaderRPC}
 }
 
-func build(reason wire.Reason, message string, meta map[string]string, retry time.Duration, bad *errdetails.BadRequest) error {
+func newStatus(reason wire.Reason, message string, meta map[string]string, retry time.Duration, bad *errdetails.BadRequest) error {
 	details := []protoadapt.MessageV1{
 		&errdetails.ErrorInfo{Reason: string(reason), Domain: wire.Domain, Metadata: meta},
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// doc.go's table: every domain error has its reason and code, wrapped or not.
+// Every domain error has its reason and code, wrapped or not.
 func TestErrorTable(t *testing.T) {
 	cause := errors.New("cause")
 	for _, c := range []struct {
@@ -30,7 +30,7 @@ func TestErrorTable(t *testing.T) {
 		{&cluster.OverloadError{RetryAfter: 7 * time.Millisecond}, wire.ReasonOverloaded, codes.ResourceExhausted},
 		{&cluster.DiskError{Node: "node1", Reason: "none is left", RetryAfter: time.Second}, wire.ReasonDiskFull, codes.ResourceExhausted},
 		{&cluster.UnknownOutcomeError{Cause: cause}, wire.ReasonUnknownOutcome, codes.Aborted},
-		// What is unknown stays unknown, whatever caused it.
+		// An unknown outcome stays unknown, with any cause.
 		{&cluster.UnknownOutcomeError{Cause: cluster.ErrClosed}, wire.ReasonUnknownOutcome, codes.Aborted},
 		{&cluster.UnknownOutcomeError{Cause: context.DeadlineExceeded}, wire.ReasonUnknownOutcome, codes.Aborted},
 		{&cluster.TooLargeError{What: "bytes", Size: 2, Limit: 1}, wire.ReasonInvalid, codes.InvalidArgument},
@@ -61,7 +61,7 @@ func TestErrorTable(t *testing.T) {
 	}
 }
 
-// The details tell the caller what to do: whom to ask, when, which field.
+// The details name the leader, the delay before a retry, or the wrong field.
 func TestErrorDetails(t *testing.T) {
 	d := wire.ErrorDetails(statusError(&cluster.NotLeaderError{LeaderID: "n2", LeaderRPC: "a:1"}))
 	if d.Metadata[wire.MetaLeader] != "n2" || d.Metadata[wire.MetaLeaderAddress] != "a:1" {
@@ -78,7 +78,7 @@ func TestErrorDetails(t *testing.T) {
 	t.Error("no field violation")
 }
 
-// A forward that broke off says nothing about the write; a leader's own word stands.
+// A forwarded call that loses its connection has an unknown outcome. An error from the leader passes unchanged.
 func TestForwardErrors(t *testing.T) {
 	lost := statusError(forwardError(status.Error(codes.Unavailable, "connection reset")))
 	if wire.ErrorDetails(lost).Reason != wire.ReasonUnknownOutcome {

@@ -90,10 +90,9 @@ func (f *forwarder) close() error {
 	return errors.Join(errs...)
 }
 
-// passOn returns the connection to the leader, and a context for the caller's call
-// there. It fails with NOT_LEADER if no leader is known, or if another replica has
-// already passed the call on.
-func (f *forwarder) passOn(ctx context.Context) (context.Context, *grpc.ClientConn, error) {
+// toLeader returns the connection to the leader, and a context for the forwarded call. It fails with NOT_LEADER if no leader
+// is known, or if another replica has already forwarded the call.
+func (f *forwarder) toLeader(ctx context.Context) (context.Context, *grpc.ClientConn, error) {
 	if len(metadata.ValueFromIncomingContext(ctx, forwardedKey)) > 0 {
 		id, addr := f.cluster.Leader()
 		return nil, nil, &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
@@ -140,7 +139,7 @@ type clientMethod[S, Q, A any] = func(service S, ctx context.Context, req Q, opt
 func forward[S, Q, A any](
 	ctx context.Context, f *forwarder, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, *A], req Q,
 ) (*A, error) {
-	ctx, conn, err := f.passOn(ctx)
+	ctx, conn, err := f.toLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -148,12 +147,12 @@ func forward[S, Q, A any](
 	return resp, forwardError(err)
 }
 
-// relay passes an operation on to the leader, and its messages back to the caller.
+// relay is forward for a method that answers with a stream.
 func relay[S, Q, A any](
 	f *forwarder, service func(grpc.ClientConnInterface) S, call clientMethod[S, Q, grpc.ServerStreamingClient[A]],
 	req Q, out grpc.ServerStreamingServer[A],
 ) error {
-	ctx, conn, err := f.passOn(out.Context())
+	ctx, conn, err := f.toLeader(out.Context())
 	if err != nil {
 		return err
 	}

@@ -16,12 +16,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// echo is a leader that answers every request of a stream, until there are no more.
-type echo struct {
+// echoLeader answers every request of a stream.
+type echoLeader struct {
 	pb.UnimplementedSequencerServiceServer
 }
 
-func (echo) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.SubmitResponse]) error {
+func (echoLeader) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.SubmitResponse]) error {
 	for {
 		req, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -36,17 +36,17 @@ func (echo) Submit(stream grpc.BidiStreamingServer[pb.SubmitRequest, pb.SubmitRe
 	}
 }
 
-// led is a follower's cluster, and where its leader serves.
-type led struct {
+// followerOf is a follower's cluster, whose leader serves at an address.
+type followerOf struct {
 	*cluster.Node
 	leader string
 }
 
-func (led) IsLeader() bool             { return false }
-func (l led) Leader() (string, string) { return "n2", l.leader }
+func (followerOf) IsLeader() bool             { return false }
+func (l followerOf) Leader() (string, string) { return "n2", l.leader }
 
-// serving is where a server serves until the test ends.
-func serving(t *testing.T, s *grpc.Server) string {
+// serveOnLoopback serves s until the test ends, and returns its address.
+func serveOnLoopback(t *testing.T, s *grpc.Server) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -63,8 +63,8 @@ func serving(t *testing.T, s *grpc.Server) string {
 	return l.Addr().String()
 }
 
-// asking is a stream with so many requests, behind which an error comes.
-type asking struct {
+// scriptedStream receives so many requests, and then the error end.
+type scriptedStream struct {
 	grpc.ServerStream
 	ctx      context.Context
 	requests byte
@@ -72,9 +72,9 @@ type asking struct {
 	answers  int
 }
 
-func (s *asking) Context() context.Context { return s.ctx }
+func (s *scriptedStream) Context() context.Context { return s.ctx }
 
-func (s *asking) RecvMsg(m any) error {
+func (s *scriptedStream) RecvMsg(m any) error {
 	if s.requests == 0 {
 		return s.end
 	}
@@ -83,17 +83,17 @@ func (s *asking) RecvMsg(m any) error {
 	return nil
 }
 
-func (s *asking) SendMsg(any) error {
+func (s *scriptedStream) SendMsg(any) error {
 	s.answers++
 	return nil
 }
 
-// submit.go: a stream that a follower passes on ends with the reason when a request is not taken, such as for an identity's
-// share, as it does at the leader; what came before is answered.
+// If a follower refuses a request of a forwarded stream, for example by the rate limit, the stream ends with that reason, as
+// at the leader. The requests before it get their answers.
 func TestPassedStreamEndsWithItsReason(t *testing.T) {
 	leader := grpc.NewServer()
-	pb.RegisterSequencerServiceServer(leader, echo{})
-	s, err := New(Config{NodeID: "n1", Cluster: led{leader: serving(t, leader)}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
+	pb.RegisterSequencerServiceServer(leader, echoLeader{})
+	s, err := New(Config{NodeID: "n1", Cluster: followerOf{leader: serveOnLoopback(t, leader)}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,8 +102,8 @@ func TestPassedStreamEndsWithItsReason(t *testing.T) {
 		"refused": {errRefused, errRefused},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		stream := &asking{ctx: ctx, requests: 2, end: c.end}
-		if err := (&sequencer{Server: s}).passStream(stream); !errors.Is(err, c.want) || stream.answers != 2 {
+		stream := &scriptedStream{ctx: ctx, requests: 2, end: c.end}
+		if err := (&sequencerService{Server: s}).forwardStream(stream); !errors.Is(err, c.want) || stream.answers != 2 {
 			t.Errorf("%s: %d answers, %v; want 2 and %v", name, stream.answers, err, c.want)
 		}
 		cancel()

@@ -18,9 +18,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 )
 
-// gRPC keeps a request in memory until a handler takes it, and an answer until the caller has read it, even after the
-// handler has returned. It tells nobody how much that is. So the server follows the frames of each connection, and
-// counts their bytes for the calls (guard2_calls.go). Closing a connection frees all of it. The client then opens another one.
+// gRPC keeps a request in memory until a handler takes it, and an answer until the caller has read it, even after the handler
+// has returned. It does not report these bytes. So the server follows the frames of each connection, and counts their bytes
+// for the calls (guard2_calls.go). Closing a connection frees all of them. The client then opens another one.
 
 const (
 	// MaxConnections is how many connections may be open at a time. Further ones are closed at once.
@@ -28,9 +28,9 @@ const (
 	// CallerConnections is how many of them one identity may have. Without TLS it applies to each host.
 	CallerConnections = MaxConnections / 2
 
-	// giveBack is the least time between two returns of memory to the system. Each takes a whole garbage collection.
-	giveBack   = 30 * time.Second
-	readBuffer = 16 << 10
+	// freeMemoryInterval is the least time between two returns of memory to the system. Each takes a whole garbage collection.
+	freeMemoryInterval = 30 * time.Second
+	readBuffer         = 16 << 10
 )
 
 // connections are all open gRPC connections.
@@ -46,7 +46,7 @@ func newConnections(log *slog.Logger) *connections {
 	return &connections{budget: newBudget(log), open: map[*meteredConn]struct{}{}, byCaller: map[string]int{}}
 }
 
-// add meters conn, which runs over raw. To end it the server closes raw, because TLS would wait to send its farewell.
+// add meters conn, which runs over raw. To end it the server closes raw, because TLS would wait to send its close_notify.
 func (c *connections) add(conn, raw net.Conn, who string) (*meteredConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,7 +58,7 @@ func (c *connections) add(conn, raw net.Conn, who string) (*meteredConn, error) 
 	}
 	metered := &meteredConn{
 		Conn: conn, all: c, holder: c.budget.join(who, conn.RemoteAddr().String(), func() { _ = raw.Close() }),
-		reader: bufio.NewReaderSize(conn, readBuffer), in: frameScanner{skip: prefaceBytes}, calls: map[uint32]*call{},
+		reader: bufio.NewReaderSize(conn, readBuffer), in: frameScanner{skip: prefaceBytes}, calls: map[uint32]*meteredCall{},
 	}
 	c.open[metered] = struct{}{}
 	c.byCaller[who]++
@@ -78,8 +78,8 @@ func (c *connections) remove(conn *meteredConn) {
 	}
 }
 
-// run closes connections whose callers take too long, and returns their memory to the system, until ctx ends. It counts
-// ticks and reads no clock for that, so that a replica that stood still does not blame its callers.
+// run closes connections whose callers take too long, and returns their memory to the system, until ctx ends. It measures
+// their time in ticks, not by the clock, so that a pause of the replica does not count against its callers.
 func (c *connections) run(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -96,7 +96,7 @@ func (c *connections) run(ctx context.Context) error {
 			for _, conn := range open {
 				conn.tick()
 			}
-			if now.Sub(last) > giveBack && c.budget.freed.Swap(false) {
+			if now.Sub(last) > freeMemoryInterval && c.budget.freed.Swap(false) {
 				last = now
 				debug.FreeOSMemory()
 			}
@@ -145,8 +145,8 @@ type meteredConn struct {
 
 	out frameScanner // gRPC's writing goroutine alone uses it
 
-	mu    sync.Mutex       // guards calls and the fields of each; never held while the connection is read or written
-	calls map[uint32]*call // by stream
+	mu    sync.Mutex              // guards calls and the fields of each; never held while the connection is read or written
+	calls map[uint32]*meteredCall // by stream
 }
 
 // Read implements net.Conn.
@@ -169,7 +169,7 @@ func (c *meteredConn) Close() error {
 	return c.Conn.Close()
 }
 
-// LocalAddr implements net.Conn. gRPC puts the address into each call's context, which so leads to the connection.
+// LocalAddr implements net.Conn. gRPC puts the address into each call's context, and beginCall finds the connection by it.
 func (c *meteredConn) LocalAddr() net.Addr { return meteredAddr{c.Conn.LocalAddr(), c} }
 
 type meteredAddr struct {

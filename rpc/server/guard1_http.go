@@ -8,7 +8,7 @@ import (
 )
 
 // A caller over HTTP has the same limits of time and connections as one over gRPC. An Exchange limits the time of the
-// API's requests and answers. A stream may last for ever, but it ends if the caller does not read a part of it.
+// API's requests and answers. A stream may last for ever, as long as the caller reads each part in time.
 
 const (
 	// HeaderPatience is the longest time for the headers of an HTTP request. For the first request it includes the TLS
@@ -47,11 +47,11 @@ func (s *Server) LimitScrapes(metrics http.Handler) http.Handler {
 // LimitConnections returns a listener that closes a new connection at once if MaxConnections are open, or
 // CallerConnections from its host. So one host cannot take the connections of all others.
 func LimitConnections(l net.Listener) net.Listener {
-	return &crowd{Listener: l, hosts: map[string]int{}}
+	return &limitedListener{Listener: l, hosts: map[string]int{}}
 }
 
-// crowd counts the connections that a listener has accepted.
-type crowd struct {
+// limitedListener counts the connections that a listener has accepted.
+type limitedListener struct {
 	net.Listener
 
 	mu    sync.Mutex // guards the fields below
@@ -60,20 +60,20 @@ type crowd struct {
 }
 
 // Accept implements net.Listener.
-func (c *crowd) Accept() (net.Conn, error) {
+func (c *limitedListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
 		if host := hostOf(conn.RemoteAddr()); c.enter(host) {
-			return &member{Conn: conn, leave: sync.OnceFunc(func() { c.leave(host) })}, nil
+			return &limitedConn{Conn: conn, leave: sync.OnceFunc(func() { c.leave(host) })}, nil
 		}
 		_ = conn.Close()
 	}
 }
 
-func (c *crowd) enter(host string) bool {
+func (c *limitedListener) enter(host string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.open == MaxConnections || c.hosts[host] == CallerConnections {
@@ -84,7 +84,7 @@ func (c *crowd) enter(host string) bool {
 	return true
 }
 
-func (c *crowd) leave(host string) {
+func (c *limitedListener) leave(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open--
@@ -93,14 +93,14 @@ func (c *crowd) leave(host string) {
 	}
 }
 
-// member is a connection that is counted until it is closed.
-type member struct {
+// limitedConn is a connection that is counted until it is closed.
+type limitedConn struct {
 	net.Conn
 	leave func()
 }
 
 // Close implements net.Conn.
-func (m *member) Close() error {
+func (m *limitedConn) Close() error {
 	m.leave()
 	return m.Conn.Close()
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// tryBody sends a body of n bytes, which does not say how long it is.
+// tryBody sends a body of n bytes without a Content-Length.
 func tryBody(t *testing.T, s *Server, method string, n int) string {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, method, io.LimitReader(zeros{}, int64(n)))
@@ -31,7 +31,7 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
-// tryBodies has one host hold n bytes, in bodies that are as long as may be.
+// tryBodies makes one host hold n bytes, in bodies of the largest size.
 func tryBodies(t *testing.T, s *Server, n int) string {
 	t.Helper()
 	const method = "/holdfast.v1.SequencerService/SubmitOne"
@@ -53,7 +53,7 @@ func tryHTTPHeaders(t *testing.T, n int) (answer string) {
 	t.Helper()
 	const rest = 100 // of the request beside its long header
 	synctest.Test(t, func(t *testing.T) {
-		site, l := HTTPServer(http.NotFoundHandler()), make(pipes, 1)
+		site, l := HTTPServer(http.NotFoundHandler()), make(pipeListener, 1)
 		go func() { _ = site.Serve(l) }()
 		client, conn := net.Pipe()
 		l <- conn
@@ -63,7 +63,7 @@ func tryHTTPHeaders(t *testing.T, n int) (answer string) {
 		if resp, err := http.ReadResponse(bufio.NewReader(client), nil); err != nil {
 			t.Error(err)
 		} else {
-			answer = inWords("status 431", errorIf(resp.StatusCode == http.StatusRequestHeaderFieldsTooLarge))
+			answer = answerIf("status 431", errorIf(resp.StatusCode == http.StatusRequestHeaderFieldsTooLarge))
 			_ = resp.Body.Close()
 		}
 		_ = client.Close()
@@ -74,18 +74,18 @@ func tryHTTPHeaders(t *testing.T, n int) (answer string) {
 	return answer
 }
 
-// pipes is a listener of connections in memory, where a test's clock runs.
-type pipes chan net.Conn
+// pipeListener accepts connections in memory, so that synctest's clock applies.
+type pipeListener chan net.Conn
 
-func (p pipes) Accept() (net.Conn, error) {
+func (p pipeListener) Accept() (net.Conn, error) {
 	if c, ok := <-p; ok {
 		return c, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (p pipes) Close() error   { return nil }
-func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
+func (p pipeListener) Close() error   { return nil }
+func (p pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 const (
 	answerBytes = 1 << 20
@@ -106,17 +106,17 @@ func tryPatience(t *testing.T, s *Server, request string, readUpTo, seconds int)
 			defer x.End()
 			_, _ = x.Write(make([]byte, answerBytes))
 		}))
-		l := make(pipes, 1)
+		l := make(pipeListener, 1)
 		go func() { _ = site.Serve(l) }()
 		client, conn := net.Pipe()
-		closed := &closing{Conn: conn}
+		closed := &closeTracker{Conn: conn}
 		l <- closed
 		go func() {
 			_, _ = io.WriteString(client, request)
 			_, _ = io.CopyN(io.Discard, client, int64(readUpTo))
 		}()
 		time.Sleep(time.Duration(seconds)*time.Second - time.Millisecond)
-		answer = inWords("closed", errorIf(closed.yes.Load()))
+		answer = answerIf("closed", errorIf(closed.yes.Load()))
 		_ = client.Close()
 		close(l)
 		_ = site.Close()
@@ -125,22 +125,22 @@ func tryPatience(t *testing.T, s *Server, request string, readUpTo, seconds int)
 	return answer
 }
 
-// closing knows whether it was closed.
-type closing struct {
+// closeTracker notes whether its connection was closed.
+type closeTracker struct {
 	net.Conn
 	yes atomic.Bool
 }
 
-func (c *closing) Close() error { c.yes.Store(true); return c.Conn.Close() }
+func (c *closeTracker) Close() error { c.yes.Store(true); return c.Conn.Close() }
 
-// endless is a listener to which n connections come, of so many hosts in turn.
-type endless struct {
+// fakeListener accepts n connections, from so many hosts in turn.
+type fakeListener struct {
 	net.Listener
 	n, hosts int
 	came     []*fakeConn
 }
 
-func (e *endless) Accept() (net.Conn, error) {
+func (e *fakeListener) Accept() (net.Conn, error) {
 	if len(e.came) == e.n {
 		return nil, net.ErrClosed
 	}
@@ -149,18 +149,18 @@ func (e *endless) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-func tryCrowd(n, hosts int) string {
-	e := &endless{n: n, hosts: hosts}
+func tryHTTPConnections(n, hosts int) string {
+	e := &fakeListener{n: n, hosts: hosts}
 	for l := LimitConnections(e); ; {
 		if _, err := l.Accept(); errors.Is(err, net.ErrClosed) {
-			return inWords("closed", errorIf(e.came[n-1].closed.Load()))
+			return answerIf("closed", errorIf(e.came[n-1].closed.Load()))
 		}
 	}
 }
 
 // A connection that ends makes room for another one, once.
 func TestConnectionsMakeRoom(t *testing.T) {
-	e := &endless{n: CallerConnections + 3, hosts: 1}
+	e := &fakeListener{n: CallerConnections + 3, hosts: 1}
 	l := LimitConnections(e)
 	var first net.Conn
 	for range CallerConnections {
@@ -179,28 +179,28 @@ func TestConnectionsMakeRoom(t *testing.T) {
 	}
 }
 
-// Answers that nobody reads count like bodies. Beyond the limit the server closes connections without waiting.
+// Unread answers count like bodies. Beyond the limit the server closes connections without waiting.
 func TestUnreadAnswersOverHTTPAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const kept = CallerHeldBytes / (bodyCopies * answerBytes)
-		s, answer := &Server{conns: quiet()}, make([]byte, answerBytes)
+		s, answer := &Server{conns: newQuietConnections()}, make([]byte, answerBytes)
 		site := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if x, err := s.Begin(w, r); err == nil {
 				defer x.End()
 				_, _ = x.Write(answer)
 			}
 		}))
-		l := make(pipes)
+		l := make(pipeListener)
 		go func() { _ = site.Serve(l) }()
-		var open []*closing
+		var open []*closeTracker
 		for range 10 * kept {
 			client, conn := net.Pipe()
-			open = append(open, &closing{Conn: conn})
+			open = append(open, &closeTracker{Conn: conn})
 			l <- open[len(open)-1]
 			_, _ = io.WriteString(client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
 			synctest.Wait()
 		}
-		if open = slices.DeleteFunc(open, func(c *closing) bool { return c.yes.Load() }); len(open) != kept {
+		if open = slices.DeleteFunc(open, func(c *closeTracker) bool { return c.yes.Load() }); len(open) != kept {
 			t.Errorf("%d connections are open, want %d", len(open), kept)
 		}
 		close(l)

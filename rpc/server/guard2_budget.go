@@ -28,7 +28,7 @@ const (
 	// largestAnswer is the most that one call's answers count for. The receipts of a sweep are as large as the book, and
 	// must reach a caller that reads them.
 	largestAnswer = CallerHeldBytes / 4
-	// oldestHolder is the age, in seconds, from which a holder's bytes weigh no more.
+	// oldestHolder caps the age, in seconds, by which a holder's bytes are weighted.
 	oldestHolder = 30
 )
 
@@ -99,8 +99,8 @@ func (h *holder) leave() bool {
 	return true
 }
 
-// end closes a holder for a reason that the operator should know.
-func (h *holder) end(why string) {
+// evict closes a holder, and logs the reason.
+func (h *holder) evict(why string) {
 	if held := h.bytes.Load(); h.leave() {
 		h.all.log.Warn("connection closed", "client", h.address, "reason", why, "held_bytes", held)
 		h.all.freed.Store(true)
@@ -120,17 +120,17 @@ func (h *holder) count(calls, bytes int64) {
 		h.age.Store(0)
 	}
 	for bytes > 0 && (h.caller.bytes.Load() > CallerHeldBytes || h.all.bytes.Load() > MaxHeldBytes) {
-		worst := h.all.worst()
+		worst := h.all.nextToEvict()
 		if worst == nil {
 			return
 		}
-		worst.end("its requests and unread answers take too much memory")
+		worst.evict("its requests and unread answers take too much memory")
 	}
 }
 
-// worst returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and age.
+// nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and age.
 // It returns nil if the limits hold again.
-func (b *budget) worst() (worst *holder) {
+func (b *budget) nextToEvict() (worst *holder) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	largest := &callerUsage{}

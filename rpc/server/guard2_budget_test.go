@@ -22,13 +22,13 @@ func (f *fakeConn) RemoteAddr() net.Addr {
 }
 func (f *fakeConn) Close() error { f.closed.Store(true); return nil }
 
-func quiet() *connections { return newConnections(slog.New(slog.DiscardHandler)) }
+func newQuietConnections() *connections { return newConnections(slog.New(slog.DiscardHandler)) }
 
 // tryConnections opens n connections, of so many callers in turn.
 func tryConnections(callers int) func(*testing.T, int) string {
 	return func(_ *testing.T, n int) string {
-		all := quiet()
-		return inWords("closed", inOneMoment(n, func() error {
+		all := newQuietConnections()
+		return answerIf("closed", repeatUntilError(n, func() error {
 			conn := &fakeConn{port: len(all.open)}
 			_, err := all.add(conn, conn, strconv.Itoa(conn.port%callers))
 			return err
@@ -39,8 +39,8 @@ func tryConnections(callers int) func(*testing.T, int) string {
 // tryCalls opens n calls, of so many callers in turn.
 func tryCalls(callers int) func(*testing.T, int) string {
 	return func(_ *testing.T, n int) string {
-		b := quiet().budget
-		return reason(inOneMoment(n, func() error {
+		b := newQuietConnections().budget
+		return reason(repeatUntilError(n, func() error {
 			h := b.join(strconv.Itoa(int(b.calls.Load())%callers), "", nil)
 			defer h.count(1, 0)
 			return h.roomForCall()
@@ -51,7 +51,7 @@ func tryCalls(callers int) func(*testing.T, int) string {
 // tryHeld has so many callers hold n bytes together.
 func tryHeld(callers int) func(*testing.T, int) string {
 	return func(_ *testing.T, n int) (answer string) {
-		b := quiet().budget
+		b := newQuietConnections().budget
 		for i := 0; n > 0; i, n = i+1, n-1<<20 {
 			b.join(strconv.Itoa(i%callers), "", func() { answer = "closed" }).count(0, int64(min(n, 1<<20)))
 		}
@@ -59,7 +59,7 @@ func tryHeld(callers int) func(*testing.T, int) string {
 	}
 }
 
-// The holder that brings the last byte stays, if another one is more to blame.
+// The budget evicts the holder with the most bytes for the longest time, not the one that brings the last byte.
 func TestWhichHolderIsClosed(t *testing.T) {
 	type holds struct {
 		who, name     string
@@ -75,7 +75,7 @@ func TestWhichHolderIsClosed(t *testing.T) {
 		"as many as needed":  {[]holds{{"a", "one", 41, 0}, {"a", "two", 40, 10}, {"a", "writer", 100, 0}}, []string{"one", "two"}},
 		"the largest caller": {[]holds{{"a", "one", 63, 0}, {"a", "two", 64, 0}, {"b", "other", 100, 0}, {"c", "writer", 30, 0}}, []string{"two"}},
 	} {
-		b := quiet().budget
+		b := newQuietConnections().budget
 		var closed []string
 		var holders []*holder
 		for _, step := range c.steps {

@@ -17,14 +17,14 @@ const (
 	// AnswerPatience is the longest time that an answer may wait while the caller takes none of it.
 	AnswerPatience = 30 * time.Second
 
-	// sureCalls is how many calls a connection may have whatever other connections have open.
-	sureCalls = 4
+	// guaranteedCalls is how many calls a connection may always have, even beyond the limits of the budget.
+	guaranteedCalls = 4
 	// messageHead is the bytes before each message: compressed u8 | length u32. The server knows no compression.
 	messageHead = 5
 )
 
-// call is one stream of a connection. A call over HTTP has a nil *call, whose methods do nothing (guard2_http.go counts it).
-type call struct {
+// meteredCall is one stream of a connection. A call over HTTP has a nil *call, whose methods do nothing (guard2_http.go counts it).
+type meteredCall struct {
 	conn *meteredConn
 
 	// The connection's mu guards the fields below.
@@ -38,8 +38,8 @@ type call struct {
 
 type callKey struct{}
 
-func callOf(ctx context.Context) *call {
-	c, _ := ctx.Value(callKey{}).(*call)
+func callOf(ctx context.Context) *meteredCall {
+	c, _ := ctx.Value(callKey{}).(*meteredCall)
 	return c
 }
 
@@ -49,19 +49,19 @@ func beginCall(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	conn := p.LocalAddr.(meteredAddr).conn
 	conn.mu.Lock()
 	defer conn.mu.Unlock()
-	if len(conn.calls) >= sureCalls {
+	if len(conn.calls) >= guaranteedCalls {
 		if err := conn.holder.roomForCall(); err != nil {
 			return ctx, statusError(err)
 		}
 	}
-	c := &call{conn: conn, receiving: true}
+	c := &meteredCall{conn: conn, receiving: true}
 	conn.calls[conn.newest] = c
 	conn.holder.count(1, 0)
 	return context.WithValue(ctx, callKey{}, c), nil
 }
 
 // change runs f under the connection's lock, and counts the call anew.
-func (c *call) change(f func()) {
+func (c *meteredCall) change(f func()) {
 	if c == nil {
 		return
 	}
@@ -72,33 +72,35 @@ func (c *call) change(f func()) {
 }
 
 // recount brings the holder's usage up to date. The caller holds the connection's mu.
-func (c *call) recount() {
+func (c *meteredCall) recount() {
 	if now := int64(c.requests + c.kept + min(c.answers, largestAnswer)); now != c.counted && !c.ended {
 		c.conn.holder.count(0, now-c.counted)
 		c.counted = now
 	}
 }
 
-// awaits notes that the handler waits for a request.
-func (c *call) awaits(mayIdle bool) { c.change(func() { c.receiving, c.mayIdle = true, mayIdle }) }
+// awaitRequest notes that the handler waits for a request.
+func (c *meteredCall) awaitRequest(mayIdle bool) {
+	c.change(func() { c.receiving, c.mayIdle = true, mayIdle })
+}
 
-// got notes that the handler has a request, of which so many bytes count no longer.
-func (c *call) got(bytes int) {
+// gotRequest notes that the handler has taken a request, and stops counting so many of its bytes.
+func (c *meteredCall) gotRequest(bytes int) {
 	c.change(func() { c.receiving, c.requestWait, c.requests = false, 0, c.requests-bytes })
 }
 
-// keeps changes the bytes that the handler keeps for the caller.
-func (c *call) keeps(bytes int) { c.change(func() { c.kept += bytes }) }
+// addKept changes the bytes that the handler keeps for the caller.
+func (c *meteredCall) addKept(bytes int) { c.change(func() { c.kept += bytes }) }
 
-// answer notes a message of so many bytes, before it goes to gRPC.
-func (c *call) answer(bytes int) { c.change(func() { c.answers += messageHead + bytes }) }
+// addAnswer notes a message of so many bytes, before it goes to gRPC.
+func (c *meteredCall) addAnswer(bytes int) { c.change(func() { c.answers += messageHead + bytes }) }
 
 // received counts a frame from the caller.
 func (c *meteredConn) received(f frameHead) {
 	c.newest = f.stream
 	switch f.kind {
 	case frameData:
-		c.onCall(f.stream, func(call *call) { call.requests += f.data })
+		c.onCall(f.stream, func(call *meteredCall) { call.requests += f.data })
 	case frameReset:
 		c.endCall(f.stream)
 	}
@@ -108,14 +110,14 @@ func (c *meteredConn) received(f frameHead) {
 func (c *meteredConn) sent(f frameHead) {
 	switch {
 	case f.kind == frameData:
-		c.onCall(f.stream, func(call *call) { call.answers, call.answerWait = call.answers-f.data, 0 })
+		c.onCall(f.stream, func(call *meteredCall) { call.answers, call.answerWait = call.answers-f.data, 0 })
 	case f.kind == frameReset, f.kind == frameHeaders && f.flags&flagEnd != 0:
 		c.endCall(f.stream)
 	}
 }
 
 func (c *meteredConn) endCall(stream uint32) {
-	c.onCall(stream, func(call *call) {
+	c.onCall(stream, func(call *meteredCall) {
 		call.ended = true
 		delete(c.calls, stream)
 		c.holder.count(-1, -call.counted)
@@ -123,7 +125,7 @@ func (c *meteredConn) endCall(stream uint32) {
 }
 
 // onCall changes the call of a stream, if it has one.
-func (c *meteredConn) onCall(stream uint32, change func(*call)) {
+func (c *meteredConn) onCall(stream uint32, change func(*meteredCall)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if call := c.calls[stream]; call != nil {
@@ -145,9 +147,9 @@ func (c *meteredConn) tick() {
 		}
 		switch {
 		case call.requestWait > RequestPatience:
-			c.holder.end("a request was not complete in time")
+			c.holder.evict("a request was not complete in time")
 		case call.answerWait > AnswerPatience:
-			c.holder.end("an answer was not read in time")
+			c.holder.evict("an answer was not read in time")
 		}
 	}
 }

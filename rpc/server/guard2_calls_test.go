@@ -23,8 +23,8 @@ import (
 // These tests run gRPC's own client and server, so they fail if a version of gRPC reads, queues or ends calls differently
 // from what guard2_calls.go assumes.
 
-// callRig is a server with all its options, over connections in memory. Its service answers a request that is a number with so
-// many bytes: once (One), or for each request (Each). Wait takes a request and Deaf none, and neither answers.
+// callRig is a server with all its options, over connections in memory. Its service answers a number with that many bytes:
+// once (One), or for each request (Each). Wait takes a request, Deaf takes none, and neither answers.
 type callRig struct {
 	*Server
 	t        *testing.T
@@ -149,7 +149,7 @@ func wasClosed(conn *grpc.ClientConn) bool {
 	return conn.GetState() != connectivity.Ready
 }
 
-// Calls that begin together are told apart, and each way to end one leaves nothing counted.
+// Calls that begin together are counted apart. Each way to end a call removes it from the budget.
 func TestCallsAreCountedExactly(t *testing.T) {
 	withCallRig(t, func(r *callRig) {
 		conn := r.dial(allBytes)
@@ -182,7 +182,8 @@ func TestCallsAreCountedExactly(t *testing.T) {
 	})
 }
 
-// However a client makes bytes pile up, it loses its connection at once. Another connection of the same host goes on.
+// A client that makes bytes pile up loses its connection at once, in each of four ways. Another connection of the same host
+// goes on.
 func TestBytesInFlightAreBounded(t *testing.T) {
 	for name, c := range map[string]struct {
 		method  string
@@ -234,7 +235,7 @@ func TestCallsAreBounded(t *testing.T) {
 	})
 }
 
-// A stream whose request is incomplete because the server takes no more is not to blame.
+// A stream keeps its connection if its request is incomplete only because the server reads no more.
 func TestBackpressureIsNoFault(t *testing.T) {
 	withCallRig(t, func(r *callRig) {
 		conn := r.dial(allBytes)
@@ -251,7 +252,7 @@ type stall struct {
 	requests []wire.Raw
 }
 
-// tryStalls leaves each call alone for so many seconds. All must end alike.
+// tryStalls leaves each call idle for so many seconds. All calls must have the same result.
 func tryStalls(stalls ...stall) func(*testing.T, int) string {
 	return func(t *testing.T, seconds int) (answer string) {
 		t.Helper()
@@ -261,7 +262,7 @@ func tryStalls(stalls ...stall) func(*testing.T, int) string {
 				conn := r.dial(s.sends)
 				r.open(conn, s.method, s.requests...)
 				time.Sleep(time.Duration(seconds) * time.Second)
-				got := inWords("closed", errorIf(wasClosed(conn)))
+				got := answerIf("closed", errorIf(wasClosed(conn)))
 				if i > 0 && got != answer {
 					t.Errorf("call %d after %d s: %q, the others %q", i, seconds, got, answer)
 				}

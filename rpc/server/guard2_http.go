@@ -14,8 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Package web serves the same services over HTTP. Its calls pass the same interceptors. They count towards the
-// same budget as those of gRPC.
+// Package web serves the same services over HTTP. Its requests count towards the same budget as gRPC's calls.
 
 // textFactor is how many bytes of JSON a request may have for each byte of its limit in encoded form.
 const textFactor = 2

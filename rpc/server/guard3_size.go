@@ -15,7 +15,8 @@ import (
 // A request is decoded only after its size and its lists are known to be within limits.
 // This holds for every method, because all services are registered here.
 
-// registrar registers services on a gRPC server, so that each request is checked.
+// registrar registers services on a gRPC server, with decode in front of each unary method. For streams, guardedStream calls
+// decode.
 type registrar struct {
 	*grpc.Server
 	to *Server
@@ -55,9 +56,9 @@ func (s *Server) decode(ctx context.Context, method string, req any, receive fun
 	}
 	size := len(*raw)
 	if size > receiveWindow {
-		callOf(ctx).keeps(size) // the copy in raw
-		defer callOf(ctx).keeps(-size)
-		if err := s.bulk.turn(ctx, party(ctx), time.Duration(size)*bulkByteCost); err != nil {
+		callOf(ctx).addKept(size) // the copy in raw
+		defer callOf(ctx).addKept(-size)
+		if err := s.longRequests.turn(ctx, turnKey(ctx), time.Duration(size)*bulkByteCost); err != nil {
 			return err
 		}
 	}

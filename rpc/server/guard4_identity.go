@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// The connection's certificate says who calls. Only a replica of the cluster may pass a call on and
-// name another caller, in the headers below. The same headers from any other caller end the call.
+// The connection's certificate names the caller. Only a replica of the cluster may forward a call and name another caller, in
+// the headers below. The same headers from any other caller end the call.
 
 // Headers of a call that a replica passes on, beside forwardedKey.
 const (
@@ -53,10 +53,9 @@ type authenticator struct {
 	roles       map[string][]Role // Config.Roles
 }
 
-// welcome decides whether a peer may open a connection: every client of the cluster may, and every
-// member.
-func (a *authenticator) welcome(p mtls.Peer) error {
-	if p.Kind == mtls.Node && !a.knows(p.Name) {
+// acceptPeer decides whether a peer may open a connection. Clients of the cluster and its present members may.
+func (a *authenticator) acceptPeer(p mtls.Peer) error {
+	if p.Kind == mtls.Node && !a.isMember(p.Name) {
 		return fmt.Errorf("%w: %s is not a member of the cluster", mtls.ErrIdentity, p.Identity)
 	}
 	return nil
@@ -88,7 +87,7 @@ func (a *authenticator) identify(ctx context.Context) (caller, error) {
 	case p.Kind != mtls.Node && passedOn:
 		return caller{}, fail(wire.ReasonDenied, "%s is not a replica; only replicas may pass calls on", p.Identity)
 	case !passedOn:
-		return a.known(p.Identity, p.Units), nil
+		return a.withRoles(p.Identity, p.Units), nil
 	case len(via) != 1 || via[0] != p.Name:
 		return caller{}, fail(wire.ReasonDenied, "%s passes a call on as %q; it must give its own name, once", p.Identity, via)
 	case len(identity) != 1:
@@ -98,14 +97,14 @@ func (a *authenticator) identify(ctx context.Context) (caller, error) {
 	if err != nil || original.Kind != mtls.Client {
 		return caller{}, fail(wire.ReasonDenied, "%s passes a call on for %q, which is not a client of this cluster", p.Identity, identity[0])
 	}
-	c := a.known(original, units)
+	c := a.withRoles(original, units)
 	c.via = p.Name
 	return c, nil
 }
 
-// known gives an identity its roles: those of the configuration if it names the
-// identity, those of the certificate's units otherwise.
-func (a *authenticator) known(id mtls.Identity, units []string) caller {
+// withRoles gives an identity its roles: those of the configuration if it names the identity, otherwise those of the
+// certificate's organizational units.
+func (a *authenticator) withRoles(id mtls.Identity, units []string) caller {
 	c := caller{who: id.String(), units: units, proven: true}
 	if id.Kind == mtls.Node {
 		c.roles = []Role{roleNode}
@@ -123,8 +122,8 @@ func (a *authenticator) known(id mtls.Identity, units []string) caller {
 	return c
 }
 
-// knows reports whether a replica of this id is a member.
-func (a *authenticator) knows(id string) bool {
+// isMember reports whether a replica of this id is a member.
+func (a *authenticator) isMember(id string) bool {
 	named := func(p cluster.PeerStatus) bool { return p.ID == id }
 	return id == a.nodeID || slices.ContainsFunc(a.cluster.Status().Peers, named)
 }

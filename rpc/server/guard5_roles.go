@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// If an identity needs a role, a method without a row in the table is refused.
+// One table says which role each method needs. With TLS, a method without a row is refused.
 
 // Role is a set of methods that an identity may call.
 type Role string
@@ -100,7 +100,7 @@ func rolesText(roles []Role) string {
 
 // Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.
 func (s *Server) Permits(p mtls.Peer, need Role) bool {
-	return slices.ContainsFunc(s.auth.known(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
+	return slices.ContainsFunc(s.auth.withRoles(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
 }
 
 // SmallRequest is the largest request of a method that is not large, in bytes.

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
-// Least privilege per method; a method that nobody decided about is refused.
+// Every method that is served has a row with a role, and every row has a method.
 func TestEveryMethodHasItsRow(t *testing.T) {
 	s, err := New(Config{NodeID: "n1", Cluster: (*cluster.Node)(nil), Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
@@ -49,7 +49,7 @@ func TestEveryMethodHasItsRow(t *testing.T) {
 	}
 }
 
-// What an operator types goes into the replicated trail: no field of a request may hold a secret.
+// An operator's request goes into the replicated audit trail, so none of its fields may hold a secret.
 func TestNoRequestHoldsASecret(t *testing.T) {
 	seen := 0
 	for method, row := range rules() {

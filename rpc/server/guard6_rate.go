@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// No identity may use more of this replica than its share, on all its
-// connections together. Without TLS there are no identities and no shares.
+// Each identity has one rate limit at this replica, for all its connections together. Without TLS there are no identities and
+// no rate limits.
 
 // Rate limits each identity.
 type Rate struct {
@@ -26,48 +26,47 @@ type Rate struct {
 	Bytes int
 }
 
-// maxShares is how many identities are remembered. Those that have used nothing
-// for a second or two are forgotten first.
-const maxShares = 4096
+// maxRateLimits is the number of identities from which the server forgets the idle ones.
+const maxRateLimits = 4096
 
-// share has the rate limits of one identity.
-type share struct{ messages, bytes *rate.Limiter }
+// rateLimit has the rate limits of one identity.
+type rateLimit struct{ messages, bytes *rate.Limiter }
 
-// shares has the rate limits of all identities.
-type shares struct {
+// rateLimits has the rate limits of all identities.
+type rateLimits struct {
 	rate  Rate
 	burst int // bytes of the largest message
 
 	mu sync.Mutex // guards of
-	of map[string]*share
+	of map[string]*rateLimit
 }
 
-func newShares(r Rate, largest int) *shares {
-	return &shares{rate: r, burst: largest, of: map[string]*share{}}
+func newRateLimits(r Rate, largest int) *rateLimits {
+	return &rateLimits{rate: r, burst: largest, of: map[string]*rateLimit{}}
 }
 
 // forCaller returns a caller's rate limits; nil for a replica, and without TLS.
-func (l *shares) forCaller(c caller) *share {
+func (l *rateLimits) forCaller(c caller) *rateLimit {
 	if !c.proven || c.node() {
 		return nil
 	}
-	return l.share(c.who, time.Now())
+	return l.forIdentity(c.who, time.Now())
 }
 
-func (l *shares) share(who string, now time.Time) *share {
+func (l *rateLimits) forIdentity(who string, now time.Time) *rateLimit {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if b := l.of[who]; b != nil {
 		return b
 	}
-	if len(l.of) >= maxShares {
+	if len(l.of) >= maxRateLimits {
 		for old, b := range l.of { // a full bucket has nothing to remember
 			if b.messages.TokensAt(now) >= float64(b.messages.Burst()) && b.bytes.TokensAt(now) >= float64(b.bytes.Burst()) {
 				delete(l.of, old)
 			}
 		}
 	}
-	b := &share{messages: bucket(l.rate.Messages, l.rate.Messages), bytes: bucket(l.rate.Bytes, max(l.rate.Bytes, l.burst))}
+	b := &rateLimit{messages: bucket(l.rate.Messages, l.rate.Messages), bytes: bucket(l.rate.Bytes, max(l.rate.Bytes, l.burst))}
 	l.of[who] = b
 	return b
 }
@@ -82,7 +81,7 @@ func bucket(perSecond, burst int) *rate.Limiter {
 
 // take accepts a message of this many bytes, or returns an error that says when
 // to try again.
-func (b *share) take(_ context.Context, who string, bytes int) error {
+func (b *rateLimit) take(_ context.Context, who string, bytes int) error {
 	now := time.Now()
 	for _, one := range []struct {
 		of    *rate.Limiter
@@ -92,7 +91,7 @@ func (b *share) take(_ context.Context, who string, bytes int) error {
 		r := one.of.ReserveN(now, one.n)
 		if d := r.DelayFrom(now); d > 0 {
 			r.CancelAt(now)
-			return tooMuch(who, one.units, d)
+			return rateExceeded(who, one.units, d)
 		}
 	}
 	return nil
@@ -100,18 +99,18 @@ func (b *share) take(_ context.Context, who string, bytes int) error {
 
 // wait accepts a message of this many bytes as soon as the limits allow.
 // Meanwhile HTTP/2's flow control slows down the sender of the stream.
-func (b *share) wait(ctx context.Context, who string, bytes int) error {
+func (b *rateLimit) wait(ctx context.Context, who string, bytes int) error {
 	if err := b.messages.Wait(ctx); err != nil {
-		return tooMuch(who, "messages", time.Second)
+		return rateExceeded(who, "messages", time.Second)
 	}
 	if err := b.bytes.WaitN(ctx, bytes); err != nil {
-		return tooMuch(who, "bytes", time.Second)
+		return rateExceeded(who, "bytes", time.Second)
 	}
 	return nil
 }
 
-// takeUpTo accepts as many of n messages as the limit allows now, and returns their number. A nil share has no limit.
-func (b *share) takeUpTo(n int) int {
+// takeUpTo accepts as many of n messages as the limit allows now, and returns their number. A nil limit accepts all.
+func (b *rateLimit) takeUpTo(n int) int {
 	if b == nil || n == 0 {
 		return n
 	}
@@ -122,7 +121,7 @@ func (b *share) takeUpTo(n int) int {
 	return max(n, 0)
 }
 
-func tooMuch(who, units string, retry time.Duration) error {
+func rateExceeded(who, units string, retry time.Duration) error {
 	return &cluster.OverloadError{RetryAfter: retry, Reason: fmt.Sprintf("%s takes more %s per second than one identity may", who, units)}
 }
 

@@ -22,9 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// An administrative call runs only after it is in the replicated audit trail. The replica that the caller is connected
-// to has the leader record it. A call that another replica passed on is already recorded. The same replica has the outcome
-// recorded before it answers. If that fails, the answer stays the same, and the trail has no outcome.
+// An administrative call runs only after it is in the replicated audit trail. The replica that the caller is connected to asks
+// the leader to record the call, so a forwarded call is already recorded. Before it answers, the same replica asks the leader
+// to record the outcome. If that fails, the answer stays the same, and the trail has no outcome.
 
 // auditTrail records administrative calls and their outcomes.
 type auditTrail struct {
@@ -58,7 +58,7 @@ func (t *auditTrail) record(ctx context.Context, c caller, method string, req an
 // longer, if the caller waits that long.
 const (
 	concludeLimit = 2 * time.Second
-	concludeAgain = 50 * time.Millisecond
+	concludeRetry = 50 * time.Millisecond
 )
 
 // conclude puts the outcome of a recorded call into the audit trail. ended is the status that the caller gets.
@@ -66,10 +66,10 @@ func (t *auditTrail) conclude(ctx context.Context, index uint64, ended error) {
 	if index == 0 || t.machine.Status().MinVersion < fsm.Settings {
 		return
 	}
-	began, limit := time.Now(), max(concludeLimit, homeward(ctx, t.callTimeout))
+	began, limit := time.Now(), max(concludeLimit, beforeDeadline(ctx, t.callTimeout))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
-	tick := time.NewTicker(concludeAgain)
+	tick := time.NewTicker(concludeRetry)
 	defer tick.Stop()
 	req := &pb.RecordOutcomeRequest{Index: index, Outcome: outcomeOf(ended)}
 	for ; ; <-tick.C {

@@ -15,7 +15,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// watchFor has each caller watch a fill every 10 ms with so many streams. It returns how late each caller got a fill at most.
+// watchFor adds a fill every 10 ms, which each caller watches with so many streams. It returns each caller's longest delay.
 func watchFor(t *testing.T, streams map[string]int) map[string]time.Duration {
 	t.Helper()
 	const fills, every = 100, 10 * time.Millisecond
@@ -23,12 +23,12 @@ func watchFor(t *testing.T, streams map[string]int) map[string]time.Duration {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		var missing atomic.Int64
-		log, shared, start := newFillLog(fills), newPace(1, 0.25), time.Now()
+		log, shared, start := newFillLog(fills), newPacer(1, 0.25), time.Now()
 		for who, n := range streams {
 			missing.Add(int64(n * fills))
 			for range n {
 				go func() {
-					w := &watcher{pace: shared, who: who}
+					w := &watcher{pacer: shared, who: who}
 					ctx := context.WithValue(t.Context(), watcherKey{}, w)
 					_ = log.watch(ctx, nil, 0, mark{}, func(f *markedFill) error {
 						err := w.send(ctx, 100)
@@ -52,7 +52,7 @@ func watchFor(t *testing.T, streams map[string]int) map[string]time.Duration {
 	return latest
 }
 
-// A few watchers never wait. A crowd waits for its share, and holds up no other caller.
+// A few watchers never wait. A caller with many watchers waits for its share, and delays no other caller.
 func TestWatchersShareTheProcessor(t *testing.T) {
 	if late := watchFor(t, map[string]int{"few": 8}); late["few"] != 0 {
 		t.Errorf("eight watchers are %v late", late["few"])
@@ -66,7 +66,7 @@ func TestWatchersShareTheProcessor(t *testing.T) {
 // Slow readers leave the state machine its part of the time.
 func TestReadersLeaveTheLockFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &stateReader{machine: fsm.New(fsm.Config{NodeID: "n1"}), open: newPace(2, readShare)}
+		s := &stateReader{machine: fsm.New(fsm.Config{NodeID: "n1"}), open: newPacer(2, readShare)}
 		const reads, each = 200, time.Millisecond
 		var wg sync.WaitGroup
 		start := time.Now()
@@ -88,11 +88,11 @@ func TestReadersLeaveTheLockFree(t *testing.T) {
 func tryScrapes(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		metrics, start := (&Server{scrapes: newPace(1, 1)}).LimitScrapes(http.NotFoundHandler()), time.Now()
+		metrics, start := (&Server{scrapes: newPacer(1, 1)}).LimitScrapes(http.NotFoundHandler()), time.Now()
 		for range n {
 			metrics.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody))
 		}
-		answer = inWords("waits", errorIf(time.Since(start) >= time.Second))
+		answer = answerIf("waits", errorIf(time.Since(start) >= time.Second))
 	})
 	return answer
 }
@@ -100,9 +100,9 @@ func tryScrapes(t *testing.T, n int) (answer string) {
 // Long requests wait for their share, even those that are refused. Usual ones never wait.
 func TestLongRequestsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, start := &Server{bulk: newPace(1, bulkShare)}, time.Now()
+		s, start := &Server{longRequests: newPacer(1, bulkShare)}, time.Now()
 		for _, size := range []int{1e6, 1e6, 1e6, receiveWindow} {
-			if got := reason(s.decode(t.Context(), "", &pb.HaltRequest{}, encoded(t, &pb.HaltRequest{}, size))); got != "INVALID" {
+			if got := reason(s.decode(t.Context(), "", &pb.HaltRequest{}, receiverOf(t, &pb.HaltRequest{}, size))); got != "INVALID" {
 				t.Errorf("%d bytes: %q", size, got)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 // an owner that has more than half of them. The state machine has the hard limits.
 
 // roomForSession returns an error if the owner may not have another session now.
-func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpen) error {
+func (q *sequencerService) roomForSession(ctx context.Context, open *command.SessionOpen) error {
 	st := q.cfg.Machine.Status()
 	most := int(st.Limits.Sessions)
 	fewSessions := st.Sessions >= most-most/16 && st.Sessions < most
@@ -36,7 +36,7 @@ func (q *sequencer) roomForSession(ctx context.Context, open *command.SessionOpe
 			}
 			return true
 		})
-		// An owner with few sessions leaks none: it may hold the fills of a sweep, and be starting again.
+		// An owner with few sessions is no leak: it may hold the fills of a sweep, and be restarting.
 		if fewSessions && sessions > most/2 || fewReceipts && receipts > st.Receipts/2 && sessions >= leakedSessions {
 			return fail(wire.ReasonSessionLimit, "%q has %d open sessions with %d unacknowledged receipts and fills; close some, or see `holdfast sessions end`",
 				open.Owner, sessions, receipts)
@@ -52,7 +52,7 @@ const leakedSessions = 16
 const spareSessions = 16
 
 // mayHaveSpare reports whether the table is nearly full, and the owner may open a session beyond its limit.
-func (q *sequencer) mayHaveSpare(ctx context.Context, open *command.SessionOpen) bool {
+func (q *sequencerService) mayHaveSpare(ctx context.Context, open *command.SessionOpen) bool {
 	st := q.cfg.Machine.Status()
 	if most := int(st.Limits.Sessions); st.MinVersion < fsm.Settings || st.Sessions < most-most/16 {
 		return false

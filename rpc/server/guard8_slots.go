@@ -14,55 +14,53 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
-// Proofs and range reads on a sealed batch's state can use a core for as long
-// as callers like. So there are only a few places for them, in threads that
-// give way to submissions. Callers take turns: one that asks for much waits
-// only for itself.
+// Proofs and range reads of a sealed batch can use a core for as long as callers like. So they need one of a few slots, and
+// run in threads that give way to submissions. Callers take turns, so a caller with many reads delays only itself.
 
-// MaxWaitingReads is how many reads may wait for a place. Beyond it each caller may still have sureReads, so that one
+// MaxWaitingReads is how many reads may wait for a slot. Beyond it each caller may still have guaranteedReads, so that one
 // caller cannot keep the others out.
 const (
 	MaxWaitingReads = 1024
-	sureReads       = 4
+	guaranteedReads = 4
 )
 
-// busyReads is the delay after which a refused read may try again.
-const busyReads = 200 * time.Millisecond
+// readRetryDelay is the delay after which a refused read may try again.
+const readRetryDelay = 200 * time.Millisecond
 
-// places limits how many reads use the processor at the same time.
-type places struct {
+// slots is a semaphore that serves its waiting callers round-robin.
+type slots struct {
 	mostWaiting int
 
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	free    int
-	waiting map[string][]chan struct{} // by caller, in order; a read has the place when its channel is closed
+	waiting map[string][]chan struct{} // by caller, in order; a read has the slot when its channel is closed
 	turns   []string                   // callers with waiting reads, in the order of their turns
 	waits   int
 }
 
-func newPlaces(n, mostWaiting int) *places {
-	return &places{mostWaiting: mostWaiting, free: n, waiting: map[string][]chan struct{}{}}
+func newSlots(n, mostWaiting int) *slots {
+	return &slots{mostWaiting: mostWaiting, free: n, waiting: map[string][]chan struct{}{}}
 }
 
-// do runs work in a place, on behalf of a caller.
-func (p *places) do(ctx context.Context, who string, work func() error) error {
-	if err := p.take(ctx, who); err != nil {
+// do runs work in a slot, on behalf of a caller.
+func (p *slots) do(ctx context.Context, who string, work func() error) error {
+	if err := p.acquire(ctx, who); err != nil {
 		return err
 	}
-	defer p.leave()
+	defer p.release()
 	return aside.Run(work)
 }
 
-func (p *places) take(ctx context.Context, who string) error {
+func (p *slots) acquire(ctx context.Context, who string) error {
 	p.mu.Lock()
 	switch {
 	case p.free > 0:
 		p.free--
 		p.mu.Unlock()
 		return nil
-	case p.waits >= p.mostWaiting && len(p.waiting[who]) >= sureReads:
+	case p.waits >= p.mostWaiting && len(p.waiting[who]) >= guaranteedReads:
 		p.mu.Unlock()
-		return &cluster.OverloadError{RetryAfter: busyReads, Reason: fmt.Sprintf("%d reads wait for this replica's processor", p.mostWaiting)}
+		return &cluster.OverloadError{RetryAfter: readRetryDelay, Reason: fmt.Sprintf("%d reads wait for this replica's processor", p.mostWaiting)}
 	}
 	turn := make(chan struct{})
 	if len(p.waiting[who]) == 0 {
@@ -75,19 +73,18 @@ func (p *places) take(ctx context.Context, who string) error {
 	case <-turn:
 		return nil
 	case <-ctx.Done():
-		p.withdraw(who, turn)
+		p.dequeue(who, turn)
 		return context.Cause(ctx)
 	}
 }
 
-// withdraw removes a read from the queue. If the read got its place at the same
-// moment, the place goes to the next read.
-func (p *places) withdraw(who string, turn chan struct{}) {
+// dequeue removes a read from the queue. If the read got its slot at the same moment, the slot goes to the next read.
+func (p *slots) dequeue(who string, turn chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	i := slices.Index(p.waiting[who], turn)
 	if i < 0 {
-		p.pass()
+		p.handOn()
 		return
 	}
 	p.waits--
@@ -97,14 +94,14 @@ func (p *places) withdraw(who string, turn chan struct{}) {
 	}
 }
 
-func (p *places) leave() {
+func (p *slots) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pass()
+	p.handOn()
 }
 
-// pass gives a place to the next caller in turn. The caller of pass holds mu.
-func (p *places) pass() {
+// handOn gives a slot to the next caller in turn. It runs under mu.
+func (p *slots) handOn() {
 	if len(p.turns) == 0 {
 		p.free++
 		return
@@ -121,9 +118,8 @@ func (p *places) pass() {
 	close(next)
 }
 
-// party names the caller whose turn a call takes: its identity, or without TLS
-// its connection.
-func party(ctx context.Context) string {
+// turnKey names the caller whose turn a call takes: its identity, or without TLS its connection.
+func turnKey(ctx context.Context) string {
 	if c := callerOf(ctx); c.proven {
 		return c.who
 	}
@@ -136,15 +132,15 @@ func party(ctx context.Context) string {
 	return ""
 }
 
-// outsidePlaces returns places for each method by which a reader makes the replica read L1 or the archive. Anchoring needs
-// the same endpoints.
-func outsidePlaces() map[string]*places {
-	of := map[string]*places{}
+// externalReadSlots returns slots for each method that makes the replica read L1 or the archive. The limit protects anchoring,
+// which needs the same endpoints.
+func externalReadSlots() map[string]*slots {
+	of := map[string]*slots{}
 	for _, method := range []string{
 		pb.VerifyService_VerifyAnchor_FullMethodName, pb.VerifyService_ProveWithdrawal_FullMethodName,
 		pb.OperationsService_Verify_FullMethodName, pb.RecoveryService_ListCheckpoints_FullMethodName,
 	} {
-		of[method] = newPlaces(2, MaxWaitingReads)
+		of[method] = newSlots(2, MaxWaitingReads)
 	}
 	return of
 }

@@ -9,19 +9,19 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 )
 
-// Callers take turns for the only place, however many reads one of them has waiting.
+// Callers take turns for the only slot, even if one of them has many reads waiting.
 func TestReadsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(1, MaxWaitingReads)
-		if err := p.take(t.Context(), "busy"); err != nil {
+		p := newSlots(1, MaxWaitingReads)
+		if err := p.acquire(t.Context(), "busy"); err != nil {
 			t.Fatal(err)
 		}
 		order := make(chan string, 6)
 		ask := func(ctx context.Context, who string) {
 			go func() {
-				if p.take(ctx, who) == nil {
+				if p.acquire(ctx, who) == nil {
 					order <- who
-					p.leave()
+					p.release()
 				}
 			}()
 			synctest.Wait()
@@ -35,7 +35,7 @@ func TestReadsTakeTurns(t *testing.T) {
 		synctest.Wait()
 		ask(t.Context(), "a")
 		ask(t.Context(), "b")
-		p.leave()
+		p.release()
 		synctest.Wait()
 		close(order)
 		var got []string
@@ -60,16 +60,16 @@ func TestReadsTakeTurns(t *testing.T) {
 // Beyond the limit a read is refused at once, and may be tried again.
 func TestWaitingReadsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(0, MaxWaitingReads)
+		p := newSlots(0, MaxWaitingReads)
 		ctx, cancel := context.WithCancel(t.Context())
 		for range MaxWaitingReads {
-			go func() { _ = p.take(ctx, "busy") }()
+			go func() { _ = p.acquire(ctx, "busy") }()
 		}
 		synctest.Wait()
-		if full, ok := errors.AsType[*cluster.OverloadError](p.take(ctx, "busy")); !ok || full.RetryAfter <= 0 {
+		if full, ok := errors.AsType[*cluster.OverloadError](p.acquire(ctx, "busy")); !ok || full.RetryAfter <= 0 {
 			t.Errorf("beyond the limit: %v", full)
 		}
-		go func() { _ = p.take(ctx, "another") }()
+		go func() { _ = p.acquire(ctx, "another") }()
 		if synctest.Wait(); len(p.waiting["another"]) != 1 {
 			t.Error("one caller keeps another out")
 		}

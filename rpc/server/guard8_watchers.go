@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// All watchers of a replica share one pace. A few of them never wait. Many wait for their turns, and each then gets all its
-// news in one write. So more watchers make each other later, and not the orders.
+// All watchers of a replica share one pacer. A few watchers never wait. Many watchers wait for their turns, and each then gets
+// all its messages in one write. So more watchers delay each other, and not the orders.
 
 // watchShare is the part of the processors that watchers get.
 const watchShare = 1. / 8
@@ -25,10 +25,10 @@ const (
 
 // watcher paces one stream. Only the stream's handler uses it. A nil watcher is not paced.
 type watcher struct {
-	pace *pace
-	who  string
-	http bool
-	used time.Duration // by messages in this turn
+	pacer *pacer
+	who   string
+	http  bool
+	used  time.Duration // by messages in this turn
 }
 
 type watcherKey struct{}
@@ -44,7 +44,7 @@ func (w *watcher) turn(ctx context.Context) error {
 		return nil
 	}
 	w.used = 0
-	return w.pace.turn(ctx, w.who, wakeCost)
+	return w.pacer.turn(ctx, w.who, wakeCost)
 }
 
 // send waits until the watcher may send a message of so many bytes.
@@ -65,6 +65,6 @@ func (w *watcher) send(ctx context.Context, bytes int) error {
 		cost += writeCost
 	}
 	w.used += cost
-	w.pace.spend(cost)
+	w.pacer.spend(cost)
 	return nil
 }

@@ -34,20 +34,20 @@ import (
 
 var writePage = flag.Bool("write", false, "write LIMITS.md anew")
 
-// limit is one row of the page.
+// limitRow is one row of LIMITS.md.
 type limitRow struct {
 	what       string
 	most       int
 	unit       string
 	setting    string // empty where it is fixed
 	replicated bool
-	answer     string // a reason, or what happens in words
-	about      bool   // a little more is taken
-	// try brings n of it and gives the reason of the refusal, or the answer where there is none; "" if all were taken.
+	answer     string // a reason, or the effect in words
+	about      bool   // the limit is approximate: the server takes a little more
+	// try uses n units. It returns the answer beyond the limit, or "" if the server took all.
 	try func(t *testing.T, n int) string
 }
 
-// reason is what a caller reads of an error.
+// reason returns the reason that a caller reads in err.
 func reason(err error) string {
 	if err == nil {
 		return ""
@@ -61,12 +61,12 @@ func limitsOf(t *testing.T) []limitRow {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const maxRate = 20_000 // these are the configuration's defaults, which its own test holds against the page
+	const maxRate = 20_000 // the configuration's defaults; its own test compares them with the page
 	table := session.Limits{MaxInFlight: 65_536, MaxSessions: 65_536, ExpiryMs: 1}
 	return []limitRow{
 		{"Request of a method that needs no more", SmallRequest, "bytes", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
-			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, &pb.HaltRequest{}, n)))
+			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, receiverOf(t, &pb.HaltRequest{}, n)))
 		}},
 		{"Request of Submit, SubmitOne or VerifyProof", s.cfg.MaxMessageBytes, "bytes", "rpc.max_message_bytes", false, "RESOURCE_EXHAUSTED", false, tryMessage},
 		{"Headers of a call", maxHeaderBytes, "bytes", "", false, "refused by gRPC", true, tryHeaders},
@@ -86,10 +86,10 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Text of a request", wire.MaxText, "bytes", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
 			req := &pb.HaltRequest{Reason: strings.Repeat("x", n)}
-			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, encoded(t, req, 0)))
+			return reason(s.decode(t.Context(), pb.AdminService_Halt_FullMethodName, &pb.HaltRequest{}, receiverOf(t, req, 0)))
 		}},
 		{"Reason of a halt", maxHaltReason, "bytes", "", false, "INVALID", false, func(_ *testing.T, n int) string {
-			_, err := scopeIn(pb.HaltScope_HALT_SCOPE_INTAKE, strings.Repeat("x", n), maxHaltReason)
+			_, err := parseScope(pb.HaltScope_HALT_SCOPE_INTAKE, strings.Repeat("x", n), maxHaltReason)
 			return reason(err)
 		}},
 		{"Records that one proof names", wire.MaxProofKeys, "", "", false, "INVALID", false, func(t *testing.T, n int) string {
@@ -98,11 +98,11 @@ func limitsOf(t *testing.T) []limitRow {
 			for range n {
 				req.Keys = append(req.Keys, &pb.RecordKey{Record: &pb.RecordKey_Account{Account: 1}})
 			}
-			return reason(s.decode(t.Context(), pb.VerifyService_Prove_FullMethodName, &pb.ProveRequest{}, encoded(t, req, 0)))
+			return reason(s.decode(t.Context(), pb.VerifyService_Prove_FullMethodName, &pb.ProveRequest{}, receiverOf(t, req, 0)))
 		}},
 		{"Records of a proved range", maxProveRange, "", "", false, "INVALID", false, tryRange},
 		{"Entries of a list", maxList, "", "", false, "INVALID", false, func(_ *testing.T, n int) string {
-			_, err := limit("limit", uint32(n))
+			_, err := pageSize("limit", uint32(n))
 			return reason(err)
 		}},
 		{"Proofs and ranges that wait for the processor", MaxWaitingReads, "", "", false, "OVERLOADED", false, tryReads},
@@ -110,8 +110,8 @@ func limitsOf(t *testing.T) []limitRow {
 			t.Helper()
 			var err error
 			synctest.Test(t, func(t *testing.T) { // where no time passes
-				b := newShares(Rate{Messages: maxRate}, 0).share("client/a", time.Now())
-				err = inOneMoment(n, func() error { return b.take(t.Context(), "client/a", 0) })
+				b := newRateLimits(Rate{Messages: maxRate}, 0).forIdentity("client/a", time.Now())
+				err = repeatUntilError(n, func() error { return b.take(t.Context(), "client/a", 0) })
 			})
 			return reason(err)
 		}},
@@ -146,13 +146,13 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Time for an answer to be read", int(AnswerPatience / time.Second), "seconds", "", false, "closed", false, tryStalls(unreadAnswers()...)},
 		{"Transitions in flight of one identity: three quarters of the room that others leave", s.inFlight.most * 3 / 4, "", "raft.max_in_flight", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
 			f := newInFlight(s.inFlight.most)
-			return reason(inOneMoment(n, func() error { return f.admit(caller{who: "client/a", proven: true}, 1) }))
+			return reason(repeatUntilError(n, func() error { return f.admit(caller{who: "client/a", proven: true}, 1) }))
 		}},
 		{"Receipts that a stream's caller has not read", UnreadReceipts, "", "", false, "waits", false, tryUnreadReceipts},
 		{"Open sessions", table.MaxSessions, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, func(_ *testing.T, n int) string {
 			sessions := session.New(table)
 			id := uint32(0)
-			return reason(inOneMoment(n, func() error {
+			return reason(repeatUntilError(n, func() error {
 				id++
 				_, err := sessions.Open([16]byte{byte(id), byte(id >> 8), byte(id >> 16)}, "", 0)
 				return err
@@ -174,7 +174,7 @@ func limitsOf(t *testing.T) []limitRow {
 	}
 }
 
-// httpLimitsOf are the rows of what comes over HTTP (package web).
+// httpLimitsOf returns the rows for requests over HTTP (package web).
 func httpLimitsOf(t *testing.T) []limitRow {
 	t.Helper()
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
@@ -210,8 +210,8 @@ func httpLimitsOf(t *testing.T) []limitRow {
 		{"Time for the body to arrive", int(RequestPatience / time.Second), "seconds", "", false, "closed", false, last(whole[:len(whole)-1], everything)},
 		{"Time for an answer to be read, or the next part of a stream", int(AnswerPatience / time.Second), "seconds", "", false, "closed", false, last(whole, 100)},
 		{"Time without a request", int(IdlePatience / time.Second), "seconds", "", false, "closed", false, last(whole, everything)},
-		{"Connections of a replica", MaxConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string { return tryCrowd(n, 3) }},
-		{"Connections of one host", CallerConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string { return tryCrowd(n, 1) }},
+		{"Connections of a replica", MaxConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string { return tryHTTPConnections(n, 3) }},
+		{"Connections of one host", CallerConnections, "", "", false, "closed", false, func(_ *testing.T, n int) string { return tryHTTPConnections(n, 1) }},
 	}
 }
 
@@ -222,15 +222,15 @@ func errorIf(yes bool) error {
 	return nil
 }
 
-func inWords(answer string, err error) string {
+func answerIf(answer string, err error) string {
 	if err == nil {
 		return ""
 	}
 	return answer
 }
 
-// inOneMoment does something n times, up to its first refusal.
-func inOneMoment(n int, do func() error) error {
+// repeatUntilError calls do n times, and stops at the first error.
+func repeatUntilError(n int, do func() error) error {
 	for range n {
 		if err := do(); err != nil {
 			return err
@@ -239,8 +239,8 @@ func inOneMoment(n int, do func() error) error {
 	return nil
 }
 
-// encoded receives a message, made as long as size by a field that nobody knows.
-func encoded(t *testing.T, m proto.Message, size int) func(any) error {
+// receiverOf returns a function that receives m, padded to size with an unknown field.
+func receiverOf(t *testing.T, m proto.Message, size int) func(any) error {
 	t.Helper()
 	b, err := proto.Marshal(m)
 	if err != nil {
@@ -266,8 +266,8 @@ func submissions(n int) []*pb.Submission {
 	return list
 }
 
-// served is a client of a server with all its options.
-func served(t *testing.T) *grpc.ClientConn {
+// dialServer starts a server with all its options, and connects to it.
+func dialServer(t *testing.T) *grpc.ClientConn {
 	t.Helper()
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
@@ -292,8 +292,8 @@ func served(t *testing.T) *grpc.ClientConn {
 func tryMessage(t *testing.T, n int) string {
 	t.Helper()
 	raw := wire.Raw(make([]byte, n))
-	err := served(t).Invoke(t.Context(), pb.SequencerService_SubmitOne_FullMethodName, &raw, &wire.Raw{}, grpc.ForceCodecV2(wire.NewCodec()))
-	if reason(err) == string(wire.ReasonInvalid) { // it came, and is no submission
+	err := dialServer(t).Invoke(t.Context(), pb.SequencerService_SubmitOne_FullMethodName, &raw, &wire.Raw{}, grpc.ForceCodecV2(wire.NewCodec()))
+	if reason(err) == string(wire.ReasonInvalid) { // it arrived, and does not decode
 		return ""
 	}
 	return "RESOURCE_EXHAUSTED"
@@ -303,8 +303,8 @@ func tryHeaders(t *testing.T, n int) string {
 	t.Helper()
 	const rest = 1 << 10 // of the headers that gRPC adds
 	ctx := metadata.AppendToOutgoingContext(t.Context(), "long", strings.Repeat("x", n-rest))
-	_, err := healthpb.NewHealthClient(served(t)).Check(ctx, &healthpb.HealthCheckRequest{})
-	return inWords("refused by gRPC", err)
+	_, err := healthpb.NewHealthClient(dialServer(t)).Check(ctx, &healthpb.HealthCheckRequest{})
+	return answerIf("refused by gRPC", err)
 }
 
 func tryRange(t *testing.T, n int) string {
@@ -329,15 +329,15 @@ func tryRange(t *testing.T, n int) string {
 func tryReads(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		p := newPlaces(0, MaxWaitingReads)
+		p := newSlots(0, MaxWaitingReads)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		for range min(n, MaxWaitingReads) {
-			go func() { _ = p.take(ctx, "busy") }()
+			go func() { _ = p.acquire(ctx, "busy") }()
 		}
 		synctest.Wait()
 		if n > MaxWaitingReads {
-			answer = reason(p.take(ctx, "busy"))
+			answer = reason(p.acquire(ctx, "busy"))
 		}
 	})
 	return answer
@@ -389,19 +389,19 @@ func usedIDs(t *testing.T, accounts int) func(*testing.T, int) string {
 	}
 }
 
-// flow is a Submit stream that sends groups and reads no answer.
-type flow struct {
+// unreadSubmitStream is a Submit stream whose caller sends groups and reads no answer.
+type unreadSubmitStream struct {
 	grpc.ServerStream
 	ctx   context.Context
 	sizes []int
 	next  uint64
 }
 
-func (f *flow) Context() context.Context { return f.ctx }
+func (f *unreadSubmitStream) Context() context.Context { return f.ctx }
 
-func (f *flow) SendMsg(any) error { <-f.ctx.Done(); return f.ctx.Err() }
+func (f *unreadSubmitStream) SendMsg(any) error { <-f.ctx.Done(); return f.ctx.Err() }
 
-func (f *flow) RecvMsg(into any) error {
+func (f *unreadSubmitStream) RecvMsg(into any) error {
 	if len(f.sizes) == 0 {
 		<-f.ctx.Done()
 		return f.ctx.Err()
@@ -417,13 +417,13 @@ func (f *flow) RecvMsg(into any) error {
 	return err
 }
 
-// prompt is a cluster that answers at once, and counts.
-type prompt struct {
+// instantCluster answers at once, and counts the submissions.
+type instantCluster struct {
 	followerOnly
 	taken *int
 }
 
-func (p prompt) SubmitAsync(_ context.Context, subs []command.Submission, _ []command.Ack, done func(cluster.Outcome)) error {
+func (p instantCluster) SubmitAsync(_ context.Context, subs []command.Submission, _ []command.Ack, done func(cluster.Outcome)) error {
 	*p.taken += len(subs)
 	done(cluster.Outcome{Receipts: make([]session.Receipt, len(subs))})
 	return nil
@@ -434,13 +434,15 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		taken := 0
-		s := &Server{cfg: Config{Cluster: prompt{taken: &taken}, StreamWindow: 64}}
+		s := &Server{cfg: Config{Cluster: instantCluster{taken: &taken}, StreamWindow: 64}}
 		ctx, cancel := context.WithCancel(t.Context())
-		f := &flow{ctx: ctx}
+		f := &unreadSubmitStream{ctx: ctx}
 		for left := n; left > 0; left -= wire.MaxGroup {
 			f.sizes = append(f.sizes, min(left, wire.MaxGroup))
 		}
-		go func() { _ = (&sequencer{Server: s}).serveStream(f, &sessionStream{sequencer: &sequencer{Server: s}}) }()
+		go func() {
+			_ = (&sequencerService{Server: s}).serveStream(f, &sessionStream{sequencerService: &sequencerService{Server: s}})
+		}()
 		synctest.Wait()
 		if taken < n {
 			answer = "waits"
@@ -451,8 +453,8 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 	return answer
 }
 
-// Each limit of the page takes what it says, and gives its answer to one more and to ten times as much. None of that takes
-// much memory.
+// The server takes as much as each row of LIMITS.md says, and gives the row's answer to one more and to ten times as much. No
+// row takes much memory.
 func TestLimits(t *testing.T) {
 	const allocated = 512 << 20
 	rows := slices.Concat(limitsOf(t), workLimits(), nameLimits())
@@ -483,7 +485,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// LIMITS.md says what holds; -write writes it.
+// LIMITS.md equals the rows of this test; -write writes the page.
 func TestLimitsPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(pageHead)
@@ -534,8 +536,8 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 
 const pageHead = `# Limits of the API
 
-Each limit lies above what clients bring. Beyond it the answer is quick, and the replica goes on: a reason of
-[rpc/server](server/doc.go), the status of a receipt, or the end of the connection, which frees all that it held. A test
+Ordinary clients stay below each limit. Beyond it the replica answers quickly and goes on. The answer is an error with a
+[reason](README.md#errors), the status of a receipt, or the end of the connection, which frees its memory. A test
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
 [Figures](../jepsen/FIGURES.md#beside-other-clients) has the latency and the memory of replicas beside careless clients.

@@ -54,29 +54,29 @@ func nameLimits() []limitRow {
 	}
 	return []limitRow{
 		{"Member: a-z and 0-9, with `-` and `.` between them", 63, "bytes", "", false, "INVALID", false, named(func(_ *testing.T, name string) string {
-			return reason(newMemberName("id", name))
+			return reason(checkNewMemberName("id", name))
 		})},
 		{"Identity: letters and digits, with `-`, `.`, `_` and `@` between them", 128, "bytes", "", false, "no certificate", false, named(func(_ *testing.T, name string) string {
-			return inWords("no certificate", mtls.Identity{Cluster: "c", Kind: mtls.Client, Name: name}.Validate())
+			return answerIf("no certificate", mtls.Identity{Cluster: "c", Kind: mtls.Client, Name: name}.Validate())
 		})},
 		{"Owner of a session: one line of printable text", maxOwner, "bytes", "", false, "INVALID", false, named(func(t *testing.T, name string) string {
 			t.Helper()
-			return reason(newDesk(t).open(name))
+			return reason(newSoloSequencer(t).open(name))
 		})},
 	}
 }
 
-// desk is a leader by itself, with the configuration's default limits and the newest version.
-type desk struct {
-	*sequencer
+// soloSequencer is a leader without peers, with the configuration's default limits and the newest version.
+type soloSequencer struct {
+	*sequencerService
 	t                 *testing.T
 	opened            int
 	session, sequence uint64
 }
 
-func newDesk(t *testing.T) *desk {
+func newSoloSequencer(t *testing.T) *soloSequencer {
 	t.Helper()
-	c := &solo{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
+	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
 	t.Cleanup(c.machine.Close)
 	s, err := New(Config{NodeID: "n1", Cluster: c, Machine: c.machine})
 	limits := command.DefaultLimits()
@@ -90,10 +90,10 @@ func newDesk(t *testing.T) *desk {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &desk{sequencer: &sequencer{Server: s}, t: t}
+	return &soloSequencer{sequencerService: &sequencerService{Server: s}, t: t}
 }
 
-func (d *desk) open(owner string) error {
+func (d *soloSequencer) open(owner string) error {
 	d.opened++
 	nonce := [16]byte{byte(d.opened), byte(d.opened >> 8), byte(d.opened >> 16)}
 	resp, err := d.OpenSession(d.t.Context(), &pb.OpenSessionRequest{Nonce: nonce[:], Owner: owner})
@@ -102,7 +102,7 @@ func (d *desk) open(owner string) error {
 }
 
 // trade submits transitions as one group, and returns the last receipt.
-func (d *desk) trade(ts ...command.Transition) (last session.Receipt) {
+func (d *soloSequencer) trade(ts ...command.Transition) (last session.Receipt) {
 	acks, subs := []command.Ack{{Session: d.session, Low: d.sequence}}, make([]command.Submission, len(ts))
 	for i := range ts {
 		d.sequence++
@@ -115,9 +115,9 @@ func (d *desk) trade(ts ...command.Transition) (last session.Receipt) {
 	return last
 }
 
-func tradingDesk(t *testing.T) *desk {
+func soloWithMarkets(t *testing.T) *soloSequencer {
 	t.Helper()
-	d := newDesk(t)
+	d := newSoloSequencer(t)
 	if err := d.open("test"); err != nil {
 		t.Fatal(err)
 	}
@@ -131,17 +131,17 @@ func bidsOfOneLot(n int) []command.Transition {
 
 func trySweep(t *testing.T, n int) string {
 	t.Helper()
-	d := tradingDesk(t)
+	d := soloWithMarkets(t)
 	d.trade(bidsOfOneLot(n)...)
 	r := d.trade(command.Transition{Kind: command.Place, Market: 1, Account: 2, Side: command.Ask, Price: 10, Size: uint64(n)})
-	return inWords("the rest is dropped", errorIf(len(r.Fills) < n && r.Remaining == 0))
+	return answerIf("the rest is dropped", errorIf(len(r.Fills) < n && r.Remaining == 0))
 }
 
 // tryBatchCost places orders that cost n together, up to the first cut.
 func tryBatchCost(t *testing.T, n int) string {
 	t.Helper()
 	const each, group = 5, 1000 // an order and its record
-	d := tradingDesk(t)
+	d := soloWithMarkets(t)
 	for left := (n - d.cfg.Machine.Status().Open.Cost) / each; left > 0; left -= group {
 		if d.trade(bidsOfOneLot(min(left, group))...).Batch > 1 {
 			return "another batch"
@@ -153,10 +153,10 @@ func tryBatchCost(t *testing.T, n int) string {
 // trySessionsOfOne returns a function that has one owner open sessions until it has n. Another owner then still gets one.
 func trySessionsOfOne(t *testing.T) func(*testing.T, int) string {
 	t.Helper()
-	d := newDesk(t)
+	d := newSoloSequencer(t)
 	return func(t *testing.T, n int) string {
 		t.Helper()
-		refused := inOneMoment(n-d.opened, func() error { return d.open("leaky") })
+		refused := repeatUntilError(n-d.opened, func() error { return d.open("leaky") })
 		if refused != nil {
 			if err := d.open("another"); err != nil {
 				t.Errorf("another owner: %v", err)
@@ -168,9 +168,9 @@ func trySessionsOfOne(t *testing.T) func(*testing.T, int) string {
 
 // A client that opens a session for each group and acknowledges nothing is stopped at the bound of receipts. Others go on.
 func TestLeakedReceiptsAreBounded(t *testing.T) {
-	d := newDesk(t)
+	d := newSoloSequencer(t)
 	subs := make([]command.Submission, wire.MaxGroup)
-	refused := inOneMoment(2*fsm.MaxReceipts/len(subs), func() error {
+	refused := repeatUntilError(2*fsm.MaxReceipts/len(subs), func() error {
 		if err := d.open("leaky"); err != nil {
 			return err
 		}

@@ -23,15 +23,15 @@ type stateReader struct {
 	nodeID  string
 	cluster Cluster
 	machine Machine
-	open    *pace // reads of the open state
-	sealed  *pace // reads of sealed batches, and other long reads
+	open    *pacer // reads of the open state
+	sealed  *pacer // reads of sealed batches, and other long reads
 }
 
 func newStateReader(cfg *Config) *stateReader {
 	return &stateReader{
 		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine,
-		open:   newPace(aside.Processors(), readShare),
-		sealed: &pace{places: newPlaces(aside.Spare(), MaxWaitingReads), share: asideShare * float64(aside.Processors())},
+		open:   newPacer(aside.Processors(), readShare),
+		sealed: &pacer{slots: newSlots(aside.Spare(), MaxWaitingReads), share: asideShare * float64(aside.Processors())},
 	}
 }
 
@@ -47,7 +47,7 @@ type source struct {
 // read waits until the state is as fresh as o asks, and calls fn with it. For the open state fn runs under the machine's
 // read lock and must not block.
 func (sr *stateReader) read(ctx context.Context, o *pb.ReadOptions, fn func(src source) error) error {
-	if err := sr.freshen(ctx, o); err != nil {
+	if err := sr.awaitFresh(ctx, o); err != nil {
 		return err
 	}
 	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
@@ -60,7 +60,7 @@ func (sr *stateReader) read(ctx context.Context, o *pb.ReadOptions, fn func(src 
 
 // readOpen reads data that is not part of the state root, such as receipts and cursor records.
 func (sr *stateReader) readOpen(ctx context.Context, o *pb.ReadOptions, fn func(r *fsm.Reader) error) error {
-	if err := sr.freshenOpen(ctx, o); err != nil {
+	if err := sr.awaitFreshOpen(ctx, o); err != nil {
 		return err
 	}
 	return sr.readLocked(ctx, fn)
@@ -71,7 +71,7 @@ const readShare = 1. / 8
 
 // readLocked calls fn under the machine's read lock, at the caller's turn.
 func (sr *stateReader) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (err error) {
-	refused := sr.open.do(ctx, party(ctx), func() (held time.Duration) {
+	refused := sr.open.do(ctx, turnKey(ctx), func() (held time.Duration) {
 		err = sr.machine.Read(func(r *fsm.Reader) error {
 			defer func(start time.Time) { held = time.Since(start) }(time.Now())
 			return fn(r)
@@ -81,12 +81,12 @@ func (sr *stateReader) readLocked(ctx context.Context, fn func(r *fsm.Reader) er
 	return cmp.Or(refused, err)
 }
 
-// freshenOpen is freshen for data that is not part of the state root.
-func (sr *stateReader) freshenOpen(ctx context.Context, o *pb.ReadOptions) error {
+// awaitFreshOpen is awaitFresh for data that is not part of the state root.
+func (sr *stateReader) awaitFreshOpen(ctx context.Context, o *pb.ReadOptions) error {
 	if o.GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED {
 		return &wire.FieldError{Field: "read.consistency", Problem: "must not be ANCHORED: this is not part of a batch's state"}
 	}
-	return sr.freshen(ctx, o)
+	return sr.awaitFresh(ctx, o)
 }
 
 // asideShare is the part of the processors for proofs and other long reads. A low priority is not enough, because sending
@@ -95,7 +95,7 @@ const asideShare = 1. / 16
 
 // readAside runs work at the caller's turn, in a thread that makes way for submissions.
 func (sr *stateReader) readAside(ctx context.Context, work func() error) (err error) {
-	refused := sr.sealed.do(ctx, party(ctx), func() (took time.Duration) {
+	refused := sr.sealed.do(ctx, turnKey(ctx), func() (took time.Duration) {
 		err = aside.Run(func() error {
 			defer func(start time.Time) { took = time.Since(start) }(time.Now())
 			return work()
@@ -105,7 +105,7 @@ func (sr *stateReader) readAside(ctx context.Context, work func() error) (err er
 	return cmp.Or(refused, err)
 }
 
-// readBatch calls fn with the state of batch n, once the caller has a place on the processor (guard8_slots.go).
+// readBatch calls fn with the state of batch n, once the caller has a slot (guard8_slots.go).
 func (sr *stateReader) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
 	view, err := sr.machine.View(n)
 	if err != nil {
@@ -118,8 +118,8 @@ func (sr *stateReader) readBatch(ctx context.Context, n uint64, prove bool, fn f
 	})
 }
 
-// freshen checks the options, and waits until the state is as fresh as they ask.
-func (sr *stateReader) freshen(ctx context.Context, o *pb.ReadOptions) error {
+// awaitFresh checks the options, and waits until the state is as fresh as they ask.
+func (sr *stateReader) awaitFresh(ctx context.Context, o *pb.ReadOptions) error {
 	level := o.GetConsistency()
 	if o.GetWithProof() && level != pb.Consistency_CONSISTENCY_ANCHORED {
 		return needsBatch(sr.machine.Position())
@@ -133,7 +133,7 @@ func (sr *stateReader) freshen(ctx context.Context, o *pb.ReadOptions) error {
 			return readError(err)
 		}
 	case pb.Consistency_CONSISTENCY_BOUNDED:
-		if err := sr.bounded(o.GetMaxStalenessMs()); err != nil {
+		if err := sr.checkStaleness(o.GetMaxStalenessMs()); err != nil {
 			return err
 		}
 	case pb.Consistency_CONSISTENCY_LOCAL, pb.Consistency_CONSISTENCY_ANCHORED:
@@ -146,14 +146,14 @@ func (sr *stateReader) freshen(ctx context.Context, o *pb.ReadOptions) error {
 	return nil
 }
 
-// bounded refuses a read if this replica has not heard from the leader for too long, or has too many committed entries
+// checkStaleness refuses a read if this replica has not heard from the leader for too long, or has too many committed entries
 // to apply.
-func (sr *stateReader) bounded(maxMs int64) error {
+func (sr *stateReader) checkStaleness(maxMs int64) error {
 	if maxMs <= 0 {
 		return &wire.FieldError{Field: "read.max_staleness_ms", Problem: "must be above 0 for BOUNDED"}
 	}
 	st := sr.cluster.Status()
-	limit := duration(maxMs)
+	limit := fromMs(maxMs)
 	if st.LeaderID == "" || st.SinceLeader > limit {
 		return fail(wire.ReasonStale, "this replica heard from the leader %v ago; the read allows %v", st.SinceLeader, limit)
 	}
@@ -195,8 +195,8 @@ func (sr *stateReader) batchOf(head pb.Head, exact uint64) (uint64, error) {
 // headAttempts bounds how often a read follows a head that moves.
 const headAttempts = 4
 
-// atHead calls read with the batch of keptAt. The head may move on meanwhile and release that batch; then it calls read
-// again with the next one.
+// atHead calls read with the batch that keptAt names. The head may move on meanwhile and release that batch; then atHead calls
+// read again with the next one.
 func (sr *stateReader) atHead(head pb.Head, exact uint64, read func(n uint64) error) error {
 	for attempt := 1; ; attempt++ {
 		n, err := sr.keptAt(head, exact)

@@ -9,7 +9,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// finalMachine keeps the version of its finalized batch alone.
+// finalMachine keeps only the state of its finalized batch.
 type finalMachine struct {
 	Machine
 	final uint64
@@ -19,7 +19,7 @@ func (m *finalMachine) Status() fsm.Status {
 	return fsm.Status{Heads: cursor.Heads{Finalized: m.final}, Versions: []uint64{m.final}}
 }
 
-// A read at a head is answered although the head releases its batch meanwhile. A read of that very batch is not.
+// A read at a head succeeds although the head moves on and releases its batch. A read that names that batch fails.
 func TestReadFollowsAHeadThatMoves(t *testing.T) {
 	for exact, want := range map[uint64]error{0: nil, 4: fsm.ErrVersionReleased} {
 		m := &finalMachine{final: 4}

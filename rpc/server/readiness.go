@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// What must hold here: a caller that waits for news at a replica without contact to the cluster gets an error, and can
-// wait at another replica. An election does not end a wait.
+// A replica is ready while it can answer a linearizable read. It is cut off after some seconds without a leader. A caller that
+// waits for news at a replica that is cut off gets an error, and can wait at another replica. An election does not end a wait.
 
 // readinessInterval is how often a replica checks that its state is current.
 const readinessInterval = time.Second
@@ -22,7 +22,7 @@ const readinessInterval = time.Second
 type readiness struct {
 	cluster  Cluster
 	machine  Machine
-	contact  *contact
+	contact  *leaderContact
 	health   *health.Server
 	services []string    // names of the registered services; health reports the state of each
 	replayed atomic.Bool // a read barrier has passed since the start
@@ -35,7 +35,7 @@ func (r *readiness) run(ctx context.Context) error {
 	for {
 		r.set(r.caughtUp(ctx))
 		leader, _ := r.cluster.Leader()
-		r.contact.look(leader != "")
+		r.contact.observe(leader != "")
 		select {
 		case <-ctx.Done():
 			return nil
@@ -76,48 +76,48 @@ func (r *readiness) set(ready bool) {
 	}
 }
 
-// leaderless is how many checks in a row, one each readinessInterval, find no leader before a replica counts as cut off.
+// leaderlessChecks is how many checks in a row, one each readinessInterval, find no leader before a replica counts as cut off.
 // An election takes less time.
-const leaderless = 5
+const leaderlessChecks = 5
 
 // errCutOff is the error for a caller that waits at a replica that is cut off.
-var errCutOff = fail(wire.ReasonStale, "this replica has known no leader for %v", leaderless*readinessInterval)
+var errCutOff = fail(wire.ReasonStale, "this replica has known no leader for %v", leaderlessChecks*readinessInterval)
 
-// contact says whether this replica has contact with the cluster.
-type contact struct {
+// leaderContact says whether this replica has contact with the cluster.
+type leaderContact struct {
 	mu     sync.Mutex    // guards the fields below
 	missed int           // checks in a row that found no leader
 	lost   chan struct{} // closed when there are too many; replaced when there is a leader again
 }
 
-func newContact() *contact { return &contact{lost: make(chan struct{})} }
+func newLeaderContact() *leaderContact { return &leaderContact{lost: make(chan struct{})} }
 
-// look notes whether a leader is known. A replica forgets a leader that it does not hear, and a leader without a majority
-// steps down.
-func (c *contact) look(led bool) {
+// observe notes whether a leader is known. That suffices, because a follower forgets a silent leader, and a leader without a
+// majority steps down.
+func (c *leaderContact) observe(led bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !led {
-		if c.missed++; c.missed == leaderless {
+		if c.missed++; c.missed == leaderlessChecks {
 			close(c.lost)
 		}
 		return
 	}
-	if c.missed >= leaderless {
+	if c.missed >= leaderlessChecks {
 		c.lost = make(chan struct{})
 	}
 	c.missed = 0
 }
 
 // cutOff returns a channel that is closed when this replica is cut off.
-func (c *contact) cutOff() <-chan struct{} {
+func (c *leaderContact) cutOff() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.lost
 }
 
-func (c *contact) isCutOff() bool {
+func (c *leaderContact) isCutOff() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.missed >= leaderless
+	return c.missed >= leaderlessChecks
 }

@@ -11,36 +11,36 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// cuttable is a cluster that this replica follows while it is not cut off.
-type cuttable struct {
+// partitionableCluster has a leader, except while cut is set.
+type partitionableCluster struct {
 	followerOnly
 	cut atomic.Bool
 }
 
-func (c *cuttable) Leader() (id, rpcAddr string) {
+func (c *partitionableCluster) Leader() (id, rpcAddr string) {
 	if c.cut.Load() {
 		return "", ""
 	}
 	return c.followerOnly.Leader()
 }
 
-func (c *cuttable) ReadBarrier(ctx context.Context) (uint64, error) {
+func (c *partitionableCluster) ReadBarrier(ctx context.Context) (uint64, error) {
 	if c.cut.Load() {
 		<-ctx.Done()
 	}
 	return 0, ctx.Err()
 }
 
-// silent is a stream on which nobody looks at what is sent.
-func silent[M any](ctx context.Context) *sent[M] {
-	return &sent[M]{ctx: ctx, messages: make(chan *M, 8), began: func() {}}
+// unreadStream returns a stream whose messages the test does not read.
+func unreadStream[M any](ctx context.Context) *recordingStream[M] {
+	return &recordingStream[M]{ctx: ctx, messages: make(chan *M, 8), began: func() {}}
 }
 
-// readiness.go: all who wait for news at a replica that is cut off are told so, also the second time; an election ends no wait.
+// Every wait at a replica that is cut off ends with STALE, also the second time. An election ends no wait.
 func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		peers := &cuttable{}
-		s, err := New(Config{NodeID: "n1", Cluster: peers, Machine: newLedger(t).machine})
+		peers := &partitionableCluster{}
+		s, err := New(Config{NodeID: "n1", Cluster: peers, Machine: newBareMachine(t).machine})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -48,16 +48,16 @@ func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 		defer cancel()
 		go func() { _ = s.Run(ctx) }()
 		synctest.Wait()
-		q, f := &sequencer{Server: s}, &finality{Server: s}
+		q, f := &sequencerService{Server: s}, &finalityService{Server: s}
 		ask := func(waitMs int64) error {
 			_, err := f.Finality(ctx, &pb.FinalityRequest{Subject: &pb.FinalityRequest_Batch{Batch: 9}, WaitFor: pb.Head_HEAD_SEALED, WaitMs: waitMs})
 			return err
 		}
 		waits := map[string]func() error{
-			"fills": func() error { return q.WatchFills(&pb.WatchFillsRequest{}, silent[pb.WatchFillsResponse](ctx)) },
-			"heads": func() error { return q.WatchHeads(&pb.WatchHeadsRequest{}, silent[pb.WatchHeadsResponse](ctx)) },
+			"fills": func() error { return q.WatchFills(&pb.WatchFillsRequest{}, unreadStream[pb.WatchFillsResponse](ctx)) },
+			"heads": func() error { return q.WatchHeads(&pb.WatchHeadsRequest{}, unreadStream[pb.WatchHeadsResponse](ctx)) },
 			"reverted": func() error {
-				return q.WatchReverted(&pb.WatchRevertedRequest{}, silent[pb.WatchRevertedResponse](ctx))
+				return q.WatchReverted(&pb.WatchRevertedRequest{}, unreadStream[pb.WatchRevertedResponse](ctx))
 			},
 			"finality": func() error { return ask(time.Hour.Milliseconds()) },
 		}
@@ -91,7 +91,7 @@ func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 			if err := ask(0); err != nil {
 				t.Errorf("a question without a wait: %v", err)
 			}
-			now := silent[pb.WatchFillsResponse](ctx)
+			now := unreadStream[pb.WatchFillsResponse](ctx)
 			if err := q.WatchFills(&pb.WatchFillsRequest{}, now); reasonOf(err) != wire.ReasonStale || len(now.messages) > 0 {
 				t.Errorf("fills from now on, where now is long ago: %v after %d messages", err, len(now.messages))
 			}
@@ -101,13 +101,13 @@ func TestWaitsEndWhereAReplicaIsCutOff(t *testing.T) {
 	})
 }
 
-// replaying is a replica whose log takes a moment to apply.
-type replaying struct {
+// replayingCluster is a replica whose log takes a moment to apply.
+type replayingCluster struct {
 	followerOnly
 	apply func()
 }
 
-func (r replaying) ReadBarrier(context.Context) (uint64, error) {
+func (r replayingCluster) ReadBarrier(context.Context) (uint64, error) {
 	r.apply()
 	return 0, nil
 }
@@ -115,12 +115,12 @@ func (r replaying) ReadBarrier(context.Context) (uint64, error) {
 // A replica that has just started reports the heads at the end of its log. It waits for that once.
 func TestLayersWaitForTheReplay(t *testing.T) {
 	barriers := 0
-	s, err := New(Config{NodeID: "n1", Cluster: replaying{apply: func() { barriers++ }}, Machine: newLedger(t).machine})
+	s, err := New(Config{NodeID: "n1", Cluster: replayingCluster{apply: func() { barriers++ }}, Machine: newBareMachine(t).machine})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if _, err = (&verifier{Server: s}).Layers(t.Context(), &pb.LayersRequest{}); err != nil || barriers != 1 {
+		if _, err = (&verifyService{Server: s}).Layers(t.Context(), &pb.LayersRequest{}); err != nil || barriers != 1 {
 			t.Errorf("%d read barriers: %v", barriers, err)
 		}
 	}

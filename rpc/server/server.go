@@ -30,30 +30,30 @@ type Server struct {
 	codec *wire.Codec
 
 	// The guards, in the order in which a call passes them.
-	conns    *connections
-	bulk     *pace // long requests
-	auth     *authenticator
-	rules    map[string]rule // by method; never changed
-	shares   *shares
-	trail    *auditTrail
-	outside  map[string]*places // reads of L1 and the archive, by method; never changed
-	watchers *pace
-	scrapes  *pace
-	inFlight *inFlight
+	conns         *connections
+	longRequests  *pacer // long requests
+	auth          *authenticator
+	rules         map[string]rule // by method; never changed
+	rates         *rateLimits
+	trail         *auditTrail
+	externalReads map[string]*slots // reads of L1 and the archive, by method; never changed
+	watchers      *pacer
+	scrapes       *pacer
+	inFlight      *inFlight
 
 	// Parts that the services share.
 	forwarder *forwarder
 	reader    *stateReader
 	readiness *readiness
-	contact   *contact
+	contact   *leaderContact
 
 	// State of single services. It is here because gRPC and HTTP each register the services.
-	fills       *fillLog
-	heads       *headLog
-	books       *bookLog
-	withdrawn   *withdrawn
-	fetches     chan struct{} // has an element for each input that is being sent to a prover
-	expiredLook atomic.Int64  // when the sessions were last searched for expired ones (submit_once.go), in log time
+	fills            *fillLog
+	heads            *headLog
+	books            *bookLog
+	withdrawals      *withdrawalIndex
+	fetches          chan struct{} // has an element for each input that is being sent to a prover
+	lastExpirySearch atomic.Int64  // when the sessions were last searched for expired ones (submit_once.go), in log time
 }
 
 // New makes a server. Zero limits take the defaults of a single node's configuration.
@@ -71,37 +71,37 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	noted, err := openWithdrawn(cfg.Withdrawals)
+	noted, err := openWithdrawalIndex(cfg.Withdrawals)
 	if err != nil {
 		return nil, err
 	}
-	toLeader, inTouch := newForwarder(&cfg), newContact()
+	toLeader, inTouch := newForwarder(&cfg), newLeaderContact()
 	return &Server{
 		cfg: cfg, log: cfg.Logger, codec: wire.NewCodec(),
 
-		conns:  newConnections(cfg.Logger),
-		bulk:   newPace(1, bulkShare),
-		auth:   &authenticator{nodeID: cfg.NodeID, cluster: cfg.Cluster, credentials: cfg.Credentials, roles: cfg.Roles},
-		rules:  rules(),
-		shares: newShares(cfg.Rate, cfg.MaxMessageBytes),
+		conns:        newConnections(cfg.Logger),
+		longRequests: newPacer(1, bulkShare),
+		auth:         &authenticator{nodeID: cfg.NodeID, cluster: cfg.Cluster, credentials: cfg.Credentials, roles: cfg.Roles},
+		rules:        rules(),
+		rates:        newRateLimits(cfg.Rate, cfg.MaxMessageBytes),
 		trail: &auditTrail{
 			cluster: cfg.Cluster, machine: cfg.Machine, forwarder: toLeader, callTimeout: cfg.CallTimeout, log: cfg.Logger,
 		},
-		outside:  outsidePlaces(),
-		watchers: newPace(1, watchShare*float64(aside.Processors())),
-		scrapes:  newPace(1, 1),
-		inFlight: newInFlight(cmp.Or(cfg.MaxInFlight, 65536)),
+		externalReads: externalReadSlots(),
+		watchers:      newPacer(1, watchShare*float64(aside.Processors())),
+		scrapes:       newPacer(1, 1),
+		inFlight:      newInFlight(cmp.Or(cfg.MaxInFlight, 65536)),
 
 		forwarder: toLeader,
 		reader:    newStateReader(&cfg),
 		readiness: &readiness{cluster: cfg.Cluster, machine: cfg.Machine, contact: inTouch, health: health.NewServer()},
 		contact:   inTouch,
 
-		fills:     newFillLog(cfg.FillHistory),
-		heads:     newHeadLog(headHistory),
-		books:     newBookLog(),
-		withdrawn: noted,
-		fetches:   make(chan struct{}, maxFetches),
+		fills:       newFillLog(cfg.FillHistory),
+		heads:       newHeadLog(headHistory),
+		books:       newBookLog(),
+		withdrawals: noted,
+		fetches:     make(chan struct{}, maxFetches),
 	}, nil
 }
 
@@ -124,7 +124,7 @@ const (
 func (s *Server) Options() []grpc.ServerOption {
 	transport := insecure.NewCredentials()
 	if s.cfg.Credentials != nil {
-		transport = s.cfg.Credentials.ServerCredentials(s.auth.welcome, maxHandshakes, handshakeLimit)
+		transport = s.cfg.Credentials.ServerCredentials(s.auth.acceptPeer, maxHandshakes, handshakeLimit)
 	}
 	return []grpc.ServerOption{
 		grpc.Creds(meteredCredentials{TransportCredentials: transport, conns: s.conns}),
@@ -139,15 +139,15 @@ func (s *Server) Options() []grpc.ServerOption {
 			Time: s.cfg.KeepaliveInterval, Timeout: s.cfg.KeepaliveTimeout, MaxConnectionIdle: idleLimit,
 		}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
-		grpc.ChainUnaryInterceptor(s.unary),
-		grpc.ChainStreamInterceptor(s.stream),
+		grpc.ChainUnaryInterceptor(s.interceptUnary),
+		grpc.ChainStreamInterceptor(s.interceptStream),
 	}
 }
 
 // Register registers all services, health and reflection on server.
 func (s *Server) Register(server *grpc.Server) {
 	g := registrar{Server: server, to: s}
-	s.readiness.services = s.serve(g)
+	s.readiness.services = s.registerServices(g)
 	reflection.Register(g)
 	s.readiness.set(false)
 }
@@ -157,26 +157,26 @@ func (s *Server) Register(server *grpc.Server) {
 func (s *Server) Backend() (backend *grpc.Server, services []string) {
 	g := grpc.NewServer(
 		grpc.ForceServerCodecV2(s.codec), grpc.MaxRecvMsgSize(s.cfg.MaxMessageBytes),
-		grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream),
+		grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream),
 	)
-	return g, s.serve(registrar{Server: g, to: s})
+	return g, s.registerServices(registrar{Server: g, to: s})
 }
 
-// serve registers the services and health, and returns the services' names.
-func (s *Server) serve(g registrar) []string {
-	q := &sequencer{Server: s}
+// registerServices registers the services and health, and returns the services' names.
+func (s *Server) registerServices(g registrar) []string {
+	q := &sequencerService{Server: s}
 	g.RegisterService(q.serviceDesc(), q)
-	pb.RegisterStateServiceServer(g, &stateReads{Server: s})
-	pb.RegisterMarketServiceServer(g, &marketData{Server: s})
-	pb.RegisterVerifyServiceServer(g, &verifier{Server: s})
-	pb.RegisterFinalityServiceServer(g, &finality{Server: s})
-	pb.RegisterAdminServiceServer(g, &admin{Server: s})
-	pb.RegisterMembersServiceServer(g, &members{Server: s})
-	pb.RegisterProverServiceServer(g, &prover{Server: s})
-	pb.RegisterAuditServiceServer(g, &audit{Server: s})
-	pb.RegisterOperationsServiceServer(g, &operations{Server: s})
-	pb.RegisterRecoveryServiceServer(g, &recoveries{Server: s})
-	pb.RegisterUpgradeServiceServer(g, &upgrades{Server: s})
+	pb.RegisterStateServiceServer(g, &stateService{Server: s})
+	pb.RegisterMarketServiceServer(g, &marketService{Server: s})
+	pb.RegisterVerifyServiceServer(g, &verifyService{Server: s})
+	pb.RegisterFinalityServiceServer(g, &finalityService{Server: s})
+	pb.RegisterAdminServiceServer(g, &adminService{Server: s})
+	pb.RegisterMembersServiceServer(g, &membersService{Server: s})
+	pb.RegisterProverServiceServer(g, &proverService{Server: s})
+	pb.RegisterAuditServiceServer(g, &auditService{Server: s})
+	pb.RegisterOperationsServiceServer(g, &operationsService{Server: s})
+	pb.RegisterRecoveryServiceServer(g, &recoveryService{Server: s})
+	pb.RegisterUpgradeServiceServer(g, &upgradeService{Server: s})
 	names := slices.Sorted(maps.Keys(g.GetServiceInfo()))
 	healthpb.RegisterHealthServer(g, s.readiness.health)
 	return names
@@ -190,10 +190,10 @@ func (s *Server) Run(ctx context.Context) error {
 	g.Go(func() error { return s.books.run(ctx, s.cfg.Machine) })
 	g.Go(func() error { return s.readiness.run(ctx) })
 	g.Go(func() error { return s.conns.run(ctx) })
-	g.Go(func() error { return s.withdrawn.run(ctx, s.cfg.Machine, s.log) })
+	g.Go(func() error { return s.withdrawals.run(ctx, s.cfg.Machine, s.log) })
 	err := g.Wait()
 	s.readiness.set(false)
-	return errors.Join(err, s.forwarder.close(), s.withdrawn.close())
+	return errors.Join(err, s.forwarder.close(), s.withdrawals.close())
 }
 
 // Ready reports whether the replica's state was current at the last check.

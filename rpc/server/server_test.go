@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
-// Health speaks of every service that is registered, whichever was added last.
+// The health service reports every registered service.
 func TestHealthSpeaksOfEveryService(t *testing.T) {
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {

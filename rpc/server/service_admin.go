@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-type admin struct {
+type adminService struct {
 	pb.UnimplementedAdminServiceServer
 	*Server
 }
 
-func (a *admin) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
+func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.StatusResponse, error) {
 	c, m := a.cfg.Cluster.Status(), a.cfg.Machine.Status()
 	resp := &pb.StatusResponse{
 		Id: a.cfg.NodeID, State: strings.ToLower(c.State), Term: c.Term, Leader: c.LeaderID, LeaderAddress: c.LeaderRPC,
@@ -63,7 +63,7 @@ func failingProto(duties []manager.DutyStatus) (out []*pb.FailingDuty) {
 	return out
 }
 
-func (a *admin) halts() (out []string) {
+func (a *adminService) halts() (out []string) {
 	for _, h := range a.cfg.Machine.Cursor().Halts() {
 		out = append(out, haltText(&h))
 	}
@@ -81,8 +81,8 @@ const operatorReason = "operator: "
 // maxHaltReason is the most bytes that an operator may give as a reason.
 const maxHaltReason = 512
 
-func (a *admin) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse, error) {
-	scope, err := scopeIn(req.GetScope(), req.GetReason(), maxHaltReason)
+func (a *adminService) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse, error) {
+	scope, err := parseScope(req.GetScope(), req.GetReason(), maxHaltReason)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func (a *admin) Halt(ctx context.Context, req *pb.HaltRequest) (*pb.HaltResponse
 	}, nil
 }
 
-func (a *admin) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeResponse, error) {
-	scope, err := scopeIn(req.GetScope(), req.GetReason(), command.MaxReason)
+func (a *adminService) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeResponse, error) {
+	scope, err := parseScope(req.GetScope(), req.GetReason(), command.MaxReason)
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +121,8 @@ func (a *admin) Resume(ctx context.Context, req *pb.ResumeRequest) (*pb.ResumeRe
 	return &pb.ResumeResponse{Resumed: r.Err == nil, Position: positionProto(r.Position), Halts: a.halts()}, nil
 }
 
-// scopeIn checks the scope and the reason of a Halt or Resume call.
-func scopeIn(s pb.HaltScope, reason string, most int) (scope command.Scope, err error) {
+// parseScope checks the scope and the reason of a Halt or Resume call.
+func parseScope(s pb.HaltScope, reason string, most int) (scope command.Scope, err error) {
 	switch s {
 	case pb.HaltScope_HALT_SCOPE_INTAKE:
 		scope = command.ScopeIntake
@@ -155,8 +155,8 @@ func peerProto(p *cluster.PeerStatus) *pb.Peer {
 	return m
 }
 
-func (a *admin) TransferLeadership(ctx context.Context, req *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
-	if to := req.GetTo(); to != "" && !a.auth.knows(to) {
+func (a *adminService) TransferLeadership(ctx context.Context, req *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
+	if to := req.GetTo(); to != "" && !a.auth.isMember(to) {
 		return nil, &wire.FieldError{Field: "to", Problem: "no replica has this name"}
 	}
 	if !a.cfg.Cluster.IsLeader() {
@@ -171,12 +171,12 @@ func (a *admin) TransferLeadership(ctx context.Context, req *pb.TransferLeadersh
 	return &pb.TransferLeadershipResponse{From: a.cfg.NodeID}, nil
 }
 
-func (a *admin) Config(context.Context, *pb.ConfigRequest) (*pb.ConfigResponse, error) {
+func (a *adminService) Config(context.Context, *pb.ConfigRequest) (*pb.ConfigResponse, error) {
 	return &pb.ConfigResponse{Yaml: a.cfg.ConfigYAML}, nil
 }
 
 // SetLogLevel implements pb.AdminServiceServer.
-func (a *admin) SetLogLevel(ctx context.Context, req *pb.SetLogLevelRequest) (*pb.SetLogLevelResponse, error) {
+func (a *adminService) SetLogLevel(ctx context.Context, req *pb.SetLogLevelRequest) (*pb.SetLogLevelResponse, error) {
 	level, known := map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}[req.GetLevel()]
 	if !known {
 		return nil, &wire.FieldError{Field: "level", Problem: fmt.Sprintf("is %q; must be debug, info, warn or error", req.GetLevel())}
@@ -191,7 +191,7 @@ func (a *admin) SetLogLevel(ctx context.Context, req *pb.SetLogLevelRequest) (*p
 }
 
 // SubmitLatency implements pb.AdminServiceServer. Only the leader measures submissions, so a follower asks it.
-func (a *admin) SubmitLatency(ctx context.Context, req *pb.SubmitLatencyRequest) (*pb.SubmitLatencyResponse, error) {
+func (a *adminService) SubmitLatency(ctx context.Context, req *pb.SubmitLatencyRequest) (*pb.SubmitLatencyResponse, error) {
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.SubmitLatency, req)
 	}

@@ -15,7 +15,7 @@ import (
 // Anchors are read from the replicated cursor, on any replica. Only the leader
 // changes them.
 
-func (a *admin) ListAnchors(context.Context, *pb.ListAnchorsRequest) (*pb.ListAnchorsResponse, error) {
+func (a *adminService) ListAnchors(context.Context, *pb.ListAnchorsRequest) (*pb.ListAnchorsResponse, error) {
 	resp := &pb.ListAnchorsResponse{Position: positionProto(a.cfg.Machine.Position())}
 	for _, x := range a.cfg.Machine.Cursor().InFlight() {
 		resp.Anchors = append(resp.Anchors, inFlightProto(x))
@@ -23,15 +23,15 @@ func (a *admin) ListAnchors(context.Context, *pb.ListAnchorsRequest) (*pb.ListAn
 	return resp, nil
 }
 
-func (a *admin) RetryAnchor(ctx context.Context, req *pb.RetryAnchorRequest) (*pb.RetryAnchorResponse, error) {
-	kind, err := orderOf(req.GetKind(), req.GetReason())
+func (a *adminService) RetryAnchor(ctx context.Context, req *pb.RetryAnchorRequest) (*pb.RetryAnchorResponse, error) {
+	kind, err := parseAnchorOrder(req.GetKind(), req.GetReason())
 	if err != nil {
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.RetryAnchor, req)
 	}
-	if err := a.orderable(kind, req.GetNonce()); err != nil {
+	if err := a.checkAnchorOrder(kind, req.GetNonce()); err != nil {
 		return nil, err
 	}
 	if err := a.cfg.Anchors.RetryAnchor(ctx, kind, req.GetNonce(), req.GetReason()); err != nil {
@@ -40,15 +40,15 @@ func (a *admin) RetryAnchor(ctx context.Context, req *pb.RetryAnchorRequest) (*p
 	return &pb.RetryAnchorResponse{Anchor: a.anchorAt(kind, req.GetNonce())}, nil
 }
 
-func (a *admin) CancelAnchor(ctx context.Context, req *pb.CancelAnchorRequest) (*pb.CancelAnchorResponse, error) {
-	kind, err := orderOf(req.GetKind(), req.GetReason())
+func (a *adminService) CancelAnchor(ctx context.Context, req *pb.CancelAnchorRequest) (*pb.CancelAnchorResponse, error) {
+	kind, err := parseAnchorOrder(req.GetKind(), req.GetReason())
 	if err != nil {
 		return nil, err
 	}
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.CancelAnchor, req)
 	}
-	if err := a.orderable(kind, req.GetNonce()); err != nil {
+	if err := a.checkAnchorOrder(kind, req.GetNonce()); err != nil {
 		return nil, err
 	}
 	if err := a.cfg.Anchors.CancelAnchor(ctx, kind, req.GetNonce(), req.GetReason()); err != nil {
@@ -57,9 +57,9 @@ func (a *admin) CancelAnchor(ctx context.Context, req *pb.CancelAnchorRequest) (
 	return &pb.CancelAnchorResponse{Anchor: a.anchorAt(kind, req.GetNonce())}, nil
 }
 
-// orderable refuses an operator's order if this replica does not anchor, or if no
+// checkAnchorOrder refuses an operator's order if this replica does not anchor, or if no
 // such anchor is in flight.
-func (a *admin) orderable(kind cursor.Kind, nonce uint64) error {
+func (a *adminService) checkAnchorOrder(kind cursor.Kind, nonce uint64) error {
 	switch {
 	case a.cfg.Anchors == nil:
 		return fail(wire.ReasonRefused, "nothing is anchored here: l1.endpoints is not configured")
@@ -70,8 +70,8 @@ func (a *admin) orderable(kind cursor.Kind, nonce uint64) error {
 	}
 }
 
-// orderOf checks the kind and the reason of an operator's order.
-func orderOf(kind pb.AnchorKind, reason string) (cursor.Kind, error) {
+// parseAnchorOrder checks the kind and the reason of an operator's order.
+func parseAnchorOrder(kind pb.AnchorKind, reason string) (cursor.Kind, error) {
 	if n := len(reason); strings.TrimSpace(reason) == "" || n > command.MaxReason {
 		return 0, &wire.FieldError{Field: "reason", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d and say something", n, command.MaxReason)}
 	}
@@ -88,7 +88,7 @@ func orderOf(kind pb.AnchorKind, reason string) (cursor.Kind, error) {
 }
 
 // anchorAt returns the newest anchor with a nonce; nil if none is in flight.
-func (a *admin) anchorAt(kind cursor.Kind, nonce uint64) *pb.InFlightAnchor {
+func (a *adminService) anchorAt(kind cursor.Kind, nonce uint64) *pb.InFlightAnchor {
 	for _, x := range slices.Backward(a.cfg.Machine.Cursor().InFlight()) {
 		if x.Kind == kind && x.Nonce == nonce {
 			return inFlightProto(x)

@@ -36,7 +36,7 @@ func checkFilter(f *pb.SessionFilter) error {
 }
 
 // eachSession calls fn for each open session that matches the filter, beginning at a session id, until fn returns false.
-func (a *admin) eachSession(f *pb.SessionFilter, from uint64, fn func(s *pb.OpenSession) bool) error {
+func (a *adminService) eachSession(f *pb.SessionFilter, from uint64, fn func(s *pb.OpenSession) bool) error {
 	now := a.cfg.Cluster.TimeMs()
 	return a.cfg.Machine.Read(func(r *fsm.Reader) error {
 		r.Sessions(max(from, f.GetSession()), func(i session.Info) bool {
@@ -53,7 +53,7 @@ func (a *admin) eachSession(f *pb.SessionFilter, from uint64, fn func(s *pb.Open
 	})
 }
 
-func (a *admin) ListSessions(_ context.Context, req *pb.ListSessionsRequest) (*pb.ListSessionsResponse, error) {
+func (a *adminService) ListSessions(_ context.Context, req *pb.ListSessionsRequest) (*pb.ListSessionsResponse, error) {
 	if err := checkFilter(req.GetFilter()); err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (a *admin) ListSessions(_ context.Context, req *pb.ListSessionsRequest) (*p
 	return resp, err
 }
 
-func (a *admin) EndSessions(ctx context.Context, req *pb.EndSessionsRequest) (*pb.EndSessionsResponse, error) {
+func (a *adminService) EndSessions(ctx context.Context, req *pb.EndSessionsRequest) (*pb.EndSessionsResponse, error) {
 	f := req.GetFilter()
 	if err := checkFilter(f); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ import (
 // fsm.Settings.
 
 // ListSettings implements pb.AdminServiceServer.
-func (a *admin) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
+func (a *adminService) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, req)
 	}
@@ -34,8 +34,8 @@ func (a *admin) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (
 }
 
 // ChangeSetting implements pb.AdminServiceServer.
-func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest) (*pb.ChangeSettingResponse, error) {
-	change, err := changeIn(req)
+func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest) (*pb.ChangeSettingResponse, error) {
+	change, err := parseSettingChange(req)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (a *admin) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest)
 }
 
 // setting returns the value in force at this replica, and its source.
-func (a *admin) setting(s cursor.Setting) *pb.Setting {
+func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	source := "genesis"
 	value, ofGenesis := GenesisSetting(a.cfg.Machine.Status().Genesis.Limits, s)
 	switch {
@@ -103,8 +103,8 @@ func settingValue(s cursor.Setting, text string) (value uint64, ok bool) {
 	return value, err == nil
 }
 
-// changeIn checks a ChangeSetting call.
-func changeIn(req *pb.ChangeSettingRequest) (cursor.Configured, error) {
+// parseSettingChange checks a ChangeSetting call.
+func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error) {
 	i := slices.Index(cursor.SettingKeys(), req.GetName())
 	if i < 0 {
 		return cursor.Configured{}, &wire.FieldError{

@@ -8,14 +8,14 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// audit serves the audit trail.
-type audit struct {
+// auditService serves the audit trail.
+type auditService struct {
 	pb.UnimplementedAuditServiceServer
 	*Server
 }
 
 // RecordAction records a call that another replica received.
-func (a *audit) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (*pb.RecordActionResponse, error) {
+func (a *auditService) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (*pb.RecordActionResponse, error) {
 	if err := cmp.Or(
 		checkLength("who", req.GetWho(), 1, cursor.MaxWho),
 		checkLength("method", req.GetMethod(), 1, cursor.MaxMethod),
@@ -31,14 +31,14 @@ func (a *audit) RecordAction(ctx context.Context, req *pb.RecordActionRequest) (
 }
 
 // RecordOutcome records how a call ended.
-func (a *audit) RecordOutcome(ctx context.Context, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
+func (a *auditService) RecordOutcome(ctx context.Context, req *pb.RecordOutcomeRequest) (*pb.RecordOutcomeResponse, error) {
 	if err := a.trail.recordOutcomeHere(ctx, req); err != nil {
 		return nil, err
 	}
 	return &pb.RecordOutcomeResponse{}, nil
 }
 
-func (a *audit) Audit(_ context.Context, req *pb.AuditRequest) (*pb.AuditResponse, error) {
+func (a *auditService) Audit(_ context.Context, req *pb.AuditRequest) (*pb.AuditResponse, error) {
 	entries, count, digest := a.cfg.Machine.Cursor().Audit()
 	resp := &pb.AuditResponse{Count: count, Digest: hashBytes(digest)}
 	if len(entries) > 0 {

@@ -1,7 +1,8 @@
 package server
 
-// What must hold here: a head counts as reached only by data of the present history. A submission, transition or batch that
-// a rollback removed is reported as reverted, to waiting callers and to later ones, even if its number is in use again.
+// A head counts as reached only by data of the present history. A submission, transition or batch that a rollback removed is
+// reported as reverted (invariant 6), to waiting callers and to later ones. A number that is in use again names the new
+// transition or batch for later callers, and the answer counts its removals.
 
 import (
 	"cmp"
@@ -20,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-type finality struct {
+type finalityService struct {
 	pb.UnimplementedFinalityServiceServer
 	*Server
 }
@@ -33,13 +34,13 @@ type subject struct {
 	removals          uint32 // when the wait began, for a subject that is known by its number alone
 }
 
-// The answer needs time to reach the caller: one tenth (homeShare) of the call's remaining time, and at most homeLimit.
+// The answer needs time to reach the caller: one tenth (returnShare) of the remaining time, and at most returnLimit.
 const (
-	homeShare = 10
-	homeLimit = 250 * time.Millisecond
+	returnShare = 10
+	returnLimit = 250 * time.Millisecond
 )
 
-func (f *finality) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
+func (f *finalityService) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.FinalityResponse, error) {
 	s, err := finalitySubject(req)
 	if err != nil {
 		return nil, err
@@ -59,7 +60,7 @@ func (f *finality) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.F
 		}
 	}
 	resp := &pb.FinalityResponse{}
-	if err = f.await(ctx, s, head, duration(req.GetWaitMs()), resp); err != nil {
+	if err = f.awaitHead(ctx, s, head, fromMs(req.GetWaitMs()), resp); err != nil {
 		return nil, err
 	}
 	if req.GetWaitMs() > 0 && resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_PENDING && f.contact.isCutOff() {
@@ -90,16 +91,16 @@ func finalitySubject(req *pb.FinalityRequest) (*subject, error) {
 	}
 }
 
-// await answers when the head is reached, when it cannot be reached any more, when this replica is cut off, after limit, or
+// awaitHead answers when the head is reached, when it cannot be reached any more, when this replica is cut off, after limit, or
 // shortly before the deadline of ctx. It fails only if this replica cannot be read.
-func (s *Server) await(ctx context.Context, what *subject, head pb.Head, limit time.Duration, into *pb.FinalityResponse) error {
-	limit = homeward(ctx, limit)
+func (s *Server) awaitHead(ctx context.Context, what *subject, head pb.Head, limit time.Duration, into *pb.FinalityResponse) error {
+	limit = beforeDeadline(ctx, limit)
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	for first, last := true, limit <= 0; ; first = false {
-		moved := s.heads.changed() // before the look, so that no change is missed
+		moved := s.heads.changed() // before the read, so that no change is missed
 		err := s.cfg.Machine.Read(func(r *fsm.Reader) error {
-			into.Finality = look(r, what, head, first)
+			into.Finality = finalityOf(r, what, head, first)
 			into.Heads, into.Position = headsProto(r.Status().Heads), positionProto(r.Position())
 			return nil
 		})
@@ -112,7 +113,7 @@ func (s *Server) await(ctx context.Context, what *subject, head pb.Head, limit t
 		select {
 		case <-moved:
 		case <-timer.C:
-			last = true // the applied head moves without a wake: the last look finds it
+			last = true // the applied head wakes no waiter, so one more read follows
 		case <-s.contact.cutOff():
 			last = true
 		case <-ctx.Done():
@@ -121,31 +122,31 @@ func (s *Server) await(ctx context.Context, what *subject, head pb.Head, limit t
 	}
 }
 
-// duration converts a caller's milliseconds. A value that is too large becomes the longest Duration.
-func duration(ms int64) time.Duration {
+// fromMs converts a caller's milliseconds. A value that is too large becomes the longest Duration.
+func fromMs(ms int64) time.Duration {
 	return time.Duration(min(ms, int64(math.MaxInt64/time.Millisecond))) * time.Millisecond
 }
 
-// homeward shortens limit, so that the answer still reaches the caller before its deadline.
-func homeward(ctx context.Context, limit time.Duration) time.Duration {
+// beforeDeadline shortens limit, so that the answer still reaches the caller before its deadline.
+func beforeDeadline(ctx context.Context, limit time.Duration) time.Duration {
 	end, ok := ctx.Deadline()
 	if !ok {
 		return limit
 	}
 	left := time.Until(end)
-	return min(limit, left-min(left/homeShare, homeLimit))
+	return min(limit, left-min(left/returnShare, returnLimit))
 }
 
-// look returns how far the subject has come.
-func look(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Finality {
+// finalityOf returns how far the subject has come.
+func finalityOf(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Finality {
 	var f *pb.Finality
 	switch {
 	case what.session != 0:
-		f = submitted(r, what)
+		f = submissionFinality(r, what)
 	case what.accepted != 0:
-		f = numbered(r, what.accepted)
+		f = transitionFinality(r, what.accepted)
 	default:
-		f = sealed(r, what.batch)
+		f = batchFinality(r, what.batch)
 	}
 	if first {
 		what.removals = f.GetRemovals()
@@ -165,10 +166,10 @@ func look(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Finality {
 	return f
 }
 
-// submitted looks a submission up by its receipt. If the session no longer has the receipt, it asks the batches, which
+// submissionFinality looks a submission up by its receipt. If the session no longer has the receipt, it asks the batches, which
 // record the submissions that they hold; this record goes back to the newest finalized batch. Only the session can say that
 // a submission was reverted.
-func submitted(r *fsm.Reader, what *subject) *pb.Finality {
+func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 	receipt := r.Receipt(what.session, what.sequence)
 	switch receipt.Status {
 	case session.Reverted:
@@ -177,10 +178,10 @@ func submitted(r *fsm.Reader, what *subject) *pb.Finality {
 		if receipt.Code != state.Accepted {
 			return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
 		}
-		return placed(r, receipt.Batch, receipt.Receipt.Sequence)
+		return finalityInBatch(r, receipt.Batch, receipt.Receipt.Sequence)
 	case session.Acknowledged, session.Expired:
 		if n, found := r.BatchOf(what.session, what.sequence); found {
-			return placed(r, n, 0)
+			return finalityInBatch(r, n, 0)
 		}
 		if receipt.Status == session.Acknowledged { // it took effect, and no batch that is not final holds it
 			return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: pb.Head_HEAD_FINALIZED}
@@ -190,17 +191,17 @@ func submitted(r *fsm.Reader, what *subject) *pb.Finality {
 	return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN}
 }
 
-// placed describes a transition or batch n that is part of the history, sealed or not.
-func placed(r *fsm.Reader, n, accepted uint64) *pb.Finality {
+// finalityInBatch describes batch n, or a transition in it. The batch is part of the history, sealed or not.
+func finalityInBatch(r *fsm.Reader, n, accepted uint64) *pb.Finality {
 	head := cmp.Or(furthestHead(r.Cursor().Heads(), n), pb.Head_HEAD_APPLIED)
 	return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: head, Batch: n, AcceptedSequence: accepted}
 }
 
-// numbered looks an accepted transition up by its number.
-func numbered(r *fsm.Reader, accepted uint64) *pb.Finality {
+// transitionFinality looks an accepted transition up by its number.
+func transitionFinality(r *fsm.Reader, accepted uint64) *pb.Finality {
 	c := r.Cursor()
 	heads := c.Heads()
-	removals := count(c, func(x *cursor.RollbackRecord) bool { return x.AppliedTo < accepted && accepted <= x.AppliedFrom })
+	removals := countRollbacks(c, func(x *cursor.RollbackRecord) bool { return x.AppliedTo < accepted && accepted <= x.AppliedFrom })
 	if accepted > heads.Applied {
 		f := &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, AcceptedSequence: accepted, Removals: removals}
 		if removals > 0 {
@@ -208,7 +209,7 @@ func numbered(r *fsm.Reader, accepted uint64) *pb.Finality {
 		}
 		return f
 	}
-	f := placed(r, heads.Sealed+1, accepted) // unless a batch's record says otherwise
+	f := finalityInBatch(r, heads.Sealed+1, accepted) // unless a batch's record says otherwise
 	if r.Status().Cut.Number != 0 {
 		f.Batch = 0 // in the batch that was cut, or in the open one
 	}
@@ -217,7 +218,7 @@ func numbered(r *fsm.Reader, accepted uint64) *pb.Finality {
 		if !ok || accepted > rec.LastSequence {
 			break
 		}
-		f = placed(r, n, accepted)
+		f = finalityInBatch(r, n, accepted)
 		if accepted >= rec.FirstSequence {
 			break
 		}
@@ -229,11 +230,11 @@ func numbered(r *fsm.Reader, accepted uint64) *pb.Finality {
 	return f
 }
 
-// sealed looks a batch up by its number.
-func sealed(r *fsm.Reader, n uint64) *pb.Finality {
+// batchFinality looks a batch up by its number.
+func batchFinality(r *fsm.Reader, n uint64) *pb.Finality {
 	c := r.Cursor()
-	f := placed(r, n, 0)
-	f.Removals = count(c, func(x *cursor.RollbackRecord) bool { return x.To < n && n <= x.From })
+	f := finalityInBatch(r, n, 0)
+	f.Removals = countRollbacks(c, func(x *cursor.RollbackRecord) bool { return x.To < n && n <= x.From })
 	if n > c.Heads().Sealed {
 		f.Head = pb.Head_HEAD_UNSPECIFIED
 		if f.GetRemovals() > 0 {
@@ -243,7 +244,7 @@ func sealed(r *fsm.Reader, n uint64) *pb.Finality {
 	return f
 }
 
-func count(c *cursor.Cursor, hit func(*cursor.RollbackRecord) bool) (n uint32) {
+func countRollbacks(c *cursor.Cursor, hit func(*cursor.RollbackRecord) bool) (n uint32) {
 	for _, x := range c.Rollbacks() {
 		if hit(&x) {
 			n++
@@ -274,15 +275,15 @@ func reached(h cursor.Heads, head pb.Head, f *pb.Finality) bool {
 
 // waitForGroup waits for the head that the caller asked for with a group of submissions, and encodes the answer as a field
 // of the response. A rollback removes the newest transitions first, so the last accepted one stands for all.
-func (q *sequencer) waitForGroup(ctx context.Context, g *group, receipts []session.Receipt) ([]byte, error) {
-	answer := &pb.FinalityResponse{Finality: unplaced(receipts)}
+func (q *sequencerService) waitForGroup(ctx context.Context, g *group, receipts []session.Receipt) ([]byte, error) {
+	answer := &pb.FinalityResponse{Finality: finalityWithoutBatch(receipts)}
 	for i := range slices.Backward(receipts) {
 		r := &receipts[i]
 		if (r.Status != session.Executed && r.Status != session.Duplicate) || r.Code != state.Accepted {
 			continue
 		}
 		what := &subject{session: r.Session, sequence: r.Sequence}
-		if err := q.await(ctx, what, g.waitFor, cmp.Or(duration(g.waitMs), forEver), answer); err != nil {
+		if err := q.awaitHead(ctx, what, g.waitFor, cmp.Or(fromMs(g.waitMs), unlimitedWait), answer); err != nil {
 			return nil, err
 		}
 		break
@@ -290,11 +291,11 @@ func (q *sequencer) waitForGroup(ctx context.Context, g *group, receipts []sessi
 	return proto.Marshal(answer.GetFinality())
 }
 
-// forEver is longer than any call.
-const forEver = 24 * time.Hour
+// unlimitedWait is longer than any call.
+const unlimitedWait = 24 * time.Hour
 
-// unplaced is the answer for a group without an accepted transition.
-func unplaced(receipts []session.Receipt) *pb.Finality {
+// finalityWithoutBatch is the answer for a group without an accepted transition.
+func finalityWithoutBatch(receipts []session.Receipt) *pb.Finality {
 	f := &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED}
 	for i := range receipts {
 		switch receipts[i].Status {

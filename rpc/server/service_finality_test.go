@@ -15,16 +15,16 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// ledger is a machine without a cluster: what it is given counts as committed.
-type ledger struct {
+// bareMachine is a state machine without a cluster: each command counts as committed.
+type bareMachine struct {
 	t       testing.TB
 	machine *fsm.Machine
 	index   uint64
 }
 
-func newLedger(tb testing.TB) *ledger {
+func newBareMachine(tb testing.TB) *bareMachine {
 	tb.Helper()
-	l := &ledger{t: tb, machine: fsm.New(fsm.Config{NodeID: "n1"})}
+	l := &bareMachine{t: tb, machine: fsm.New(fsm.Config{NodeID: "n1"})}
 	tb.Cleanup(l.machine.Close)
 	l.apply(command.TypeGenesis, command.Genesis{
 		Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(), TimeMs: 1,
@@ -32,7 +32,7 @@ func newLedger(tb testing.TB) *ledger {
 	return l
 }
 
-func (l *ledger) apply(kind command.Type, body []byte) *fsm.Result {
+func (l *bareMachine) apply(kind command.Type, body []byte) *fsm.Result {
 	l.t.Helper()
 	l.index++
 	r := l.machine.Apply(&raft.Log{Index: l.index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
@@ -43,7 +43,7 @@ func (l *ledger) apply(kind command.Type, body []byte) *fsm.Result {
 }
 
 // trade fills the open batch with one transition and seals it.
-func (l *ledger) trade(number uint64) {
+func (l *bareMachine) trade(number uint64) {
 	l.t.Helper()
 	open := command.SessionOpen{Nonce: [16]byte{byte(number)}, Owner: "test", TimeMs: 2}
 	asset := command.Transition{Kind: command.RegisterAsset, Asset: uint32(number), Decimals: 6, Address: command.Address{byte(number)}}
@@ -53,15 +53,15 @@ func (l *ledger) trade(number uint64) {
 	l.apply(command.TypeSeal, command.Seal{Number: number, TimeMs: 4, ProgramVersion: 1}.Append(nil))
 }
 
-// service_finality.go: what is applied while somebody waits for it is found by the end of the wait, although it moves no head; and
-// without a wait nobody waits.
+// A transition that is applied during a wait wakes no waiter, so the wait reads the state once more at its end. A call without
+// a wait returns at once.
 func TestWaitEndsWithALook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLedger(t)
-		s := &Server{cfg: Config{Machine: l.machine}, heads: newHeadLog(4), contact: newContact()}
+		l := newBareMachine(t)
+		s := &Server{cfg: Config{Machine: l.machine}, heads: newHeadLog(4), contact: newLeaderContact()}
 		wait := func(limit time.Duration) pb.FinalityOutcome {
 			resp := &pb.FinalityResponse{}
-			if err := s.await(t.Context(), &subject{accepted: 1}, pb.Head_HEAD_APPLIED, limit, resp); err != nil {
+			if err := s.awaitHead(t.Context(), &subject{accepted: 1}, pb.Head_HEAD_APPLIED, limit, resp); err != nil {
 				t.Error(err)
 			}
 			return resp.GetFinality().GetOutcome()
@@ -84,17 +84,17 @@ func TestWaitEndsWithALook(t *testing.T) {
 	})
 }
 
-// A wait that no Duration can hold is a long one, not none.
+// A wait that overflows a Duration becomes the longest wait, not 0.
 func TestLongestWait(t *testing.T) {
-	if got := duration(5); got != 5*time.Millisecond {
+	if got := fromMs(5); got != 5*time.Millisecond {
 		t.Errorf("5 ms are %v", got)
 	}
-	if got := duration(math.MaxInt64); got.Milliseconds() != math.MaxInt64/int64(time.Millisecond) {
+	if got := fromMs(math.MaxInt64); got.Milliseconds() != math.MaxInt64/int64(time.Millisecond) {
 		t.Errorf("the longest is %v", got)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 	defer cancel()
-	if d := homeward(ctx, duration(math.MaxInt64)); d < 50*time.Minute || d > time.Hour {
+	if d := beforeDeadline(ctx, fromMs(math.MaxInt64)); d < 50*time.Minute || d > time.Hour {
 		t.Errorf("of an hour %v is waited", d)
 	}
 }

@@ -17,18 +17,18 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
-// A search through trades or candles runs in a place (guard8_slots.go), and never under the machine's lock.
+// A search through trades or candles runs in a slot (guard8_slots.go), and never under the machine's lock.
 
 // maxIntervalMs is the length of the longest candle.
 const maxIntervalMs = 24 * 60 * feed.MinuteMs
 
-type marketData struct {
+type marketService struct {
 	pb.UnimplementedMarketServiceServer
 	*Server
 }
 
-func (s *marketData) GetBestPrices(ctx context.Context, req *pb.GetBestPricesRequest) (*pb.GetBestPricesResponse, error) {
-	best, err := (&stateReads{Server: s.Server}).GetDepth(ctx, &pb.GetDepthRequest{Market: req.GetMarket(), Levels: 1, Read: req.GetRead()})
+func (s *marketService) GetBestPrices(ctx context.Context, req *pb.GetBestPricesRequest) (*pb.GetBestPricesResponse, error) {
+	best, err := (&stateService{Server: s.Server}).GetDepth(ctx, &pb.GetDepthRequest{Market: req.GetMarket(), Levels: 1, Read: req.GetRead()})
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *marketData) GetBestPrices(ctx context.Context, req *pb.GetBestPricesReq
 	return resp, nil
 }
 
-func (s *marketData) GetOrderDepth(ctx context.Context, req *pb.GetOrderDepthRequest) (*pb.GetOrderDepthResponse, error) {
+func (s *marketService) GetOrderDepth(ctx context.Context, req *pb.GetOrderDepthRequest) (*pb.GetOrderDepthResponse, error) {
 	var asks page[*pb.Order]
 	bids, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, bids *page[*pb.Order]) error {
 		asks.most = bids.most
@@ -73,20 +73,20 @@ func needMarket(records state.Getter, market uint32) error {
 }
 
 // search reads a page of recent data. view runs under the machine's lock, and the sequence that it returns runs after it.
-// The view is taken in the place, so that waiting reads keep no old data in memory.
+// The view is taken in the slot, so that waiting reads keep no old data in memory.
 func search[T any](
 	ctx context.Context, sr *stateReader, count uint32, o *pb.ReadOptions, view func(*fsm.Reader) (iter.Seq[T], error),
 ) (p page[T], err error) {
-	if p.most, err = limit("limit", count); err != nil {
+	if p.most, err = pageSize("limit", count); err != nil {
 		return p, err
 	}
-	if err = sr.freshenOpen(ctx, o); err != nil {
+	if err = sr.awaitFreshOpen(ctx, o); err != nil {
 		return p, err
 	}
-	if err = sr.sealed.places.take(ctx, party(ctx)); err != nil {
+	if err = sr.sealed.slots.acquire(ctx, turnKey(ctx)); err != nil {
 		return p, err
 	}
-	defer sr.sealed.places.leave()
+	defer sr.sealed.slots.release()
 	var found iter.Seq[T]
 	if err = sr.machine.Read(func(r *fsm.Reader) (failed error) {
 		found, failed = view(r)
@@ -101,8 +101,8 @@ func search[T any](
 	return p, err
 }
 
-func (s *marketData) ListTrades(ctx context.Context, req *pb.ListTradesRequest) (*pb.ListTradesResponse, error) {
-	before := behind(math.MaxUint64)
+func (s *marketService) ListTrades(ctx context.Context, req *pb.ListTradesRequest) (*pb.ListTradesResponse, error) {
+	before := endOf(math.MaxUint64)
 	if m := req.GetBefore(); m != nil {
 		if len(m.GetLineage()) != len(fsm.Position{}.Lineage) {
 			return nil, &wire.FieldError{Field: "before.lineage", Problem: "must have 16 bytes"}
@@ -146,7 +146,7 @@ func selectTrades(runs []feed.Run, lineage [16]byte, market uint32, account uint
 	}
 }
 
-func (s *marketData) ListCandles(ctx context.Context, req *pb.ListCandlesRequest) (*pb.ListCandlesResponse, error) {
+func (s *marketService) ListCandles(ctx context.Context, req *pb.ListCandlesRequest) (*pb.ListCandlesResponse, error) {
 	intervalMs, beforeMs := cmp.Or(req.GetIntervalMs(), feed.MinuteMs), cmp.Or(req.GetBeforeMs(), math.MaxInt64)
 	if intervalMs < 0 || intervalMs > maxIntervalMs || intervalMs%feed.SecondMs != 0 {
 		return nil, &wire.FieldError{Field: "interval_ms", Problem: fmt.Sprintf("is %d; must be whole seconds, from 1000 to %d (a day)", intervalMs, maxIntervalMs)}

@@ -22,7 +22,7 @@ func localRead() *pb.ReadOptions {
 }
 
 // cross makes an account buy 2 from account 1 at each price, in one command.
-func (p *pair) cross(market uint32, buyer uint64, prices ...uint64) {
+func (p *replicaPair) cross(market uint32, buyer uint64, prices ...uint64) {
 	var ts []command.Transition
 	for _, price := range prices {
 		ts = append(ts,
@@ -33,12 +33,12 @@ func (p *pair) cross(market uint32, buyer uint64, prices ...uint64) {
 }
 
 // wantTrades reads trades in pages of one, from both replicas in turn.
-func (p *pair) wantTrades(market uint32, account uint64, want ...uint64) {
+func (p *replicaPair) wantTrades(market uint32, account uint64, want ...uint64) {
 	p.t.Helper()
 	var got []uint64
 	req := &pb.ListTradesRequest{Market: market, Account: account, Limit: 1, Read: localRead()}
 	for more := true; more; {
-		resp, err := (&marketData{Server: p.servers[len(got)%2].Server}).ListTrades(p.t.Context(), req)
+		resp, err := (&marketService{Server: p.servers[len(got)%2].Server}).ListTrades(p.t.Context(), req)
 		if err != nil || resp.GetPosition().GetIndex() != p.index {
 			p.t.Fatal(resp, err)
 		}
@@ -52,12 +52,12 @@ func (p *pair) wantTrades(market uint32, account uint64, want ...uint64) {
 	}
 }
 
-func (p *pair) wantCandles(intervalMs int64, want ...string) {
+func (p *replicaPair) wantCandles(intervalMs int64, want ...string) {
 	p.t.Helper()
 	var got []string
 	req := &pb.ListCandlesRequest{Market: 1, IntervalMs: intervalMs, Limit: 1, Read: localRead()}
 	for more := true; more; {
-		resp, err := (&marketData{Server: p.servers[1].Server}).ListCandles(p.t.Context(), req)
+		resp, err := (&marketService{Server: p.servers[1].Server}).ListCandles(p.t.Context(), req)
 		if err != nil {
 			p.t.Fatal(err)
 		}
@@ -75,7 +75,7 @@ func (p *pair) wantCandles(intervalMs int64, want ...string) {
 // Trades, candles and watched books follow the history through a rollback, an adoption and a restore.
 func TestTradesAndCandlesFollowTheHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t.Context(), t)
+		p := newReplicaPair(t.Context(), t)
 		w := p.watchBook(p.servers[1], 1, nil)
 		defer func() { _ = w.end() }()
 		p.timeMs = 61_000
@@ -120,8 +120,8 @@ func TestTradesAndCandlesFollowTheHistory(t *testing.T) {
 
 func TestBestPricesAndDepthByOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t.Context(), t)
-		s := &marketData{Server: p.servers[0].Server}
+		p := newReplicaPair(t.Context(), t)
+		s := &marketService{Server: p.servers[0].Server}
 		p.submit(bidOf(8, 1), bidOf(9, 2), bidOf(9, 3))
 		p.seal(1)
 		for _, read := range []*pb.ReadOptions{localRead(), {Consistency: pb.Consistency_CONSISTENCY_ANCHORED}} {
@@ -137,15 +137,15 @@ func TestBestPricesAndDepthByOrder(t *testing.T) {
 	})
 }
 
-// A page of orders may begin behind an own order, a cancelled one, or one of another account.
+// A page of orders may begin after an order of the account, a cancelled order, or an order of another account.
 func TestOpenOrdersBeginBehindAnyID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t.Context(), t)
+		p := newReplicaPair(t.Context(), t)
 		first, other := p.sequence+1, bidOf(3, 1)
 		other.Account = 2
 		p.submit(bidOf(1, 1), bidOf(2, 1), other, bidOf(4, 1), bidOf(5, 1), command.Transition{Kind: command.Cancel, Account: 1, Order: first + 1})
 		for after, price := range map[uint64]uint64{0: 1, first: 4, first + 1: 4, first + 2: 4, first + 3: 5} {
-			resp, err := (&stateReads{Server: p.servers[0].Server}).ListOrders(t.Context(), &pb.ListOrdersRequest{Account: 1, After: after, Limit: 1, Read: localRead()})
+			resp, err := (&stateService{Server: p.servers[0].Server}).ListOrders(t.Context(), &pb.ListOrdersRequest{Account: 1, After: after, Limit: 1, Read: localRead()})
 			if o := resp.GetOrders(); err != nil || len(o) != 1 || o[0].GetPrice() != price || resp.GetMore() != (price < 5) {
 				t.Errorf("after %d: %v, %v", after, resp, err)
 			}
@@ -156,7 +156,7 @@ func TestOpenOrdersBeginBehindAnyID(t *testing.T) {
 func TestMarketDataNamesWhatIsWrong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := t.Context()
-		s := &marketData{Server: newPair(ctx, t).servers[0].Server}
+		s := &marketService{Server: newReplicaPair(ctx, t).servers[0].Server}
 		failed := func(_ any, err error) error { return err }
 		for want, err := range map[string]error{
 			"no market 6":      failed(s.GetBestPrices(ctx, &pb.GetBestPricesRequest{Market: 6, Read: localRead()})),
@@ -180,12 +180,12 @@ func TestMarketDataNamesWhatIsWrong(t *testing.T) {
 	})
 }
 
-// Searches and first copies of books wait for a place.
+// Searches and first copies of books wait for a slot.
 func TestMarketDataWaitsForAPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t.Context(), t)
-		s := &marketData{Server: p.servers[0].Server}
-		s.reader.sealed.places.free = 0
+		p := newReplicaPair(t.Context(), t)
+		s := &marketService{Server: p.servers[0].Server}
+		s.reader.sealed.slots.free = 0
 		done := make(chan error, 1)
 		go func() {
 			_, err := s.ListTrades(t.Context(), &pb.ListTradesRequest{Read: localRead()})
@@ -195,7 +195,7 @@ func TestMarketDataWaitsForAPlace(t *testing.T) {
 		if p.submit(bidOf(1, 1)); len(done)+len(w.messages) > 0 {
 			t.Error("a read did not wait")
 		}
-		s.reader.sealed.places.leave()
+		s.reader.sealed.slots.release()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}
@@ -209,13 +209,13 @@ const oldestGo = "the oldest go"
 func tryJournal(_ *testing.T, n int) string {
 	var j fsm.Journal
 	j.Add(fsm.BookChanges{Position: fsm.Position{Index: 1}, Orders: make([]fsm.OrderChange, n)})
-	return inWords("a snapshot", errorIf(j.Floor > 0))
+	return answerIf("a snapshot", errorIf(j.Floor > 0))
 }
 
 func tryTrades(_ *testing.T, n int) string {
 	trades := feed.NewTrades(0)
 	trades.Add(feed.Run{Fills: make([]state.Fill, n)})
-	return inWords(oldestGo, errorIf(trades.SinceMs > 0))
+	return answerIf(oldestGo, errorIf(trades.SinceMs > 0))
 }
 
 // tryCandles trades once in each of n intervals, after so many others.

@@ -28,7 +28,7 @@ type Members interface {
 	Replace(ctx context.Context, r cluster.Replacement, progress func(cluster.CatchUp)) (uint64, error)
 }
 
-type members struct {
+type membersService struct {
 	pb.UnimplementedMembersServiceServer
 	*Server
 }
@@ -42,7 +42,7 @@ func memberError(err error) error {
 }
 
 // ListMembers implements pb.MembersServiceServer.
-func (m *members) ListMembers(ctx context.Context, req *pb.ListMembersRequest) (*pb.ListMembersResponse, error) {
+func (m *membersService) ListMembers(ctx context.Context, req *pb.ListMembersRequest) (*pb.ListMembersResponse, error) {
 	if leader, _ := m.cfg.Cluster.Leader(); !m.cfg.Cluster.IsLeader() && leader != "" && leader != m.cfg.NodeID {
 		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, req)
 	}
@@ -79,19 +79,19 @@ func memberProto(s *cluster.Member) *pb.Member {
 // for, in bytes.
 const maxMemberName = 255
 
-func memberName(id string) error { return checkLength("id", id, 1, maxMemberName) }
+func checkMemberName(id string) error { return checkLength("id", id, 1, maxMemberName) }
 
-// newName is the form that a replica's configuration demands of node.id.
-var newName = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
+// memberNamePattern is the form that a replica's configuration demands of node.id.
+var memberNamePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 
-func newMemberName(field, id string) error {
-	if !newName.MatchString(id) {
+func checkNewMemberName(field, id string) error {
+	if !memberNamePattern.MatchString(id) {
 		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("is %q; must be 1 to 63 of a-z, 0-9, '-' and '.', beginning and ending with a letter or digit", id)}
 	}
 	return nil
 }
 
-func memberAddress(field, addr string) error {
+func checkMemberAddress(field, addr string) error {
 	if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" || !isText(addr) {
 		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("%q is not host:port", addr)}
 	}
@@ -99,11 +99,11 @@ func memberAddress(field, addr string) error {
 }
 
 // AddMember implements pb.MembersServiceServer.
-func (m *members) AddMember(ctx context.Context, req *pb.AddMemberRequest) (*pb.AddMemberResponse, error) {
-	if err := newMemberName("id", req.GetId()); err != nil {
+func (m *membersService) AddMember(ctx context.Context, req *pb.AddMemberRequest) (*pb.AddMemberResponse, error) {
+	if err := checkNewMemberName("id", req.GetId()); err != nil {
 		return nil, err
 	}
-	if err := memberAddress("address", req.GetAddress()); err != nil {
+	if err := checkMemberAddress("address", req.GetAddress()); err != nil {
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
@@ -117,8 +117,8 @@ func (m *members) AddMember(ctx context.Context, req *pb.AddMemberRequest) (*pb.
 }
 
 // DemoteMember implements pb.MembersServiceServer.
-func (m *members) DemoteMember(ctx context.Context, req *pb.DemoteMemberRequest) (*pb.DemoteMemberResponse, error) {
-	if err := memberName(req.GetId()); err != nil {
+func (m *membersService) DemoteMember(ctx context.Context, req *pb.DemoteMemberRequest) (*pb.DemoteMemberResponse, error) {
+	if err := checkMemberName(req.GetId()); err != nil {
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
@@ -132,8 +132,8 @@ func (m *members) DemoteMember(ctx context.Context, req *pb.DemoteMemberRequest)
 }
 
 // RemoveMember implements pb.MembersServiceServer.
-func (m *members) RemoveMember(ctx context.Context, req *pb.RemoveMemberRequest) (*pb.RemoveMemberResponse, error) {
-	if err := memberName(req.GetId()); err != nil {
+func (m *membersService) RemoveMember(ctx context.Context, req *pb.RemoveMemberRequest) (*pb.RemoveMemberResponse, error) {
+	if err := checkMemberName(req.GetId()); err != nil {
 		return nil, err
 	}
 	if !m.cfg.Cluster.IsLeader() {
@@ -147,14 +147,14 @@ func (m *members) RemoveMember(ctx context.Context, req *pb.RemoveMemberRequest)
 }
 
 // PromoteMember implements pb.MembersServiceServer.
-func (m *members) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStreamingServer[pb.PromoteMemberResponse]) error {
-	if err := memberName(req.GetId()); err != nil {
+func (m *membersService) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStreamingServer[pb.PromoteMemberResponse]) error {
+	if err := checkMemberName(req.GetId()); err != nil {
 		return err
 	}
 	if !m.cfg.Cluster.IsLeader() {
 		return relay(m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.PromoteMember, req, out)
 	}
-	index, err := m.cfg.Cluster.Promote(out.Context(), req.GetId(), req.GetConfigurationIndex(), req.GetForce(), catchingUp(req.GetId(), func(c *pb.CatchUp) error {
+	index, err := m.cfg.Cluster.Promote(out.Context(), req.GetId(), req.GetConfigurationIndex(), req.GetForce(), catchUpSender(req.GetId(), func(c *pb.CatchUp) error {
 		return out.Send(&pb.PromoteMemberResponse{Progress: c})
 	}))
 	if err != nil {
@@ -164,19 +164,19 @@ func (m *members) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStr
 }
 
 // ReplaceMember implements pb.MembersServiceServer.
-func (m *members) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStreamingServer[pb.ReplaceMemberResponse]) error {
-	if err := memberName(req.GetId()); err != nil {
+func (m *membersService) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStreamingServer[pb.ReplaceMemberResponse]) error {
+	if err := checkMemberName(req.GetId()); err != nil {
 		return err
 	}
 	next := req.GetId()
 	if req.GetNewId() != "" {
 		next = req.GetNewId()
-		if err := newMemberName("new_id", next); err != nil {
+		if err := checkNewMemberName("new_id", next); err != nil {
 			return err
 		}
 	}
 	if next != req.GetId() || req.GetNewAddress() != "" {
-		if err := memberAddress("new_address", req.GetNewAddress()); err != nil {
+		if err := checkMemberAddress("new_address", req.GetNewAddress()); err != nil {
 			return err
 		}
 	}
@@ -185,16 +185,16 @@ func (m *members) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStr
 	}
 	index, err := m.cfg.Cluster.Replace(out.Context(), cluster.Replacement{
 		ID: req.GetId(), NewID: req.GetNewId(), NewAddr: req.GetNewAddress(), Seen: req.GetConfigurationIndex(), Force: req.GetForce(),
-	}, catchingUp(next, func(c *pb.CatchUp) error { return out.Send(&pb.ReplaceMemberResponse{Progress: c}) }))
+	}, catchUpSender(next, func(c *pb.CatchUp) error { return out.Send(&pb.ReplaceMemberResponse{Progress: c}) }))
 	if err != nil {
 		return memberError(err)
 	}
 	return out.Send(&pb.ReplaceMemberResponse{ConfigurationIndex: index})
 }
 
-// catchingUp sends progress when it has changed. It ignores a failed send, because
+// catchUpSender sends progress when it has changed. It ignores a failed send, because
 // the stream's context then ends the operation.
-func catchingUp(id string, send func(*pb.CatchUp) error) func(cluster.CatchUp) {
+func catchUpSender(id string, send func(*pb.CatchUp) error) func(cluster.CatchUp) {
 	var told cluster.CatchUp
 	first := true
 	return func(c cluster.CatchUp) {

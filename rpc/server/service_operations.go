@@ -20,8 +20,8 @@ import (
 
 // The last message of an operation is its result; the messages before it are progress.
 
-// Operations are the things that an operator may ask of the layers; *manager.Manager implements them. Synchronize runs on
-// the leader only, and so does Reconcile unless it is a dry run.
+// Operations are an operator's requests about the layers; *manager.Manager implements them. Synchronize runs on the leader
+// only, and so does Reconcile unless it is a dry run.
 type Operations interface {
 	Synchronize(ctx context.Context, until manager.Head, progress manager.Progress) (cursor.Heads, error)
 	Verify(ctx context.Context, progress manager.Progress) (consistency.Report, error)
@@ -31,39 +31,39 @@ type Operations interface {
 	Status() []manager.DutyStatus
 }
 
-type operations struct {
+type operationsService struct {
 	pb.UnimplementedOperationsServiceServer
 	*Server
 }
 
-// operator returns this replica's Operations, or refuses if it has none.
-func (o *operations) operator() (Operations, error) {
+// requireOperations returns this replica's Operations, or refuses if it has none.
+func (o *operationsService) requireOperations() (Operations, error) {
 	if o.cfg.Operations == nil {
 		return nil, fail(wire.ReasonRefused, "this replica has no layers beside its own state")
 	}
 	return o.cfg.Operations, nil
 }
 
-// telling sends an operation's progress. It ignores a failed send, because the stream's context then ends the operation.
-func telling(send func(*pb.Progress) error) manager.Progress {
+// progressSender sends an operation's progress. It ignores a failed send, because the stream's context then ends the operation.
+func progressSender(send func(*pb.Progress) error) manager.Progress {
 	return func(stage string, done, total uint64, text string) {
 		_ = send(&pb.Progress{Stage: stage, Done: done, Total: total, Text: text})
 	}
 }
 
-func (o *operations) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStreamingServer[pb.SynchronizeResponse]) error {
-	until, err := layerOf(req.GetUntil())
+func (o *operationsService) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStreamingServer[pb.SynchronizeResponse]) error {
+	until, err := parseUntil(req.GetUntil())
 	if err != nil {
 		return err
 	}
-	op, err := o.operator()
+	op, err := o.requireOperations()
 	if err != nil {
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
 		return relay(o.forwarder, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Synchronize, req, out)
 	}
-	heads, err := op.Synchronize(out.Context(), until, telling(func(p *pb.Progress) error {
+	heads, err := op.Synchronize(out.Context(), until, progressSender(func(p *pb.Progress) error {
 		return out.Send(&pb.SynchronizeResponse{Progress: p})
 	}))
 	if err != nil {
@@ -72,7 +72,7 @@ func (o *operations) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStre
 	return out.Send(&pb.SynchronizeResponse{Heads: headsProto(heads)})
 }
 
-func layerOf(h pb.Head) (manager.Head, error) {
+func parseUntil(h pb.Head) (manager.Head, error) {
 	switch h {
 	case pb.Head_HEAD_UNSPECIFIED, pb.Head_HEAD_COMMITTED:
 		return manager.HeadCommitted, nil
@@ -110,12 +110,12 @@ func operationError(err error) error {
 	}
 }
 
-func (o *operations) Verify(_ *pb.VerifyRequest, out grpc.ServerStreamingServer[pb.VerifyResponse]) error {
-	op, err := o.operator()
+func (o *operationsService) Verify(_ *pb.VerifyRequest, out grpc.ServerStreamingServer[pb.VerifyResponse]) error {
+	op, err := o.requireOperations()
 	if err != nil {
 		return err
 	}
-	report, err := op.Verify(out.Context(), telling(func(p *pb.Progress) error { return out.Send(&pb.VerifyResponse{Progress: p}) }))
+	report, err := op.Verify(out.Context(), progressSender(func(p *pb.Progress) error { return out.Send(&pb.VerifyResponse{Progress: p}) }))
 	if err != nil {
 		return operationError(err)
 	}
@@ -128,19 +128,19 @@ func (o *operations) Verify(_ *pb.VerifyRequest, out grpc.ServerStreamingServer[
 	return out.Send(&pb.VerifyResponse{Result: result})
 }
 
-func (o *operations) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamingServer[pb.ReconcileResponse]) error {
-	order, err := orderIn(out.Context(), req)
+func (o *operationsService) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamingServer[pb.ReconcileResponse]) error {
+	order, err := parseReconcileOrder(out.Context(), req)
 	if err != nil {
 		return err
 	}
-	op, err := o.operator()
+	op, err := o.requireOperations()
 	if err != nil {
 		return err
 	}
 	if !o.cfg.Cluster.IsLeader() {
 		return relay(o.forwarder, pb.NewOperationsServiceClient, pb.OperationsServiceClient.Reconcile, req, out)
 	}
-	done, err := op.Reconcile(out.Context(), order, req.GetDryRun(), telling(func(p *pb.Progress) error {
+	done, err := op.Reconcile(out.Context(), order, req.GetDryRun(), progressSender(func(p *pb.Progress) error {
 		return out.Send(&pb.ReconcileResponse{Progress: p})
 	}))
 	if err != nil {
@@ -149,8 +149,8 @@ func (o *operations) Reconcile(req *pb.ReconcileRequest, out grpc.ServerStreamin
 	return out.Send(&pb.ReconcileResponse{Result: reconciledProto(done)})
 }
 
-// orderIn reads and checks an operator's order to reconcile.
-func orderIn(ctx context.Context, req *pb.ReconcileRequest) (reconcile.Order, error) {
+// parseReconcileOrder reads and checks an operator's order to reconcile.
+func parseReconcileOrder(ctx context.Context, req *pb.ReconcileRequest) (reconcile.Order, error) {
 	who := cmp.Or(callerOf(ctx).who, "operator")
 	order := reconcile.Order{
 		Who: who, Reason: req.GetReason(), AcceptForeign: req.GetAcceptForeign(), Reanchor: req.GetReanchor(), To: req.To,
@@ -191,12 +191,12 @@ func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
 	return m
 }
 
-func (o *operations) RecoverStatus(_ *pb.RecoverStatusRequest, out grpc.ServerStreamingServer[pb.RecoverStatusResponse]) error {
-	op, err := o.operator()
+func (o *operationsService) RecoverStatus(_ *pb.RecoverStatusRequest, out grpc.ServerStreamingServer[pb.RecoverStatusResponse]) error {
+	op, err := o.requireOperations()
 	if err != nil {
 		return err
 	}
-	found, err := op.RecoverStatus(out.Context(), telling(func(p *pb.Progress) error { return out.Send(&pb.RecoverStatusResponse{Progress: p}) }))
+	found, err := op.RecoverStatus(out.Context(), progressSender(func(p *pb.Progress) error { return out.Send(&pb.RecoverStatusResponse{Progress: p}) }))
 	if err != nil {
 		return operationError(err)
 	}

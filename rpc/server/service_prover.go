@@ -38,13 +38,13 @@ const (
 	busyDelay     = 200 * time.Millisecond
 )
 
-type prover struct {
+type proverService struct {
 	pb.UnimplementedProverServiceServer
 	*Server
 }
 
-// provers returns this replica's Prover, or refuses if it has none.
-func (p *prover) provers() (Prover, error) {
+// requireProver returns this replica's Prover, or refuses if it has none.
+func (p *proverService) requireProver() (Prover, error) {
 	if p.cfg.Prover == nil {
 		return nil, refused(queue.ErrNoProofs)
 	}
@@ -81,11 +81,11 @@ func proverError(err error) error {
 	}
 }
 
-func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.LeaseJobResponse, error) {
+func (p *proverService) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.LeaseJobResponse, error) {
 	if len(req.GetWorker()) != len(queue.Worker{}) {
 		return nil, &wire.FieldError{Field: "worker", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(req.GetWorker()))}
 	}
-	provers, err := p.provers()
+	provers, err := p.requireProver()
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Lea
 	}
 	a, err := provers.LeaseProof(name, queue.Worker(req.GetWorker()), req.GetResumeBatch())
 	if wait, ok := errors.AsType[*queue.WaitError](err); ok {
-		return &pb.LeaseJobResponse{RetryAfterMs: ms(wait.After)}, nil
+		return &pb.LeaseJobResponse{RetryAfterMs: ceilMs(wait.After)}, nil
 	}
 	if err != nil {
 		return nil, proverError(err)
@@ -108,12 +108,12 @@ func (p *prover) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Lea
 			Batch: a.Job.Batch, HeaderHash: hashBytes(a.Job.HeaderHash), System: a.System.String(), Program: hashBytes(a.Program),
 			ProgramVersion: a.ProgramVersion, PublicValues: a.Public, MaxProofBytes: cursor.MaxProof,
 		},
-		Lease: leaseProto(a.ID), ExpiresMs: ms(time.Until(a.Expires)),
+		Lease: leaseProto(a.ID), ExpiresMs: ceilMs(time.Until(a.Expires)),
 	}, nil
 }
 
-// ms converts a duration to whole milliseconds, rounded up, so that a remaining time is never 0.
-func ms(d time.Duration) uint64 { return uint64(max(0, d+time.Millisecond-1) / time.Millisecond) }
+// ceilMs converts a duration to whole milliseconds, rounded up, so that a remaining time is never 0.
+func ceilMs(d time.Duration) uint64 { return uint64(max(0, d+time.Millisecond-1) / time.Millisecond) }
 
 func leaseProto(id queue.ID) *pb.ProofLease {
 	return &pb.ProofLease{Term: id.Term, Number: id.Number, Worker: id.Worker[:]}
@@ -128,7 +128,7 @@ func leaseOf(l *pb.ProofLease) (queue.ID, error) {
 
 // leased runs a call about a lease on the leader, which keeps the queue.
 func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
-	ctx context.Context, p *prover, req Req,
+	ctx context.Context, p *proverService, req Req,
 	there clientMethod[pb.ProverServiceClient, Req, *Resp],
 	here func(Prover, queue.ID) (*Resp, error),
 ) (*Resp, error) {
@@ -136,7 +136,7 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 	if err != nil {
 		return nil, err
 	}
-	provers, err := p.provers()
+	provers, err := p.requireProver()
 	if err != nil {
 		return nil, err
 	}
@@ -150,31 +150,31 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 	return resp, nil
 }
 
-func (p *prover) ExtendLease(ctx context.Context, req *pb.ExtendLeaseRequest) (*pb.ExtendLeaseResponse, error) {
+func (p *proverService) ExtendLease(ctx context.Context, req *pb.ExtendLeaseRequest) (*pb.ExtendLeaseResponse, error) {
 	return leased(ctx, p, req, pb.ProverServiceClient.ExtendLease, func(provers Prover, id queue.ID) (*pb.ExtendLeaseResponse, error) {
 		lease, err := provers.ExtendProofLease(id)
-		return &pb.ExtendLeaseResponse{ExpiresMs: ms(time.Until(lease.Expires))}, err
+		return &pb.ExtendLeaseResponse{ExpiresMs: ceilMs(time.Until(lease.Expires))}, err
 	})
 }
 
-func (p *prover) ReleaseLease(ctx context.Context, req *pb.ReleaseLeaseRequest) (*pb.ReleaseLeaseResponse, error) {
+func (p *proverService) ReleaseLease(ctx context.Context, req *pb.ReleaseLeaseRequest) (*pb.ReleaseLeaseResponse, error) {
 	return leased(ctx, p, req, pb.ProverServiceClient.ReleaseLease, func(provers Prover, id queue.ID) (*pb.ReleaseLeaseResponse, error) {
 		return &pb.ReleaseLeaseResponse{}, provers.ReleaseProofLease(id)
 	})
 }
 
-func (p *prover) SubmitProof(ctx context.Context, req *pb.SubmitProofRequest) (*pb.SubmitProofResponse, error) {
+func (p *proverService) SubmitProof(ctx context.Context, req *pb.SubmitProofRequest) (*pb.SubmitProofResponse, error) {
 	return leased(ctx, p, req, pb.ProverServiceClient.SubmitProof, func(provers Prover, id queue.ID) (*pb.SubmitProofResponse, error) {
 		batch, duplicate, err := provers.SubmitProof(ctx, id, req.GetProof())
 		return &pb.SubmitProofResponse{Batch: batch, Duplicate: duplicate}, err
 	})
 }
 
-func (p *prover) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreamingServer[pb.FetchInputResponse]) error {
+func (p *proverService) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreamingServer[pb.FetchInputResponse]) error {
 	if len(req.GetHeaderHash()) != 32 {
 		return &wire.FieldError{Field: "header_hash", Problem: fmt.Sprintf("has %d bytes; must have 32", len(req.GetHeaderHash()))}
 	}
-	provers, err := p.provers()
+	provers, err := p.requireProver()
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (p *prover) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreami
 	return nil
 }
 
-func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb.ProofQueueResponse, error) {
+func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb.ProofQueueResponse, error) {
 	if !p.cfg.Cluster.IsLeader() {
 		return forward(ctx, p.forwarder, pb.NewProverServiceClient, pb.ProverServiceClient.ProofQueue, req)
 	}
@@ -225,7 +225,7 @@ func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb
 			Batch: w.Batch, HeaderHash: hashBytes(w.HeaderHash), AgeMs: uint64(max(0, now.UnixMilli()-w.SealedMs)), Failures: w.Failures,
 		}
 		if l := w.Lease; l != nil {
-			m.Prover, m.HeldMs, m.ExpiresMs = l.Prover, ms(now.Sub(l.Began)), ms(l.Expires.Sub(now))
+			m.Prover, m.HeldMs, m.ExpiresMs = l.Prover, ceilMs(now.Sub(l.Began)), ceilMs(l.Expires.Sub(now))
 		}
 		resp.Waiting = append(resp.Waiting, m)
 	}
@@ -238,7 +238,7 @@ func (p *prover) ProofQueue(ctx context.Context, req *pb.ProofQueueRequest) (*pb
 	for _, x := range s.Provers {
 		resp.Provers = append(resp.Provers, &pb.ProverRecord{
 			Prover: x.Name, Leases: uint32(x.Leases), Proved: x.Proved, RefusedInvalid: x.Invalid, RefusedMalformed: x.Malformed,
-			Expired: x.Expired, BackoffMs: ms(x.Backoff),
+			Expired: x.Expired, BackoffMs: ceilMs(x.Backoff),
 		})
 	}
 	return resp, nil

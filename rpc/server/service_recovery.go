@@ -26,12 +26,12 @@ type Recovery interface {
 // progressStep is the number of bytes between two progress messages.
 const progressStep = 64 << 20
 
-type recoveries struct {
+type recoveryService struct {
 	pb.UnimplementedRecoveryServiceServer
 	*Server
 }
 
-func (r *recoveries) keeper() (Recovery, error) {
+func (r *recoveryService) requireRecovery() (Recovery, error) {
 	if r.cfg.Recovery == nil {
 		return nil, status.Error(codes.FailedPrecondition, manager.ErrNoCheckpoints.Error())
 	}
@@ -39,8 +39,8 @@ func (r *recoveries) keeper() (Recovery, error) {
 }
 
 // CreateCheckpoint implements pb.RecoveryServiceServer.
-func (r *recoveries) CreateCheckpoint(_ *pb.CreateCheckpointRequest, stream grpc.ServerStreamingServer[pb.CreateCheckpointResponse]) error {
-	keeper, err := r.keeper()
+func (r *recoveryService) CreateCheckpoint(_ *pb.CreateCheckpointRequest, stream grpc.ServerStreamingServer[pb.CreateCheckpointResponse]) error {
+	keeper, err := r.requireRecovery()
 	if err != nil {
 		return err
 	}
@@ -60,8 +60,8 @@ func (r *recoveries) CreateCheckpoint(_ *pb.CreateCheckpointRequest, stream grpc
 }
 
 // ListCheckpoints implements pb.RecoveryServiceServer.
-func (r *recoveries) ListCheckpoints(ctx context.Context, _ *pb.ListCheckpointsRequest) (*pb.ListCheckpointsResponse, error) {
-	keeper, err := r.keeper()
+func (r *recoveryService) ListCheckpoints(ctx context.Context, _ *pb.ListCheckpointsRequest) (*pb.ListCheckpointsResponse, error) {
+	keeper, err := r.requireRecovery()
 	if err != nil {
 		return nil, err
 	}
@@ -77,8 +77,8 @@ func (r *recoveries) ListCheckpoints(ctx context.Context, _ *pb.ListCheckpointsR
 }
 
 // CheckpointStatus implements pb.RecoveryServiceServer.
-func (r *recoveries) CheckpointStatus(context.Context, *pb.CheckpointStatusRequest) (*pb.CheckpointStatusResponse, error) {
-	keeper, err := r.keeper()
+func (r *recoveryService) CheckpointStatus(context.Context, *pb.CheckpointStatusRequest) (*pb.CheckpointStatusResponse, error) {
+	keeper, err := r.requireRecovery()
 	if err != nil {
 		return nil, err
 	}

@@ -30,13 +30,14 @@ func checkName(field, name string, most int) error {
 	return nil
 }
 
-// sequencer has no methods for Submit and SubmitOne: serviceDesc handles these two.
-type sequencer struct {
+// sequencerService has its sessions here, its submissions in submit*.go and its watches in watch_*.go. Submit, SubmitOne and
+// SubmitShared are not methods of it: serviceDesc installs their handlers.
+type sequencerService struct {
 	pb.UnimplementedSequencerServiceServer
 	*Server
 }
 
-func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
+func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
 	if len(req.GetNonce()) != 16 {
 		return nil, &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(req.GetNonce()))}
 	}
@@ -51,7 +52,7 @@ func (q *sequencer) OpenSession(ctx context.Context, req *pb.OpenSessionRequest)
 		owner = c.who // the certificate's identity overrides the request's
 	}
 	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
-	if err := q.knowsRefusal(req.GetRefuseUsedIdsMs()); err != nil {
+	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
 		return nil, err
 	}
 	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
@@ -79,15 +80,15 @@ func checkRefusal(ms int64) error {
 	return nil
 }
 
-// knowsRefusal refuses the option while a replica could still be too old to read it in the log.
-func (q *sequencer) knowsRefusal(ms int64) error {
+// checkRefusalVersion refuses the option refuse_used_ids_ms while a replica could still be too old to read it in the log.
+func (q *sequencerService) checkRefusalVersion(ms int64) error {
 	if v := q.cfg.Machine.Status().MinVersion; ms > 0 && v < fsm.SessionOwners {
 		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, and the cluster's is %d; see `holdfast upgrade`", fsm.SessionOwners, v)
 	}
 	return nil
 }
 
-func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequest) (*pb.ResumeSessionResponse, error) {
+func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequest) (*pb.ResumeSessionResponse, error) {
 	if req.GetSession() == 0 {
 		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
 	}
@@ -97,10 +98,10 @@ func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequ
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
 	}
-	if err := q.mine(ctx, req.GetSession()); err != nil {
+	if err := q.checkOwner(ctx, req.GetSession()); err != nil {
 		return nil, err
 	}
-	if err := q.knowsRefusal(req.GetRefuseUsedIdsMs()); err != nil {
+	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
 		return nil, err
 	}
 	resp := &pb.ResumeSessionResponse{Reference: req.GetSession(), Leader: q.cfg.NodeID, RefuseUsedIdsMs: req.GetRefuseUsedIdsMs()}
@@ -116,14 +117,14 @@ func (q *sequencer) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequ
 	return resp, nil
 }
 
-func (q *sequencer) CloseSession(ctx context.Context, req *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {
+func (q *sequencerService) CloseSession(ctx context.Context, req *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {
 	if req.GetSession() == 0 {
 		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession, req)
 	}
-	if err := q.mine(ctx, req.GetSession()); err != nil {
+	if err := q.checkOwner(ctx, req.GetSession()); err != nil {
 		return nil, err
 	}
 	cl := command.SessionClose{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
@@ -134,10 +135,9 @@ func (q *sequencer) CloseSession(ctx context.Context, req *pb.CloseSessionReques
 	return &pb.CloseSessionResponse{Position: positionProto(r.Position), Leader: q.cfg.NodeID}, nil
 }
 
-// mine refuses a session of another identity. The caller could not replay its submissions with effect, but it
-// could use up the session's sequence numbers, or close it. An unknown session passes, because the state machine
-// refuses it.
-func (q *sequencer) mine(ctx context.Context, reference uint64) error {
+// checkOwner refuses a session of another identity. Otherwise the caller could use up the session's sequence numbers, or close
+// it. An unknown session passes, because the state machine refuses it.
+func (q *sequencerService) checkOwner(ctx context.Context, reference uint64) error {
 	c := callerOf(ctx)
 	if !c.proven {
 		return nil

@@ -23,20 +23,20 @@ const (
 	maxList     = 1000
 )
 
-type stateReads struct {
+type stateService struct {
 	pb.UnimplementedStateServiceServer
 	*Server
 }
 
-// limit returns how many records a list may have.
-func limit(field string, n uint32) (int, error) {
+// pageSize returns how many records a list may have.
+func pageSize(field string, n uint32) (int, error) {
 	if n > maxList {
 		return 0, &wire.FieldError{Field: field, Problem: "must be at most 1000"}
 	}
 	return int(cmp.Or(n, defaultList)), nil
 }
 
-func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb.GetAssetResponse, error) {
+func (s *stateService) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb.GetAssetResponse, error) {
 	resp := &pb.GetAssetResponse{}
 	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		a, ok, err := state.ReadAsset(src.state, req.GetAsset())
@@ -53,7 +53,7 @@ func (s *stateReads) GetAsset(ctx context.Context, req *pb.GetAssetRequest) (*pb
 	return resp, err
 }
 
-func (s *stateReads) GetMarket(ctx context.Context, req *pb.GetMarketRequest) (*pb.GetMarketResponse, error) {
+func (s *stateService) GetMarket(ctx context.Context, req *pb.GetMarketRequest) (*pb.GetMarketResponse, error) {
 	resp := &pb.GetMarketResponse{}
 	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		m, ok, err := state.ReadMarket(src.state, req.GetMarket())
@@ -70,7 +70,7 @@ func (s *stateReads) GetMarket(ctx context.Context, req *pb.GetMarketRequest) (*
 	return resp, err
 }
 
-func (s *stateReads) GetAccount(ctx context.Context, req *pb.GetAccountRequest) (*pb.GetAccountResponse, error) {
+func (s *stateService) GetAccount(ctx context.Context, req *pb.GetAccountRequest) (*pb.GetAccountResponse, error) {
 	id, missing := s.account(ctx, req)
 	if missing != nil {
 		return nil, missing
@@ -93,7 +93,7 @@ func (s *stateReads) GetAccount(ctx context.Context, req *pb.GetAccountRequest) 
 
 // account returns the id of the account that a request names. The id of an address never changes, so the lookup and
 // the read may see different states.
-func (s *stateReads) account(ctx context.Context, req *pb.GetAccountRequest) (id uint64, err error) {
+func (s *stateService) account(ctx context.Context, req *pb.GetAccountRequest) (id uint64, err error) {
 	if req.GetAddress() == "" {
 		return req.GetAccount(), nil
 	}
@@ -104,7 +104,7 @@ func (s *stateReads) account(ctx context.Context, req *pb.GetAccountRequest) (id
 	if err != nil {
 		return 0, err
 	}
-	if err = s.reader.freshen(ctx, req.GetRead()); err != nil {
+	if err = s.reader.awaitFresh(ctx, req.GetRead()); err != nil {
 		return 0, err
 	}
 	return id, s.cfg.Machine.Read(func(r *fsm.Reader) error {
@@ -116,7 +116,7 @@ func (s *stateReads) account(ctx context.Context, req *pb.GetAccountRequest) (id
 	})
 }
 
-func (s *stateReads) ListBalances(ctx context.Context, req *pb.ListBalancesRequest) (*pb.ListBalancesResponse, error) {
+func (s *stateService) ListBalances(ctx context.Context, req *pb.ListBalancesRequest) (*pb.ListBalancesResponse, error) {
 	resp := &pb.ListBalancesResponse{}
 	err := s.reader.read(ctx, req.GetRead(), func(src source) error {
 		err := state.AscendBalances(src.state, req.GetAccount(), func(asset uint32, b state.Balance) bool {
@@ -145,7 +145,7 @@ func findOrder(r *fsm.Reader, req *pb.GetOrderRequest) (state.OrderKey, bool) {
 	return key, ok
 }
 
-func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb.GetOrderResponse, error) {
+func (s *stateService) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb.GetOrderResponse, error) {
 	if (req.GetOrderId() == 0) == (req.GetClientOrderId() == 0) {
 		return nil, &wire.FieldError{Field: "order_id", Problem: "give exactly one of order_id and client_order_id"}
 	}
@@ -155,7 +155,7 @@ func (s *stateReads) GetOrder(ctx context.Context, req *pb.GetOrderRequest) (*pb
 	var key state.OrderKey
 	found := false
 	if req.GetRead().GetConsistency() == pb.Consistency_CONSISTENCY_ANCHORED { // a batch has no index of ids: the present one serves
-		err := s.reader.freshen(ctx, req.GetRead())
+		err := s.reader.awaitFresh(ctx, req.GetRead())
 		if err == nil {
 			err = s.cfg.Machine.Read(func(r *fsm.Reader) error {
 				key, found = findOrder(r, req)
@@ -194,8 +194,8 @@ func orderProto(k state.OrderKey, o state.Order) *pb.Order {
 	}
 }
 
-func (s *stateReads) GetDepth(ctx context.Context, req *pb.GetDepthRequest) (*pb.GetDepthResponse, error) {
-	n, err := limit("levels", req.GetLevels())
+func (s *stateService) GetDepth(ctx context.Context, req *pb.GetDepthRequest) (*pb.GetDepthResponse, error) {
+	n, err := pageSize("levels", req.GetLevels())
 	if err != nil {
 		return nil, err
 	}
@@ -226,7 +226,7 @@ func depth(src source, market uint32, n int, resp *pb.GetDepthResponse) error {
 	return nil
 }
 
-func (s *stateReads) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb.GetBatchResponse, error) {
+func (s *stateService) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb.GetBatchResponse, error) {
 	resp := &pb.GetBatchResponse{}
 	newest, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
 	if err != nil {
@@ -237,7 +237,7 @@ func (s *stateReads) GetBatch(ctx context.Context, req *pb.GetBatchRequest) (*pb
 }
 
 // batch describes batch n and the furthest head that has reached it.
-func (s *stateReads) batch(n uint64) (*pb.Batch, error) {
+func (s *stateService) batch(n uint64) (*pb.Batch, error) {
 	sealed, err := s.cfg.Machine.Sealed(n)
 	if err != nil {
 		return nil, err
@@ -271,8 +271,8 @@ func (s *stateReads) batch(n uint64) (*pb.Batch, error) {
 	return b, nil
 }
 
-func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest) (*pb.ListBatchesResponse, error) {
-	count, err := limit("limit", req.GetLimit())
+func (s *stateService) ListBatches(ctx context.Context, req *pb.ListBatchesRequest) (*pb.ListBatchesResponse, error) {
+	count, err := pageSize("limit", req.GetLimit())
 	if err != nil {
 		return nil, err
 	}
@@ -297,7 +297,7 @@ func (s *stateReads) ListBatches(ctx context.Context, req *pb.ListBatchesRequest
 	return resp, nil
 }
 
-func (s *stateReads) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.GetRootResponse, error) {
+func (s *stateService) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.GetRootResponse, error) {
 	resp := &pb.GetRootResponse{}
 	n, err := s.reader.newest(ctx, req.GetRead(), req.GetNumber(), &resp.Position)
 	if err != nil {
@@ -311,7 +311,7 @@ func (s *stateReads) GetRoot(ctx context.Context, req *pb.GetRootRequest) (*pb.G
 	return resp, nil
 }
 
-func (s *stateReads) GetReceipt(ctx context.Context, req *pb.GetReceiptRequest) (*pb.GetReceiptResponse, error) {
+func (s *stateService) GetReceipt(ctx context.Context, req *pb.GetReceiptRequest) (*pb.GetReceiptResponse, error) {
 	if req.GetSession() == 0 || req.GetSequence() == 0 {
 		return nil, &wire.FieldError{Field: "sequence", Problem: "session and sequence must not be 0"}
 	}

@@ -35,7 +35,7 @@ func (p *page[T]) add(item T) bool {
 func list[T any](
 	ctx context.Context, sr *stateReader, count uint32, o *pb.ReadOptions, ascend func(source, *page[T]) error,
 ) (p page[T], at *pb.Position, err error) {
-	if p.most, err = limit("limit", count); err != nil {
+	if p.most, err = pageSize("limit", count); err != nil {
 		return p, nil, err
 	}
 	if o.GetWithProof() {
@@ -48,7 +48,7 @@ func list[T any](
 	return p, at, err
 }
 
-func (s *stateReads) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) (*pb.ListAssetsResponse, error) {
+func (s *stateService) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) (*pb.ListAssetsResponse, error) {
 	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Asset]) error {
 		return state.AscendAssets(src.state, func(id uint32, a state.Asset) bool {
 			return id <= req.GetAfter() || p.add(assetProto(id, a))
@@ -60,7 +60,7 @@ func (s *stateReads) ListAssets(ctx context.Context, req *pb.ListAssetsRequest) 
 	return &pb.ListAssetsResponse{Assets: p.items, Position: at, More: p.more}, nil
 }
 
-func (s *stateReads) ListMarkets(ctx context.Context, req *pb.ListMarketsRequest) (*pb.ListMarketsResponse, error) {
+func (s *stateService) ListMarkets(ctx context.Context, req *pb.ListMarketsRequest) (*pb.ListMarketsResponse, error) {
 	p, at, err := list(ctx, s.reader, req.GetLimit(), req.GetRead(), func(src source, p *page[*pb.Market]) error {
 		return state.AscendMarkets(src.state, func(id uint32, m state.Market) bool {
 			return id <= req.GetAfter() || p.add(marketProto(id, m))
@@ -72,8 +72,8 @@ func (s *stateReads) ListMarkets(ctx context.Context, req *pb.ListMarketsRequest
 	return &pb.ListMarketsResponse{Markets: p.items, Position: at, More: p.more}, nil
 }
 
-func (s *stateReads) ListOrders(ctx context.Context, req *pb.ListOrdersRequest) (*pb.ListOrdersResponse, error) {
-	most, err := limit("limit", req.GetLimit())
+func (s *stateService) ListOrders(ctx context.Context, req *pb.ListOrdersRequest) (*pb.ListOrdersResponse, error) {
+	most, err := pageSize("limit", req.GetLimit())
 	if err != nil {
 		return nil, err
 	}

@@ -17,13 +17,13 @@ import (
 // An activation stops every member whose program is older. So the leader proposes it only if it knows the version of every
 // member, and each is new enough.
 
-type upgrades struct {
+type upgradeService struct {
 	pb.UnimplementedUpgradeServiceServer
 	*Server
 }
 
 // Versions implements pb.UpgradeServiceServer.
-func (u *upgrades) Versions(context.Context, *pb.VersionsRequest) (*pb.VersionsResponse, error) {
+func (u *upgradeService) Versions(context.Context, *pb.VersionsRequest) (*pb.VersionsResponse, error) {
 	s := u.cfg.Machine.Status()
 	resp := &pb.VersionsResponse{
 		Id: u.cfg.NodeID, Version: fsm.Version, Programs: zkvm.Versions(), MinimumVersion: s.MinVersion,
@@ -40,7 +40,7 @@ func activationProto(a command.Activate) *pb.Activation {
 }
 
 // Activate implements pb.UpgradeServiceServer.
-func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.ActivateResponse, error) {
+func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.ActivateResponse, error) {
 	if !u.cfg.Cluster.IsLeader() {
 		return forward(ctx, u.forwarder, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, req)
 	}
@@ -56,7 +56,7 @@ func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.A
 	if a.ProgramVersion == 0 { // the scheduled program version stays
 		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
 	}
-	if err := everyMember(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
+	if err := checkMemberVersions(u.cfg.Cluster.Membership(), a.MinVersion); err != nil {
 		return nil, err
 	}
 	if req.GetProgramVersion() != 0 && a.ProgramVersion != s.ProgramVersion {
@@ -80,11 +80,11 @@ func (u *upgrades) Activate(ctx context.Context, req *pb.ActivateRequest) (*pb.A
 
 // mayExecute checks that a new program version can come into use. The leader's program must contain it, so the minimum
 // version must be the leader's own, and L1 must verify it.
-func (u *upgrades) mayExecute(ctx context.Context, a command.Activate) error {
+func (u *upgradeService) mayExecute(ctx context.Context, a command.Activate) error {
 	if a.MinVersion != fsm.Version {
 		return &wire.FieldError{Field: "minimum_version", Problem: fmt.Sprintf("is %d; with a new program version it must be the leader's own, %d: older programs cannot execute it", a.MinVersion, fsm.Version)}
 	}
-	op, err := (&operations{Server: u.Server}).operator()
+	op, err := (&operationsService{Server: u.Server}).requireOperations()
 	if err != nil {
 		return err
 	}
@@ -94,8 +94,8 @@ func (u *upgrades) mayExecute(ctx context.Context, a command.Activate) error {
 	return nil
 }
 
-// everyMember refuses a minimum version unless every member is known to have reached it.
-func everyMember(m cluster.Membership, minimum uint32) error {
+// checkMemberVersions refuses a minimum version unless every member is known to have reached it.
+func checkMemberVersions(m cluster.Membership, minimum uint32) error {
 	var behind []string
 	for i := range m.Members {
 		switch s := &m.Members[i]; {

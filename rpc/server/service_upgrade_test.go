@@ -14,17 +14,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// overtaken is a leader whose first proposal arrives after a seal and a new order.
-type overtaken struct {
+// overtakenLeader is a leader whose first proposal arrives after a seal and a new order.
+type overtakenLeader struct {
 	followerOnly
-	*pair
+	*replicaPair
 }
 
-func (overtaken) IsLeader() bool                 { return true }
-func (overtaken) Membership() cluster.Membership { return cluster.Membership{} }
-func (o overtaken) TimeMs() int64                { return o.timeMs }
+func (overtakenLeader) IsLeader() bool                 { return true }
+func (overtakenLeader) Membership() cluster.Membership { return cluster.Membership{} }
+func (o overtakenLeader) TimeMs() int64                { return o.timeMs }
 
-func (o overtaken) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
+func (o overtakenLeader) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
 	if o.machine.Position().Batch == 0 {
 		o.seal(1)
 		o.submit(bidOf(10, 1))
@@ -37,12 +37,12 @@ func (o overtaken) Propose(_ context.Context, kind command.Type, body []byte) (*
 func TestActivationOvertakenByASeal(t *testing.T) {
 	for _, named := range []uint64{0, 2} {
 		synctest.Test(t, func(t *testing.T) {
-			leader := overtaken{pair: newPair(t.Context(), t)}
+			leader := overtakenLeader{replicaPair: newReplicaPair(t.Context(), t)}
 			s, err := New(Config{NodeID: "n1", Cluster: leader, Machine: leader.machine})
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp, err := (&upgrades{Server: s}).Activate(t.Context(), &pb.ActivateRequest{AtBatch: named})
+			resp, err := (&upgradeService{Server: s}).Activate(t.Context(), &pb.ActivateRequest{AtBatch: named})
 			if named == 0 && resp.GetActivation().GetAtBatch() != 3 || named != 0 && reasonOf(err) != wire.ReasonRefused {
 				t.Errorf("asked for batch %d: %v, %v", named, resp, err)
 			}

@@ -16,7 +16,7 @@ import (
 // maxProveRange is the most records in the proof of a range.
 const maxProveRange = 10_000
 
-type verifier struct {
+type verifyService struct {
 	pb.UnimplementedVerifyServiceServer
 	*Server
 }
@@ -49,7 +49,7 @@ func recordKey(k *pb.RecordKey) ([]byte, error) {
 	}
 }
 
-func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveResponse, error) {
+func (v *verifyService) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveResponse, error) {
 	if (len(req.GetKeys()) == 0) == (req.GetRange() == nil) {
 		return nil, &wire.FieldError{Field: "keys", Problem: "give either keys or a range"}
 	}
@@ -74,7 +74,7 @@ func (v *verifier) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.ProveRe
 	return resp, err
 }
 
-func (v *verifier) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb.ProveRequest) (_ *pb.ProveResponse, err error) {
+func (v *verifyService) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb.ProveRequest) (_ *pb.ProveResponse, err error) {
 	resp := &pb.ProveResponse{}
 	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
 		resp.Header = sealed.Header.Append(nil)
@@ -163,7 +163,7 @@ func boundedRange(view *tree.View, r *pb.KeyRange) error {
 	return nil
 }
 
-func (v *verifier) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) (*pb.VerifyProofResponse, error) {
+func (v *verifyService) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) (*pb.VerifyProofResponse, error) {
 	n := req.GetProof().GetBatch()
 	if n == 0 {
 		return nil, &wire.FieldError{Field: "proof.batch", Problem: "must not be 0"}
@@ -194,7 +194,7 @@ func (v *verifier) VerifyProof(ctx context.Context, req *pb.VerifyProofRequest) 
 	return resp, nil
 }
 
-func (v *verifier) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest) (*pb.VerifyAnchorResponse, error) {
+func (v *verifyService) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest) (*pb.VerifyAnchorResponse, error) {
 	if v.cfg.L1 == nil {
 		return nil, fail(wire.ReasonUnavailableL1, "this replica is configured without L1 (l1.endpoints)")
 	}
@@ -226,7 +226,7 @@ func (v *verifier) VerifyAnchor(ctx context.Context, req *pb.VerifyAnchorRequest
 	}, nil
 }
 
-func (v *verifier) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*pb.ConsistencyResponse, error) {
+func (v *verifyService) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*pb.ConsistencyResponse, error) {
 	v.readiness.awaitReplay(ctx)
 	resp := &pb.ConsistencyResponse{
 		Consistent: true, ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
@@ -244,7 +244,7 @@ func (v *verifier) Consistency(ctx context.Context, _ *pb.ConsistencyRequest) (*
 	return resp, nil
 }
 
-func (v *verifier) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersResponse, error) {
+func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.LayersResponse, error) {
 	v.readiness.awaitReplay(ctx)
 	c := v.cfg.Machine.Cursor()
 	heads, follow := v.cfg.Machine.Status().Heads, c.Follow()

@@ -30,7 +30,7 @@ type Archive interface {
 	Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error)
 }
 
-func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsRequest) (*pb.ListWithdrawalsResponse, error) {
+func (v *verifyService) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsRequest) (*pb.ListWithdrawalsResponse, error) {
 	if n := len(req.GetAddress()); n != 0 && n != len(command.Address{}) {
 		return nil, &wire.FieldError{Field: "address", Problem: fmt.Sprintf("has %d bytes; must have 20, or be empty", n)}
 	}
@@ -57,7 +57,7 @@ func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsR
 	}
 	for _, w := range resp.GetWithdrawals() {
 		var atMost uint64
-		if w.Batch, atMost = v.holding(w.GetIndex()); atMost > 0 {
+		if w.Batch, atMost = v.batchOfWithdrawal(w.GetIndex()); atMost > 0 {
 			w.Head = v.headOf(atMost)
 		}
 	}
@@ -65,17 +65,17 @@ func (v *verifier) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsR
 }
 
 // headOf returns the furthest head that has reached a batch.
-func (v *verifier) headOf(n uint64) pb.Head {
+func (v *verifyService) headOf(n uint64) pb.Head {
 	return cmp.Or(furthestHead(v.cfg.Machine.Status().Heads, n), pb.Head_HEAD_SEALED)
 }
 
-// holding returns the batch that holds a withdrawal, 0 if this replica does not know it, and the newest one that may hold it,
-// 0 if none does.
-func (v *verifier) holding(index uint64) (n, atMost uint64) {
+// batchOfWithdrawal returns the batch n that holds a withdrawal, or 0 if this replica does not know it. atMost is the newest
+// batch that may hold it, or 0 if none does.
+func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
 	for n = v.cfg.Machine.Position().Batch; n > 0; n-- {
 		b, err := v.cfg.Machine.SealedHeader(n)
 		if err != nil { // released
-			return v.withdrawn.batchOf(index), n
+			return v.withdrawals.batchOf(index), n
 		}
 		if b.FirstWithdrawal <= index {
 			return n, n
@@ -84,18 +84,18 @@ func (v *verifier) holding(index uint64) (n, atMost uint64) {
 	return 0, 0
 }
 
-func notWithdrawn(index uint64) error {
+func withdrawalNotFound(index uint64) error {
 	return fail(wire.ReasonNotFound, "no sealed batch holds withdrawal %d", index)
 }
 
-func (v *verifier) ProveWithdrawal(ctx context.Context, req *pb.ProveWithdrawalRequest) (*pb.ProveWithdrawalResponse, error) {
+func (v *verifyService) ProveWithdrawal(ctx context.Context, req *pb.ProveWithdrawalRequest) (*pb.ProveWithdrawalResponse, error) {
 	header, ws, err := v.withdrawalsOf(ctx, req.GetIndex(), req.GetBatch())
 	if err != nil {
 		return nil, err
 	}
 	position := slices.IndexFunc(ws, func(w batch.Withdrawal) bool { return w.Index == req.GetIndex() })
 	if position < 0 {
-		return nil, notWithdrawn(req.GetIndex())
+		return nil, withdrawalNotFound(req.GetIndex())
 	}
 	w := &ws[position]
 	proof, err := batch.ProveWithdrawal(ws, position)
@@ -115,11 +115,11 @@ func (v *verifier) ProveWithdrawal(ctx context.Context, req *pb.ProveWithdrawalR
 
 // withdrawalsOf returns the withdrawals of the batch that holds a given one. The batch is one that this replica keeps, or one
 // in the archive whose header hash L1 has.
-func (v *verifier) withdrawalsOf(ctx context.Context, index, n uint64) (batch.Header, []batch.Withdrawal, error) {
+func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (batch.Header, []batch.Withdrawal, error) {
 	if n == 0 {
 		var atMost uint64
-		if n, atMost = v.holding(index); atMost == 0 {
-			return batch.Header{}, nil, notWithdrawn(index)
+		if n, atMost = v.batchOfWithdrawal(index); atMost == 0 {
+			return batch.Header{}, nil, withdrawalNotFound(index)
 		}
 		if n == 0 {
 			return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
@@ -148,14 +148,14 @@ func (v *verifier) withdrawalsOf(ctx context.Context, index, n uint64) (batch.He
 	if err != nil {
 		return batch.Header{}, nil, fail(wire.ReasonVersionReleased, "batch %d could not be read from the archive: %v", n, err)
 	}
-	ws, err := v.numbered(ctx, &header, payload, index)
+	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
 	return header, ws, err
 }
 
-// numbered finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and the state
-// has the record of the one that the caller asked for. So numbered tries each place where this record fits, until the indices
+// archivedWithdrawals finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and the state
+// has the record of the one that the caller asked for. So it tries each position where this record fits, until the indices
 // give the withdrawals root in the header.
-func (v *verifier) numbered(ctx context.Context, header *batch.Header, payload []byte, index uint64) ([]batch.Withdrawal, error) {
+func (v *verifyService) archivedWithdrawals(ctx context.Context, header *batch.Header, payload []byte, index uint64) ([]batch.Withdrawal, error) {
 	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return nil, err
@@ -166,7 +166,7 @@ func (v *verifier) numbered(ctx context.Context, header *batch.Header, payload [
 			ws = append(ws, batch.Withdrawal{Asset: t.Asset, Address: t.Address, Amount: t.Amount})
 		}
 	}
-	record, err := v.recorded(ctx, index)
+	record, err := v.withdrawalRecord(ctx, index)
 	if err != nil {
 		return nil, err
 	}
@@ -187,8 +187,8 @@ func (v *verifier) numbered(ctx context.Context, header *batch.Header, payload [
 	return nil, fail(wire.ReasonNotFound, "batch %d does not hold withdrawal %d", header.Number, index)
 }
 
-// recorded returns the state's record of a withdrawal, which is kept for ever.
-func (v *verifier) recorded(ctx context.Context, index uint64) (found state.Withdrawal, err error) {
+// withdrawalRecord returns the state's record of a withdrawal, which is kept for ever.
+func (v *verifyService) withdrawalRecord(ctx context.Context, index uint64) (found state.Withdrawal, err error) {
 	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
 	if err != nil {
 		return found, err
@@ -201,7 +201,7 @@ func (v *verifier) recorded(ctx context.Context, index uint64) (found state.With
 		})
 	})
 	if err == nil && !known {
-		err = notWithdrawn(index)
+		err = withdrawalNotFound(index)
 	}
 	return found, err
 }

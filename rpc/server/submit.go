@@ -17,7 +17,7 @@ import (
 
 // serviceDesc is the generated description, except that Submit, SubmitOne and SubmitShared are decoded and encoded by hand
 // (package wire).
-func (q *sequencer) serviceDesc() *grpc.ServiceDesc {
+func (q *sequencerService) serviceDesc() *grpc.ServiceDesc {
 	d := pb.SequencerService_ServiceDesc
 	d.Methods, d.Streams = slices.Clone(d.Methods), slices.Clone(d.Streams)
 	info := &grpc.UnaryServerInfo{Server: q, FullMethod: pb.SequencerService_SubmitOne_FullMethodName}
@@ -47,7 +47,7 @@ func (q *sequencer) serviceDesc() *grpc.ServiceDesc {
 	return &d
 }
 
-func (q *sequencer) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
+func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
 	req, err := wire.DecodeSubmitOne(*raw)
 	if err != nil {
 		return nil, err
@@ -57,17 +57,17 @@ func (q *sequencer) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, er
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
-		return q.passOne(ctx, raw)
+		return q.forwardOne(ctx, raw)
 	}
-	if err := q.mine(ctx, req.Session); err != nil {
+	if err := q.checkOwner(ctx, req.Session); err != nil {
 		return nil, err
 	}
 	return q.submitGroup(ctx, g)
 }
 
-// passOne passes a SubmitOne on to the leader, in its encoded form.
-func (q *sequencer) passOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
-	ctx, conn, err := q.forwarder.passOn(ctx)
+// forwardOne passes a SubmitOne on to the leader, in its encoded form.
+func (q *sequencerService) forwardOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
+	ctx, conn, err := q.forwarder.toLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (q *sequencer) passOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, erro
 }
 
 // submitGroup hands g to the cluster and returns its answer.
-func (q *sequencer) submitGroup(ctx context.Context, g *group) (*wire.Raw, error) {
+func (q *sequencerService) submitGroup(ctx context.Context, g *group) (*wire.Raw, error) {
 	g.started = time.Now()
 	if err := q.submit(ctx, g); err != nil {
 		g.outcome <- cluster.Outcome{Err: err}
@@ -144,7 +144,7 @@ func newGroup(req wire.Request) (*group, error) {
 }
 
 // submit hands g to the cluster. If it returns no error, an outcome follows.
-func (q *sequencer) submit(ctx context.Context, g *group) error {
+func (q *sequencerService) submit(ctx context.Context, g *group) error {
 	from := callerOf(ctx)
 	if err := q.inFlight.admit(from, g.count); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (g *group) await(ctx context.Context) cluster.Outcome {
 }
 
 // observe measures g's outcome. It returns an error unless the outcome has a receipt for each submission.
-func (q *sequencer) observe(ctx context.Context, g *group, o cluster.Outcome) error {
+func (q *sequencerService) observe(ctx context.Context, g *group, o cluster.Outcome) error {
 	if q.cfg.Observe != nil {
 		q.cfg.Observe.Submitted(ctx, g.count, o, time.Since(g.started))
 	}
@@ -182,7 +182,7 @@ func (q *sequencer) observe(ctx context.Context, g *group, o cluster.Outcome) er
 }
 
 // answer waits for g's outcome and encodes it as a SubmitResponse. With one receipt this is also a SubmitOneResponse.
-func (q *sequencer) answer(ctx context.Context, g *group) (*wire.Raw, error) {
+func (q *sequencerService) answer(ctx context.Context, g *group) (*wire.Raw, error) {
 	o := g.await(ctx)
 	if err := q.observe(ctx, g, o); err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func drawReceipt(t *rapid.T) session.Receipt {
 	return r
 }
 
-// submit_encode.go: byte for byte what the generated code makes of the same values.
+// The hand-written encoder and the generated code give the same bytes for an answer.
 func TestAnswerAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var receipts []session.Receipt
@@ -55,7 +55,7 @@ func TestAnswerAgainstGeneratedCode(t *testing.T) {
 	})
 }
 
-// submit_encode.go: what watchers get is what the generated code makes of it.
+// The hand-written encoder and the generated code give the same bytes for a watched fill.
 func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, f := range drawReceipt(t).Fills {

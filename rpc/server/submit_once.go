@@ -21,7 +21,7 @@ import (
 // maxKey is the longest key of a transition, in bytes.
 const maxKey = 64
 
-func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
+func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (*pb.SubmitOnceResponse, error) {
 	if err := checkName("key", req.GetKey(), maxKey); err != nil {
 		return nil, err
 	}
@@ -58,16 +58,16 @@ func (q *sequencer) SubmitOnce(ctx context.Context, req *pb.SubmitOnceRequest) (
 		return nil, fmt.Errorf("read the answer to a single transition: %w", err)
 	}
 	if resp.GetReceipt().GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_HALTED {
-		if halted := q.notTaken(); halted != nil {
+		if halted := q.intakeHaltError(); halted != nil {
 			return nil, halted
 		}
 	}
 	return resp, nil
 }
 
-// notTaken returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if intake is
+// intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if intake is
 // open.
-func (q *sequencer) notTaken() error {
+func (q *sequencerService) intakeHaltError() error {
 	for _, h := range q.cfg.Machine.Cursor().Halts() {
 		if h.Scope&command.ScopeIntake != 0 {
 			return fail(wire.ReasonRefused, "%s", haltText(&h))
@@ -78,7 +78,7 @@ func (q *sequencer) notTaken() error {
 
 // openForOne opens the session of one transition, or finds the session that an earlier call with the same key has
 // opened.
-func (q *sequencer) openForOne(ctx context.Context, key string) (reference uint64, err error) {
+func (q *sequencerService) openForOne(ctx context.Context, key string) (reference uint64, err error) {
 	owner := "once"
 	if c := callerOf(ctx); c.proven {
 		owner = c.who
@@ -101,20 +101,20 @@ func (q *sequencer) openForOne(ctx context.Context, key string) (reference uint6
 	return r.Session, nil
 }
 
-// expiredLook is the least time between two searches for expired sessions.
-const expiredLook = 1000 // milliseconds
+// expirySearchGapMs is the least time between two searches for expired sessions.
+const expirySearchGapMs = 1000 // milliseconds
 
 // roomForOne refuses another session for a single transition when half of the session table is taken: the other half is
 // for clients with sessions of their own. A repeated call is still answered. An expired session keeps its place until
 // the next seal, and a seal needs a transition. So one call a second may pass if any session has expired.
-func (q *sequencer) roomForOne(open *command.SessionOpen) error {
+func (q *sequencerService) roomForOne(open *command.SessionOpen) error {
 	st := q.cfg.Machine.Status()
 	most := int(st.Limits.Sessions) / 2
 	if st.Sessions < most {
 		return nil
 	}
-	last := q.expiredLook.Load()
-	look := open.TimeMs-last >= expiredLook && q.expiredLook.CompareAndSwap(last, open.TimeMs)
+	last := q.lastExpirySearch.Load()
+	look := open.TimeMs-last >= expirySearchGapMs && q.lastExpirySearch.CompareAndSwap(last, open.TimeMs)
 	room := false
 	err := q.cfg.Machine.Read(func(r *fsm.Reader) error {
 		room = r.HasSession(open.Nonce) || look && r.AnyExpired(open.TimeMs)

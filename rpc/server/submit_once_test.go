@@ -14,33 +14,33 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// solo is a cluster of one machine, whose log's time the test sets.
-type solo struct {
+// soloCluster is a cluster of one machine, whose log's time the test sets.
+type soloCluster struct {
 	followerOnly
 	machine *fsm.Machine
 	index   uint64
 	ms      int64
 }
 
-func (s *solo) IsLeader() bool { return true }
-func (s *solo) TimeMs() int64  { return s.ms }
+func (s *soloCluster) IsLeader() bool { return true }
+func (s *soloCluster) TimeMs() int64  { return s.ms }
 
-func (s *solo) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
+func (s *soloCluster) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
 	s.index++
 	return s.machine.Apply(&raft.Log{Index: s.index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result), nil
 }
 
-func (s *solo) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(cluster.Outcome)) error {
+func (s *soloCluster) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(cluster.Outcome)) error {
 	r, err := s.Propose(ctx, command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{TimeMs: s.ms, Submissions: subs, Acks: acks}))
 	done(cluster.Outcome{Receipts: r.Receipts, Position: r.Position, Err: err})
 	return nil
 }
 
-// A transition with a key keeps a session until that expires. Such sessions take half of the table, and however full that
-// is, a repeated call gets its first receipt.
+// A transition with a key keeps its session until the session expires. These sessions take at most half of the table. A
+// repeated call gets its first receipt even then (invariant 8).
 func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
 	const most, expiry = 4, 1000
-	c := &solo{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
+	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
 	t.Cleanup(c.machine.Close)
 	limits := command.DefaultLimits()
 	limits.Sessions, limits.SessionExpiryMs = 2*most, expiry
@@ -57,7 +57,7 @@ func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	q := &sequencer{Server: s}
+	q := &sequencerService{Server: s}
 	once := func(key string) string {
 		t.Helper()
 		resp, err := q.SubmitOnce(t.Context(), &pb.SubmitOnceRequest{Key: key, Transition: &pb.Transition{Kind: &pb.Transition_RegisterAsset{

@@ -15,20 +15,20 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// SubmitShared does only what succeeds. A call that is refused for any reason gets an empty answer and has no effect; the
-// client repeats it as SubmitOne, which names the reason or passes it on to the leader. So errors have one source.
+// SubmitShared answers only the calls that succeed. A call that is refused for any reason gets an empty answer and has no
+// effect. The client repeats it as SubmitOne, which names the reason or forwards it to the leader. So errors have one source.
 //
 // Each call counts as SubmitOne would: as one message in its identity's rate, and as one call of SubmitOne in the metrics.
 // A call beyond the rate counts in neither here, because the SubmitOne that repeats it does.
 
 // sharedStream is the protocol of SubmitShared: each request is one group, of many sessions.
 type sharedStream struct {
-	*sequencer
-	share *share   // nil if no rate limit applies
-	calls [][]byte // working memory of read
+	*sequencerService
+	limit *rateLimit // nil if no rate limit applies
+	calls [][]byte   // working memory of read
 }
 
-func (q *sequencer) submitShared(stream grpc.ServerStream) error {
+func (q *sequencerService) submitShared(stream grpc.ServerStream) error {
 	if !q.cfg.Cluster.IsLeader() {
 		id, addr := q.cfg.Cluster.Leader()
 		return &cluster.NotLeaderError{LeaderID: id, LeaderRPC: addr}
@@ -36,7 +36,7 @@ func (q *sequencer) submitShared(stream grpc.ServerStream) error {
 	if err := stream.SendHeader(nil); err != nil { // the client sends nothing before it has them
 		return err
 	}
-	return q.serveStream(stream, &sharedStream{sequencer: q, share: q.shares.forCaller(callerOf(stream.Context()))})
+	return q.serveStream(stream, &sharedStream{sequencerService: q, limit: q.rates.forCaller(callerOf(stream.Context()))})
 }
 
 func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err error) {
@@ -49,10 +49,10 @@ func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err er
 		subs: make([]command.Submission, 0, n), acks: make([]command.Ack, 0, n), sessions: make([]uint64, n),
 		outcome: make(chan cluster.Outcome, 1),
 	}
-	allowed := 1 + s.share.takeUpTo(n-1) // the message itself has counted for its first call
+	allowed := 1 + s.limit.takeUpTo(n-1) // the message itself has counted for its first call
 	for i, call := range s.calls[:allowed] {
 		req, err := wire.DecodeSubmitOne(call)
-		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil || s.mine(ctx, req.Session) != nil {
+		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil || s.checkOwner(ctx, req.Session) != nil {
 			continue
 		}
 		g.sessions[i], g.subs = req.Session, append(g.subs, req.Submissions[0])
@@ -80,7 +80,7 @@ func (s *sharedStream) answer(ctx context.Context, g *group) (*wire.Raw, error) 
 	}
 	if err := s.observe(ctx, g, o); err != nil {
 		s.observeCalls(ctx, g, codeOf(wire.ReasonUnknownOutcome))
-		return nil, &cluster.UnknownOutcomeError{Cause: err} // of later groups, if not of this one
+		return nil, &cluster.UnknownOutcomeError{Cause: err} // later groups may be with the cluster, even if this one failed
 	}
 	const position = 72 // bytes, about
 	raw, rest := make([]byte, 0, responseSize(o.Receipts)+position*g.count), o.Receipts

@@ -39,18 +39,18 @@ func (l slowLeader) SubmitAsync(_ context.Context, subs []command.Submission, _ 
 	return l.refusal
 }
 
-// sharing is a stream of SubmitShared. It notes how many calls of each request got a receipt.
-type sharing struct {
+// scriptedSharedStream is a stream of SubmitShared. It notes how many calls of each request got a receipt.
+type scriptedSharedStream struct {
 	grpc.ServerStream
 	ctx      context.Context
 	requests [][]*pb.SubmitOneRequest
 	taken    []int
 }
 
-func (s *sharing) Context() context.Context     { return s.ctx }
-func (s *sharing) SendHeader(metadata.MD) error { return nil }
+func (s *scriptedSharedStream) Context() context.Context     { return s.ctx }
+func (s *scriptedSharedStream) SendHeader(metadata.MD) error { return nil }
 
-func (s *sharing) RecvMsg(into any) (err error) {
+func (s *scriptedSharedStream) RecvMsg(into any) (err error) {
 	if len(s.requests) == 0 {
 		return io.EOF
 	}
@@ -59,7 +59,7 @@ func (s *sharing) RecvMsg(into any) (err error) {
 	return err
 }
 
-func (s *sharing) SendMsg(raw any) error {
+func (s *scriptedSharedStream) SendMsg(raw any) error {
 	resp := &pb.SubmitSharedResponse{}
 	err := proto.Unmarshal(*raw.(*wire.Raw), resp)
 	empty := func(a *pb.SubmitOneResponse) bool { return a.GetReceipt() == nil }
@@ -73,15 +73,15 @@ func validCalls(n int) []*pb.SubmitOneRequest {
 
 // sendShared sends requests on one stream, through the interceptor. It returns how many calls of each were taken.
 func sendShared(ctx context.Context, s *Server, requests ...[]*pb.SubmitOneRequest) ([]int, error) {
-	stream := &sharing{ctx: ctx, requests: requests}
+	stream := &scriptedSharedStream{ctx: ctx, requests: requests}
 	info := &grpc.StreamServerInfo{FullMethod: pb.SequencerService_SubmitShared_FullMethodName, IsClientStream: true}
-	err := s.stream(nil, stream, info, func(_ any, guarded grpc.ServerStream) error {
-		return (&sequencer{Server: s}).submitShared(guarded)
+	err := s.interceptStream(nil, stream, info, func(_ any, guarded grpc.ServerStream) error {
+		return (&sequencerService{Server: s}).submitShared(guarded)
 	})
 	return stream.taken, err
 }
 
-// submit_shared.go: each call takes one message of its identity's rate, and a call beyond the rate takes none.
+// Each call takes one message of its identity's rate, and a call beyond the rate takes none.
 func TestSharedCallsCountInTheRate(t *testing.T) {
 	for name, c := range map[string]struct {
 		rate        int
@@ -96,7 +96,7 @@ func TestSharedCallsCountInTheRate(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := New(Config{
-				NodeID: "n1", Cluster: slowLeader{}, Machine: newLedger(t).machine, Credentials: &mtls.Store{}, Rate: Rate{Messages: c.rate},
+				NodeID: "n1", Cluster: slowLeader{}, Machine: newBareMachine(t).machine, Credentials: &mtls.Store{}, Rate: Rate{Messages: c.rate},
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -111,7 +111,7 @@ func TestSharedCallsCountInTheRate(t *testing.T) {
 			}
 			left, info := 0, &grpc.UnaryServerInfo{FullMethod: pb.SequencerService_SubmitOne_FullMethodName}
 			for range 100 {
-				_, _ = s.unary(ctx, nil, info, func(context.Context, any) (any, error) {
+				_, _ = s.interceptUnary(ctx, nil, info, func(context.Context, any) (any, error) {
 					left++
 					return &wire.Raw{}, nil
 				})
@@ -140,7 +140,7 @@ func (o submitOnes) Call(_ context.Context, method, code string, took time.Durat
 
 func (submitOnes) Submitted(context.Context, int, cluster.Outcome, time.Duration) {}
 
-// submit_shared.go: each call that the cluster took is measured as SubmitOne. The others are not, because the client repeats them.
+// Each call that the cluster took is measured as SubmitOne. The others are not, because the client repeats them.
 func TestSharedCallsAreMeasured(t *testing.T) {
 	for name, c := range map[string]struct {
 		leader slowLeader
@@ -152,7 +152,7 @@ func TestSharedCallsAreMeasured(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			got := submitOnes{}
-			s, err := New(Config{NodeID: "n1", Cluster: c.leader, Machine: newLedger(t).machine, Observe: got})
+			s, err := New(Config{NodeID: "n1", Cluster: c.leader, Machine: newBareMachine(t).machine, Observe: got})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -25,7 +25,8 @@ const (
 	streamPoll     = 20 * time.Millisecond
 )
 
-// protocol is what differs between Submit and SubmitShared. The receiving goroutine calls read and begin, the handler answer.
+// protocol has the steps in which Submit and SubmitShared differ. The receiving goroutine calls read and begin; the handler's
+// goroutine calls answer.
 type protocol interface {
 	read(ctx context.Context, request wire.Raw) (*group, error)
 	// begin hands a group to the cluster. An outcome follows.
@@ -35,7 +36,7 @@ type protocol interface {
 
 // sessionStream is the protocol of Submit: each request is one group, and all are of one session.
 type sessionStream struct {
-	*sequencer
+	*sequencerService
 	session uint64 // 0 before the first request
 }
 
@@ -49,7 +50,7 @@ func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) 
 		return nil, err
 	}
 	if s.session == 0 {
-		if err = s.mine(ctx, req.Session); err != nil {
+		if err = s.checkOwner(ctx, req.Session); err != nil {
 			return nil, err
 		}
 		s.session = req.Session
@@ -66,13 +67,13 @@ func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) 
 }
 
 func (s *sessionStream) begin(ctx context.Context, g *group) {
-	if err := s.submitPatiently(ctx, g); err != nil {
+	if err := s.submitWithRetry(ctx, g); err != nil {
 		g.outcome <- cluster.Outcome{Err: err}
 	}
 }
 
-// submitPatiently submits g. While the cluster is overloaded it tries again, for up to streamPatience.
-func (q *sequencer) submitPatiently(ctx context.Context, g *group) error {
+// submitWithRetry submits g. While the cluster is overloaded it tries again, for up to streamPatience.
+func (q *sequencerService) submitWithRetry(ctx context.Context, g *group) error {
 	for {
 		err := q.submit(ctx, g)
 		full, ok := errors.AsType[*cluster.OverloadError](err)
@@ -88,16 +89,16 @@ func (q *sequencer) submitPatiently(ctx context.Context, g *group) error {
 	}
 }
 
-func (q *sequencer) submitStream(stream grpc.ServerStream) error {
+func (q *sequencerService) submitStream(stream grpc.ServerStream) error {
 	if q.cfg.Cluster.IsLeader() {
-		return q.serveStream(stream, &sessionStream{sequencer: q})
+		return q.serveStream(stream, &sessionStream{sequencerService: q})
 	}
-	return q.passStream(stream)
+	return q.forwardStream(stream)
 }
 
 // serveStream answers a stream on the leader. The receiving goroutine ends after the handler has returned, because that
 // ends the stream's context.
-func (q *sequencer) serveStream(stream grpc.ServerStream, p protocol) error {
+func (q *sequencerService) serveStream(stream grpc.ServerStream, p protocol) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel() // withdraws the groups that are not yet with Raft
 	window := make(chan *group, q.cfg.StreamWindow)
@@ -116,7 +117,7 @@ func (q *sequencer) serveStream(stream grpc.ServerStream, p protocol) error {
 			return err
 		}
 		room.Release(g.unread())
-		callOf(ctx).keeps(-g.count * receiptBytes)
+		callOf(ctx).addKept(-g.count * receiptBytes)
 	}
 	return <-ended
 }
@@ -156,7 +157,7 @@ func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, wi
 		if room.Acquire(ctx, g.unread()) != nil {
 			return context.Cause(ctx)
 		}
-		callOf(ctx).keeps(g.count * receiptBytes)
+		callOf(ctx).addKept(g.count * receiptBytes)
 		g.started = time.Now()
 		select {
 		case window <- g:
@@ -167,11 +168,11 @@ func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, wi
 	}
 }
 
-// passStream connects a stream that came to a follower with a stream to the leader.
-func (q *sequencer) passStream(stream grpc.ServerStream) error {
+// forwardStream connects a stream that came to a follower with a stream to the leader.
+func (q *sequencerService) forwardStream(stream grpc.ServerStream) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
-	fctx, conn, err := q.forwarder.passOn(ctx)
+	fctx, conn, err := q.forwarder.toLeader(ctx)
 	if err != nil {
 		return err
 	}
@@ -181,7 +182,7 @@ func (q *sequencer) passStream(stream grpc.ServerStream) error {
 		return forwardError(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- passRequests(stream, up) }()
+	go func() { ended <- forwardRequests(stream, up) }()
 	for {
 		resp := new(wire.Raw)
 		err := up.RecvMsg(resp)
@@ -197,9 +198,9 @@ func (q *sequencer) passStream(stream grpc.ServerStream) error {
 	}
 }
 
-// passRequests passes requests on until the stream ends or one fails. In both cases the requests before are still
+// forwardRequests passes requests on until the stream ends or one fails. In both cases the requests before are still
 // answered. If the leader takes no more requests, the receiving side gets the leader's error.
-func passRequests(stream grpc.ServerStream, up grpc.ClientStream) error {
+func forwardRequests(stream grpc.ServerStream, up grpc.ClientStream) error {
 	for {
 		req := new(wire.Raw)
 		err := stream.RecvMsg(req)

@@ -11,22 +11,21 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// busy is a cluster without room until a moment.
-type busy struct {
+// overloadedCluster refuses submissions until a given time.
+type overloadedCluster struct {
 	Cluster
 	until time.Time
 	calls int
 }
 
-func (b *busy) SubmitAsync(context.Context, []command.Submission, []command.Ack, func(cluster.Outcome)) error {
+func (b *overloadedCluster) SubmitAsync(context.Context, []command.Submission, []command.Ack, func(cluster.Outcome)) error {
 	if b.calls++; time.Now().Before(b.until) {
 		return &cluster.OverloadError{RetryAfter: 50 * time.Millisecond, Reason: "test"}
 	}
 	return nil
 }
 
-// submit.go: a stream waits for room instead of ending; what takes longer than its patience is told to the caller, with
-// the typed refusal.
+// A stream waits for room in an overloaded cluster. After streamPatience its caller gets the OverloadError.
 func TestStreamWaitsForRoom(t *testing.T) {
 	for name, c := range map[string]struct {
 		busy time.Duration
@@ -39,9 +38,9 @@ func TestStreamWaitsForRoom(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				b := &busy{until: start.Add(c.busy)}
-				q := &sequencer{Server: &Server{cfg: Config{Cluster: b}}}
-				err := q.submitPatiently(t.Context(), &group{started: start})
+				b := &overloadedCluster{until: start.Add(c.busy)}
+				q := &sequencerService{Server: &Server{cfg: Config{Cluster: b}}}
+				err := q.submitWithRetry(t.Context(), &group{started: start})
 				var over *cluster.OverloadError
 				if c.ok != (err == nil) || !c.ok && !errors.As(err, &over) {
 					t.Fatalf("%v after %v", err, time.Since(start))
@@ -54,8 +53,8 @@ func TestStreamWaitsForRoom(t *testing.T) {
 	}
 	ctx, leave := context.WithCancel(t.Context())
 	leave()
-	q := &sequencer{Server: &Server{cfg: Config{Cluster: &busy{until: time.Now().Add(time.Hour)}}}}
-	if err := q.submitPatiently(ctx, &group{started: time.Now()}); err == nil {
+	q := &sequencerService{Server: &Server{cfg: Config{Cluster: &overloadedCluster{until: time.Now().Add(time.Hour)}}}}
+	if err := q.submitWithRetry(ctx, &group{started: time.Now()}); err == nil {
 		t.Fatal("a caller that left waits for room")
 	}
 }

@@ -171,7 +171,7 @@ func (l *bookLog) replace(m Machine, b *marketBook) {
 		kind = pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK
 	}
 	b.bookCopy, b.snapshot = fresh, nil
-	l.keep(b, b.whole(kind))
+	l.keep(b, b.asSnapshot(kind))
 }
 
 // forget frees a book and its updates. The caller holds mu.
@@ -188,7 +188,7 @@ func (l *bookLog) keep(b *marketBook, updates ...bookUpdate) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.entries = append(b.entries, updates...)
-	b.awake()
+	b.wakeWatchers()
 	for _, u := range updates {
 		l.held = append(l.held, b)
 		l.cost += u.cost
@@ -224,13 +224,13 @@ func (l *bookLog) start(b *marketBook, after *uint64) (next uint64, from mark, f
 	defer l.mu.Unlock()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if after != nil && !behind(*after).before(b.floor) {
-		return b.after(behind(*after)), behind(*after), nil
+	if after != nil && !endOf(*after).before(b.floor) {
+		return b.after(endOf(*after)), endOf(*after), nil
 	}
-	if s := b.snapshot; s == nil || behind(s.index).before(b.floor) || b.base+uint64(len(b.entries))-b.after(behind(s.index)) > snapshotAge {
-		b.snapshot = new(b.whole(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT))
+	if s := b.snapshot; s == nil || endOf(s.index).before(b.floor) || b.base+uint64(len(b.entries))-b.after(endOf(s.index)) > snapshotAge {
+		b.snapshot = new(b.asSnapshot(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT))
 	}
-	from = behind(b.snapshot.index)
+	from = endOf(b.snapshot.index)
 	return b.after(from), from, b.snapshot
 }
 
@@ -259,7 +259,7 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 	b := l.books[c.bookKey]
 	if b == nil {
 		b = &marketBook{history: newHistory[bookUpdate](l.capacity), bookCopy: c}
-		b.floor = behind(floor)
+		b.floor = endOf(floor)
 		l.books[c.bookKey] = b
 		l.keep(b, past...)
 	}
@@ -271,8 +271,8 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 	return b
 }
 
-// joinBook joins a book. The first watcher makes the copy, in a place (guard8_slots.go).
-func (q *sequencer) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
+// joinBook joins a book. The first watcher makes the copy, in a slot (guard8_slots.go).
+func (q *sequencerService) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
 	m := q.cfg.Machine
 	if err := m.Read(func(r *fsm.Reader) error { return needMarket(r.Records(), key.market) }); err != nil {
 		return nil, err
@@ -280,10 +280,10 @@ func (q *sequencer) joinBook(ctx context.Context, key bookKey) (*marketBook, err
 	if b := q.books.join(key); b != nil {
 		return b, nil
 	}
-	if err := q.reader.sealed.places.take(ctx, party(ctx)); err != nil {
+	if err := q.reader.sealed.slots.acquire(ctx, turnKey(ctx)); err != nil {
 		return nil, err
 	}
-	defer q.reader.sealed.places.leave()
+	defer q.reader.sealed.slots.release()
 	if b := q.books.join(key); b != nil {
 		return b, nil
 	}
@@ -291,13 +291,13 @@ func (q *sequencer) joinBook(ctx context.Context, key bookKey) (*marketBook, err
 	if err != nil {
 		return nil, err
 	}
-	b := q.books.add(c, journal.Floor, c.past(journal.After(journal.Floor)))
+	b := q.books.add(c, journal.Floor, c.pastUpdates(journal.After(journal.Floor)))
 	q.books.advance(m) // run may have passed the copy's position
 	return b, nil
 }
 
 // WatchBook sends this replica's copy of a book, and its updates.
-func (q *sequencer) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStreamingServer[pb.WatchBookResponse]) error {
+func (q *sequencerService) WatchBook(req *pb.WatchBookRequest, stream grpc.ServerStreamingServer[pb.WatchBookResponse]) error {
 	after, err := q.indexMark(req.GetAfter() != nil, req.GetAfter().GetLineage(), req.GetAfter().GetIndex())
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ func liveHeap() float64 {
 // benchMachine returns a machine that has applied setup, and a function that applies more.
 func benchMachine(b *testing.B, setup []command.Transition) (Machine, func([]command.Transition)) {
 	b.Helper()
-	l := newLedger(b)
+	l := newBareMachine(b)
 	id, sequence := l.apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, TimeMs: 2}.Append(nil)).Session, uint64(0)
 	submit := func(ts []command.Transition) {
 		entry := command.Entry{TimeMs: 3, Acks: []command.Ack{{Session: id, Low: sequence}}}

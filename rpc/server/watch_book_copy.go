@@ -63,7 +63,7 @@ func readBook(m Machine, key bookKey) (bookCopy, fsm.Journal, error) {
 		lists = append(lists, meanwhile.Orders)
 	}
 	for _, orders := range lists {
-		for _, o := range c.own(orders) {
+		for _, o := range c.ofMarket(orders) {
 			c.book.SetOrder(o.Side, wire.BookOrder{ID: o.ID, Price: o.Price, Size: o.After})
 		}
 	}
@@ -73,8 +73,8 @@ func readBook(m Machine, key bookKey) (bookCopy, fsm.Journal, error) {
 	return c, journal, nil
 }
 
-// own returns the changes of the copy's market, in a new slice.
-func (c *bookCopy) own(orders []fsm.OrderChange) (own []fsm.OrderChange) {
+// ofMarket returns the changes of the copy's market, in a new slice.
+func (c *bookCopy) ofMarket(orders []fsm.OrderChange) (own []fsm.OrderChange) {
 	for i := range orders {
 		if orders[i].Market == c.market {
 			own = append(own, orders[i])
@@ -83,11 +83,11 @@ func (c *bookCopy) own(orders []fsm.OrderChange) (own []fsm.OrderChange) {
 	return own
 }
 
-// past returns the updates of the commands that led to the copy. It undoes them, and applies them again.
-func (c *bookCopy) past(commands []fsm.BookChanges) (updates []bookUpdate) {
+// pastUpdates returns the updates of the commands that led to the copy. It undoes them, and applies them again.
+func (c *bookCopy) pastUpdates(commands []fsm.BookChanges) (updates []bookUpdate) {
 	own := make([][]fsm.OrderChange, len(commands))
 	for i := range slices.Backward(commands) {
-		own[i] = c.own(commands[i].Orders)
+		own[i] = c.ofMarket(commands[i].Orders)
 		for _, o := range slices.Backward(own[i]) {
 			c.resize(o.OrderKey, o.After, o.Before)
 		}
@@ -152,8 +152,8 @@ func byPriority(a, b fsm.OrderChange) int {
 	}
 }
 
-// whole returns an update that replaces the watcher's copy.
-func (c *bookCopy) whole(kind pb.BookUpdate) bookUpdate {
+// asSnapshot returns an update that replaces the watcher's copy.
+func (c *bookCopy) asSnapshot(kind pb.BookUpdate) bookUpdate {
 	book, at, byOrder := c.book.Clone(), c.position, c.byOrder
 	cost := min(book.Len(), bookHistory/4) + updateCost // a large book must not push itself out of the history
 	return bookUpdate{index: at.Index, cost: cost, messages: sync.OnceValue(func() []wire.Raw {

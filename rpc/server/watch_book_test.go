@@ -58,27 +58,27 @@ func randomTrade(r *rand.Rand) command.Transition {
 	}
 }
 
-// pair is two replicas that apply the same log, with the books that they serve.
-type pair struct {
-	*ledger
+// replicaPair is two replicas that apply the same log, with the books that they serve.
+type replicaPair struct {
+	*bareMachine
 	other    *fsm.Machine
-	servers  [2]*sequencer
+	servers  [2]*sequencerService
 	session  uint64
 	sequence uint64
 	timeMs   int64
 	byOrder  bool // of new watches
 }
 
-func newPair(ctx context.Context, t *testing.T) *pair {
+func newReplicaPair(ctx context.Context, t *testing.T) *replicaPair {
 	t.Helper()
-	p := &pair{ledger: newLedger(t), other: newLedger(t).machine, timeMs: 10}
+	p := &replicaPair{bareMachine: newBareMachine(t), other: newBareMachine(t).machine, timeMs: 10}
 	for i, m := range []*fsm.Machine{p.machine, p.other} {
 		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: m})
 		if err != nil {
 			t.Fatal(err)
 		}
 		go func() { _ = s.books.run(ctx, m) }()
-		p.servers[i] = &sequencer{Server: s}
+		p.servers[i] = &sequencerService{Server: s}
 	}
 	synctest.Wait()
 	p.session = p.both(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "test", TimeMs: 2}.Append(nil)).Session
@@ -86,11 +86,11 @@ func newPair(ctx context.Context, t *testing.T) *pair {
 	return p
 }
 
-// both applies a command on both replicas, and lets their books take it in.
-func (p *pair) both(kind command.Type, body []byte) *fsm.Result {
+// both applies a command on both replicas, and waits until their books have it.
+func (p *replicaPair) both(kind command.Type, body []byte) *fsm.Result {
 	p.t.Helper()
 	r := p.apply(kind, body)
-	again := &ledger{t: p.t, machine: p.other, index: p.index - 1}
+	again := &bareMachine{t: p.t, machine: p.other, index: p.index - 1}
 	again.apply(kind, body)
 	time.Sleep(bookGap)
 	synctest.Wait()
@@ -98,7 +98,7 @@ func (p *pair) both(kind command.Type, body []byte) *fsm.Result {
 }
 
 // refused applies a command that both replicas must refuse.
-func (p *pair) refused(kind command.Type, body []byte) {
+func (p *replicaPair) refused(kind command.Type, body []byte) {
 	p.t.Helper()
 	p.index++
 	for _, m := range []*fsm.Machine{p.machine, p.other} {
@@ -108,7 +108,7 @@ func (p *pair) refused(kind command.Type, body []byte) {
 	}
 }
 
-func (p *pair) seal(n uint64) *fsm.SealedBatch {
+func (p *replicaPair) seal(n uint64) *fsm.SealedBatch {
 	p.t.Helper()
 	p.both(command.TypeSeal, command.Seal{Number: n, TimeMs: p.timeMs, ProgramVersion: 1}.Append(nil))
 	b, err := p.machine.Sealed(n)
@@ -118,12 +118,12 @@ func (p *pair) seal(n uint64) *fsm.SealedBatch {
 	return b
 }
 
-func (p *pair) rollBack(to uint64) {
+func (p *replicaPair) rollBack(to uint64) {
 	p.both(command.TypeRollback, command.Rollback{ToBatch: to, Reason: "test", Evidence: []byte("e"), TimeMs: p.timeMs}.Append(nil))
 }
 
 // restoreAfter applies transitions on the first replica alone, and gives the second one its snapshot.
-func (p *pair) restoreAfter(ts ...command.Transition) {
+func (p *replicaPair) restoreAfter(ts ...command.Transition) {
 	p.t.Helper()
 	p.apply(command.TypeEntry, p.entry(ts))
 	snapshot, err := p.machine.Snapshot()
@@ -146,12 +146,12 @@ func bidOf(price, size uint64) command.Transition {
 	return command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: price, Size: size}
 }
 
-func (p *pair) submit(ts ...command.Transition) {
+func (p *replicaPair) submit(ts ...command.Transition) {
 	p.t.Helper()
 	p.both(command.TypeEntry, p.entry(ts))
 }
 
-func (p *pair) entry(ts []command.Transition) []byte {
+func (p *replicaPair) entry(ts []command.Transition) []byte {
 	acks := []command.Ack{{Session: p.session, Low: p.sequence}}
 	subs := make([]command.Submission, len(ts))
 	for i := range ts {
@@ -162,8 +162,8 @@ func (p *pair) entry(ts []command.Transition) []byte {
 	return batch.EncodeEntry(nil, &command.Entry{TimeMs: p.timeMs, Acks: acks, Submissions: subs})
 }
 
-// reader keeps a copy of a book as the protocol says, with nothing of the server's code.
-type reader struct {
+// bookWatcher keeps a copy of a book by the rules of the protocol, without the server's code.
+type bookWatcher struct {
 	t        testing.TB
 	market   uint32
 	levels   [2]map[uint64]*pb.Level
@@ -177,11 +177,11 @@ type reader struct {
 	end      func() error
 }
 
-// watchBook reads a market at one replica, behind a mark.
-func (p *pair) watchBook(q *sequencer, market uint32, after *pb.BookMark) *reader {
+// watchBook watches a market at one replica, after a mark.
+func (p *replicaPair) watchBook(q *sequencerService, market uint32, after *pb.BookMark) *bookWatcher {
 	p.t.Helper()
 	ctx, cancel := context.WithCancel(p.t.Context())
-	r := &reader{t: p.t, market: market, byOrder: p.byOrder, mark: after, messages: make(chan *pb.WatchBookResponse, 1<<12)}
+	r := &bookWatcher{t: p.t, market: market, byOrder: p.byOrder, mark: after, messages: make(chan *pb.WatchBookResponse, 1<<12)}
 	done := make(chan error, 1)
 	go func() {
 		done <- q.WatchBook(&pb.WatchBookRequest{Market: market, After: after, ByOrder: r.byOrder}, &bookStream{ctx: ctx, to: r.messages})
@@ -194,7 +194,7 @@ func (p *pair) watchBook(q *sequencer, market uint32, after *pb.BookMark) *reade
 }
 
 type bookStream struct {
-	sent[pb.WatchBookResponse]
+	recordingStream[pb.WatchBookResponse]
 	ctx context.Context
 	to  chan *pb.WatchBookResponse
 }
@@ -212,8 +212,8 @@ func (s *bookStream) SendMsg(answer any) error {
 	return nil
 }
 
-// read takes in all that came.
-func (r *reader) read() {
+// read applies all messages that have arrived.
+func (r *bookWatcher) read() {
 	r.t.Helper()
 	synctest.Wait()
 	for fresh := true; len(r.messages) > 0; {
@@ -249,8 +249,8 @@ func (r *reader) read() {
 	}
 }
 
-// takeOrders takes in the orders of one side, and sums up its levels anew.
-func (r *reader) takeOrders(side int, orders []*pb.BookOrder) {
+// takeOrders applies the orders of one side, and computes its levels again.
+func (r *bookWatcher) takeOrders(side int, orders []*pb.BookOrder) {
 	for _, o := range orders {
 		if r.orders[side][o.GetId()].GetSize() == o.GetSize() {
 			r.t.Errorf("%v is no change", o)
@@ -266,7 +266,7 @@ func (r *reader) takeOrders(side int, orders []*pb.BookOrder) {
 	}
 }
 
-func (r *reader) side(side int) (levels []*pb.Level) {
+func (r *bookWatcher) side(side int) (levels []*pb.Level) {
 	for _, l := range r.levels[side] {
 		levels = append(levels, l)
 	}
@@ -279,7 +279,7 @@ func (r *reader) side(side int) (levels []*pb.Level) {
 	return levels
 }
 
-func (r *reader) text(side int) string {
+func (r *bookWatcher) text(side int) string {
 	var text strings.Builder
 	for i, l := range r.side(side) {
 		if i < 10 {
@@ -289,11 +289,11 @@ func (r *reader) text(side int) string {
 	return strings.ReplaceAll(text.String(), " ", "")
 }
 
-// compare holds the copy against what the replica answers as depth.
-func (r *reader) compare(q *sequencer) {
+// compare compares the copy with the replica's answer to GetDepth.
+func (r *bookWatcher) compare(q *sequencerService) {
 	r.t.Helper()
 	r.read()
-	want, err := (&stateReads{Server: q.Server}).GetDepth(r.t.Context(), &pb.GetDepthRequest{
+	want, err := (&stateService{Server: q.Server}).GetDepth(r.t.Context(), &pb.GetDepthRequest{
 		Market: r.market, Levels: 1000, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL},
 	})
 	if err != nil {
@@ -315,14 +315,14 @@ func (r *reader) compare(q *sequencer) {
 	})
 }
 
-// watch_book.go: snapshot and changes make the book of every position, also where another replica goes on, and after rollbacks.
+// A snapshot and the changes give the book at every position, also if the watcher changes replicas, and after rollbacks.
 func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 	for seed := range uint64(4) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			r := rand.New(rand.NewPCG(seed, 0))
-			p := newPair(ctx, t)
+			p := newReplicaPair(ctx, t)
 			p.byOrder = seed%2 == 1
 			steady, roaming, at := p.watchBook(p.servers[0], 1, nil), p.watchBook(p.servers[0], 1, nil), 0
 			synctest.Wait()
@@ -372,12 +372,12 @@ func TestABookIsFollowedAtEveryPosition(t *testing.T) {
 	}
 }
 
-// watch_book.go: a watcher whose mark is too old gets the whole book, and one that falls behind is told so.
+// A watcher whose mark is too old gets the whole book. A watcher that falls behind gets TOO_SLOW.
 func TestABookOfWhichTooMuchChanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		p := newPair(ctx, t)
+		p := newReplicaPair(ctx, t)
 		for _, s := range p.servers {
 			s.books.capacity = 10 * updateCost
 		}
@@ -408,12 +408,12 @@ func TestABookOfWhichTooMuchChanged(t *testing.T) {
 	})
 }
 
-// watch_book.go: a watch that begins before anything was traded can be resumed.
+// A watch that begins before anything was traded can be resumed.
 func TestAnEmptyBookHasAMark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		p := newPair(ctx, t)
+		p := newReplicaPair(ctx, t)
 		q := p.servers[0]
 		w := p.watchBook(q, 1, nil)
 		w.compare(q)
@@ -426,7 +426,7 @@ func TestAnEmptyBookHasAMark(t *testing.T) {
 	})
 }
 
-// watch_book.go: a replica that has not applied the genesis or the market yet sends a watcher with a mark to another replica.
+// A replica that has not applied the genesis or the market yet sends a watcher with a mark to another replica.
 func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
 	req := &pb.WatchBookRequest{Market: 1, After: &pb.BookMark{Lineage: (&[16]byte{1})[:], Index: 9}}
 	for want, m := range map[wire.Reason]*fsm.Machine{
@@ -437,20 +437,20 @@ func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err = (&sequencer{Server: s}).WatchBook(req, &bookStream{ctx: t.Context()}); reasonOf(err) != want {
+		if err = (&sequencerService{Server: s}).WatchBook(req, &bookStream{ctx: t.Context()}); reasonOf(err) != want {
 			t.Errorf("at index %d: %v, want %s", m.Position().Index, err, want)
 		}
 	}
 }
 
-// watch_book_encode.go: a large book comes in several messages, of which the last says where it stands.
+// A large book comes in several messages. Only the last one has the mark and the checksum.
 func TestALargeBookComesInParts(t *testing.T) {
 	levels := wire.NewBook()
 	for i := range uint64(messageRows) {
 		levels.Set(command.Bid, state.Level{Price: 1 + i, Size: 1, Orders: 1})
 		levels.Set(command.Ask, state.Level{Price: 1 << 20 << (i % 2), Size: 1 + i, Orders: 1})
 	}
-	u := (&bookCopy{book: levels, position: fsm.Position{Index: 7}}).whole(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT)
+	u := (&bookCopy{book: levels, position: fsm.Position{Index: 7}}).asSnapshot(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT)
 	messages := u.messages()
 	if len(messages) != 2 {
 		t.Fatalf("%d messages", len(messages))
@@ -467,12 +467,12 @@ func TestALargeBookComesInParts(t *testing.T) {
 	}
 }
 
-// watch_book.go: a replica has no copy of a book without watchers, and still sends every change after a mark.
+// A replica has no copy of a book without watchers, and still sends every change after a mark.
 func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
 	for _, byOrder := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(7, 0))
-			p := newPair(t.Context(), t)
+			p := newReplicaPair(t.Context(), t)
 			p.byOrder = byOrder
 			trade := func() {
 				for range 50 {
@@ -500,10 +500,10 @@ func TestAnUnwatchedBookHasNoCopyAndCanBeResumed(t *testing.T) {
 	}
 }
 
-// watch_book.go: the first change after a quiet time goes out at once, and the next ones together, each as its own update.
+// The first change after a quiet time goes out at once, and the next ones together, each as its own update.
 func TestUpdatesOfABusyBookGoOutTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPair(t.Context(), t)
+		p := newReplicaPair(t.Context(), t)
 		w := p.watchBook(p.servers[0], 1, nil)
 		time.Sleep(time.Second)
 		for price := range uint64(3) {
@@ -531,11 +531,11 @@ func (m busyMachine) Read(fn func(*fsm.Reader) error) error {
 	return m.Machine.Read(fn)
 }
 
-// watch_book_copy.go: a large book is read in pieces, and orders come and go in between, those at a piece's end too.
+// A large book is read in pieces. The copy is right although orders come and go in between, also at the end of a piece.
 func TestABookIsCopiedWhileItChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := rand.New(rand.NewPCG(3, 0))
-		p := newPair(t.Context(), t)
+		p := newReplicaPair(t.Context(), t)
 		for range 8 {
 			ts := make([]command.Transition, readOrders/2)
 			for i := range ts {

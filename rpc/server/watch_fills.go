@@ -36,12 +36,12 @@ func newFillLog(capacity int) *fillLog { return &fillLog{newHistory[markedFill](
 // run follows the machine until ctx ends. After an interruption the history
 // begins again, at the state of that moment.
 func (l *fillLog) run(ctx context.Context, m Machine) error {
-	return follow(ctx, m, func() { l.reset(m.Position().Index) }, l.see)
+	return follow(ctx, m, func() { l.reset(m.Position().Index) }, l.handle)
 }
 
-// see handles one event. There are no events for the fills before a restored
+// handle handles one event. There are no events for the fills before a restored
 // snapshot, so the history begins after it.
-func (l *fillLog) see(ev fsm.Event) {
+func (l *fillLog) handle(ev fsm.Event) {
 	switch e := ev.(type) {
 	case fsm.Fills:
 		l.add(e)
@@ -60,13 +60,13 @@ func (l *fillLog) reset(index uint64) {
 func (l *fillLog) add(f fsm.Fills) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.begunBehind(f.Index) {
+	if l.startsAfter(f.Index) {
 		return
 	}
 	for i := range f.Fills {
 		l.entries = append(l.entries, markFill(f.Lineage, mark{f.Index, uint32(i)}, &f.Fills[i]))
 	}
-	l.grown()
+	l.trimAndWake()
 }
 
 // start returns the place where a watcher begins: after its mark, or without a
@@ -76,7 +76,7 @@ func (l *fillLog) start(after *mark, applied uint64) (next uint64, from mark, er
 	defer l.mu.Unlock()
 	switch {
 	case after == nil:
-		if from = behind(applied); from.before(l.floor) {
+		if from = endOf(applied); from.before(l.floor) {
 			from = l.floor
 		}
 	case after.before(l.floor):
@@ -88,7 +88,7 @@ func (l *fillLog) start(after *mark, applied uint64) (next uint64, from mark, er
 	return l.after(from), from, nil
 }
 
-func (q *sequencer) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse]) error {
+func (q *sequencerService) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse]) error {
 	after, err := q.resumeMark(req.GetAfter())
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (q *sequencer) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStre
 	})
 }
 
-func (q *sequencer) resumeMark(m *pb.FillMark) (*mark, error) {
+func (q *sequencerService) resumeMark(m *pb.FillMark) (*mark, error) {
 	if m == nil {
 		return nil, nil //nolint:nilnil // no mark is a choice, not a fault
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// fillsAt is an entry with n fills whose sizes count on.
+// fillsAt returns an entry with n fills of ascending sizes.
 func fillsAt(index uint64, n int) fsm.Fills {
 	f := fsm.Fills{Position: fsm.Position{Index: index}}
 	for i := range n {
@@ -49,11 +49,11 @@ func sizes(t *testing.T, l *fillLog, after *mark) []uint64 {
 	return out
 }
 
-// watch_history.go: everything after the floor is held without a hole, and a mark before it is refused.
+// The history keeps every fill after its floor, and refuses a mark before the floor.
 func TestFillLogResumes(t *testing.T) {
 	l := newFillLog(8)
 	l.reset(10)
-	l.add(fillsAt(9, 1)) // of before the history: left out
+	l.add(fillsAt(9, 1)) // before the floor: ignored
 	l.add(fillsAt(11, 2))
 	l.add(fillsAt(13, 1))
 	for _, c := range []struct {
@@ -86,7 +86,7 @@ func TestFillLogResumes(t *testing.T) {
 	for applied, want := range map[uint64]struct {
 		from  mark
 		fills int
-	}{9: {behind(10), 3}, 11: {behind(11), 1}, 13: {behind(13), 0}, 20: {behind(20), 0}} { // without a mark: from now on
+	}{9: {endOf(10), 3}, 11: {endOf(11), 1}, 13: {endOf(13), 0}, 20: {endOf(20), 0}} { // without a mark: from now on
 		next, from, err := l.start(nil, applied)
 		if err != nil {
 			t.Fatal(err)
@@ -98,7 +98,7 @@ func TestFillLogResumes(t *testing.T) {
 	}
 }
 
-// A watcher that falls behind the held fills is told so, never given a hole.
+// A watcher that falls behind the kept fills gets TOO_SLOW, never a gap.
 func TestSlowWatcherIsTold(t *testing.T) {
 	l := newFillLog(4)
 	next, _, err := l.start(nil, 0)
@@ -121,16 +121,15 @@ func TestSlowWatcherIsTold(t *testing.T) {
 	}
 }
 
-// watch_history.go: whoever watches while the history begins anew, after an interruption or a snapshot, is woken and told, and never
-// given a hole.
+// If the history begins again after an interruption or a snapshot, its watchers wake and get TOO_SLOW, never a gap.
 func TestInterruptedWatcherIsTold(t *testing.T) {
 	for name, interrupt := range map[string]func(*fillLog){
 		"a slow subscription": func(l *fillLog) { l.reset(20) },
-		"a snapshot":          func(l *fillLog) { l.see(fsm.Restored{Position: fsm.Position{Index: 20}}) },
+		"a snapshot":          func(l *fillLog) { l.handle(fsm.Restored{Position: fsm.Position{Index: 20}}) },
 	} {
 		l := newFillLog(8)
 		l.reset(10)
-		l.see(fillsAt(11, 1))
+		l.handle(fillsAt(11, 1))
 		next, _, err := l.start(nil, 11) // at the tip
 		if err != nil {
 			t.Fatal(err)
@@ -145,36 +144,36 @@ func TestInterruptedWatcherIsTold(t *testing.T) {
 		default:
 			t.Errorf("%s wakes nobody", name)
 		}
-		l.see(fillsAt(21, 1))
+		l.handle(fillsAt(21, 1))
 		if fills, _, err := l.read(next, make([]markedFill, 0, 8)); reasonOf(err) != wire.ReasonTooSlow {
 			t.Errorf("behind %s: %v, %v", name, fills, err)
 		}
 	}
 }
 
-// sent is a stream that a watch sends on. The watch has begun when it first does.
-type sent[M any] struct {
+// recordingStream keeps the messages of a watch. It calls began for each header and message.
+type recordingStream[M any] struct {
 	grpc.ServerStream
 	ctx      context.Context
 	messages chan *M
 	began    func()
 }
 
-func (s *sent[M]) Context() context.Context { return s.ctx }
+func (s *recordingStream[M]) Context() context.Context { return s.ctx }
 
-func (s *sent[M]) SendHeader(metadata.MD) error {
+func (s *recordingStream[M]) SendHeader(metadata.MD) error {
 	s.began()
 	return nil
 }
 
-func (s *sent[M]) Send(m *M) error {
+func (s *recordingStream[M]) Send(m *M) error {
 	s.began()
 	s.messages <- m
 	return nil
 }
 
 // SendMsg takes a message that is encoded already.
-func (s *sent[M]) SendMsg(raw any) error {
+func (s *recordingStream[M]) SendMsg(raw any) error {
 	m := new(M)
 	if err := proto.Unmarshal(*raw.(*wire.Raw), any(m).(proto.Message)); err != nil {
 		return err
@@ -182,11 +181,11 @@ func (s *sent[M]) SendMsg(raw any) error {
 	return s.Send(m)
 }
 
-// watched runs a watch until it has sent some messages, and gives the last one; began is called once it has begun.
+// watched runs a watch until it has sent n messages, and returns the last one. It calls began once the watch has begun.
 func watched[M any](t *testing.T, began func(), n int, watch func(grpc.ServerStreamingServer[M]) error) (m *M) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	s := &sent[M]{ctx: ctx, messages: make(chan *M, 8), began: sync.OnceFunc(began)}
+	s := &recordingStream[M]{ctx: ctx, messages: make(chan *M, 8), began: sync.OnceFunc(began)}
 	done := make(chan error, 1)
 	go func() { done <- watch(s) }()
 	for range n {
@@ -199,13 +198,13 @@ func watched[M any](t *testing.T, began func(), n int, watch func(grpc.ServerStr
 	return m
 }
 
-// watch_history.go: a mark that another replica gave, which was ahead of this one, is not answered with what came before it.
+// A watcher resumes with the mark of a replica that was ahead of this one. It gets no entry from before the mark.
 func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
 		t.Fatal(err)
 	}
-	q := &sequencer{Server: s}
+	q := &sequencerService{Server: s}
 	s.fills.reset(10)
 	s.heads.reset(s.cfg.Machine)
 	fills := func() {
@@ -235,16 +234,16 @@ func TestAWatchResumesAtAReplicaThatIsBehind(t *testing.T) {
 	}
 }
 
-// watch_fills.go: whoever watches a quiet account can resume however many fills others had, and does not get a message for each.
+// The watcher of a quiet account can resume after many fills of other accounts, without a message for each of them.
 func TestAWatchOfAQuietAccountCanBeResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: newLedger(t).machine, FillHistory: 64})
+		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: newBareMachine(t).machine, FillHistory: 64})
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := &sequencer{Server: s}
+		q := &sequencerService{Server: s}
 		ctx, cancel := context.WithCancel(t.Context())
-		out := &sent[pb.WatchFillsResponse]{ctx: ctx, messages: make(chan *pb.WatchFillsResponse, 1000), began: func() {}}
+		out := &recordingStream[pb.WatchFillsResponse]{ctx: ctx, messages: make(chan *pb.WatchFillsResponse, 1000), began: func() {}}
 		done := make(chan error, 1)
 		go func() { done <- q.WatchFills(&pb.WatchFillsRequest{Account: 7}, out) }()
 		for index := uint64(11); index <= 410; index++ {
@@ -271,23 +270,23 @@ func TestAWatchOfAQuietAccountCanBeResumed(t *testing.T) {
 	})
 }
 
-// followerOnly is a cluster whose leader is always another.
+// followerOnly is a cluster in which another replica always leads.
 type followerOnly struct{ *cluster.Node }
 
 func (followerOnly) IsLeader() bool           { return false }
 func (followerOnly) Leader() (string, string) { return "n2", "127.0.0.1:1" }
 
-// forward.go: a call is forwarded at most once.
+// A call is forwarded at most once.
 func TestForwardedCallIsNotForwardedAgain(t *testing.T) {
 	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := s.forwarder.passOn(t.Context()); err != nil {
+	if _, _, err := s.forwarder.toLeader(t.Context()); err != nil {
 		t.Errorf("the first time: %v", err)
 	}
 	again := metadata.NewIncomingContext(t.Context(), metadata.Pairs(forwardedKey, "n3"))
-	if _, _, err := s.forwarder.passOn(again); reasonOf(err) != wire.ReasonNotLeader {
+	if _, _, err := s.forwarder.toLeader(again); reasonOf(err) != wire.ReasonNotLeader {
 		t.Errorf("the second time: %v", err)
 	}
 	if err := s.forwarder.close(); err != nil {

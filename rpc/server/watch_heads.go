@@ -65,7 +65,7 @@ func (l *headLog) reset(m Machine) {
 func (l *headLog) add(e fsm.HeadsMoved, rolledBack bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.begunBehind(e.Index) {
+	if l.startsAfter(e.Index) {
 		return
 	}
 	c := headChange{heads: e.Heads, position: e.Position, move: pb.HeadsMove_HEADS_MOVE_ADVANCED, rollbacks: l.now.rollbacks}
@@ -73,16 +73,16 @@ func (l *headLog) add(e fsm.HeadsMoved, rolledBack bool) {
 	case rolledBack:
 		c.move = pb.HeadsMove_HEADS_MOVE_ROLLED_BACK
 		c.rollbacks++
-	case lower(e.Heads, l.now.heads):
+	case movedBack(e.Heads, l.now.heads):
 		c.move = pb.HeadsMove_HEADS_MOVE_REORGANIZED
 	}
 	l.now = c
 	l.entries = append(l.entries, c)
-	l.grown()
+	l.trimAndWake()
 }
 
-// lower reports whether a head is lower than before.
-func lower(now, before cursor.Heads) bool {
+// movedBack reports whether a head is lower than before.
+func movedBack(now, before cursor.Heads) bool {
 	return now.Sealed < before.Sealed || now.Executed < before.Executed || now.Published < before.Published ||
 		now.Committed < before.Committed || now.Proven < before.Proven || now.Finalized < before.Finalized
 }
@@ -92,8 +92,8 @@ func lower(now, before cursor.Heads) bool {
 func (l *headLog) start(after *uint64) (next uint64, first *headChange, gap bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if after != nil && !behind(*after).before(l.floor) {
-		return l.after(behind(*after)), nil, false
+	if after != nil && !endOf(*after).before(l.floor) {
+		return l.after(endOf(*after)), nil, false
 	}
 	now := l.now
 	now.move = pb.HeadsMove_HEADS_MOVE_CURRENT
@@ -107,7 +107,7 @@ func (l *headLog) changed() <-chan struct{} {
 	return l.wake
 }
 
-func (q *sequencer) WatchHeads(req *pb.WatchHeadsRequest, stream grpc.ServerStreamingServer[pb.WatchHeadsResponse]) error {
+func (q *sequencerService) WatchHeads(req *pb.WatchHeadsRequest, stream grpc.ServerStreamingServer[pb.WatchHeadsResponse]) error {
 	after, err := q.indexMark(req.GetAfter() != nil, req.GetAfter().GetLineage(), req.GetAfter().GetIndex())
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func (q *sequencer) WatchHeads(req *pb.WatchHeadsRequest, stream grpc.ServerStre
 	}
 	var from mark
 	if after != nil {
-		from = behind(*after)
+		from = endOf(*after)
 	}
 	return q.heads.watch(stream.Context(), q.contact.cutOff(), next, from, func(c *headChange) error {
 		return stream.Send(c.proto(q.cfg.Machine.Position().Lineage))

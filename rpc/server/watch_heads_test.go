@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// WatchHeads: a mark that is held is resumed exactly behind, one that is not is answered with the heads now and a gap, and
-// a watcher that fell behind is told so. A head that stands lower without a rollback is a reorganization's.
+// A watcher resumes exactly after a mark that is kept. For an older mark it gets the present heads and a gap. A watcher that
+// falls behind gets TOO_SLOW. A head that moves back without a rollback counts as a reorganization.
 func TestHeadLog(t *testing.T) {
 	l := newHeadLog(3)
 	add := func(index, sealed, committed uint64, rolledBack bool) {
@@ -72,21 +72,20 @@ func TestHeadLog(t *testing.T) {
 	follow(next, 60)
 }
 
-// moving is a machine that goes on while somebody looks at it.
-type moving struct {
+// advancingMachine calls on after each Status, so that the state changes between two reads.
+type advancingMachine struct {
 	*fsm.Machine
 	on func()
 }
 
-func (m moving) Status() fsm.Status {
+func (m advancingMachine) Status() fsm.Status {
 	defer m.on()
 	return m.Machine.Status()
 }
 
-// The history begins at one moment: a rollback that comes while it does is either part of that state or told by its event,
-// and counted once.
+// The history begins with one consistent state. A rollback during the reset is counted once: by that state or by its event.
 func TestHeadLogBeginsAtOneMoment(t *testing.T) {
-	ledger := newLedger(t)
+	ledger := newBareMachine(t)
 	ledger.trade(1)
 	ledger.trade(2)
 	feed := ledger.machine.Subscribe(64)
@@ -95,7 +94,7 @@ func TestHeadLogBeginsAtOneMoment(t *testing.T) {
 		ledger.apply(command.TypeRollback, command.Rollback{ToBatch: 1, Reason: "test", Evidence: []byte{1}, TimeMs: 9}.Append(nil))
 	})
 	l := newHeadLog(4)
-	l.reset(moving{ledger.machine, back})
+	l.reset(advancingMachine{ledger.machine, back})
 	back()
 	var rolledBack uint64
 	for range 3 {

@@ -17,8 +17,8 @@ type mark struct {
 	offset uint32
 }
 
-// behind returns the mark after everything of a command.
-func behind(index uint64) mark { return mark{index: index, offset: math.MaxUint32} }
+// endOf returns the mark after all entries of a command.
+func endOf(index uint64) mark { return mark{index: index, offset: math.MaxUint32} }
 
 func (m mark) at() mark { return m }
 
@@ -45,19 +45,19 @@ func newHistory[T interface{ at() mark }](capacity int) history[T] {
 // begin makes the history begin again after a command. The caller holds mu.
 func (h *history[T]) begin(index uint64) {
 	h.base += uint64(len(h.entries)) + 1 // watchers may have missed entries
-	h.entries, h.floor = nil, behind(index)
-	h.awake()
+	h.entries, h.floor = nil, endOf(index)
+	h.wakeWatchers()
 }
 
-// begunBehind reports whether the state at which the history begins includes a command. The caller holds mu.
-func (h *history[T]) begunBehind(index uint64) bool { return !h.floor.before(mark{index: index}) }
+// startsAfter reports whether the state at which the history begins includes a command. The caller holds mu.
+func (h *history[T]) startsAfter(index uint64) bool { return !h.floor.before(mark{index: index}) }
 
-// grown removes the entries beyond the capacity after new ones were appended, and wakes the watchers. The caller holds mu.
-func (h *history[T]) grown() {
+// trimAndWake removes the entries beyond the capacity after new ones were appended, and wakes the watchers. The caller holds mu.
+func (h *history[T]) trimAndWake() {
 	if drop := len(h.entries) - h.capacity; drop > h.capacity/4 || drop > 0 && h.capacity < 4 {
 		h.drop(drop)
 	}
-	h.awake()
+	h.wakeWatchers()
 }
 
 // drop removes the n oldest entries. The caller holds mu.
@@ -67,7 +67,7 @@ func (h *history[T]) drop(n int) {
 	h.base += uint64(n)
 }
 
-func (h *history[T]) awake() {
+func (h *history[T]) wakeWatchers() {
 	close(h.wake)
 	h.wake = make(chan struct{})
 }
@@ -140,7 +140,7 @@ func follow(ctx context.Context, m Machine, begin func(), each func(fsm.Event)) 
 }
 
 // indexMark returns the index of the mark in a request; nil if the request has none.
-func (q *sequencer) indexMark(given bool, lineage []byte, index uint64) (*uint64, error) {
+func (q *sequencerService) indexMark(given bool, lineage []byte, index uint64) (*uint64, error) {
 	if !given {
 		return nil, nil //nolint:nilnil // no mark is a choice, not a fault
 	}

@@ -18,7 +18,7 @@ import (
 // resume at any replica. Offset 0 of a rollback is the rollback itself. Then
 // come, for each batch, its submissions and its transitions.
 
-func (q *sequencer) WatchReverted(req *pb.WatchRevertedRequest, stream grpc.ServerStreamingServer[pb.WatchRevertedResponse]) error {
+func (q *sequencerService) WatchReverted(req *pb.WatchRevertedRequest, stream grpc.ServerStreamingServer[pb.WatchRevertedResponse]) error {
 	ctx := stream.Context()
 	sub := q.cfg.Machine.Subscribe(subscriptionBuffer)
 	defer func() { sub.Close() }()
@@ -51,7 +51,7 @@ func (q *sequencer) WatchReverted(req *pb.WatchRevertedRequest, stream grpc.Serv
 }
 
 // resumeReverted returns the position of the first entry after a mark.
-func (q *sequencer) resumeReverted(m *pb.RevertedMark) (rollback, offset uint64, err error) {
+func (q *sequencerService) resumeReverted(m *pb.RevertedMark) (rollback, offset uint64, err error) {
 	c := q.cfg.Machine.Cursor()
 	if m == nil {
 		return c.RevertedAcknowledged() + 1, 0, nil
@@ -90,7 +90,7 @@ func nextRollback(ctx context.Context, cutOff <-chan struct{}, sub *fsm.Subscrip
 }
 
 // sendReverted sends the entries of a rollback, beginning at offset.
-func (q *sequencer) sendReverted(stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *fsm.Reverted, offset uint64) error {
+func (q *sequencerService) sendReverted(stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *fsm.Reverted, offset uint64) error {
 	lineage := q.cfg.Machine.Position().Lineage
 	at := uint64(0)
 	send := func(m *pb.WatchRevertedResponse) error {
@@ -144,7 +144,7 @@ func rollbackProto(r *fsm.Reverted) *pb.Rollback {
 	return m
 }
 
-func (q *sequencer) AcknowledgeReverted(ctx context.Context, req *pb.AcknowledgeRevertedRequest) (*pb.AcknowledgeRevertedResponse, error) {
+func (q *sequencerService) AcknowledgeReverted(ctx context.Context, req *pb.AcknowledgeRevertedRequest) (*pb.AcknowledgeRevertedResponse, error) {
 	if req.GetRollback() == 0 {
 		return nil, &wire.FieldError{Field: "rollback", Problem: "must not be 0"}
 	}

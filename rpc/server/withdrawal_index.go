@@ -24,7 +24,7 @@ type withdrawalsOfBatch struct {
 	count        uint32
 }
 
-const withdrawnRecord = 24
+const indexRecordBytes = 24
 
 func (w withdrawalsOfBatch) append(b []byte) []byte {
 	begin := len(b)
@@ -34,8 +34,8 @@ func (w withdrawalsOfBatch) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[begin:]))
 }
 
-// withdrawn is the file, whose records are sorted by batch and by index alike.
-type withdrawn struct {
+// withdrawalIndex is the file, whose records are sorted by batch and by index alike.
+type withdrawalIndex struct {
 	mu    sync.Mutex // guards the fields below
 	file  *os.File   // nil if no batches are noted
 	count int        // of records
@@ -43,10 +43,10 @@ type withdrawn struct {
 	first uint64     // index of the newest batch's first withdrawal, or of the next withdrawal if the batch has none
 }
 
-// openWithdrawn opens or makes the file. With an empty path no batches are noted.
-func openWithdrawn(path string) (*withdrawn, error) {
+// openWithdrawalIndex opens or makes the file. With an empty path no batches are noted.
+func openWithdrawalIndex(path string) (*withdrawalIndex, error) {
 	if path == "" {
-		return &withdrawn{}, nil
+		return &withdrawalIndex{}, nil
 	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -57,11 +57,11 @@ func openWithdrawn(path string) (*withdrawn, error) {
 		_ = f.Close()
 		return nil, fmt.Errorf("read the record of withdrawals' batches: %w", err)
 	}
-	return &withdrawn{file: f, count: int(size / withdrawnRecord)}, nil
+	return &withdrawalIndex{file: f, count: int(size / indexRecordBytes)}, nil
 }
 
 // run notes the batches that the machine seals, until ctx ends.
-func (w *withdrawn) run(ctx context.Context, m Machine, log *slog.Logger) error {
+func (w *withdrawalIndex) run(ctx context.Context, m Machine, log *slog.Logger) error {
 	if w.file == nil {
 		return nil
 	}
@@ -70,20 +70,20 @@ func (w *withdrawn) run(ctx context.Context, m Machine, log *slog.Logger) error 
 			log.WarnContext(ctx, "batches of withdrawals are not noted", "error", err)
 		}
 	}
-	return follow(ctx, m, func() { told(w.begin(m)) }, func(ev fsm.Event) {
+	return follow(ctx, m, func() { told(w.rescan(m)) }, func(ev fsm.Event) {
 		switch e := ev.(type) {
 		case fsm.Sealed:
 			if b, err := m.SealedHeader(e.Batch); err == nil { // otherwise a rollback's event follows
-				told(w.see(b.Header.Number, b.FirstWithdrawal))
+				told(w.addBatch(b.Header.Number, b.FirstWithdrawal))
 			}
 		case fsm.RolledBack, fsm.Restored:
-			told(w.begin(m))
+			told(w.rescan(m))
 		}
 	})
 }
 
-// begin looks at all batches that the machine keeps: they may be new, or sealed again after a rollback.
-func (w *withdrawn) begin(m Machine) error {
+// rescan looks at all batches that the machine keeps: they may be new, or sealed again after a rollback.
+func (w *withdrawalIndex) rescan(m Machine) error {
 	oldest := m.Position().Batch + 1
 	for oldest > 1 {
 		if _, err := m.SealedHeader(oldest - 1); err != nil {
@@ -96,16 +96,16 @@ func (w *withdrawn) begin(m Machine) error {
 		if err != nil {
 			return nil //nolint:nilerr // batch n is not sealed yet: its event follows
 		}
-		if err = w.see(n, b.FirstWithdrawal); err != nil {
+		if err = w.addBatch(n, b.FirstWithdrawal); err != nil {
 			return err
 		}
 	}
 }
 
-// see takes the newest batch. The index of its first withdrawal says how many withdrawals the batch before it holds. While a
-// replica replays its log, it meets the same records again, and see leaves them. A different record of the same batch comes
-// from a history that was rolled back: see removes it and all records after it.
-func (w *withdrawn) see(batch, first uint64) error {
+// addBatch takes the newest batch. The index of its first withdrawal says how many withdrawals the batch before it holds.
+// While a replica replays its log, it meets the same records again, and they stay. A different record of the same batch comes
+// from a history that was rolled back: addBatch removes it and all records after it.
+func (w *withdrawalIndex) addBatch(batch, first uint64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	known := batch == w.next && first >= w.first
@@ -122,7 +122,7 @@ func (w *withdrawn) see(batch, first uint64) error {
 		if r, ok := w.at(i); ok && (r == before || before.count == 0 && r.batch > before.batch) {
 			return nil
 		}
-		if err := w.file.Truncate(int64(i) * withdrawnRecord); err != nil {
+		if err := w.file.Truncate(int64(i) * indexRecordBytes); err != nil {
 			return fmt.Errorf("shorten the record of withdrawals' batches: %w", err)
 		}
 		w.count = i
@@ -130,7 +130,7 @@ func (w *withdrawn) see(batch, first uint64) error {
 	if before.count == 0 {
 		return nil
 	}
-	if _, err := w.file.WriteAt(before.append(nil), int64(i)*withdrawnRecord); err != nil {
+	if _, err := w.file.WriteAt(before.append(nil), int64(i)*indexRecordBytes); err != nil {
 		return fmt.Errorf("write the record of withdrawals' batches: %w", err)
 	}
 	w.count = i + 1
@@ -138,9 +138,9 @@ func (w *withdrawn) see(batch, first uint64) error {
 }
 
 // at reads record i, and reports whether its checksum is right.
-func (w *withdrawn) at(i int) (withdrawalsOfBatch, bool) {
-	var b [withdrawnRecord]byte
-	if _, err := w.file.ReadAt(b[:], int64(i)*withdrawnRecord); err != nil {
+func (w *withdrawalIndex) at(i int) (withdrawalsOfBatch, bool) {
+	var b [indexRecordBytes]byte
+	if _, err := w.file.ReadAt(b[:], int64(i)*indexRecordBytes); err != nil {
 		return withdrawalsOfBatch{}, false
 	}
 	r := withdrawalsOfBatch{batch: binary.BigEndian.Uint64(b[:]), first: binary.BigEndian.Uint64(b[8:]), count: binary.BigEndian.Uint32(b[16:])}
@@ -148,7 +148,7 @@ func (w *withdrawn) at(i int) (withdrawalsOfBatch, bool) {
 }
 
 // batchOf returns the batch that holds a withdrawal, 0 if the file does not have it.
-func (w *withdrawn) batchOf(index uint64) uint64 {
+func (w *withdrawalIndex) batchOf(index uint64) uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	i := sort.Search(w.count, func(i int) bool {
@@ -165,7 +165,7 @@ func (w *withdrawn) batchOf(index uint64) uint64 {
 	return r.batch
 }
 
-func (w *withdrawn) close() error {
+func (w *withdrawalIndex) close() error {
 	if w.file == nil {
 		return nil
 	}

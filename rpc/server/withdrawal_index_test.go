@@ -6,26 +6,26 @@ import (
 	"testing"
 )
 
-// withdrawal_index.go: the batch of each withdrawal is found after a restart, after a replay of the log, and after a rollback; what
-// was not noted is not known.
+// The index finds the batch of each withdrawal after a restart, a replay of the log and a rollback. For a batch that it has
+// not seen, or whose record is damaged, it returns 0.
 func TestWithdrawnBatches(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "withdrawals")
-	open := func() *withdrawn {
-		w, err := openWithdrawn(path)
+	open := func() *withdrawalIndex {
+		w, err := openWithdrawalIndex(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = w.close() })
 		return w
 	}
-	seal := func(w *withdrawn, batch uint64, firsts ...uint64) {
+	seal := func(w *withdrawalIndex, batch uint64, firsts ...uint64) {
 		for i, first := range firsts {
-			if err := w.see(batch+uint64(i), first); err != nil {
+			if err := w.addBatch(batch+uint64(i), first); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	expect := func(w *withdrawn, want ...uint64) { // by index, 0 for unknown
+	expect := func(w *withdrawalIndex, want ...uint64) { // by index, 0 for unknown
 		t.Helper()
 		for index, batch := range want {
 			if got := w.batchOf(uint64(index)); got != batch {
@@ -50,7 +50,7 @@ func TestWithdrawnBatches(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	raw[withdrawnRecord+7] ^= 1
+	raw[indexRecordBytes+7] ^= 1
 	if err = os.WriteFile(path, raw[:len(raw)-5], 0o600); err != nil {
 		t.Fatal(err)
 	}

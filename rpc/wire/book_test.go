@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// rpc/README.md tells other programs how a book's checksum is made: its vectors hold.
+// The checksum vectors in rpc/README.md, which other programs test against, are right.
 func TestChecksumVectorsOfTheReadme(t *testing.T) {
 	page, err := os.ReadFile("../README.md")
 	if err != nil {
@@ -47,7 +47,7 @@ func number(t *testing.T, text string) uint64 {
 	return n
 }
 
-// A copy of a book stays what it was.
+// A clone of a book does not change with the original.
 func TestBookCloneStays(t *testing.T) {
 	b := wire.NewBook()
 	for i := range uint64(1000) {

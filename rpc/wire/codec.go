@@ -8,14 +8,14 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// HTTP/2 windows in bytes, of a client's stream and of a connection. They are fixed, because gRPC finds its own by a
-// ping beside the messages of every call.
+// HTTP/2 windows in bytes, of a client's stream and of a connection. They are fixed, because gRPC would estimate its own with
+// a ping beside the messages of every call.
 const (
 	StreamWindow = 1 << 20
 	ConnWindow   = 16 << 20
 )
 
-// Raw is a message in its encoded form, for handlers that decode and encode the busy messages by hand.
+// Raw is a message in its encoded form, for handlers that decode and encode frequent messages by hand.
 type Raw []byte
 
 // Codec is gRPC's codec for protocol buffers, which lets a *Raw pass as it is.

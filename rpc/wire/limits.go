@@ -117,7 +117,7 @@ func shapeOf(d protoreflect.MessageDescriptor) *shape {
 		at := &fieldShape{name: string(f.Name()), list: f.IsList() || f.IsMap(), limit: fieldLimits()[f.FullName()], wire: protowire.VarintType}
 		switch f.Kind() { //nolint:exhaustive // all others are varints
 		case protoreflect.MessageKind:
-			at.wire, at.message = protowire.BytesType, shapeOf(f.Message()) // no request holds itself
+			at.wire, at.message = protowire.BytesType, shapeOf(f.Message()) // no request type is recursive
 		case protoreflect.StringKind:
 			at.wire = protowire.BytesType
 			if !at.list {

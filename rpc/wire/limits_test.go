@@ -50,7 +50,7 @@ func requests(t *testing.T, fn func(protoreflect.MessageDescriptor)) {
 	}
 }
 
-// No request has a list or a field of bytes without a limit, and no limit is of a field that no request has.
+// Every list and every field of bytes in a request has a limit, and every limit belongs to a field of a request.
 func TestEveryListHasALimit(t *testing.T) {
 	rows := wire.FieldLimits()
 	requests(t, func(d protoreflect.MessageDescriptor) {
@@ -72,7 +72,7 @@ func TestEveryListHasALimit(t *testing.T) {
 	}
 }
 
-// Each row of the table holds: what is at the limit decodes, one more element or byte is refused and named.
+// For each row of the table, a field at the limit decodes. One more element or byte is refused, with the field's name.
 func TestLimitsHold(t *testing.T) {
 	rows := wire.FieldLimits()
 	requests(t, func(d protoreflect.MessageDescriptor) {
@@ -119,7 +119,7 @@ func TestLimitsHold(t *testing.T) {
 	})
 }
 
-// A list cannot be spread over occurrences of the message around it, which protocol buffers join.
+// Protocol buffers merge the occurrences of a message. A list that is spread over them still counts as one.
 func TestListsAreJoined(t *testing.T) {
 	keys, err := proto.Marshal(&pb.Proof{Keys: make([][]byte, wire.MaxProofKeys)})
 	if err != nil {

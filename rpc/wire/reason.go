@@ -21,12 +21,12 @@ const (
 	ReasonNotLeader Reason = "NOT_LEADER"
 	// ReasonOverloaded: definitely not applied; RetryInfo says when to try again.
 	ReasonOverloaded Reason = "OVERLOADED"
-	// ReasonDiskFull: definitely not applied, because disks lack room; RetryInfo says when to try again, the message what is
-	// lacking.
+	// ReasonDiskFull: definitely not applied, because disks lack room; RetryInfo says when to try again, and the message names
+	// the shortage.
 	ReasonDiskFull Reason = "DISK_FULL"
 	// ReasonUnknownOutcome: perhaps applied; repeat with the same session and sequence to learn.
 	ReasonUnknownOutcome Reason = "UNKNOWN_OUTCOME"
-	// ReasonNotApplied: definitely not applied, for a passing cause; the message says which.
+	// ReasonNotApplied: definitely not applied, for a temporary cause; the message says which.
 	ReasonNotApplied Reason = "NOT_APPLIED"
 	// ReasonShuttingDown: this replica is going away; ask another.
 	ReasonShuttingDown Reason = "SHUTTING_DOWN"

@@ -1,9 +1,8 @@
 package wire
 
-// The messages of the busy way into the cluster are decoded by hand: SubmitRequest and SubmitOneRequest, which share
-// their field numbers. The hand-written decoder knows the shape in which clients encode the three busiest kinds. It
-// leaves all messages that it does not know or would refuse to the generated code and to Submission, which alone
-// decide what is valid.
+// The most frequent requests are decoded by hand: SubmitRequest and SubmitOneRequest, which share their field numbers. The
+// hand-written decoder knows how clients encode the three most frequent kinds of transition. It leaves every other message,
+// and every invalid one, to the generated code and to Submission. These alone decide whether a message is valid.
 
 import (
 	"fmt"
@@ -226,7 +225,7 @@ func AppendSubmission(dst []byte, s *command.Submission) ([]byte, error) {
 	dst, outer := Open(dst, tagSubmission)
 	dst = AppendUvarint(dst, tagSequence, s.Sequence)
 	dst, middle := Open(dst, tagTransition)
-	body, ok := appendBusy(dst, &s.Transition)
+	body, ok := appendFrequent(dst, &s.Transition)
 	var back command.Submission
 	if ok {
 		dst = Close(Close(body, middle), outer)
@@ -248,8 +247,8 @@ func AppendSubmission(dst []byte, s *command.Submission) ([]byte, error) {
 	return AppendBytes(dst[:start], tagSubmission, encoded), nil
 }
 
-// appendBusy appends the transition of one of the busiest kinds.
-func appendBusy(dst []byte, t *command.Transition) (_ []byte, ok bool) {
+// appendFrequent appends the transition of one of the three most frequent kinds.
+func appendFrequent(dst []byte, t *command.Transition) (_ []byte, ok bool) {
 	var at int
 	switch t.Kind { // the others go through the generated code
 	case command.Place:

@@ -70,7 +70,8 @@ func twinRequest(session uint64, subs []*pb.Submission, acknowledged uint64, hea
 	return r, len(subs) <= wire.MaxGroup
 }
 
-// request.go: whatever the bytes, the hand-written decoder and the generated code agree; what is refused is a FieldError.
+// compareDecoders checks that the hand-written decoder and the generated code agree about b, and that a refusal is a
+// FieldError.
 func compareDecoders(t interface {
 	Helper()
 	Fatalf(format string, args ...any)
@@ -104,7 +105,7 @@ func drawRequest(t *rapid.T) (session, acknowledged uint64, subs []command.Submi
 	return session, acknowledged, subs
 }
 
-// request.go: what the client appends is what the generated code marshals, byte for byte, and comes back unchanged.
+// AppendRequest gives the same bytes as the generated code, and they decode to the same submissions.
 func TestRequestAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		session, acknowledged, subs := drawRequest(t)
@@ -147,7 +148,7 @@ func TestDecodersAgreeOnGroups(t *testing.T) {
 	compareDecoders(t, []byte{1<<3 | 3, 1<<3 | 4})
 }
 
-// AppendSubmission refuses what the server would refuse, and says the same.
+// AppendSubmission refuses an invalid submission with a FieldError, as the server would.
 func TestAppendSubmissionChecks(t *testing.T) {
 	good := command.Submission{Session: 1, Sequence: 1, Transition: command.Transition{Kind: command.Cancel, Account: 1, Order: 2}}
 	for name, change := range map[string]func(*command.Submission){
@@ -192,7 +193,7 @@ func TestGroupIsBounded(t *testing.T) {
 
 // A request that claims more submissions than a group has is refused before they take memory.
 func TestTooManySubmissionsTakeNoMemory(t *testing.T) {
-	hostile := bytes.Repeat([]byte{2<<3 | 2, 0}, 1<<20) // empty ones, which the known shape has not
+	hostile := bytes.Repeat([]byte{2<<3 | 2, 0}, 1<<20) // empty ones, which the hand-written decoder does not take
 	allocations := testing.AllocsPerRun(1, func() {
 		var fault *wire.FieldError
 		if _, err := wire.DecodeSubmit(hostile); !errors.As(err, &fault) || fault.Field != "submissions" {

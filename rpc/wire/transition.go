@@ -7,8 +7,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// Every field that a kind uses is checked for range here; every enum that must
-// be given is refused when it is not, so that zero is never a silent choice.
+// Every field that a kind uses is checked for range here. A required enum is refused if it is 0, so that a missing field is
+// never a silent choice.
 
 // MaxDecimals is the most decimals of an asset.
 const MaxDecimals = 18
@@ -23,7 +23,7 @@ const CommandLine = "holdfast command line"
 // MaxFee is the highest fee that fits its field, in hundredths of a basis point.
 const MaxFee = 1<<16 - 1
 
-// FieldError says which field of a message is wrong and what would be right.
+// FieldError names the wrong field of a message, and says how to correct it.
 type FieldError struct {
 	Field   string
 	Problem string

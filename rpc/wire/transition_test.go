@@ -103,7 +103,7 @@ func drawTransition(t *rapid.T) command.Transition {
 	return x
 }
 
-// wire's rule: a transition that is accepted survives the way there and back unchanged.
+// A valid transition is unchanged after encoding and decoding.
 func TestTransitionSurvivesTheWay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := command.Submission{Session: 7, Sequence: rapid.Uint64Min(1).Draw(t, "sequence"), Transition: drawTransition(t)}
@@ -144,7 +144,7 @@ func goodPlace() *pb.Place {
 	}
 }
 
-// issue "bad input": what is malformed is refused with the field's name, before it costs anything.
+// A malformed transition is refused with the name of the wrong field.
 func TestMalformedIsRefusedByField(t *testing.T) {
 	addr := make([]byte, 20)
 	placed := func(change func(*pb.Place)) *pb.Transition {

@@ -31,8 +31,8 @@ var writeVectors = flag.Bool("write", false, "write fsm/vectors.json anew")
 
 type object = map[string]any
 
-// sure returns a value that the test's own input must give.
-func sure[T any](v T, err error) T {
+// must panics on an error, which the test's own input never causes.
+func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
 	}
@@ -97,7 +97,7 @@ func vectorBatches() [][]command.Transition {
 func batchVectors(t *testing.T) (out []object, last *tree.View) {
 	t.Helper()
 	records, replayer := tree.New(tree.Options{}), fsm.NewReplayer(fsm.Config{})
-	store := sure(state.LoadNative(1, records))
+	store := must(state.LoadNative(1, records))
 	var h batch.Header
 	var parent tree.Hash
 	for _, ts := range vectorBatches() {
@@ -126,33 +126,33 @@ func batchVectors(t *testing.T) (out []object, last *tree.View) {
 			InboxFrom: h.InboxTo, InboxTo: store.Inbox().Next, InboxHash: store.Inbox().Hash,
 			WithdrawalsRoot: batch.WithdrawalsRoot(withdrawals), FirstTimeMs: timeMs, SealTimeMs: timeMs + 500, ProgramVersion: 1,
 		}
-		parent = sure(replayer.Add(h, payload)).Hash
+		parent = must(replayer.Add(h, payload)).Hash
 		rows, claims := []object{}, []object{}
 		for _, x := range accepted {
 			rows = append(rows, fieldsOf(x))
 		}
 		for i, w := range withdrawals {
-			claims = append(claims, object{"fields": fieldsOf(w), "proof": hexOf(new(sure(batch.ProveWithdrawal(withdrawals, i))).Append(nil))})
+			claims = append(claims, object{"fields": fieldsOf(w), "proof": hexOf(new(must(batch.ProveWithdrawal(withdrawals, i))).Append(nil))})
 		}
 		out = append(out, object{
 			"header": hexOf(h.Append(nil)), "hash": hexOf(parent[:]), "fields": fieldsOf(h), "payload": hexOf(payload),
 			"transitions": rows, "difference": hexOf(batch.EncodeDiff(nil, changes)), "withdrawals": claims,
 		})
 	}
-	return out, sure(replayer.View())
+	return out, must(replayer.View())
 }
 
 func recordVectors(view *tree.View) (out []object, err error) {
 	err = view.Ascend(nil, nil, func(key, value []byte) bool {
 		decoded := map[byte]func() any{
-			1: func() any { return sure(state.DecodeAsset(value)) },
-			2: func() any { return sure(state.DecodeMarket(value)) },
-			3: func() any { return sure(state.DecodeAccount(value)) },
-			4: func() any { return sure(state.DecodeBalance(value)) },
-			5: func() any { return sure(state.DecodeOrder(value)) },
-			6: func() any { return sure(state.DecodeWithdrawal(key, value)) },
-			7: func() any { return sure(state.ReadInbox(view)) },
-			8: func() any { return sure(state.DecodeCounters(value)) },
+			1: func() any { return must(state.DecodeAsset(value)) },
+			2: func() any { return must(state.DecodeMarket(value)) },
+			3: func() any { return must(state.DecodeAccount(value)) },
+			4: func() any { return must(state.DecodeBalance(value)) },
+			5: func() any { return must(state.DecodeOrder(value)) },
+			6: func() any { return must(state.DecodeWithdrawal(key, value)) },
+			7: func() any { return must(state.ReadInbox(view)) },
+			8: func() any { return must(state.DecodeCounters(value)) },
 		}[key[0]]()
 		out = append(out, object{"name": state.KeyName(key), "key": hexOf(key), "value": hexOf(value), "fields": fieldsOf(decoded)})
 		return true
@@ -174,7 +174,7 @@ func envelopeVectors(t *testing.T, payload []byte) (out []object) {
 		out = append(out, object{"name": name, "envelope": hexOf(envelope), "holds": want != nil, "payload": hexOf(want)})
 	}
 	for _, codec := range da.Codecs() {
-		add("batch 2, "+codec.String(), sure(da.Pack(codec, payload)).Append(nil), payload)
+		add("batch 2, "+codec.String(), must(da.Pack(codec, payload)).Append(nil), payload)
 	}
 	ts, flows, err := workload.Split(1, workload.Options{Accounts: 8, Markets: 2}, 1)
 	if err != nil {
@@ -183,7 +183,7 @@ func envelopeVectors(t *testing.T, payload []byte) (out []object) {
 	for next := (command.Transition{}); len(ts) < 300 && flows[0].Next(&next); {
 		ts = append(ts, next)
 	}
-	store := sure(state.LoadNative(1, tree.New(tree.Options{})))
+	store := must(state.LoadNative(1, tree.New(tree.Options{})))
 	var accepted []command.Transition
 	for i := range ts {
 		accepted = state.Apply(store, &ts[i], &state.Receipt{}, accepted)
@@ -191,12 +191,12 @@ func envelopeVectors(t *testing.T, payload []byte) (out []object) {
 	flow := batch.EncodePayload(nil, accepted)
 	var e da.Envelope
 	for form, content := range [][]byte{[]byte("stored"), bytes.Repeat([]byte("bytes "), 20), append([]byte{9}, flow[1:]...), flow} {
-		if e = sure(da.Pack(da.CodecRange, content)); int(e.Data[0]) != form {
+		if e = must(da.Pack(da.CodecRange, content)); int(e.Data[0]) != form {
 			t.Errorf("form %d, want %d", e.Data[0], form)
 		}
 		add(fmt.Sprint("range coder, form ", form), e.Append(nil), content)
 	}
-	e = sure(da.Pack(da.CodecRange, payload))
+	e = must(da.Pack(da.CodecRange, payload))
 	add("the data ends too early", da.Envelope{Codec: e.Codec, Size: e.Size, Data: e.Data[:len(e.Data)-1]}.Append(nil), nil)
 	add("a byte of data is left over", da.Envelope{Codec: e.Codec, Size: e.Size, Data: slices.Concat(e.Data, []byte{0})}.Append(nil), nil)
 	add("another size is declared", da.Envelope{Codec: e.Codec, Size: e.Size + 1, Data: e.Data}.Append(nil), nil)
@@ -210,9 +210,9 @@ func proofVectors(t *testing.T, view *tree.View) (out []object) {
 	file := func(kind pb.ProofKind, p tree.Proof, keys ...[]byte) *pb.Proof {
 		return &pb.Proof{Version: wire.ProofVersion, Kind: kind, Batch: 2, Root: bytes.Clone(root[:]), Keys: keys, Encoding: p.Marshal()}
 	}
-	single := func(key []byte) *pb.Proof { return file(pb.ProofKind_PROOF_KIND_SINGLE, sure(view.Prove(key)), key) }
+	single := func(key []byte) *pb.Proof { return file(pb.ProofKind_PROOF_KIND_SINGLE, must(view.Prove(key)), key) }
 	span := func(from, to []byte) *pb.Proof {
-		return file(pb.ProofKind_PROOF_KIND_RANGE, sure(view.ProveRange(from, to)), from, to)
+		return file(pb.ProofKind_PROOF_KIND_RANGE, must(view.ProveRange(from, to)), from, to)
 	}
 	add := func(name string, holds bool, p *pb.Proof, edits ...func(*pb.Proof)) {
 		p = proto.CloneOf(p)
@@ -227,13 +227,13 @@ func proofVectors(t *testing.T, view *tree.View) (out []object) {
 		for _, r := range records {
 			shown = append(shown, object{"key": hexOf(r.Key), "present": r.Present, "value": hexOf(r.Value)})
 		}
-		out = append(out, object{"name": name, "root": hexOf(root[:]), "file": json.RawMessage(sure(protojson.Marshal(p))), "holds": holds, "records": shown})
+		out = append(out, object{"name": name, "root": hexOf(root[:]), "file": json.RawMessage(must(protojson.Marshal(p))), "holds": holds, "records": shown})
 	}
 	key, absent := state.AppendBalanceKey(nil, 7, 1), state.AppendAccountKey(nil, 9)
 	bids, asks, owned := state.AppendBookPrefix(nil, 1, command.Bid), state.AppendBookPrefix(nil, 1, command.Ask), state.AppendBalancePrefix(nil, 8)
 	best := state.AppendOrderKey(nil, state.OrderKey{Market: 1, Price: 19_900, ID: 12})
 	worst := state.AppendOrderKey(nil, state.OrderKey{Market: 1, Price: 19_700, ID: 17})
-	balance, both := single(key), file(pb.ProofKind_PROOF_KIND_MULTI, sure(view.ProveMulti([][]byte{key, absent})), key, absent)
+	balance, both := single(key), file(pb.ProofKind_PROOF_KIND_MULTI, must(view.ProveMulti([][]byte{key, absent})), key, absent)
 	add("a balance", true, balance)
 	add("an absent account", true, single(absent))
 	add("two keys", true, both)
@@ -261,13 +261,13 @@ func proofVectors(t *testing.T, view *tree.View) (out []object) {
 	return out
 }
 
-// fsm/vectors.json is what the code gives, and fsm/FORMATS.md quotes it rightly; -write writes the file.
+// fsm/vectors.json equals the output of the code, and fsm/FORMATS.md quotes it correctly; -write writes the file.
 func TestVectorsForImplementers(t *testing.T) {
 	batches, view := batchVectors(t)
 	defer view.Close()
-	want := append(sure(json.MarshalIndent(object{
-		"batches": batches, "records": sure(recordVectors(view)), "proofs": proofVectors(t, view),
-		"envelopes": envelopeVectors(t, sure(hex.DecodeString(batches[1]["payload"].(string)))),
+	want := append(must(json.MarshalIndent(object{
+		"batches": batches, "records": must(recordVectors(view)), "proofs": proofVectors(t, view),
+		"envelopes": envelopeVectors(t, must(hex.DecodeString(batches[1]["payload"].(string)))),
 	}, "", " ")), '\n')
 	const file = "../../fsm/vectors.json"
 	if *writeVectors {
@@ -275,10 +275,10 @@ func TestVectorsForImplementers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !bytes.Equal(sure(os.ReadFile(file)), want) {
+	if !bytes.Equal(must(os.ReadFile(file)), want) {
 		t.Error("fsm/vectors.json differs; if no format has changed, run `go test ./rpc/wire -run TestVectors -write`")
 	}
-	_, quoted, _ := strings.Cut(string(sure(os.ReadFile("../../fsm/FORMATS.md"))), "\n## Test vectors\n")
+	_, quoted, _ := strings.Cut(string(must(os.ReadFile("../../fsm/FORMATS.md"))), "\n## Test vectors\n")
 	count := 0
 	for line := range strings.Lines(quoted) {
 		if name, value, ok := strings.Cut(strings.TrimSpace(line), " = "); ok {
