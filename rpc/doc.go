@@ -1,5 +1,11 @@
-// Package rpc holds how programs talk to a Holdfast replica: the protocol
-// (proto), the adapters that serve it (server) and the Go client (client).
+// Package rpc has no code. The packages below it are the ways in which programs talk to a Holdfast replica:
 //
-// Generated code lies beside its .proto file; `make generate` makes it.
+//	proto     the protocol; `make generate` makes the Go code beside each .proto file
+//	wire      codecs and checks that server and client share
+//	server    the services on one replica
+//	client    the Go client
+//	web       the same services over HTTP
+//	console   the page that shows the cluster
+//
+// README.md describes the API for callers.
 package rpc

@@ -1,14 +1,22 @@
 // Package console is the web page that every replica serves at its HTTP address: batches on their way to L1, replicas,
-// halts and alerts, markets and accounts. It only looks; where something would change, it shows the command.
+// halts and alerts, markets and accounts. The page changes nothing; for a change it shows the command.
 //
-// The page is written in TypeScript with Preact, under src/. What a browser gets is in dist/, which is built by
-// `make generate` and committed, so that building the program needs no Node. The page asks the replica that serves it
-// for everything, through the API as package web serves it, and loads nothing from elsewhere. Only to check a balance it
-// asks an L1 endpoint that its user names. Answers go into the document as text; the
-// Content-Security-Policy forbids everything else.
+//	mux := http.NewServeMux()
+//	mux.Handle("GET /", console.Handler())
 //
-// Handler serves everybody: the program that mounts it decides who may load the page. The page holds no secrets, and the
-// API decides about each of its calls.
+// The package's example runs this. README.md describes the views, and how to change the page.
+//
+// # Duties of the caller
+//
+//   - Serve package web at the same address. The page asks the replica that serves it for all its data.
+//   - Decide who may load the page: [Handler] serves every request. The page holds no secrets, and the API checks each of
+//     its calls.
+//
+// # How the page is made
+//
+// The source is TypeScript with Preact, under src/. `make generate` builds it into dist/, which is committed, so that building
+// the program needs no Node. The page loads nothing from other hosts, except that it asks an L1 endpoint of its user's choice
+// to check a balance. Answers go into the document as text; the Content-Security-Policy forbids everything else.
 package console
 
 //go:generate npm ci --prefix .. --silent --omit=dev

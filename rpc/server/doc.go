@@ -1,96 +1,94 @@
-// Package server serves the protocol of package holdfastv1 on one replica. Its
-// adapters are thin: they check the parts of a request that need no state, ask
-// the replica, and translate the answer.
+// Package server serves the protocol of package holdfastv1 on one replica. Its handlers are thin: they check the parts of a
+// request that need no state, ask the replica, and translate the answer.
+//
+//	api, err := server.New(server.Config{NodeID: "node1", Cluster: node, Machine: machine})
+//	g := grpc.NewServer(api.Options()...)
+//	api.Register(g)
+//	go api.Run(ctx)
+//	go g.Serve(listener)
+//
+// The package's example runs this. rpc/README.md has the API as callers see it, with its errors and roles, and rpc/LIMITS.md
+// has every limit.
+//
+// # Duties of the caller
+//
+//   - Make the gRPC server with [Server.Options]. Without them no guard below checks identities, roles or rates.
+//   - Keep [Server.Run] running while the services are used. It feeds the watches, checks readiness, and closes connections
+//     that stall.
+//   - Give Credentials on every address but loopback. Without them every caller may do everything, and the audit trail says
+//     "plaintext".
+//   - Give each new method a row in guard5_roles.go, and each list or field of bytes in its request a row in
+//     [wire.FieldLimits].
+//
+// All methods may be called concurrently.
+//
+// # The way of a call
+//
+// server.go wires the parts together, and config.go says what they need of the replica. A call passes the guards in the order
+// of their numbers. The interceptors in intercept.go run guards 4 to 7. A stream passes 4 and 5 once, before its first message,
+// and then 3, 6 and 7 with each message.
+//
+//	guard1_connections.go   bounds the connections, after the TLS handshake; guard1_http.go does so for HTTP
+//	guard2_calls.go         counts a call and its bytes, by the frames that guard2_frames.go finds; guard2_http.go for HTTP
+//	guard2_budget.go        refuses too many calls, and closes the connection that holds too many bytes
+//	guard3_size.go          measures a request before it is decoded
+//	guard4_identity.go      names the caller by its certificate, or by the headers of a member that forwards the call
+//	guard5_roles.go         has the role that each method needs; a method without a row is refused
+//	guard6_rate.go          limits an identity's messages and bytes: a unary call gets OVERLOADED, a stream is read slowly
+//	guard7_audit.go         puts a call that changes the cluster into the replicated audit trail before it runs
+//
+// Guard 8 gives each caller a fair share of the resource that its method uses. Handlers ask for it when they need it:
+//
+//	guard8_inflight.go      transitions in flight
+//	guard8_sessions.go      sessions and their receipts
+//	guard8_slots.go         the few proofs and long reads that run at a time, in threads that give way to submissions
+//	guard8_pace.go          time for reads, long requests and scrapes; guard8_watchers.go for watches
+//
+// Then the handler runs. Each service is in the files of its name: service_admin*.go has AdminService, service_state*.go has
+// StateService, and so on. SequencerService, which carries the orders, has more files:
+//
+//	service_sequencer.go    sessions
+//	submit.go               SubmitOne, and the steps of every submission: start here
+//	submit_stream.go        Submit: many orders of one session
+//	submit_shared.go        SubmitShared: single orders of many sessions
+//	submit_once.go          SubmitOnce: one order with a key
+//	submit_encode.go        their answers, encoded by hand
+//	watch_history.go        the bounded history behind watch_fills.go, watch_heads.go and watch_book*.go
+//	watch_reverted.go       WatchReverted, which reads the replicated state instead
+//
+// The handlers share these parts:
+//
+//	forward.go              passes a write on to the leader; trace.go passes its span on
+//	read.go                 reads one state, as fresh as the caller asked
+//	readiness.go            says whether the replica is current, or cut off
+//	withdrawal_index.go     remembers the batch of each withdrawal, in a file
+//	messages.go             turns the core's values into messages
+//	errors.go               turns errors into a status code, a [wire.Reason] and details; a rejection is a receipt instead
 //
 // # Any replica takes any call
 //
-// A replica answers reads itself, as fresh as the caller asked. A follower
-// forwards writes to the leader over a kept connection. It forwards each call
-// only once: if the call reaches another follower, it fails with NOT_LEADER. So
-// two replicas that take each other for the leader cannot pass a call back and
-// forth. The answer names the leader.
+// A replica answers reads itself. A follower forwards writes to the leader over a kept connection, and the answer names the
+// leader. A call is forwarded only once: if it reaches another follower, it fails with NOT_LEADER. So two replicas that take
+// each other for the leader cannot pass a call back and forth. If the connection to the leader breaks, the follower cannot know
+// whether the write was taken, and answers UNKNOWN_OUTCOME.
 //
-// A replica that has known no leader for five seconds is cut off. It ends watches
-// with STALE, and also calls that wait for a head, because only other replicas may
-// have news. A submission that waits for a head still gets its receipt, and the
-// head that it had reached.
-//
-// # Errors
-//
-// One table (errors.go) maps domain errors to a status code, a reason
-// (wire.Reason in a google.rpc.ErrorInfo) and details: the leader, when to try
-// again, or the field that is wrong. A business rejection is a receipt, never
-// an error.
-//
-//	reason             code                  repeat?
-//	NOT_LEADER         UNAVAILABLE           at the leader named
-//	NOT_APPLIED        UNAVAILABLE           here
-//	OVERLOADED         RESOURCE_EXHAUSTED    after the delay
-//	DISK_FULL          RESOURCE_EXHAUSTED    after the delay
-//	UNKNOWN_OUTCOME    ABORTED               with the same session and sequence
-//	SHUTTING_DOWN      UNAVAILABLE           elsewhere
-//	BROKEN             UNAVAILABLE           elsewhere
-//	STALE              UNAVAILABLE           elsewhere, or wait
-//	INVALID            INVALID_ARGUMENT      no
-//	NOT_FOUND          NOT_FOUND             no
-//	NOT_SEALED         OUT_OF_RANGE          later
-//	VERSION_RELEASED   OUT_OF_RANGE          no
-//	MARK_RELEASED      OUT_OF_RANGE          no
-//	PROOF_NEEDS_BATCH  FAILED_PRECONDITION   with the batch named
-//	LINEAGE_CHANGED    FAILED_PRECONDITION   no
-//	REFUSED            FAILED_PRECONDITION   no
-//	LEASE_LOST         FAILED_PRECONDITION   with a new lease
-//	PROOF_REFUSED      FAILED_PRECONDITION   no
-//	L1_UNAVAILABLE     UNAVAILABLE           later
-//	TOO_SLOW           RESOURCE_EXHAUSTED    from the last mark
-//	UNAUTHENTICATED    UNAUTHENTICATED       no
-//	DENIED             PERMISSION_DENIED     no
-//
-// # Who may call
-//
-// With credentials every connection is mutual TLS, and every caller has an
-// identity (package cluster/mtls). Its roles come from the configuration's table,
-// or else from the organizational units of its certificate. The table in guard5_roles.go
-// has the role that each method needs. A method without a row is refused.
-//
-// A follower that passes a call on names the caller in headers. The leader accepts
-// these headers only from members of the cluster, and otherwise ends the call.
-// Methods that change the cluster run only after the call is in the replicated
-// audit trail (AuditService). Without credentials, which is for loopback, every
-// caller may do everything, and the trail says "plaintext".
-//
-// Each identity has a limit of messages and of bytes per second. Beyond it,
-// unary calls are refused as OVERLOADED, and streams are read more slowly.
-// Each call in a message of SubmitShared counts as a message. Those beyond the
-// limit are not taken, and the client repeats them as SubmitOne.
-//
-// # Limits
-//
-// rpc/LIMITS.md has every limit with the answer beyond it. A request is
-// measured before it is decoded (guard3_size.go, and package wire for its lists).
-// Calls and their bytes count towards one budget (guard2_budget.go), over gRPC
-// (guard2_calls.go) and over HTTP (guard2_http.go). If a caller holds too much, or for too
-// long, the server closes its connection. A stream takes no more requests while
-// its caller has thousands of receipts to read. Identities share the transitions
-// in flight (guard8_inflight.go).
-//
-// Proofs and range reads have few places on the processor, in threads that give
-// way to submissions, and their callers take turns (guard8_slots.go). Watchers, reads
-// of the open state, long requests and scrapes each get a share of the time
-// (guard8_pace.go).
+// A replica that has known no leader for five seconds is cut off. It ends watches with STALE, and also calls that wait for a
+// head, because only other replicas may have news. A submission that waits for a head still gets its receipt, and the head that
+// it had reached.
 //
 // # Submissions
 //
-// Submit, SubmitOne and SubmitShared pass gRPC in their encoded form (wire.Raw). If they have
-// the usual shape, they are decoded and encoded by hand. A follower passes the
-// requests of a Submit stream on without decoding them. If a stream meets an
-// overload, the server first waits for room, and so slows the caller down by
-// HTTP/2's flow control. Only if that does not help does the overload end the
-// stream.
+// Submit, SubmitOne and SubmitShared pass gRPC in their encoded form ([wire.Raw]). If they have the usual shape, they are
+// decoded and encoded by hand. A follower passes the requests of a Submit stream on without decoding them.
 //
-// # Concurrency
+// If a stream meets an overload, the server first waits for room, and so slows the caller down by HTTP/2's flow control. The
+// overload ends the stream only if it lasts. A stream also takes no more requests while its caller has thousands of receipts
+// to read. Each call in a message of SubmitShared counts as a message of the rate limit; the client repeats those beyond the
+// limit as SubmitOne.
 //
-// All methods may be called concurrently. Run does the background work (the
-// histories of the watches, and readiness), and must be running while the
-// services are used.
+// # Why not gRPC's own limits
+//
+// gRPC bounds one message, and the streams of one connection, but not their sum. It also keeps an answer in memory until the
+// caller reads it, after the handler has returned. A few careless clients could so fill a replica's memory. That is why guards
+// 1 and 2 count below gRPC, on the connection.
 package server

@@ -1,13 +1,27 @@
 // Package web serves the services of package server over HTTP, for browsers, scripts and every language without gRPC.
-// web.md shows how to call it.
 //
-// A library (connectrpc.com/vanguard) translates each request into gRPC, so nothing here knows the methods. The calls pass
-// the same interceptors as those of gRPC, and so have the same roles, rates, limits, audit trail and errors.
+//	handler, err := web.New(api, web.Options{})
+//	mux := http.NewServeMux()
+//	handler.Register(mux) // GET /v1/markets/9 is now StateService.GetMarket
+//
+// The package's example runs this, and web.md shows how to call it. The tests are with those of the client, in rpc/client.
+//
+// # Duties of the caller
+//
+//   - Serve the mux with [server.HTTPServer], on a listener from [server.LimitConnections]. They bound headers, idle time and
+//     connections.
+//   - With TLS, give Options.Credentials. Without them no caller has an identity.
+//
+// # How a request becomes a call
+//
+// The handler reads the whole request, and a library (connectrpc.com/vanguard) translates it into gRPC. So no method has code
+// of its own here. The calls pass the same interceptors as those of gRPC, and have the same roles, rates, limits, audit trail
+// and errors.
 //
 // # Who may call
 //
 // With http.tls the caller is the holder of the certificate that the connection shows. Without TLS in the whole cluster,
 // every program that reaches the replica may do everything, as over gRPC; this is for loopback. A browser sends requests
 // for any page that its user opens. So the handler refuses requests of other origins unless the configuration allows the
-// origin. On loopback without TLS it also refuses requests that name this host by a DNS name.
+// origin. On loopback without TLS it also refuses requests that name this host by a DNS name other than localhost.
 package web

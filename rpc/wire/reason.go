@@ -11,8 +11,8 @@ import (
 const Domain = "holdfast"
 
 // Reason says in one word why a call failed; it is the ErrorInfo's reason and
-// does not change between versions. The table in rpc/server maps domain errors
-// to reasons and status codes.
+// does not change between versions. rpc/README.md lists each reason
+// with its status code.
 type Reason string
 
 // The reasons. The first group is safe to repeat with the same session and sequence.
