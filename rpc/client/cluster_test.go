@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"flag"
 	"log/slog"
 	"net"
 	"sync"
@@ -20,6 +21,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
+
+// TestMain lets four tests run at a time, unless the command line says otherwise: a group of three mostly waits for its election.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
+	}
+	m.Run() // parses the command line
+}
 
 // replica is one server over one real node, in this process.
 type replica struct {
@@ -107,6 +116,9 @@ func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, r
 		NodeID: r.id, DataDir: tb.TempDir(), Peers: peers, Listener: raft, Seals: feed, OnFatal: fatal,
 		HeartbeatTimeout: time.Second, ElectionTimeout: time.Second, DiskHangLimit: time.Minute, // two busy cores
 		Genesis: command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: o.limits, MinVersion: o.minVersion},
+	}
+	if o.replicas == 1 {
+		cc.HeartbeatTimeout = 50 * time.Millisecond // the first election waits for this timer, and no peer can depose the leader
 	}
 	if o.cluster != nil {
 		o.cluster(&cc)

@@ -248,6 +248,7 @@ func TestProverRequestsAreChecked(t *testing.T) {
 
 // An input comes from whichever replica has it, whole or not at all.
 func TestInputFromAnyReplica(t *testing.T) {
+	t.Parallel()
 	p := newProofQueue(1, 2)
 	g := p.group(t, 3)
 	input := make([]byte, 900<<10) // several messages
