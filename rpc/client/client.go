@@ -216,7 +216,8 @@ func perhapsApplied(err error) bool {
 	}
 }
 
-// refusedForContent reports whether a replica refused the request because of its content. It would have refused any earlier try too.
+// refusedForContent reports whether a replica refused the request because of its content. It would have refused any earlier
+// try too.
 func refusedForContent(err error) bool {
 	switch wire.ErrorDetails(err).Reason {
 	case "", wire.ReasonUnauthenticated, wire.ReasonDenied:

@@ -63,7 +63,9 @@ func mustAccept(tb testing.TB, s *client.Session, x command.Transition) *pb.Rece
 }
 
 // callAt calls one replica directly.
-func callAt[R any](tb testing.TB, c *client.Client, addr string, fn func(ctx context.Context, conn grpc.ClientConnInterface) (R, error)) (R, error) {
+func callAt[R any](
+	tb testing.TB, c *client.Client, addr string, fn func(ctx context.Context, conn grpc.ClientConnInterface) (R, error),
+) (R, error) {
 	tb.Helper()
 	var out R
 	err := retryWithoutLeader(func() error {

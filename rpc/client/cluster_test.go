@@ -22,7 +22,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
-// TestMain lets four tests run at a time, unless the command line says otherwise: a group of three mostly waits for its election.
+// TestMain lets four tests run at a time, unless the command line says otherwise: a group of three mostly waits for its
+// election.
 func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)

@@ -112,7 +112,9 @@ func (g *tlsGroup) clientAs(own *mtls.Store, at ...string) *client.Client {
 }
 
 // callOnce calls one replica, once.
-func callOnce[Resp any](t *testing.T, c *client.Client, at string, call func(ctx context.Context, conn grpc.ClientConnInterface) (Resp, error), headers ...string) (resp Resp, err error) {
+func callOnce[Resp any](
+	t *testing.T, c *client.Client, at string, call func(ctx context.Context, conn grpc.ClientConnInterface) (Resp, error), headers ...string,
+) (resp Resp, err error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -150,7 +152,9 @@ func recordCall(ctx context.Context, conn grpc.ClientConnInterface) (*pb.RecordA
 }
 
 // untyped erases the type of a call's answer, so that different calls fit into one table.
-func untyped[Resp any](call func(context.Context, grpc.ClientConnInterface) (Resp, error)) func(context.Context, grpc.ClientConnInterface) (any, error) {
+func untyped[Resp any](
+	call func(context.Context, grpc.ClientConnInterface) (Resp, error),
+) func(context.Context, grpc.ClientConnInterface) (any, error) {
 	return func(ctx context.Context, conn grpc.ClientConnInterface) (any, error) { return call(ctx, conn) }
 }
 

@@ -103,7 +103,8 @@ func (e *UnsettledError) Error() string {
 	return fmt.Sprintf("the fate of sequence %d is unknown: submit the same transitions again first", e.Sequence)
 }
 
-// checkRepeats returns an *UnsettledError unless subs, which begin at state.Next, equal the unsettled submissions as far as both go.
+// checkRepeats returns an *UnsettledError unless subs, which begin at state.Next, equal the unsettled submissions as far as
+// both go.
 func (s *Session) checkRepeats(subs []byte) error {
 	n := min(len(subs), len(s.unsettled))
 	if !bytes.Equal(subs[:n], s.unsettled[:n]) {

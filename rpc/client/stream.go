@@ -97,7 +97,9 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 	if len(ts) == 0 || len(ts) > wire.MaxGroup {
 		return fmt.Errorf("send: a group has 1 to %d transitions, this has %d", wire.MaxGroup, len(ts))
 	}
-	g := &queuedGroup{first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, typicalSubmission*len(ts)), since: time.Now()}
+	g := &queuedGroup{
+		first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, typicalSubmission*len(ts)), since: time.Now(),
+	}
 	for i := range ts {
 		var err error
 		sub := command.Submission{Session: st.session.state.ID, Sequence: g.first + uint64(i), Transition: ts[i]}

@@ -81,7 +81,9 @@ func once(f func()) func() {
 type watchOpener[M any] func(context.Context, pb.SequencerServiceClient) (grpc.ServerStreamingClient[M], error)
 
 // notifying returns an opener that also calls begun when the replica begins to answer.
-func (o watchOpener[M]) notifying(begun func()) func(context.Context, grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
+func (o watchOpener[M]) notifying(
+	begun func(),
+) func(context.Context, grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
 	return func(ctx context.Context, conn grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error) {
 		stream, err := o(ctx, pb.NewSequencerServiceClient(conn))
 		if err == nil {
@@ -96,7 +98,9 @@ func (o watchOpener[M]) notifying(begun func()) func(context.Context, grpc.Clien
 // watch keeps an endless stream going, at any replica, until ctx ends or take fails. open asks for the messages after the
 // last one that take got, so that none is missed or repeated. take reports whether the message had news. begun is called
 // each time that a replica begins to answer.
-func watch[M any](ctx context.Context, c *Client, what string, open watchOpener[M], begun func(), take func(*M) (news bool, err error)) error {
+func watch[M any](
+	ctx context.Context, c *Client, what string, open watchOpener[M], begun func(), take func(*M) (news bool, err error),
+) error {
 	for n, released := 0, 0; ; n++ {
 		addr := c.target(false)
 		conn, err := c.conn(addr)

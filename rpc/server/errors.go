@@ -16,7 +16,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -170,7 +169,9 @@ func leaderMeta(e *cluster.NotLeaderError) map[string]string {
 	return map[string]string{wire.MetaLeader: e.LeaderID, wire.MetaLeaderAddress: e.LeaderRPC}
 }
 
-func newStatus(reason wire.Reason, message string, meta map[string]string, retry time.Duration, bad *errdetails.BadRequest) error {
+func newStatus(
+	reason wire.Reason, message string, meta map[string]string, retry time.Duration, bad *errdetails.BadRequest,
+) error {
 	details := []protoadapt.MessageV1{
 		&errdetails.ErrorInfo{Reason: string(reason), Domain: wire.Domain, Metadata: meta},
 	}
@@ -193,16 +194,4 @@ func refused(err error) error {
 		return fail(reason, "%v", err)
 	}
 	return fail(wire.ReasonRefused, "%v", err)
-}
-
-// propose commits a command. If the state machine refuses the command, the refusal is the error.
-func propose(ctx context.Context, c Cluster, t command.Type, body []byte) (*fsm.Result, error) {
-	r, err := c.Propose(ctx, t, body)
-	if err != nil {
-		return nil, err
-	}
-	if r.Err != nil {
-		return nil, refused(r.Err)
-	}
-	return r, nil
 }

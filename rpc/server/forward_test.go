@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -114,3 +115,27 @@ func TestPassedStreamEndsWithItsReason(t *testing.T) {
 }
 
 var errRefused = errors.New("refused")
+
+// followerOnly is a cluster in which another replica always leads.
+type followerOnly struct{ *cluster.Node }
+
+func (followerOnly) IsLeader() bool           { return false }
+func (followerOnly) Leader() (string, string) { return "n2", "127.0.0.1:1" }
+
+// A call is forwarded at most once.
+func TestForwardedCallIsNotForwardedAgain(t *testing.T) {
+	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := s.forwarder.toLeader(t.Context()); err != nil {
+		t.Errorf("the first time: %v", err)
+	}
+	again := metadata.NewIncomingContext(t.Context(), metadata.Pairs(forwardedKey, "n3"))
+	if _, _, err := s.forwarder.toLeader(again); reasonOf(err) != wire.ReasonNotLeader {
+		t.Errorf("the second time: %v", err)
+	}
+	if err := s.forwarder.close(); err != nil {
+		t.Error(err)
+	}
+}

@@ -128,8 +128,8 @@ func (h *holder) count(calls, bytes int64) {
 	}
 }
 
-// nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and age.
-// It returns nil if the limits hold again.
+// nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and
+// age. It returns nil if the limits hold again.
 func (b *budget) nextToEvict() (worst *holder) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

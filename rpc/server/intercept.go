@@ -15,7 +15,9 @@ import (
 // have passed. At the end of a call its error becomes a status, and its duration is measured. A panic in a handler ends the
 // call, not the replica.
 
-func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
+func (s *Server) interceptUnary(
+	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
+) (resp any, err error) {
 	start := time.Now()
 	var recorded uint64
 	defer func() {
@@ -47,7 +49,9 @@ func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnarySe
 	return resp, err
 }
 
-func (s *Server) interceptStream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+func (s *Server) interceptStream(
+	srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler,
+) (err error) {
 	start := time.Now()
 	var guarded *guardedStream
 	defer func() {
@@ -64,6 +68,7 @@ func (s *Server) interceptStream(srv any, ss grpc.ServerStream, info *grpc.Strea
 	return e.run(guarded.ctx, func() error { return handler(srv, guarded) })
 }
 
+// finishCall turns the error or the panic of a call into its status, and measures the call.
 func (s *Server) finishCall(ctx context.Context, method string, start time.Time, err error, panicked any) error {
 	if panicked != nil {
 		s.log.ErrorContext(ctx, "handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
@@ -115,11 +120,13 @@ func (e admittedCall) context(ctx context.Context) context.Context {
 	return context.WithValue(ctx, callerKey{}, e.caller)
 }
 
-// skipsChecks reports whether a stream's messages need no check.
+// skipsChecks reports whether the call's messages need no check.
 func (e admittedCall) skipsChecks() bool { return e.rule.large && !e.rule.audited && !e.caller.proven }
 
 // admitMessage admits one message of a call. It records a call that changes the cluster, and returns the index of its entry.
-func (e admittedCall) admitMessage(ctx context.Context, req any, take func(b *rateLimit, ctx context.Context, who string, bytes int) error) (recorded uint64, err error) {
+func (e admittedCall) admitMessage(
+	ctx context.Context, req any, take func(b *rateLimit, ctx context.Context, who string, bytes int) error,
+) (recorded uint64, err error) {
 	if e.skipsChecks() {
 		return 0, nil
 	}
@@ -160,7 +167,8 @@ func (e admittedCall) guard(stream grpc.ServerStream, info *grpc.StreamServerInf
 	g := &guardedStream{ServerStream: stream, ctx: ctx, admitted: e, call: callOf(ctx), mayIdle: info.IsClientStream}
 	g.call.gotRequest(0) // the handler may wait for other things first
 	if strings.Contains(e.method, "/Watch") {
-		g.watcher = &watcher{pacer: e.server.watchers, who: turnKey(ctx), http: g.call == nil, used: longestTurn} // it has had no turn yet
+		// It has had no turn yet, so its first message waits for one.
+		g.watcher = &watcher{pacer: e.server.watchers, who: turnKey(ctx), http: g.call == nil, used: longestTurn}
 		g.ctx = context.WithValue(ctx, watcherKey{}, g.watcher)
 	}
 	return g

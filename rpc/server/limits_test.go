@@ -423,7 +423,9 @@ type instantCluster struct {
 	taken *int
 }
 
-func (p instantCluster) SubmitAsync(_ context.Context, subs []command.Submission, _ []command.Ack, done func(cluster.Outcome)) error {
+func (p instantCluster) SubmitAsync(
+	_ context.Context, subs []command.Submission, _ []command.Ack, done func(cluster.Outcome),
+) error {
 	*p.taken += len(subs)
 	done(cluster.Outcome{Receipts: make([]session.Receipt, len(subs))})
 	return nil

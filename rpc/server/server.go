@@ -18,6 +18,8 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/reflection"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
@@ -31,7 +33,7 @@ type Server struct {
 
 	// The guards, in the order in which a call passes them.
 	conns         *connections
-	longRequests  *pacer // long requests
+	longRequests  *pacer
 	auth          *authenticator
 	rules         map[string]rule // by method; never changed
 	rates         *rateLimits
@@ -75,7 +77,7 @@ func New(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	toLeader, inTouch := newForwarder(&cfg), newLeaderContact()
+	toLeader, contact := newForwarder(&cfg), newLeaderContact()
 	return &Server{
 		cfg: cfg, log: cfg.Logger, codec: wire.NewCodec(),
 
@@ -94,8 +96,8 @@ func New(cfg Config) (*Server, error) {
 
 		forwarder: toLeader,
 		reader:    newStateReader(&cfg),
-		readiness: &readiness{cluster: cfg.Cluster, machine: cfg.Machine, contact: inTouch, health: health.NewServer()},
-		contact:   inTouch,
+		readiness: &readiness{cluster: cfg.Cluster, machine: cfg.Machine, contact: contact, health: health.NewServer()},
+		contact:   contact,
 
 		fills:       newFillLog(cfg.FillHistory),
 		heads:       newHeadLog(headHistory),
@@ -200,4 +202,16 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) Ready(ctx context.Context) bool {
 	r, err := s.readiness.health.Check(ctx, &healthpb.HealthCheckRequest{})
 	return err == nil && r.GetStatus() == healthpb.HealthCheckResponse_SERVING
+}
+
+// propose commits a command. If the state machine refuses the command, the refusal is the error.
+func propose(ctx context.Context, c Cluster, t command.Type, body []byte) (*fsm.Result, error) {
+	r, err := c.Propose(ctx, t, body)
+	if err != nil {
+		return nil, err
+	}
+	if r.Err != nil {
+		return nil, refused(r.Err)
+	}
+	return r, nil
 }

@@ -155,7 +155,9 @@ func peerProto(p *cluster.PeerStatus) *pb.Peer {
 	return m
 }
 
-func (a *adminService) TransferLeadership(ctx context.Context, req *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
+func (a *adminService) TransferLeadership(
+	ctx context.Context, req *pb.TransferLeadershipRequest,
+) (*pb.TransferLeadershipResponse, error) {
 	if to := req.GetTo(); to != "" && !a.auth.isMember(to) {
 		return nil, &wire.FieldError{Field: "to", Problem: "no replica has this name"}
 	}

@@ -23,7 +23,8 @@ func (a *auditService) RecordAction(ctx context.Context, req *pb.RecordActionReq
 	); err != nil {
 		return nil, err
 	}
-	index, err := a.trail.recordHere(ctx, cursor.OperatorAction{Who: req.GetWho(), Method: req.GetMethod(), Subject: req.GetSubject()})
+	action := cursor.OperatorAction{Who: req.GetWho(), Method: req.GetMethod(), Subject: req.GetSubject()}
+	index, err := a.trail.recordHere(ctx, action)
 	if err != nil {
 		return nil, err
 	}

@@ -93,7 +93,9 @@ func finalitySubject(req *pb.FinalityRequest) (*subject, error) {
 
 // awaitHead answers when the head is reached, when it cannot be reached any more, when this replica is cut off, after limit, or
 // shortly before the deadline of ctx. It fails only if this replica cannot be read.
-func (s *Server) awaitHead(ctx context.Context, what *subject, head pb.Head, limit time.Duration, into *pb.FinalityResponse) error {
+func (s *Server) awaitHead(
+	ctx context.Context, what *subject, head pb.Head, limit time.Duration, into *pb.FinalityResponse,
+) error {
 	limit = beforeDeadline(ctx, limit)
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
@@ -201,7 +203,9 @@ func finalityInBatch(r *fsm.Reader, n, accepted uint64) *pb.Finality {
 func transitionFinality(r *fsm.Reader, accepted uint64) *pb.Finality {
 	c := r.Cursor()
 	heads := c.Heads()
-	removals := countRollbacks(c, func(x *cursor.RollbackRecord) bool { return x.AppliedTo < accepted && accepted <= x.AppliedFrom })
+	removals := countRollbacks(c, func(x *cursor.RollbackRecord) bool {
+		return x.AppliedTo < accepted && accepted <= x.AppliedFrom
+	})
 	if accepted > heads.Applied {
 		f := &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, AcceptedSequence: accepted, Removals: removals}
 		if removals > 0 {

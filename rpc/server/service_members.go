@@ -147,7 +147,9 @@ func (m *membersService) RemoveMember(ctx context.Context, req *pb.RemoveMemberR
 }
 
 // PromoteMember implements pb.MembersServiceServer.
-func (m *membersService) PromoteMember(req *pb.PromoteMemberRequest, out grpc.ServerStreamingServer[pb.PromoteMemberResponse]) error {
+func (m *membersService) PromoteMember(
+	req *pb.PromoteMemberRequest, out grpc.ServerStreamingServer[pb.PromoteMemberResponse],
+) error {
 	if err := checkMemberName(req.GetId()); err != nil {
 		return err
 	}
@@ -164,7 +166,9 @@ func (m *membersService) PromoteMember(req *pb.PromoteMemberRequest, out grpc.Se
 }
 
 // ReplaceMember implements pb.MembersServiceServer.
-func (m *membersService) ReplaceMember(req *pb.ReplaceMemberRequest, out grpc.ServerStreamingServer[pb.ReplaceMemberResponse]) error {
+func (m *membersService) ReplaceMember(
+	req *pb.ReplaceMemberRequest, out grpc.ServerStreamingServer[pb.ReplaceMemberResponse],
+) error {
 	if err := checkMemberName(req.GetId()); err != nil {
 		return err
 	}

@@ -51,7 +51,9 @@ func progressSender(send func(*pb.Progress) error) manager.Progress {
 	}
 }
 
-func (o *operationsService) Synchronize(req *pb.SynchronizeRequest, out grpc.ServerStreamingServer[pb.SynchronizeResponse]) error {
+func (o *operationsService) Synchronize(
+	req *pb.SynchronizeRequest, out grpc.ServerStreamingServer[pb.SynchronizeResponse],
+) error {
 	until, err := parseUntil(req.GetUntil())
 	if err != nil {
 		return err
@@ -115,7 +117,9 @@ func (o *operationsService) Verify(_ *pb.VerifyRequest, out grpc.ServerStreaming
 	if err != nil {
 		return err
 	}
-	report, err := op.Verify(out.Context(), progressSender(func(p *pb.Progress) error { return out.Send(&pb.VerifyResponse{Progress: p}) }))
+	report, err := op.Verify(out.Context(), progressSender(func(p *pb.Progress) error {
+		return out.Send(&pb.VerifyResponse{Progress: p})
+	}))
 	if err != nil {
 		return operationError(err)
 	}
@@ -191,12 +195,16 @@ func reconciledProto(r manager.Reconciled) *pb.ReconcileResult {
 	return m
 }
 
-func (o *operationsService) RecoverStatus(_ *pb.RecoverStatusRequest, out grpc.ServerStreamingServer[pb.RecoverStatusResponse]) error {
+func (o *operationsService) RecoverStatus(
+	_ *pb.RecoverStatusRequest, out grpc.ServerStreamingServer[pb.RecoverStatusResponse],
+) error {
 	op, err := o.requireOperations()
 	if err != nil {
 		return err
 	}
-	found, err := op.RecoverStatus(out.Context(), progressSender(func(p *pb.Progress) error { return out.Send(&pb.RecoverStatusResponse{Progress: p}) }))
+	found, err := op.RecoverStatus(out.Context(), progressSender(func(p *pb.Progress) error {
+		return out.Send(&pb.RecoverStatusResponse{Progress: p})
+	}))
 	if err != nil {
 		return operationError(err)
 	}

@@ -39,7 +39,9 @@ func (r *recoveryService) requireRecovery() (Recovery, error) {
 }
 
 // CreateCheckpoint implements pb.RecoveryServiceServer.
-func (r *recoveryService) CreateCheckpoint(_ *pb.CreateCheckpointRequest, stream grpc.ServerStreamingServer[pb.CreateCheckpointResponse]) error {
+func (r *recoveryService) CreateCheckpoint(
+	_ *pb.CreateCheckpointRequest, stream grpc.ServerStreamingServer[pb.CreateCheckpointResponse],
+) error {
 	keeper, err := r.requireRecovery()
 	if err != nil {
 		return err
@@ -60,7 +62,9 @@ func (r *recoveryService) CreateCheckpoint(_ *pb.CreateCheckpointRequest, stream
 }
 
 // ListCheckpoints implements pb.RecoveryServiceServer.
-func (r *recoveryService) ListCheckpoints(ctx context.Context, _ *pb.ListCheckpointsRequest) (*pb.ListCheckpointsResponse, error) {
+func (r *recoveryService) ListCheckpoints(
+	ctx context.Context, _ *pb.ListCheckpointsRequest,
+) (*pb.ListCheckpointsResponse, error) {
 	keeper, err := r.requireRecovery()
 	if err != nil {
 		return nil, err

@@ -56,8 +56,8 @@ func (v *verifyService) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.Pr
 	if req.GetFirstOnly() && req.GetRange() == nil {
 		return nil, &wire.FieldError{Field: "first_only", Problem: "needs a range"}
 	}
-	if len(req.GetKeys()) > wire.MaxProofKeys {
-		return nil, &wire.FieldError{Field: "keys", Problem: fmt.Sprintf("has %d; at most %d", len(req.GetKeys()), wire.MaxProofKeys)}
+	if n := len(req.GetKeys()); n > wire.MaxProofKeys {
+		return nil, &wire.FieldError{Field: "keys", Problem: fmt.Sprintf("has %d; at most %d", n, wire.MaxProofKeys)}
 	}
 	keys := make([][]byte, len(req.GetKeys()))
 	for i, k := range req.GetKeys() {
@@ -74,7 +74,9 @@ func (v *verifyService) Prove(ctx context.Context, req *pb.ProveRequest) (*pb.Pr
 	return resp, err
 }
 
-func (v *verifyService) proveAt(ctx context.Context, n uint64, keys [][]byte, req *pb.ProveRequest) (_ *pb.ProveResponse, err error) {
+func (v *verifyService) proveAt(
+	ctx context.Context, n uint64, keys [][]byte, req *pb.ProveRequest,
+) (_ *pb.ProveResponse, err error) {
 	resp := &pb.ProveResponse{}
 	if sealed, released := v.cfg.Machine.SealedHeader(n); released == nil { // now, because the proof may have to wait
 		resp.Header = sealed.Header.Append(nil)

@@ -30,7 +30,9 @@ type Archive interface {
 	Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error)
 }
 
-func (v *verifyService) ListWithdrawals(ctx context.Context, req *pb.ListWithdrawalsRequest) (*pb.ListWithdrawalsResponse, error) {
+func (v *verifyService) ListWithdrawals(
+	ctx context.Context, req *pb.ListWithdrawalsRequest,
+) (*pb.ListWithdrawalsResponse, error) {
 	if n := len(req.GetAddress()); n != 0 && n != len(command.Address{}) {
 		return nil, &wire.FieldError{Field: "address", Problem: fmt.Sprintf("has %d bytes; must have 20, or be empty", n)}
 	}
@@ -88,7 +90,9 @@ func withdrawalNotFound(index uint64) error {
 	return fail(wire.ReasonNotFound, "no sealed batch holds withdrawal %d", index)
 }
 
-func (v *verifyService) ProveWithdrawal(ctx context.Context, req *pb.ProveWithdrawalRequest) (*pb.ProveWithdrawalResponse, error) {
+func (v *verifyService) ProveWithdrawal(
+	ctx context.Context, req *pb.ProveWithdrawalRequest,
+) (*pb.ProveWithdrawalResponse, error) {
 	header, ws, err := v.withdrawalsOf(ctx, req.GetIndex(), req.GetBatch())
 	if err != nil {
 		return nil, err
@@ -152,10 +156,12 @@ func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (bat
 	return header, ws, err
 }
 
-// archivedWithdrawals finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and the state
-// has the record of the one that the caller asked for. So it tries each position where this record fits, until the indices
-// give the withdrawals root in the header.
-func (v *verifyService) archivedWithdrawals(ctx context.Context, header *batch.Header, payload []byte, index uint64) ([]batch.Withdrawal, error) {
+// archivedWithdrawals finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and
+// the state has the record of the one that the caller asked for. So it tries each position where this record fits, until the
+// indices give the withdrawals root in the header.
+func (v *verifyService) archivedWithdrawals(
+	ctx context.Context, header *batch.Header, payload []byte, index uint64,
+) ([]batch.Withdrawal, error) {
 	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return nil, err

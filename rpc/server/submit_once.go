@@ -65,8 +65,8 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	return resp, nil
 }
 
-// intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if intake is
-// open.
+// intakeHaltError returns the error for a transition that a halt of intake kept out, with the halt's reason and exit; nil if
+// intake is open.
 func (q *sequencerService) intakeHaltError() error {
 	for _, h := range q.cfg.Machine.Cursor().Halts() {
 		if h.Scope&command.ScopeIntake != 0 {

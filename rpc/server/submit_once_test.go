@@ -30,7 +30,9 @@ func (s *soloCluster) Propose(_ context.Context, kind command.Type, body []byte)
 	return s.machine.Apply(&raft.Log{Index: s.index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result), nil
 }
 
-func (s *soloCluster) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(cluster.Outcome)) error {
+func (s *soloCluster) SubmitAsync(
+	ctx context.Context, subs []command.Submission, acks []command.Ack, done func(cluster.Outcome),
+) error {
 	r, err := s.Propose(ctx, command.TypeEntry, batch.EncodeEntry(nil, &command.Entry{TimeMs: s.ms, Submissions: subs, Acks: acks}))
 	done(cluster.Outcome{Receipts: r.Receipts, Position: r.Position, Err: err})
 	return nil

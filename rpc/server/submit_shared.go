@@ -52,7 +52,8 @@ func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err er
 	allowed := 1 + s.limit.takeUpTo(n-1) // the message itself has counted for its first call
 	for i, call := range s.calls[:allowed] {
 		req, err := wire.DecodeSubmitOne(call)
-		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil || s.checkOwner(ctx, req.Session) != nil {
+		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil ||
+			s.checkOwner(ctx, req.Session) != nil {
 			continue
 		}
 		g.sessions[i], g.subs = req.Session, append(g.subs, req.Submissions[0])

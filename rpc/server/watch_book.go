@@ -227,7 +227,8 @@ func (l *bookLog) start(b *marketBook, after *uint64) (next uint64, from mark, f
 	if after != nil && !endOf(*after).before(b.floor) {
 		return b.after(endOf(*after)), endOf(*after), nil
 	}
-	if s := b.snapshot; s == nil || endOf(s.index).before(b.floor) || b.base+uint64(len(b.entries))-b.after(endOf(s.index)) > snapshotAge {
+	if s := b.snapshot; s == nil || endOf(s.index).before(b.floor) ||
+		b.base+uint64(len(b.entries))-b.after(endOf(s.index)) > snapshotAge {
 		b.snapshot = new(b.asSnapshot(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT))
 	}
 	from = endOf(b.snapshot.index)

@@ -431,7 +431,7 @@ func TestAReplicaThatIsBehindEndsNoWatchForGood(t *testing.T) {
 	req := &pb.WatchBookRequest{Market: 1, After: &pb.BookMark{Lineage: (&[16]byte{1})[:], Index: 9}}
 	for want, m := range map[wire.Reason]*fsm.Machine{
 		wire.ReasonNotApplied: fsm.New(fsm.Config{NodeID: "n1"}),
-		wire.ReasonStale:      newLedger(t).machine,
+		wire.ReasonStale:      newBareMachine(t).machine,
 	} {
 		s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: m})
 		if err != nil {

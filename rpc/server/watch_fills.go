@@ -88,7 +88,9 @@ func (l *fillLog) start(after *mark, applied uint64) (next uint64, from mark, er
 	return l.after(from), from, nil
 }
 
-func (q *sequencerService) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse]) error {
+func (q *sequencerService) WatchFills(
+	req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse],
+) error {
 	after, err := q.resumeMark(req.GetAfter())
 	if err != nil {
 		return err

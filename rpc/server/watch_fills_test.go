@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -268,28 +267,4 @@ func TestAWatchOfAQuietAccountCanBeResumed(t *testing.T) {
 			t.Errorf("after %d messages: %v", n, err)
 		}
 	})
-}
-
-// followerOnly is a cluster in which another replica always leads.
-type followerOnly struct{ *cluster.Node }
-
-func (followerOnly) IsLeader() bool           { return false }
-func (followerOnly) Leader() (string, string) { return "n2", "127.0.0.1:1" }
-
-// A call is forwarded at most once.
-func TestForwardedCallIsNotForwardedAgain(t *testing.T) {
-	s, err := New(Config{NodeID: "n1", Cluster: followerOnly{}, Machine: fsm.New(fsm.Config{NodeID: "n1"})})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := s.forwarder.toLeader(t.Context()); err != nil {
-		t.Errorf("the first time: %v", err)
-	}
-	again := metadata.NewIncomingContext(t.Context(), metadata.Pairs(forwardedKey, "n3"))
-	if _, _, err := s.forwarder.toLeader(again); reasonOf(err) != wire.ReasonNotLeader {
-		t.Errorf("the second time: %v", err)
-	}
-	if err := s.forwarder.close(); err != nil {
-		t.Error(err)
-	}
 }

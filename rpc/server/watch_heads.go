@@ -107,7 +107,9 @@ func (l *headLog) changed() <-chan struct{} {
 	return l.wake
 }
 
-func (q *sequencerService) WatchHeads(req *pb.WatchHeadsRequest, stream grpc.ServerStreamingServer[pb.WatchHeadsResponse]) error {
+func (q *sequencerService) WatchHeads(
+	req *pb.WatchHeadsRequest, stream grpc.ServerStreamingServer[pb.WatchHeadsResponse],
+) error {
 	after, err := q.indexMark(req.GetAfter() != nil, req.GetAfter().GetLineage(), req.GetAfter().GetIndex())
 	if err != nil {
 		return err

@@ -18,7 +18,9 @@ import (
 // resume at any replica. Offset 0 of a rollback is the rollback itself. Then
 // come, for each batch, its submissions and its transitions.
 
-func (q *sequencerService) WatchReverted(req *pb.WatchRevertedRequest, stream grpc.ServerStreamingServer[pb.WatchRevertedResponse]) error {
+func (q *sequencerService) WatchReverted(
+	req *pb.WatchRevertedRequest, stream grpc.ServerStreamingServer[pb.WatchRevertedResponse],
+) error {
 	ctx := stream.Context()
 	sub := q.cfg.Machine.Subscribe(subscriptionBuffer)
 	defer func() { sub.Close() }()
@@ -90,7 +92,9 @@ func nextRollback(ctx context.Context, cutOff <-chan struct{}, sub *fsm.Subscrip
 }
 
 // sendReverted sends the entries of a rollback, beginning at offset.
-func (q *sequencerService) sendReverted(stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *fsm.Reverted, offset uint64) error {
+func (q *sequencerService) sendReverted(
+	stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *fsm.Reverted, offset uint64,
+) error {
 	lineage := q.cfg.Machine.Position().Lineage
 	at := uint64(0)
 	send := func(m *pb.WatchRevertedResponse) error {
@@ -144,14 +148,17 @@ func rollbackProto(r *fsm.Reverted) *pb.Rollback {
 	return m
 }
 
-func (q *sequencerService) AcknowledgeReverted(ctx context.Context, req *pb.AcknowledgeRevertedRequest) (*pb.AcknowledgeRevertedResponse, error) {
+func (q *sequencerService) AcknowledgeReverted(
+	ctx context.Context, req *pb.AcknowledgeRevertedRequest,
+) (*pb.AcknowledgeRevertedResponse, error) {
 	if req.GetRollback() == 0 {
 		return nil, &wire.FieldError{Field: "rollback", Problem: "must not be 0"}
 	}
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
 	}
-	r, err := propose(ctx, q.cfg.Cluster, command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: req.GetRollback()}))
+	acked := cursor.RevertedAcked{Rollback: req.GetRollback()}
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeCursor, cursor.Append(nil, acked))
 	if err != nil {
 		return nil, err
 	}
