@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"flag"
 	"log/slog"
 	"net"
 	"sync"
@@ -20,6 +21,15 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
+
+// TestMain lets four tests run at a time, unless the command line says otherwise: a group of three mostly waits for its
+// election.
+func TestMain(m *testing.M) {
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
+	}
+	m.Run() // parses the command line
+}
 
 // replica is one server over one real node, in this process.
 type replica struct {
@@ -55,7 +65,7 @@ func listener(tb testing.TB) net.Listener {
 	return l
 }
 
-// limits of a session's window, of how many there may be, and of their idle time.
+// limits returns limits with a session's window, the number of sessions, and their idle time.
 func limits(window, sessions uint32, expiryMs int64) command.Limits {
 	return command.Limits{
 		SessionInFlight: window, Sessions: sessions, SessionExpiryMs: expiryMs, RecentVersions: 8, RetainedBytes: 1 << 26,
@@ -84,8 +94,8 @@ func startGroup(tb testing.TB, o options) *group {
 	return g
 }
 
-// catchUp waits until every replica knows the leader and has applied all that is committed. An acknowledgement shows that for
-// the leader alone.
+// catchUp waits until every replica knows the leader and has applied all committed entries. An acknowledgement shows that only
+// for the leader.
 func (g *group) catchUp() {
 	g.t.Helper()
 	for _, r := range g.replicas {
@@ -107,6 +117,9 @@ func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, r
 		NodeID: r.id, DataDir: tb.TempDir(), Peers: peers, Listener: raft, Seals: feed, OnFatal: fatal,
 		HeartbeatTimeout: time.Second, ElectionTimeout: time.Second, DiskHangLimit: time.Minute, // two busy cores
 		Genesis: command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: o.limits, MinVersion: o.minVersion},
+	}
+	if o.replicas == 1 {
+		cc.HeartbeatTimeout = 50 * time.Millisecond // the first election waits for this timer, and no peer can depose the leader
 	}
 	if o.cluster != nil {
 		o.cluster(&cc)
@@ -145,8 +158,8 @@ func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, r
 	return r
 }
 
-// led makes a call again while no leader is known: a busy machine may elect another one at any time.
-func led(call func() error) error {
+// retryWithoutLeader repeats a call while no leader is known: on a busy machine an election may come at any time.
+func retryWithoutLeader(call func() error) error {
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if err := call(); wire.ErrorDetails(err).Reason != wire.ReasonNotLeader || time.Now().After(deadline) {
 			return err
@@ -154,7 +167,7 @@ func led(call func() error) error {
 	}
 }
 
-// leader waits for one that takes writes.
+// leader waits for a leader that takes writes.
 func (g *group) leader() *replica {
 	g.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -218,7 +231,7 @@ func (g *group) client(l1 client.AnchorReader, endpoints ...string) *client.Clie
 	return c
 }
 
-// seal seals the open batch and gives it.
+// seal seals the open batch and returns it.
 func (g *group) seal() *fsm.SealedBatch {
 	g.t.Helper()
 	l := g.leader()

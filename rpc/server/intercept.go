@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -10,30 +11,31 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Every call enters and leaves through here. The caller must have the role for it
-// and stay within its limits. A call that changes the cluster is recorded before
-// it runs. Errors become statuses, the duration is measured, and a panic in a
-// handler ends the call, not the replica.
+// Every call passes these interceptors, which run guards 4 to 7 (doc.go). A handler runs, and gets a message, only after they
+// have passed. At the end of a call its error becomes a status, and its duration is measured. A panic in a handler ends the
+// call, not the replica.
 
-func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
+func (s *Server) interceptUnary(
+	ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler,
+) (resp any, err error) {
 	start := time.Now()
 	var recorded uint64
 	defer func() {
-		err = s.leave(ctx, info.FullMethod, start, err, recover())
-		s.conclude(ctx, recorded, err)
+		err = s.finishCall(ctx, info.FullMethod, start, err, recover())
+		s.trail.conclude(ctx, recorded, err)
 	}()
 	call := callOf(ctx)
-	call.got(0) // the request stays in memory until the call ends
+	call.gotRequest(0) // the request stays in memory until the call ends
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.cfg.CallTimeout)
 		defer cancel()
 	}
-	e, err := s.enter(ctx, info.FullMethod)
+	e, err := s.admit(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
 	}
-	if recorded, err = e.message(ctx, req, (*share).take); err != nil {
+	if recorded, err = e.admitMessage(ctx, req, (*rateLimit).take); err != nil {
 		return nil, err
 	}
 	ctx = e.context(ctx)
@@ -42,21 +44,23 @@ func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo,
 		return failed
 	})
 	if err == nil {
-		call.answer(sizeOf(resp))
+		call.addAnswer(sizeOf(resp))
 	}
 	return resp, err
 }
 
-func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+func (s *Server) interceptStream(
+	srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler,
+) (err error) {
 	start := time.Now()
 	var guarded *guardedStream
 	defer func() {
-		err = s.leave(ss.Context(), info.FullMethod, start, err, recover())
-		if guarded != nil && guarded.entry.rule.audited {
-			s.conclude(ss.Context(), guarded.recorded, err)
+		err = s.finishCall(ss.Context(), info.FullMethod, start, err, recover())
+		if guarded != nil && guarded.admitted.rule.audited {
+			s.trail.conclude(ss.Context(), guarded.recorded, err)
 		}
 	}()
-	e, err := s.enter(ss.Context(), info.FullMethod)
+	e, err := s.admit(ss.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}
@@ -64,7 +68,8 @@ func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerIn
 	return e.run(guarded.ctx, func() error { return handler(srv, guarded) })
 }
 
-func (s *Server) leave(ctx context.Context, method string, start time.Time, err error, panicked any) error {
+// finishCall turns the error or the panic of a call into its status, and measures the call.
+func (s *Server) finishCall(ctx context.Context, method string, start time.Time, err error, panicked any) error {
 	if panicked != nil {
 		s.log.ErrorContext(ctx, "handler panicked", "method", method, "panic", panicked, "stack", string(debug.Stack()))
 		err = status.Error(codes.Internal, "internal error; the replica's log has the details")
@@ -77,4 +82,127 @@ func (s *Server) leave(ctx context.Context, method string, start time.Time, err 
 		s.cfg.Observe.Call(ctx, method, status.Code(err).String(), time.Since(start))
 	}
 	return err
+}
+
+// admittedCall is a call whose caller has the role for it.
+type admittedCall struct {
+	server *Server
+	method string
+	rule   rule
+	caller caller
+	limit  *rateLimit // nil if no rate limit applies
+}
+
+// admit identifies the caller, and checks its role.
+func (s *Server) admit(ctx context.Context, method string) (admittedCall, error) {
+	row, known := s.rules[method]
+	e := admittedCall{server: s, method: method, rule: row}
+	if s.cfg.Credentials == nil && !row.audited {
+		return e, nil // without TLS every caller has every role
+	}
+	var err error
+	if e.caller, err = s.auth.identify(ctx); err != nil {
+		return admittedCall{}, err
+	}
+	if err = authorize(e.caller, method, row, known); err != nil {
+		s.log.WarnContext(ctx, "call refused", "method", method, "who", e.caller.who, "error", err)
+		return admittedCall{}, err
+	}
+	e.limit = s.rates.forCaller(e.caller)
+	return e, nil
+}
+
+// context carries the caller's identity, for a call that is passed on.
+func (e admittedCall) context(ctx context.Context) context.Context {
+	if !e.caller.proven {
+		return ctx
+	}
+	return context.WithValue(ctx, callerKey{}, e.caller)
+}
+
+// skipsChecks reports whether the call's messages need no check.
+func (e admittedCall) skipsChecks() bool { return e.rule.large && !e.rule.audited && !e.caller.proven }
+
+// admitMessage admits one message of a call. It records a call that changes the cluster, and returns the index of its entry.
+func (e admittedCall) admitMessage(
+	ctx context.Context, req any, take func(b *rateLimit, ctx context.Context, who string, bytes int) error,
+) (recorded uint64, err error) {
+	if e.skipsChecks() {
+		return 0, nil
+	}
+	size := sizeOf(req)
+	if e.limit != nil {
+		if err = take(e.limit, ctx, e.caller.who, size); err != nil {
+			return 0, err
+		}
+	}
+	if e.rule.audited {
+		return e.server.trail.record(ctx, e.caller, e.method, req)
+	}
+	return 0, nil
+}
+
+// run runs the call's handler. A method that reads L1 or the archive waits for one of its slots first.
+func (e admittedCall) run(ctx context.Context, handler func() error) error {
+	if p := e.server.externalReads[e.method]; p != nil {
+		return p.do(ctx, turnKey(ctx), handler)
+	}
+	return handler()
+}
+
+// guardedStream checks every message that a stream receives, counts messages in both directions, and paces watchers.
+type guardedStream struct {
+	grpc.ServerStream
+	ctx      context.Context //nolint:containedctx // the stream's own, with its caller
+	admitted admittedCall
+	call     *meteredCall
+	watcher  *watcher
+	mayIdle  bool // the caller may send any number of requests, or none
+
+	recorded uint64 // index of the call's entry in the audit trail; an audited call has one request
+}
+
+func (e admittedCall) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *guardedStream {
+	ctx := e.context(stream.Context())
+	g := &guardedStream{ServerStream: stream, ctx: ctx, admitted: e, call: callOf(ctx), mayIdle: info.IsClientStream}
+	g.call.gotRequest(0) // the handler may wait for other things first
+	if strings.Contains(e.method, "/Watch") {
+		// It has had no turn yet, so its first message waits for one.
+		g.watcher = &watcher{pacer: e.server.watchers, who: turnKey(ctx), http: g.call == nil, used: longestTurn}
+		g.ctx = context.WithValue(ctx, watcherKey{}, g.watcher)
+	}
+	return g
+}
+
+func (g *guardedStream) Context() context.Context { return g.ctx }
+
+func (g *guardedStream) RecvMsg(req any) error {
+	if err := g.admitted.server.decode(g.ctx, g.admitted.method, req, g.receive); err != nil {
+		return err
+	}
+	index, err := g.admitted.admitMessage(g.ctx, req, (*rateLimit).wait)
+	if index != 0 {
+		g.recorded = index
+	}
+	return err
+}
+
+// receive receives a request in its encoded form.
+func (g *guardedStream) receive(raw any) error {
+	g.call.awaitRequest(g.mayIdle)
+	if err := g.ServerStream.RecvMsg(raw); err != nil {
+		g.call.gotRequest(0)
+		return err
+	}
+	g.call.gotRequest(messageHead + sizeOf(raw))
+	return nil
+}
+
+func (g *guardedStream) SendMsg(answer any) error {
+	size := sizeOf(answer)
+	if err := g.watcher.send(g.ctx, size); err != nil {
+		return err
+	}
+	g.call.addAnswer(size)
+	return g.ServerStream.SendMsg(answer)
 }

@@ -9,7 +9,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// finalMachine keeps the version of its finalized batch alone.
+// finalMachine keeps only the state of its finalized batch.
 type finalMachine struct {
 	Machine
 	final uint64
@@ -19,11 +19,11 @@ func (m *finalMachine) Status() fsm.Status {
 	return fsm.Status{Heads: cursor.Heads{Finalized: m.final}, Versions: []uint64{m.final}}
 }
 
-// A read at a head is answered although the head releases its batch meanwhile. A read of that very batch is not.
+// A read at a head succeeds although the head moves on and releases its batch. A read that names that batch fails.
 func TestReadFollowsAHeadThatMoves(t *testing.T) {
 	for exact, want := range map[uint64]error{0: nil, 4: fsm.ErrVersionReleased} {
 		m := &finalMachine{final: 4}
-		err := (&Server{cfg: Config{Machine: m}}).atHead(pb.Head_HEAD_FINALIZED, exact, func(n uint64) error {
+		err := (&stateReader{machine: m}).atHead(pb.Head_HEAD_FINALIZED, exact, func(n uint64) error {
 			if m.final = 5; n < m.final {
 				return fsm.ErrVersionReleased
 			}

@@ -1,0 +1,222 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	reflectionpb "google.golang.org/grpc/reflection/grpc_reflection_v1"
+	reflectionalphapb "google.golang.org/grpc/reflection/grpc_reflection_v1alpha"
+
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// One table says which role each method needs. With TLS, a method without a row is refused.
+
+// Role is a set of methods that an identity may call.
+type Role string
+
+// The roles. Every role includes the rights of a reader, and an operator has those of a
+// guardian too.
+const (
+	RoleReader    Role = "reader"    // read state, batches and status
+	RoleSequencer Role = "sequencer" // trade: open sessions, submit transitions, acknowledge rollbacks
+	RoleProver    Role = "prover"    // take proving work and hand in proofs
+	RoleGuardian  Role = "guardian"  // halt and resume, read the audit trail, list sessions
+	RoleOperator  Role = "operator"  // all administrative methods
+)
+
+const (
+	roleAny  Role = "any"  // every identity
+	roleNode Role = "node" // replicas only
+)
+
+// Roles returns all roles that an identity can be given.
+func Roles() []Role {
+	return []Role{RoleReader, RoleSequencer, RoleProver, RoleGuardian, RoleOperator}
+}
+
+// ParseRole reads a role's name.
+func ParseRole(name string) (Role, error) {
+	if r := Role(name); slices.Contains(Roles(), r) {
+		return r, nil
+	}
+	return "", fmt.Errorf("%q is not a role; the roles are %s", name, joinRoles(Roles()))
+}
+
+func joinRoles(roles []Role) string {
+	names := make([]string, len(roles))
+	for i, r := range roles {
+		names[i] = string(r)
+	}
+	return strings.Join(names, ", ")
+}
+
+// covers reports whether an identity with role r may call a method that needs role want.
+func (r Role) covers(want Role) bool {
+	switch want {
+	case r, roleAny, RoleReader:
+		return true
+	case RoleGuardian:
+		return r == RoleOperator
+	default:
+		return false
+	}
+}
+
+// rule is the row of one method.
+type rule struct {
+	role Role
+	// audited methods change the cluster. The call is recorded before it runs, and its outcome afterwards.
+	audited bool
+	// large methods take messages up to the server's limit, all others up to SmallRequest.
+	large bool
+	// members marks a method that replicas may also call in their own name.
+	members bool
+}
+
+// authorize refuses a call for which the caller has no role.
+func authorize(c caller, method string, row rule, known bool) error {
+	switch {
+	case !c.proven:
+		return nil
+	case !known:
+		return fail(wire.ReasonDenied, "no role may call %s", method)
+	case row.role == roleAny || row.members && c.node() || slices.ContainsFunc(c.roles, func(r Role) bool { return r.covers(row.role) }):
+		return nil
+	}
+	return fail(wire.ReasonDenied, "%s has %s; %s needs the role %s", c.who, rolesText(c.roles), method, row.role)
+}
+
+func rolesText(roles []Role) string {
+	if len(roles) == 0 {
+		return "no role (organizational units of the certificate, or tls.roles of the configuration, give one)"
+	}
+	return "the roles " + joinRoles(roles)
+}
+
+// Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.
+func (s *Server) Permits(p mtls.Peer, need Role) bool {
+	return slices.ContainsFunc(s.auth.withRoles(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
+}
+
+// SmallRequest is the largest request of a method that is not large, in bytes.
+const SmallRequest = 64 << 10
+
+// rules returns the table. Each row is a decision of its own, made when the method is
+// added.
+func rules() map[string]rule {
+	t := map[string]rule{
+		pb.SequencerService_OpenSession_FullMethodName:         {role: RoleSequencer},
+		pb.SequencerService_ResumeSession_FullMethodName:       {role: RoleSequencer},
+		pb.SequencerService_CloseSession_FullMethodName:        {role: RoleSequencer},
+		pb.SequencerService_Submit_FullMethodName:              {role: RoleSequencer, large: true},
+		pb.SequencerService_SubmitOne_FullMethodName:           {role: RoleSequencer, large: true},
+		pb.SequencerService_SubmitShared_FullMethodName:        {role: RoleSequencer, large: true},
+		pb.SequencerService_SubmitOnce_FullMethodName:          {role: RoleSequencer},
+		pb.SequencerService_AcknowledgeReverted_FullMethodName: {role: RoleSequencer},
+
+		pb.AdminService_TransferLeadership_FullMethodName: {role: RoleOperator, audited: true},
+		pb.AdminService_Halt_FullMethodName:               {role: RoleGuardian, audited: true},
+		pb.AdminService_Resume_FullMethodName:             {role: RoleGuardian, audited: true},
+		pb.AdminService_RetryAnchor_FullMethodName:        {role: RoleOperator, audited: true},
+		pb.AdminService_CancelAnchor_FullMethodName:       {role: RoleOperator, audited: true},
+		pb.AdminService_ChangeSetting_FullMethodName:      {role: RoleOperator, audited: true},
+		pb.AdminService_ListSettings_FullMethodName:       {role: RoleGuardian},
+		pb.AdminService_EndSessions_FullMethodName:        {role: RoleOperator, audited: true},
+		pb.AdminService_ListSessions_FullMethodName:       {role: RoleGuardian},                // not every reader may see the names of traders
+		pb.AdminService_SetLogLevel_FullMethodName:        {role: RoleOperator},                // not audited: it must work without a leader
+		pb.AdminService_Config_FullMethodName:             {role: RoleOperator, members: true}, // secrets are masked
+
+		pb.MembersService_AddMember_FullMethodName:     {role: RoleOperator, audited: true},
+		pb.MembersService_PromoteMember_FullMethodName: {role: RoleOperator, audited: true},
+		pb.MembersService_DemoteMember_FullMethodName:  {role: RoleOperator, audited: true},
+		pb.MembersService_RemoveMember_FullMethodName:  {role: RoleOperator, audited: true},
+		pb.MembersService_ReplaceMember_FullMethodName: {role: RoleOperator, audited: true},
+
+		pb.ProverService_LeaseJob_FullMethodName:     {role: RoleProver},
+		pb.ProverService_ExtendLease_FullMethodName:  {role: RoleProver},
+		pb.ProverService_FetchInput_FullMethodName:   {role: RoleProver},
+		pb.ProverService_SubmitProof_FullMethodName:  {role: RoleProver},
+		pb.ProverService_ReleaseLease_FullMethodName: {role: RoleProver},
+
+		pb.RecoveryService_CreateCheckpoint_FullMethodName: {role: RoleOperator, audited: true},
+
+		pb.AuditService_Audit_FullMethodName:         {role: RoleGuardian},
+		pb.AuditService_RecordAction_FullMethodName:  {role: roleNode},
+		pb.AuditService_RecordOutcome_FullMethodName: {role: roleNode},
+
+		pb.OperationsService_Synchronize_FullMethodName: {role: RoleOperator, audited: true},
+		pb.OperationsService_Reconcile_FullMethodName:   {role: RoleOperator, audited: true},
+
+		pb.UpgradeService_Activate_FullMethodName: {role: RoleOperator, audited: true},
+
+		healthpb.Health_Check_FullMethodName: {role: roleAny},
+		healthpb.Health_List_FullMethodName:  {role: roleAny},
+		healthpb.Health_Watch_FullMethodName: {role: roleAny},
+
+		pb.VerifyService_VerifyProof_FullMethodName: {role: RoleReader, large: true},
+	}
+	for _, method := range readerMethods() {
+		t[method] = rule{role: RoleReader}
+	}
+	return t
+}
+
+// readerMethods only read, and their requests are small.
+func readerMethods() []string {
+	return []string{
+		pb.RecoveryService_ListCheckpoints_FullMethodName,
+		pb.RecoveryService_CheckpointStatus_FullMethodName,
+		pb.SequencerService_WatchFills_FullMethodName,
+		pb.SequencerService_WatchBook_FullMethodName,
+		pb.SequencerService_WatchHeads_FullMethodName,
+		pb.SequencerService_WatchReverted_FullMethodName,
+
+		pb.FinalityService_Finality_FullMethodName,
+
+		pb.StateService_GetAsset_FullMethodName,
+		pb.StateService_ListAssets_FullMethodName,
+		pb.StateService_GetMarket_FullMethodName,
+		pb.StateService_ListMarkets_FullMethodName,
+		pb.StateService_GetAccount_FullMethodName,
+		pb.StateService_ListBalances_FullMethodName,
+		pb.StateService_GetOrder_FullMethodName,
+		pb.StateService_ListOrders_FullMethodName,
+		pb.StateService_GetDepth_FullMethodName,
+		pb.StateService_GetReceipt_FullMethodName,
+		pb.StateService_GetBatch_FullMethodName,
+		pb.StateService_ListBatches_FullMethodName,
+		pb.StateService_GetRoot_FullMethodName,
+
+		pb.MarketService_GetBestPrices_FullMethodName,
+		pb.MarketService_GetOrderDepth_FullMethodName,
+		pb.MarketService_ListTrades_FullMethodName,
+		pb.MarketService_ListCandles_FullMethodName,
+
+		pb.VerifyService_Prove_FullMethodName,
+		pb.VerifyService_VerifyAnchor_FullMethodName,
+		pb.VerifyService_Consistency_FullMethodName,
+		pb.VerifyService_Layers_FullMethodName,
+		pb.VerifyService_ListWithdrawals_FullMethodName,
+		pb.VerifyService_ProveWithdrawal_FullMethodName,
+
+		pb.ProverService_ProofQueue_FullMethodName,
+
+		pb.OperationsService_Verify_FullMethodName,
+		pb.OperationsService_RecoverStatus_FullMethodName,
+
+		pb.MembersService_ListMembers_FullMethodName,
+
+		pb.UpgradeService_Versions_FullMethodName,
+
+		pb.AdminService_Status_FullMethodName, pb.AdminService_SubmitLatency_FullMethodName,
+		pb.AdminService_ListAnchors_FullMethodName,
+
+		reflectionpb.ServerReflection_ServerReflectionInfo_FullMethodName,
+		reflectionalphapb.ServerReflection_ServerReflectionInfo_FullMethodName,
+	}
+}

@@ -1,0 +1,152 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// maxOwner is the longest name of a session's owner, in bytes.
+const maxOwner = 64
+
+// isText reports whether a name fits into one line of a log or a table.
+func isText(name string) bool { return textfile.Printable(name) == name }
+
+// checkName refuses a name that is too long, or is not text.
+func checkName(field, name string, most int) error {
+	if len(name) > most {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("has %d bytes; at most %d", len(name), most)}
+	}
+	if !isText(name) {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("is %q; must be one line of printable text", name)}
+	}
+	return nil
+}
+
+// sequencerService has its sessions here, its submissions in submit*.go and its watches in watch_*.go. Submit, SubmitOne and
+// SubmitShared are not methods of it: serviceDesc installs their handlers.
+type sequencerService struct {
+	pb.UnimplementedSequencerServiceServer
+	*Server
+}
+
+func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
+	if len(req.GetNonce()) != 16 {
+		return nil, &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(req.GetNonce()))}
+	}
+	if err := cmp.Or(checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs())); err != nil {
+		return nil, err
+	}
+	if !q.cfg.Cluster.IsLeader() {
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+	}
+	owner := req.GetOwner()
+	if c := callerOf(ctx); c.proven {
+		owner = c.who // the certificate's identity overrides the request's
+	}
+	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
+	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
+		return nil, err
+	}
+	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
+	if req.GetOwner() == wire.CommandLine && q.mayHaveSpare(ctx, &open) {
+		body = fsm.Spare(body)
+	} else if err := q.roomForSession(ctx, &open); err != nil {
+		return nil, err
+	}
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionOpen, body)
+	if err != nil {
+		return nil, err
+	}
+	id, _ := session.Split(r.Session)
+	return &pb.OpenSessionResponse{
+		Session: id, Reference: r.Session, Position: positionProto(r.Position),
+		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
+		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(),
+	}, nil
+}
+
+func checkRefusal(ms int64) error {
+	if ms < 0 || ms > session.MaxRefuseMs {
+		return &wire.FieldError{Field: "refuse_used_ids_ms", Problem: fmt.Sprintf("is %d; must be 0 to %d, a day", ms, session.MaxRefuseMs)}
+	}
+	return nil
+}
+
+// checkRefusalVersion refuses the option refuse_used_ids_ms while a replica could still be too old to read it in the log.
+func (q *sequencerService) checkRefusalVersion(ms int64) error {
+	if v := q.cfg.Machine.Status().MinVersion; ms > 0 && v < fsm.SessionOwners {
+		return fail(wire.ReasonRefused, "used client ids are refused from the minimum version %d on, and the cluster's is %d; see `holdfast upgrade`", fsm.SessionOwners, v)
+	}
+	return nil
+}
+
+func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSessionRequest) (*pb.ResumeSessionResponse, error) {
+	if req.GetSession() == 0 {
+		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
+	}
+	if err := checkRefusal(req.GetRefuseUsedIdsMs()); err != nil {
+		return nil, err
+	}
+	if !q.cfg.Cluster.IsLeader() {
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
+	}
+	if err := q.checkOwner(ctx, req.GetSession()); err != nil {
+		return nil, err
+	}
+	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
+		return nil, err
+	}
+	resp := &pb.ResumeSessionResponse{Reference: req.GetSession(), Leader: q.cfg.NodeID, RefuseUsedIdsMs: req.GetRefuseUsedIdsMs()}
+	if q.cfg.Machine.Status().MinVersion < fsm.SessionOwners {
+		return resp, nil
+	}
+	resume := command.SessionResume{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionResume, fsm.RefuseUsed(resume.Append(nil), req.GetRefuseUsedIdsMs()))
+	if err != nil {
+		return nil, err
+	}
+	resp.Reference = r.Session
+	return resp, nil
+}
+
+func (q *sequencerService) CloseSession(ctx context.Context, req *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {
+	if req.GetSession() == 0 {
+		return nil, &wire.FieldError{Field: "session", Problem: "must not be 0"}
+	}
+	if !q.cfg.Cluster.IsLeader() {
+		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.CloseSession, req)
+	}
+	if err := q.checkOwner(ctx, req.GetSession()); err != nil {
+		return nil, err
+	}
+	cl := command.SessionClose{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
+	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionClose, cl.Append(nil))
+	if err != nil {
+		return nil, err
+	}
+	return &pb.CloseSessionResponse{Position: positionProto(r.Position), Leader: q.cfg.NodeID}, nil
+}
+
+// checkOwner refuses a session of another identity. Otherwise the caller could use up the session's sequence numbers, or close
+// it. An unknown session passes, because the state machine refuses it.
+func (q *sequencerService) checkOwner(ctx context.Context, reference uint64) error {
+	c := callerOf(ctx)
+	if !c.proven {
+		return nil
+	}
+	id, _ := session.Split(reference)
+	return q.cfg.Machine.Read(func(r *fsm.Reader) error {
+		if info, ok := r.Session(id); ok && info.Owner != c.who {
+			return fail(wire.ReasonDenied, "session %d does not belong to %s", id, c.who)
+		}
+		return nil
+	})
+}

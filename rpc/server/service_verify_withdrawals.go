@@ -1,0 +1,213 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// A withdrawal's proof leads to the withdrawals root in its batch's header. The replica checks each proof before it returns
+// it, so that a defect here costs no claimant gas.
+
+// Bounds of one list of withdrawals.
+const (
+	defaultWithdrawals = 100
+	maxWithdrawals     = 1000
+)
+
+// Archive returns batches that a replica no longer keeps.
+type Archive interface {
+	// Archived returns the batch with a header hash, checked against that hash.
+	Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error)
+}
+
+func (v *verifyService) ListWithdrawals(
+	ctx context.Context, req *pb.ListWithdrawalsRequest,
+) (*pb.ListWithdrawalsResponse, error) {
+	if n := len(req.GetAddress()); n != 0 && n != len(command.Address{}) {
+		return nil, &wire.FieldError{Field: "address", Problem: fmt.Sprintf("has %d bytes; must have 20, or be empty", n)}
+	}
+	if req.GetLimit() > maxWithdrawals {
+		return nil, &wire.FieldError{Field: "limit", Problem: fmt.Sprintf("is %d; at most %d", req.GetLimit(), maxWithdrawals)}
+	}
+	limit := int(cmp.Or(req.GetLimit(), defaultWithdrawals))
+	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.ListWithdrawalsResponse{}
+	err = v.reader.readBatch(ctx, n, true, func(src source) error {
+		resp.Position = positionProto(src.position)
+		return state.AscendWithdrawals(src.view, req.GetFirst(), func(w state.Withdrawal) bool {
+			if len(req.GetAddress()) == 0 || slices.Equal(req.GetAddress(), w.Address[:]) {
+				resp.Withdrawals = append(resp.Withdrawals, &pb.Withdrawal{Index: w.Index, Asset: w.Asset, Address: w.Address[:], Amount: w.Amount})
+			}
+			return len(resp.GetWithdrawals()) < limit
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range resp.GetWithdrawals() {
+		var atMost uint64
+		if w.Batch, atMost = v.batchOfWithdrawal(w.GetIndex()); atMost > 0 {
+			w.Head = v.headOf(atMost)
+		}
+	}
+	return resp, nil
+}
+
+// headOf returns the furthest head that has reached a batch.
+func (v *verifyService) headOf(n uint64) pb.Head {
+	return cmp.Or(furthestHead(v.cfg.Machine.Status().Heads, n), pb.Head_HEAD_SEALED)
+}
+
+// batchOfWithdrawal returns the batch n that holds a withdrawal, or 0 if this replica does not know it. atMost is the newest
+// batch that may hold it, or 0 if none does.
+func (v *verifyService) batchOfWithdrawal(index uint64) (n, atMost uint64) {
+	for n = v.cfg.Machine.Position().Batch; n > 0; n-- {
+		b, err := v.cfg.Machine.SealedHeader(n)
+		if err != nil { // released
+			return v.withdrawals.batchOf(index), n
+		}
+		if b.FirstWithdrawal <= index {
+			return n, n
+		}
+	}
+	return 0, 0
+}
+
+func withdrawalNotFound(index uint64) error {
+	return fail(wire.ReasonNotFound, "no sealed batch holds withdrawal %d", index)
+}
+
+func (v *verifyService) ProveWithdrawal(
+	ctx context.Context, req *pb.ProveWithdrawalRequest,
+) (*pb.ProveWithdrawalResponse, error) {
+	header, ws, err := v.withdrawalsOf(ctx, req.GetIndex(), req.GetBatch())
+	if err != nil {
+		return nil, err
+	}
+	position := slices.IndexFunc(ws, func(w batch.Withdrawal) bool { return w.Index == req.GetIndex() })
+	if position < 0 {
+		return nil, withdrawalNotFound(req.GetIndex())
+	}
+	w := &ws[position]
+	proof, err := batch.ProveWithdrawal(ws, position)
+	if err != nil {
+		return nil, err
+	}
+	if err := batch.VerifyWithdrawal(header.WithdrawalsRoot, w, &proof); err != nil {
+		return nil, fmt.Errorf("assert the proof of withdrawal %d: %w", w.Index, err)
+	}
+	return &pb.ProveWithdrawalResponse{
+		Withdrawal: &pb.Withdrawal{
+			Index: w.Index, Asset: w.Asset, Address: w.Address[:], Amount: w.Amount, Batch: header.Number, Head: v.headOf(header.Number),
+		},
+		Header: header.Append(nil), Proof: proof.Append(nil), Position: positionProto(v.cfg.Machine.Position()),
+	}, nil
+}
+
+// withdrawalsOf returns the withdrawals of the batch that holds a given one. The batch is one that this replica keeps, or one
+// in the archive whose header hash L1 has.
+func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (batch.Header, []batch.Withdrawal, error) {
+	if n == 0 {
+		var atMost uint64
+		if n, atMost = v.batchOfWithdrawal(index); atMost == 0 {
+			return batch.Header{}, nil, withdrawalNotFound(index)
+		}
+		if n == 0 {
+			return batch.Header{}, nil, fail(wire.ReasonVersionReleased,
+				"withdrawal %d is in a batch before %d, and this replica was not there when it was sealed: ask another replica, or name its batch (--batch), as its receipt says", index, atMost+1)
+		}
+	}
+	kept, err := v.cfg.Machine.SealedHeader(n)
+	if err == nil && kept.Payload != nil {
+		ws, failed := kept.Withdrawals()
+		return kept.Header, ws, failed
+	}
+	if err != nil && !errors.Is(err, fsm.ErrVersionReleased) {
+		return batch.Header{}, nil, err
+	}
+	if v.cfg.L1 == nil || v.cfg.Archive == nil {
+		return batch.Header{}, nil, fail(wire.ReasonVersionReleased, "batch %d is no longer kept here, and this replica has no L1 and archive to read it from", n)
+	}
+	anchored, err := v.cfg.L1.Anchored(ctx, n)
+	if err != nil {
+		return batch.Header{}, nil, fail(wire.ReasonUnavailableL1, "L1 could not be asked for batch %d: %v", n, err)
+	}
+	if !anchored.Committed {
+		return batch.Header{}, nil, fail(wire.ReasonNotFound, "L1 does not hold batch %d", n)
+	}
+	header, payload, err := v.cfg.Archive.Archived(ctx, anchored.HeaderHash)
+	if err != nil {
+		return batch.Header{}, nil, fail(wire.ReasonVersionReleased, "batch %d could not be read from the archive: %v", n, err)
+	}
+	ws, err := v.archivedWithdrawals(ctx, &header, payload, index)
+	return header, ws, err
+}
+
+// archivedWithdrawals finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and
+// the state has the record of the one that the caller asked for. So it tries each position where this record fits, until the
+// indices give the withdrawals root in the header.
+func (v *verifyService) archivedWithdrawals(
+	ctx context.Context, header *batch.Header, payload []byte, index uint64,
+) ([]batch.Withdrawal, error) {
+	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
+	if err != nil {
+		return nil, err
+	}
+	var ws []batch.Withdrawal
+	for i := range ts {
+		if t := &ts[i]; t.Kind == command.Withdraw {
+			ws = append(ws, batch.Withdrawal{Asset: t.Asset, Address: t.Address, Amount: t.Amount})
+		}
+	}
+	record, err := v.withdrawalRecord(ctx, index)
+	if err != nil {
+		return nil, err
+	}
+	for p := range ws {
+		if w := &ws[p]; uint64(p) > index || w.Asset != record.Asset || w.Address != record.Address || w.Amount != record.Amount {
+			continue
+		}
+		if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+		for k := range ws {
+			ws[k].Index = index - uint64(p) + uint64(k)
+		}
+		if batch.WithdrawalsRoot(ws) == header.WithdrawalsRoot {
+			return ws, nil
+		}
+	}
+	return nil, fail(wire.ReasonNotFound, "batch %d does not hold withdrawal %d", header.Number, index)
+}
+
+// withdrawalRecord returns the state's record of a withdrawal, which is kept for ever.
+func (v *verifyService) withdrawalRecord(ctx context.Context, index uint64) (found state.Withdrawal, err error) {
+	n, err := v.reader.batchOf(pb.Head_HEAD_SEALED, 0)
+	if err != nil {
+		return found, err
+	}
+	known := false
+	err = v.reader.readBatch(ctx, n, true, func(src source) error {
+		return state.AscendWithdrawals(src.view, index, func(w state.Withdrawal) bool {
+			found, known = w, w.Index == index
+			return false
+		})
+	})
+	if err == nil && !known {
+		err = withdrawalNotFound(index)
+	}
+	return found, err
+}

@@ -1,0 +1,128 @@
+package server
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+type markedFill struct {
+	mark
+	maker, taker uint64    // accounts
+	response     *wire.Raw // a WatchFillsResponse, the same for every watcher
+}
+
+func markFill(lineage [16]byte, m mark, f *state.Fill) markedFill {
+	const size = 112 // approximately
+	response := wire.Raw(appendWatched(make([]byte, 0, size), lineage, m, f))
+	return markedFill{mark: m, maker: f.MakerAccount, taker: f.TakerAccount, response: &response}
+}
+
+func (m mark) proto(lineage [16]byte) *pb.FillMark {
+	return &pb.FillMark{Lineage: lineage[:], Index: m.index, Offset: m.offset}
+}
+
+// fillLog keeps the newest fills for watchers. It encodes each fill once for
+// all of them.
+type fillLog struct{ history[markedFill] }
+
+func newFillLog(capacity int) *fillLog { return &fillLog{newHistory[markedFill](capacity)} }
+
+// run follows the machine until ctx ends. After an interruption the history
+// begins again, at the state of that moment.
+func (l *fillLog) run(ctx context.Context, m Machine) error {
+	return follow(ctx, m, func() { l.reset(m.Position().Index) }, l.handle)
+}
+
+// handle handles one event. There are no events for the fills before a restored
+// snapshot, so the history begins after it.
+func (l *fillLog) handle(ev fsm.Event) {
+	switch e := ev.(type) {
+	case fsm.Fills:
+		l.add(e)
+	case fsm.Restored:
+		l.reset(e.Index)
+	}
+}
+
+// reset makes the history begin after an index.
+func (l *fillLog) reset(index uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.begin(index)
+}
+
+func (l *fillLog) add(f fsm.Fills) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.startsAfter(f.Index) {
+		return
+	}
+	for i := range f.Fills {
+		l.entries = append(l.entries, markFill(f.Lineage, mark{f.Index, uint32(i)}, &f.Fills[i]))
+	}
+	l.trimAndWake()
+}
+
+// start returns the place where a watcher begins: after its mark, or without a
+// mark after the newest applied command.
+func (l *fillLog) start(after *mark, applied uint64) (next uint64, from mark, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case after == nil:
+		if from = endOf(applied); from.before(l.floor) {
+			from = l.floor
+		}
+	case after.before(l.floor):
+		return 0, from, fail(wire.ReasonMarkReleased, "fills after mark (%d, %d) are no longer held here; the oldest held are after (%d, %d)",
+			after.index, after.offset, l.floor.index, l.floor.offset)
+	default:
+		from = *after
+	}
+	return l.after(from), from, nil
+}
+
+func (q *sequencerService) WatchFills(
+	req *pb.WatchFillsRequest, stream grpc.ServerStreamingServer[pb.WatchFillsResponse],
+) error {
+	after, err := q.resumeMark(req.GetAfter())
+	if err != nil {
+		return err
+	}
+	if after == nil && q.contact.isCutOff() {
+		return errCutOff // the present state is at other replicas
+	}
+	next, from, err := q.fills.start(after, q.cfg.Machine.Position().Index)
+	if err != nil {
+		return err
+	}
+	lineage := q.cfg.Machine.Position().Lineage
+	if err := stream.Send(&pb.WatchFillsResponse{Mark: from.proto(lineage)}); err != nil { // tells the caller that the watch has begun
+		return err
+	}
+	skipped := 0 // fills of other accounts since the last message
+	return q.fills.watch(stream.Context(), q.contact.cutOff(), next, from, func(f *markedFill) error {
+		if a := req.GetAccount(); a == 0 || f.maker == a || f.taker == a {
+			skipped = 0
+			return stream.SendMsg(f.response)
+		}
+		if skipped++; skipped < q.fills.capacity/16 {
+			return nil
+		}
+		skipped = 0
+		return stream.Send(&pb.WatchFillsResponse{Mark: f.proto(lineage)}) // a mark that is new enough to resume from
+	})
+}
+
+func (q *sequencerService) resumeMark(m *pb.FillMark) (*mark, error) {
+	if m == nil {
+		return nil, nil //nolint:nilnil // no mark is a choice, not a fault
+	}
+	return &mark{index: m.GetIndex(), offset: m.GetOffset()}, q.sameLineage(m.GetLineage())
+}
