@@ -29,6 +29,10 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	if err != nil {
 		return nil, err
 	}
+	var one wire.Request
+	if err = one.SetWait(req.GetWaitFor(), req.GetWaitMs()); err != nil {
+		return nil, err
+	}
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
@@ -36,10 +40,8 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	if err != nil {
 		return nil, err
 	}
-	g, err := newGroup(wire.Request{
-		Session: reference, Submissions: []command.Submission{{Session: reference, Sequence: 1, Transition: t}},
-		WaitFor: req.GetWaitFor(), WaitMs: req.GetWaitMs(),
-	})
+	one.Session, one.Submissions = reference, []command.Submission{{Session: reference, Sequence: 1, Transition: t}}
+	g, err := newGroup(one)
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,27 @@ func (s *soloCluster) SubmitAsync(
 	return nil
 }
 
+// A wait that SubmitOne refuses is refused here too, before anything reaches the log.
+func TestSingleTransitionsCheckTheirWait(t *testing.T) {
+	c := &soloCluster{machine: fsm.New(fsm.Config{NodeID: "n1"}), ms: 1}
+	t.Cleanup(c.machine.Close)
+	s, err := New(Config{NodeID: "n1", Cluster: c, Machine: c.machine})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, req := range map[string]*pb.SubmitOnceRequest{
+		"an unknown head":       {WaitFor: 99},
+		"a negative time":       {WaitFor: pb.Head_HEAD_SEALED, WaitMs: -1},
+		"a time without a head": {WaitMs: 1},
+	} {
+		req.Transition = &pb.Transition{Kind: &pb.Transition_EndImport{EndImport: &pb.EndImport{}}}
+		_, err := (&sequencerService{Server: s}).SubmitOnce(t.Context(), req)
+		if wire.ErrorDetails(statusError(err)).Reason != wire.ReasonInvalid || c.index != 0 {
+			t.Errorf("%s: %v, after %d entries", name, err, c.index)
+		}
+	}
+}
+
 // A transition with a key keeps its session until the session expires. These sessions take at most half of the table. A
 // repeated call gets its first receipt even then (invariant 8).
 func TestTransitionsWithAKeyTakeHalfOfTheSessions(t *testing.T) {

@@ -68,18 +68,27 @@ type options interface {
 	GetWaitMs() int64
 }
 
-func request(session uint64, subs []*pb.Submission, o options) (Request, error) {
-	r := Request{Session: session, Acknowledged: o.GetAcknowledged(), WaitFor: o.GetWaitFor(), WaitMs: o.GetWaitMs()}
-	if r.WaitFor == pb.Head_HEAD_APPLIED { // every answer waits for that
-		r.WaitFor = pb.Head_HEAD_UNSPECIFIED
+// SetWait checks a request's fields wait_for and wait_ms, and takes them into r. The error is a *FieldError.
+func (r *Request) SetWait(head pb.Head, ms int64) error {
+	if head == pb.Head_HEAD_APPLIED { // every answer waits for that
+		head = pb.Head_HEAD_UNSPECIFIED
 	}
 	switch {
-	case pb.Head_name[int32(r.WaitFor)] == "":
-		return r, &FieldError{Field: "wait_for", Problem: "must be a known head"}
-	case r.WaitMs < 0:
-		return r, &FieldError{Field: "wait_ms", Problem: "must not be negative"}
-	case r.WaitMs > 0 && r.WaitFor == pb.Head_HEAD_UNSPECIFIED:
-		return r, &FieldError{Field: "wait_for", Problem: "must name a head beyond APPLIED where wait_ms is given"}
+	case pb.Head_name[int32(head)] == "":
+		return &FieldError{Field: "wait_for", Problem: "must be a known head"}
+	case ms < 0:
+		return &FieldError{Field: "wait_ms", Problem: "must not be negative"}
+	case ms > 0 && head == pb.Head_HEAD_UNSPECIFIED:
+		return &FieldError{Field: "wait_for", Problem: "must name a head beyond APPLIED where wait_ms is given"}
+	}
+	r.WaitFor, r.WaitMs = head, ms
+	return nil
+}
+
+func request(session uint64, subs []*pb.Submission, o options) (Request, error) {
+	r := Request{Session: session, Acknowledged: o.GetAcknowledged()}
+	if err := r.SetWait(o.GetWaitFor(), o.GetWaitMs()); err != nil {
+		return r, err
 	}
 	for i, m := range subs {
 		s, fault := submission(session, m)
