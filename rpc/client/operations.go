@@ -80,7 +80,9 @@ func streamOnce[T any](ctx context.Context, conn grpc.ClientConnInterface, fn fu
 		var m *T
 		if m, err = messages.Recv(); err == nil {
 			began = true
-			err = fn(m)
+			if err = fn(m); err != nil && !errors.Is(err, io.EOF) {
+				return true, err // the caller's own, and no failure of the replica
+			}
 		}
 	}
 	if errors.Is(err, io.EOF) {
