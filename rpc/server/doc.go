@@ -17,7 +17,7 @@
 //     that stall.
 //   - Give Credentials on every address but loopback. Without them every caller may do everything, and the audit trail says
 //     "plaintext".
-//   - Give each new method a row in guard5_roles.go, and each list or field of bytes in its request a row in
+//   - Give each new method a row in guard_roles.go, and each list or field of bytes in its request a row in
 //     [wire.FieldLimits].
 //
 // All methods may be called concurrently.
@@ -28,21 +28,21 @@
 // of their numbers. The interceptors in intercept.go run guards 4 to 7. A stream passes 4 and 5 once, before its first message,
 // and then 3, 6 and 7 with each message.
 //
-//	guard1_connections.go   bounds the connections, after the TLS handshake; guard1_http.go does so for HTTP
-//	guard2_calls.go         counts a call and its bytes, by the frames that guard2_frames.go finds; guard2_http.go for HTTP
-//	guard2_budget.go        refuses too many calls, and closes the connection that holds too many bytes
-//	guard3_size.go          measures a request before it is decoded
-//	guard4_identity.go      names the caller by its certificate, or by the headers of a member that forwards the call
-//	guard5_roles.go         has the role that each method needs; a method without a row is refused
-//	guard6_rate.go          limits an identity's messages and bytes: a unary call gets OVERLOADED, a stream is read slowly
-//	guard7_audit.go         puts a call that changes the cluster into the replicated audit trail before it runs
+//	1  guard_connections.go   bounds the connections, after the TLS handshake; guard_connections_http.go does so for HTTP
+//	2  guard_calls.go         counts a call and its bytes, by the frames that guard_frames.go finds; guard_calls_http.go for HTTP
+//	2  guard_budget.go        refuses too many calls, and closes the connection that holds too many bytes
+//	3  guard_size.go          measures a request before it is decoded
+//	4  guard_identity.go      names the caller by its certificate, or by the headers of a member that forwards the call
+//	5  guard_roles.go         has the role that each method needs; a method without a row is refused
+//	6  guard_rate.go          limits an identity's messages and bytes: a unary call gets OVERLOADED, a stream is read slowly
+//	7  guard_audit.go         puts a call that changes the cluster into the replicated audit trail before it runs
 //
-// Guard 8 gives each caller a fair share of the resource that its method uses. Handlers ask for it when they need it:
+// Each caller also has a fair share of the resource that its method uses. Handlers ask for it when they need it:
 //
-//	guard8_inflight.go      transitions in flight
-//	guard8_sessions.go      sessions and their receipts
-//	guard8_slots.go         the few proofs and long reads that run at a time, in threads that give way to submissions
-//	guard8_pace.go          time for reads, long requests and scrapes; guard8_watchers.go for watches
+//	share_inflight.go      transitions in flight
+//	share_sessions.go      sessions and their receipts
+//	share_slots.go         the few proofs and long reads that run at a time, in threads that give way to submissions
+//	share_pace.go          time for reads, long requests and scrapes; share_watchers.go for watches
 //
 // Then the handler runs. Each service is in the files of its name: service_admin*.go has AdminService, service_state*.go has
 // StateService, and so on. SequencerService, which carries the orders, has more files:

@@ -105,7 +105,7 @@ func (sr *stateReader) readAside(ctx context.Context, work func() error) (err er
 	return cmp.Or(refused, err)
 }
 
-// readBatch calls fn with the state of batch n, once the caller has a slot (guard8_slots.go).
+// readBatch calls fn with the state of batch n, once the caller has a slot (share_slots.go).
 func (sr *stateReader) readBatch(ctx context.Context, n uint64, prove bool, fn func(src source) error) error {
 	view, err := sr.machine.View(n)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 )
 
-// A search through trades or candles runs in a slot (guard8_slots.go), and never under the machine's lock.
+// A search through trades or candles runs in a slot (share_slots.go), and never under the machine's lock.
 
 // maxIntervalMs is the length of the longest candle.
 const maxIntervalMs = 24 * 60 * feed.MinuteMs

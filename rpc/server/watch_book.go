@@ -272,7 +272,7 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 	return b
 }
 
-// joinBook joins a book. The first watcher makes the copy, in a slot (guard8_slots.go).
+// joinBook joins a book. The first watcher makes the copy, in a slot (share_slots.go).
 func (q *sequencerService) joinBook(ctx context.Context, key bookKey) (*marketBook, error) {
 	m := q.cfg.Machine
 	if err := m.Read(func(r *fsm.Reader) error { return needMarket(r.Records(), key.market) }); err != nil {

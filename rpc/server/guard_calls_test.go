@@ -21,7 +21,7 @@ import (
 )
 
 // These tests run gRPC's own client and server, so they fail if a version of gRPC reads, queues or ends calls differently
-// from what guard2_calls.go assumes.
+// from what guard_calls.go assumes.
 
 // callRig is a server with all its options, over connections in memory. Its service answers a number with that many bytes:
 // once (One), or for each request (Each). Wait takes a request, Deaf takes none, and neither answers.

@@ -23,7 +23,7 @@ const (
 	messageHead = 5
 )
 
-// meteredCall is one stream of a connection. A call over HTTP has a nil *meteredCall, whose methods do nothing (guard2_http.go
+// meteredCall is one stream of a connection. A call over HTTP has a nil *meteredCall, whose methods do nothing (guard_calls_http.go
 // counts it).
 type meteredCall struct {
 	conn *meteredConn

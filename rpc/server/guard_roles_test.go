@@ -28,7 +28,7 @@ func TestEveryMethodHasItsRow(t *testing.T) {
 			served[method] = true
 			row, ok := table[method]
 			if !ok {
-				t.Errorf("%s has no row in guard5_roles.go: decide which role it needs, and whether it changes the cluster (audited)", method)
+				t.Errorf("%s has no row in guard_roles.go: decide which role it needs, and whether it changes the cluster (audited)", method)
 				continue
 			}
 			if row.role == "" {
@@ -44,7 +44,7 @@ func TestEveryMethodHasItsRow(t *testing.T) {
 	}
 	for method := range table {
 		if !served[method] {
-			t.Errorf("guard5_roles.go has a row for %s, which nothing serves", method)
+			t.Errorf("guard_roles.go has a row for %s, which nothing serves", method)
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 // gRPC keeps a request in memory until a handler takes it, and an answer until the caller has read it, even after the handler
 // has returned. It does not report these bytes. So the server follows the frames of each connection, and counts their bytes
-// for the calls (guard2_calls.go). Closing a connection frees all of them. The client then opens another one.
+// for the calls (guard_calls.go). Closing a connection frees all of them. The client then opens another one.
 
 const (
 	// MaxConnections is how many connections may be open at a time. Further ones are closed at once.
