@@ -27,8 +27,8 @@ func OpenCredentials(cfg *config.Config) (*mtls.Store, error) {
 	return s, nil
 }
 
-// keepCredentials reads the credentials again when their files change. Without TLS it returns at once.
-func keepCredentials(ctx context.Context, s *mtls.Store, cfg *config.Config, log *slog.Logger) error {
+// reloadCredentials reads the credentials again when their files change. Without TLS it returns at once.
+func reloadCredentials(ctx context.Context, s *mtls.Store, cfg *config.Config, log *slog.Logger) error {
 	if s != nil {
 		s.Watch(ctx, cfg.TLS.ReloadInterval, log)
 	}

@@ -40,10 +40,10 @@ func compareGenesis(ctx context.Context, m *fsm.Machine, cfg *config.Config) err
 			return nil //nolint:nilerr // the replica stops, and another part reports why
 		}
 	}
-	ruling, configured := m.Status().Genesis, Genesis(cfg)
-	if cfg.Anchoring() && (ruling.ChainID != configured.ChainID || ruling.Contract != configured.Contract) {
+	genesis, configured := m.Status().Genesis, Genesis(cfg)
+	if cfg.Anchoring() && (genesis.ChainID != configured.ChainID || genesis.Contract != configured.Contract) {
 		return fmt.Errorf("%w: since its genesis it anchors on chain %d, contract 0x%s, but l1.chain_id and l1.contract name chain %d, contract 0x%s; correct the configuration, or begin a new cluster",
-			ErrOtherAnchor, ruling.ChainID, hex.EncodeToString(ruling.Contract[:]), configured.ChainID, hex.EncodeToString(configured.Contract[:]))
+			ErrOtherAnchor, genesis.ChainID, hex.EncodeToString(genesis.Contract[:]), configured.ChainID, hex.EncodeToString(configured.Contract[:]))
 	}
 	return nil
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// begun is a machine whose cluster was begun with cfg.
-func begun(t *testing.T, cfg *config.Config) *fsm.Machine {
+// machineAtGenesis returns a machine that has applied the genesis of cfg.
+func machineAtGenesis(t *testing.T, cfg *config.Config) *fsm.Machine {
 	t.Helper()
 	g := Genesis(cfg)
 	g.Lineage = [16]byte{1}
@@ -31,10 +31,10 @@ func begun(t *testing.T, cfg *config.Config) *fsm.Machine {
 	return m
 }
 
-// What decides replicated state is the cluster's: a replica configured otherwise follows, and says so.
+// Limits that decide replicated state belong to the cluster. A replica with other limits logs a warning for each.
 func TestOtherLimitsAreNamed(t *testing.T) {
 	cfg := config.Default()
-	m := begun(t, &cfg)
+	m := machineAtGenesis(t, &cfg)
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	for i, e := range []cursor.Configured{{Setting: cursor.SettingSessions, Value: 7}, {Setting: cursor.SettingMaxFee, Value: 7}} {
@@ -62,7 +62,7 @@ func TestOtherContractIsRefused(t *testing.T) {
 	cfg := config.Default()
 	cfg.L1.Endpoints = []config.Endpoint{"http://127.0.0.1:8545"}
 	cfg.L1.Contract = "0x" + strings.Repeat("11", 20)
-	m := begun(t, &cfg)
+	m := machineAtGenesis(t, &cfg)
 	if err := compareGenesis(t.Context(), m, &cfg); err != nil {
 		t.Errorf("the same contract: %v", err)
 	}
@@ -92,7 +92,7 @@ func TestNoGenesisYet(t *testing.T) {
 	}
 }
 
-// deploy/configuration.md says which keys are the cluster's: those that the genesis holds.
+// A key has the tag "replicated" exactly if the genesis holds it. deploy/configuration.md shows that tag.
 func TestReplicatedKeys(t *testing.T) {
 	standard := config.Default()
 	want := Genesis(&standard)

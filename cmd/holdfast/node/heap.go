@@ -17,8 +17,8 @@ const heapFloor = 256 << 20
 // alive, but it never becomes resident.
 func reserveHeap() []byte { return make([]byte, heapFloor) }
 
-// executorRoom is the memory that the executor of a bounded batch may take.
-const executorRoom = 512 << 20
+// executorMemory is the memory that the executor of a bounded batch may take.
+const executorMemory = 512 << 20
 
 // LimitHeap tells the garbage collector the memory limit of the container or unit, or else the machine's memory, unless
 // GOMEMLIMIT is set. Otherwise the garbage of clients' requests could double a heap that fits, and the kernel would end the
@@ -31,5 +31,5 @@ func LimitHeap() {
 
 // heapWithin leaves a tenth to a quarter of a limit to executors and the kernel.
 func heapWithin(most uint64) uint64 {
-	return most - min(most/4, max(most/10, executorRoom)) + heapFloor
+	return most - min(most/4, max(most/10, executorMemory)) + heapFloor
 }

@@ -22,15 +22,15 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 )
 
-// fataler and readier are the questions that HTTP asks the replica.
-type fataler interface{ Fatal() error }
+// healthChecker and readinessChecker answer /healthz and /readyz.
+type healthChecker interface{ Fatal() error }
 
-type readier interface {
+type readinessChecker interface {
 	Ready(ctx context.Context) bool
 }
 
-// permitter says whether the holder of a certificate has a role.
-type permitter interface {
+// authorizer says whether the holder of a certificate has a role.
+type authorizer interface {
 	Permits(p mtls.Peer, need server.Role) bool
 }
 
@@ -40,20 +40,23 @@ const (
 	blockedPerSample     = 100 * time.Microsecond
 )
 
-// site serves a replica's HTTP.
-type site struct {
+// httpServer serves a replica's HTTP.
+type httpServer struct {
 	profiles    bool
 	traces      bool
 	metrics     http.Handler
-	machine     fataler
-	ready       readier
-	may         permitter
+	machine     healthChecker
+	ready       readinessChecker
+	roles       authorizer
 	leader      func() (id, rpcAddr string)
 	credentials *mtls.Store  // nil for plaintext, where every caller may do everything
 	api         *web.Handler // nil if HTTP serves no API
 }
 
-func newSite(cfg *config.Config, registry *prometheus.Registry, machine fataler, api *server.Server, leader func() (id, rpcAddr string), credentials *mtls.Store) *site {
+func newHTTPServer(
+	cfg *config.Config, registry *prometheus.Registry, machine healthChecker, api *server.Server,
+	leader func() (id, rpcAddr string), credentials *mtls.Store,
+) *httpServer {
 	if cfg.HTTP.Profiles { // the runtime samples neither by default
 		runtime.SetMutexProfileFraction(contentionsPerSample)
 		runtime.SetBlockProfileRate(int(blockedPerSample))
@@ -61,7 +64,9 @@ func newSite(cfg *config.Config, registry *prometheus.Registry, machine fataler,
 	// Only OpenMetrics carries exemplars. It renames buckets in Prometheus 2 (le="1.0"), so it comes with traces alone.
 	traces := cfg.Traces.Endpoint != ""
 	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry, EnableOpenMetrics: traces}))
-	s := &site{profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, may: api, leader: leader}
+	s := &httpServer{
+		profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, roles: api, leader: leader,
+	}
 	if cfg.HTTP.TLS {
 		s.credentials = credentials
 	}
@@ -85,7 +90,7 @@ func apiOptions(cfg *config.Config, credentials *mtls.Store) web.Options {
 }
 
 // serve serves HTTP until ctx ends. It returns at once if l is nil.
-func (s *site) serve(ctx context.Context, l net.Listener) error {
+func (s *httpServer) serve(ctx context.Context, l net.Listener) error {
 	if l == nil {
 		return nil
 	}
@@ -106,9 +111,9 @@ func (s *site) serve(ctx context.Context, l net.Listener) error {
 	return nil
 }
 
-func (s *site) mux() *http.ServeMux {
+func (s *httpServer) mux() *http.ServeMux {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.guard(server.RoleReader, s.metrics))
+	mux.Handle("GET /metrics", s.requireRole(server.RoleReader, s.metrics))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := s.machine.Fatal(); err != nil {
 			http.Error(w, "broken: see the log", http.StatusInternalServerError)
@@ -127,7 +132,7 @@ func (s *site) mux() *http.ServeMux {
 		}
 		_, _ = fmt.Fprintln(w, "ok")
 	})
-	mux.Handle("GET /", s.guard(server.RoleReader, console.Handler()))
+	mux.Handle("GET /", s.requireRole(server.RoleReader, console.Handler()))
 	if s.api != nil {
 		s.api.Register(mux)
 	}
@@ -136,14 +141,14 @@ func (s *site) mux() *http.ServeMux {
 			"/debug/pprof/": pprof.Index, "/debug/pprof/profile": pprof.Profile, "/debug/pprof/trace": pprof.Trace,
 			"/debug/pprof/symbol": pprof.Symbol, "/debug/pprof/cmdline": pprof.Cmdline,
 		} {
-			mux.Handle("GET "+path, s.guard(server.RoleOperator, handler))
+			mux.Handle("GET "+path, s.requireRole(server.RoleOperator, handler))
 		}
 	}
 	return mux
 }
 
-// guard refuses callers without a certificate that has the role. Without credentials it lets every caller through.
-func (s *site) guard(need server.Role, next http.Handler) http.Handler {
+// requireRole refuses callers without a certificate that has the role. Without credentials it lets every caller through.
+func (s *httpServer) requireRole(need server.Role, next http.Handler) http.Handler {
 	if s.credentials == nil {
 		return next
 	}
@@ -153,7 +158,7 @@ func (s *site) guard(need server.Role, next http.Handler) http.Handler {
 			http.Error(w, "a certificate of the cluster is needed", http.StatusUnauthorized)
 			return
 		}
-		if !s.may.Permits(p, need) {
+		if !s.roles.Permits(p, need) {
 			http.Error(w, "the role "+string(need)+" is needed", http.StatusForbidden)
 			return
 		}

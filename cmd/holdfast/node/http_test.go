@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
-// healthy is a replica that is caught up, and takes units for roles.
+// healthy is a replica that is caught up. It treats the organizational units of a certificate as roles.
 type healthy struct{}
 
 func (healthy) Fatal() error               { return nil }
@@ -31,14 +31,14 @@ func (healthy) Permits(p mtls.Peer, need server.Role) bool {
 	return slices.Contains(p.Units, string(need))
 }
 
-// startSite serves HTTP until the test ends.
-func startSite(t *testing.T, credentials *mtls.Store) (addr string) {
+// startHTTP serves HTTP until the test ends.
+func startHTTP(t *testing.T, credentials *mtls.Store) (addr string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &site{profiles: true, metrics: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), machine: healthy{}, ready: healthy{}, may: healthy{}, credentials: credentials}
+	s := &httpServer{profiles: true, metrics: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), machine: healthy{}, ready: healthy{}, roles: healthy{}, credentials: credentials}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.serve(ctx, l) }()
@@ -77,7 +77,7 @@ func TestHTTPAsksForRoles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := startSite(t, own)
+	addr := startHTTP(t, own)
 	get := func(dir, path string) string {
 		config := &tls.Config{InsecureSkipVerify: true}
 		if dir != "" {
@@ -115,9 +115,9 @@ func TestHTTPAsksForRoles(t *testing.T) {
 	}
 }
 
-// Headers without an end, and headers that are too large, cost a connection and nothing else.
+// The server closes a connection whose headers are too large or never end.
 func TestHTTPBoundsHeaders(t *testing.T) {
-	addr := startSite(t, nil)
+	addr := startHTTP(t, nil)
 	c, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestHTTPBoundsHeaders(t *testing.T) {
 	_, _ = io.Copy(io.Discard, slow) // returns because the server ends it
 }
 
-// Config, http.profiles: profiles of waiting say something, which the runtime leaves to whoever wants them.
+// The runtime samples contention only if http.profiles is set.
 func TestProfilesOfWaiting(t *testing.T) {
 	before := runtime.SetMutexProfileFraction(0)
 	defer runtime.SetMutexProfileFraction(before)
@@ -148,14 +148,14 @@ func TestProfilesOfWaiting(t *testing.T) {
 	for _, wanted := range []bool{false, true} {
 		cfg := config.Default()
 		cfg.HTTP.Profiles = wanted
-		newSite(&cfg, prometheus.NewRegistry(), healthy{}, nil, nil, nil)
+		newHTTPServer(&cfg, prometheus.NewRegistry(), healthy{}, nil, nil, nil)
 		if got := runtime.SetMutexProfileFraction(-1) > 0; got != wanted {
 			t.Errorf("http.profiles %v: the runtime samples contention: %v", wanted, got)
 		}
 	}
 }
 
-// HTTP without identities opens the API only where the same is open over gRPC.
+// Plaintext HTTP serves the API only where gRPC serves it in plaintext too.
 func TestHTTPOpensTheAPIAsGRPC(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
@@ -28,7 +26,7 @@ type layers struct {
 	executor executor // nil if this replica executes no batches
 	da       *da.Set
 	l1       *manager.L1Config     // nil without L1
-	anchors  *anchors              // nil without L1
+	anchors  *anchorReader         // nil without L1
 	proofs   *manager.ProofsConfig // nil under the execution policy
 }
 
@@ -41,15 +39,15 @@ type executor interface {
 func (l *layers) openExecutor(ctx context.Context, o Options, log *slog.Logger) error {
 	config := zkvm.Config{CacheDir: o.Config.CompiledDir()}
 	if len(o.ExecutorCommand) > 0 {
-		beside, err := zkvm.OpenProcesses(o.ExecutorCommand, config, log)
+		processes, err := zkvm.OpenProcesses(o.ExecutorCommand, config, log)
 		if err == nil {
-			l.executor = beside
+			l.executor = processes
 		}
 		return err
 	}
-	inside, err := zkvm.Open(ctx, config)
+	inProcess, err := zkvm.Open(ctx, config)
 	if err == nil {
-		l.executor = inside
+		l.executor = inProcess
 	}
 	return err
 }
@@ -147,9 +145,9 @@ func DAConfig(cfg *config.Config) (da.Config, error) {
 // own delay.
 const daRetries = 1
 
-// warm reads the trusted setup of blobs in advance. This takes seconds, and the first commit with blobs would
+// warmKZG reads the trusted setup of blobs in advance. This takes seconds, and the first commit with blobs would
 // otherwise wait for it.
-func (l *layers) warm(log *slog.Logger) {
+func (l *layers) warmKZG(log *slog.Logger) {
 	if l.l1 == nil || l.da.PrimaryID() != da.ProviderBlob {
 		return
 	}
@@ -214,7 +212,7 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)
 	}
-	l.anchors = &anchors{reader: reader}
+	l.anchors = &anchorReader{reader: reader}
 	return nil
 }
 
@@ -233,36 +231,4 @@ func L1URLs(cfg *config.Config) ([]string, error) {
 
 func wei(gwei uint64) *big.Int {
 	return new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(1_000_000_000))
-}
-
-// anchors reads anchored batches from L1 for the API.
-type anchors struct{ reader *anchor.Reader }
-
-// Anchored implements server.L1.
-func (a *anchors) Anchored(ctx context.Context, n uint64) (server.Anchored, error) {
-	b, err := a.reader.Batch(ctx, n, anchor.Latest)
-	if errors.Is(err, anchor.ErrNotAnchored) {
-		return server.Anchored{}, nil
-	}
-	if err != nil {
-		return server.Anchored{}, err
-	}
-	out := server.Anchored{
-		Committed: true, Verified: b.Verified, HeaderHash: b.HeaderHash, Root: b.PostRoot, Block: b.BlockNumber,
-	}
-	f, err := a.reader.Finality(ctx, n)
-	if err != nil {
-		return server.Anchored{}, err
-	}
-	out.Finalized = f.Committed == anchor.Finalized && (!out.Verified || f.Verified == anchor.Finalized)
-	return out, nil
-}
-
-// archived reads batches from the archive, by their header hash, for the API.
-type archived struct{ archive *da.Archive }
-
-// Archived implements server.Archive.
-func (a archived) Archived(ctx context.Context, headerHash [32]byte) (batch.Header, []byte, error) {
-	o, err := a.archive.Load(ctx, headerHash)
-	return o.Header, o.Payload, err
 }

@@ -62,7 +62,7 @@ type source struct {
 	policy    string // zkvm.proofs: the proofs that finality needs
 	// credentials are nil without TLS.
 	credentials *mtls.Store
-	archive     *archiveRoom
+	archive     *archiveSpace
 }
 
 // latencyBuckets span 100 us to 10 s.

@@ -21,28 +21,28 @@ func (w writer) disk(s *cluster.Status) {
 	w.flag("disk_refusing", "Whether this replica refuses transitions because its disk, or on a leader the disks of too many voters, lack room.", s.NoRoom != "")
 }
 
-// archiveRoom knows the free space of the archive's file system. That is often a network's, which may not answer for hours,
-// and a scrape must not wait for it. So a scrape gets the last answer, and starts the next question.
-type archiveRoom struct {
-	dir    string // empty for a bucket, whose room is unknown
-	ask    func(dir string) (storage.FileSystem, error)
-	asking atomic.Bool
-	last   atomic.Pointer[storage.FileSystem] // nil before the first answer
+// archiveSpace caches the free space of the archive's file system. That is often a network file system, which may hang for
+// hours, and a scrape must not wait for it. So a scrape gets the last answer, and starts the next query.
+type archiveSpace struct {
+	dir     string // empty for a bucket, whose room is unknown
+	stat    func(dir string) (storage.FileSystem, error)
+	pending atomic.Bool
+	last    atomic.Pointer[storage.FileSystem] // nil before the first answer
 }
 
-func newArchiveRoom(dir string, ask func(dir string) (storage.FileSystem, error)) *archiveRoom {
-	a := &archiveRoom{dir: dir, ask: ask}
-	a.look()
+func newArchiveSpace(dir string, stat func(dir string) (storage.FileSystem, error)) *archiveSpace {
+	a := &archiveSpace{dir: dir, stat: stat}
+	a.latest()
 	return a
 }
 
-// look returns the last answer. At most one question is under way. Nobody waits for its goroutine, because nothing can
-// interrupt it.
-func (a *archiveRoom) look() *storage.FileSystem {
-	if a.dir != "" && a.asking.CompareAndSwap(false, true) {
+// latest returns the last answer. At most one query is under way. Its goroutine has no owner that waits for it, because
+// nothing can interrupt the system call.
+func (a *archiveSpace) latest() *storage.FileSystem {
+	if a.dir != "" && a.pending.CompareAndSwap(false, true) {
 		go func() {
-			defer a.asking.Store(false)
-			if on, err := a.ask(a.dir); err == nil { // the duty publish reports an archive that fails
+			defer a.pending.Store(false)
+			if on, err := a.stat(a.dir); err == nil { // the duty publish reports an archive that fails
 				a.last.Store(&on)
 			}
 		}()
@@ -50,8 +50,8 @@ func (a *archiveRoom) look() *storage.FileSystem {
 	return a.last.Load()
 }
 
-func (w writer) archive(a *archiveRoom) {
-	if on := a.look(); on != nil {
+func (w writer) archive(a *archiveSpace) {
+	if on := a.latest(); on != nil {
 		w.gauge("archive_free_bytes", "Free space of the archive's file system at the scrape before; absent for a bucket.", float64(on.Free))
 	}
 }

@@ -15,7 +15,7 @@ func (p peer) Collect(out chan<- prometheus.Metric) {
 	writer{out}.gauge("lag", "Test.", 1, "peer", string(p))
 }
 
-// A name that is no text neither ends a scrape nor reaches what shows the labels.
+// Control characters and invalid UTF-8 in a label are escaped, so they break neither a scrape nor a terminal.
 func TestLabelsAreText(t *testing.T) {
 	r := prometheus.NewPedanticRegistry()
 	r.MustRegister(peer("n\x1b[2J\u202e\n\xff"))

@@ -23,16 +23,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
-	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
-	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/evidence"
 )
-
-// A replica stops when its context ends, which is a clean end, or when one of its parts fails for good. The first of
-// these events decides the result of Run.
 
 // dutyLimit is how long a duty may go on after its leadership has ended. After that the process ends.
 const dutyLimit = 10 * time.Second
@@ -65,17 +60,13 @@ type Replica struct {
 }
 
 // Run runs one replica until ctx ends (nil) or a part of it fails.
-func Run(ctx context.Context, o Options) error {
+func Run(ctx context.Context, o Options) (err error) {
 	aside.MakeRoom()
 	defer runtime.KeepAlive(reserveHeap())
-	return run(ctx, o)
-}
-
-func run(ctx context.Context, o Options) (err error) {
 	cfg, log := o.Config, o.Logger.With("node", o.Config.Node.ID)
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	fatal := breaker(log, stop)
+	fatal := fatalHandler(log, stop)
 
 	// The sockets come first, because a port in use is the operator's commonest mistake.
 	sockets, err := listen(ctx, o)
@@ -104,7 +95,7 @@ func run(ctx context.Context, o Options) (err error) {
 
 	// The log. From here on the replica votes and applies entries.
 	clusterCfg := clusterConfig(cfg, sockets, credentials, feed, fatal)
-	clusterCfg.Begin = (&beginner{cfg: cfg, layers: layers, log: log}).begin
+	clusterCfg.Begin = (&bootstrapper{cfg: cfg, layers: layers, log: log}).begin
 	raft, err := cluster.Open(ctx, clusterCfg, machine, o.Logger) // the cluster adds the node's name to its logger itself
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", inUse("raft.bind", cfg.Raft.Bind, err))
@@ -119,7 +110,7 @@ func run(ctx context.Context, o Options) (err error) {
 	}
 	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
-		archive: newArchiveRoom(cfg.ArchiveDirectory(), storage.FileSystemOf),
+		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf),
 	})
 
 	p := &parts{
@@ -154,8 +145,8 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	}
 	grpcServer := grpc.NewServer(api.Options()...)
 	api.Register(grpcServer)
-	site := newSite(cfg, p.metrics.registry, machine, api, p.cluster.Leader, p.credentials)
-	if site.api, err = web.New(api, apiOptions(cfg, p.credentials)); err != nil {
+	httpAPI := newHTTPServer(cfg, p.metrics.registry, machine, api, p.cluster.Leader, p.credentials)
+	if httpAPI.api, err = web.New(api, apiOptions(cfg, p.credentials)); err != nil {
 		return err
 	}
 
@@ -164,7 +155,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	defer stopWork()
 	g.Go(func() error { return api.Run(work) })
 	g.Go(func() error { p.manager.Watch(work); return nil })
-	g.Go(func() error { p.layers.warm(log); return nil })
+	g.Go(func() error { p.layers.warmKZG(log); return nil })
 	g.Go(func() error { return compareGenesis(work, machine, cfg) })
 	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })
 	g.Go(func() error {
@@ -173,8 +164,8 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 		}
 		return nil
 	})
-	g.Go(func() error { return keepCredentials(work, p.credentials, cfg, log) })
-	g.Go(func() error { return site.serve(work, sockets.http) })
+	g.Go(func() error { return reloadCredentials(work, p.credentials, cfg, log) })
+	g.Go(func() error { return httpAPI.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
 	if o.Ready != nil {
 		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager})
@@ -192,16 +183,6 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	return errors.Join(fatalCause(ctx), stopErr, g.Wait())
 }
 
-// breaker returns the function that a part calls when it cannot go on. The function logs the first error only, and
-// stops the replica.
-func breaker(log *slog.Logger, stop context.CancelCauseFunc) func(error) {
-	var once sync.Once
-	return func(err error) {
-		once.Do(func() { log.Error("replica is broken and stops", "error", err) })
-		stop(&fatalError{err})
-	}
-}
-
 // startManager makes the manager, and has the cluster run its duties and serve its executions.
 func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, raft *cluster.Node, log *slog.Logger) (*manager.Manager, error) {
 	mgr, err := manager.New(managerConfig(o.Config, l, metrics), manager.Parts{
@@ -217,19 +198,6 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	return mgr, nil
 }
 
-// fatalError is the cause of a stop that is not clean.
-type fatalError struct{ err error }
-
-func (e *fatalError) Error() string { return e.err.Error() }
-func (e *fatalError) Unwrap() error { return e.err }
-
-func fatalCause(ctx context.Context) error {
-	if f, ok := errors.AsType[*fatalError](context.Cause(ctx)); ok {
-		return f.err
-	}
-	return nil
-}
-
 func newMachine(log *slog.Logger, feed *cluster.SealFeed, fatal func(error)) *fsm.Machine {
 	var seed [8]byte
 	_, _ = rand.Read(seed[:]) // never fails
@@ -239,119 +207,3 @@ func newMachine(log *slog.Logger, feed *cluster.SealFeed, fatal func(error)) *fs
 		OnSeal: feed.Add, OnFatal: fatal, Aside: aside.Run,
 	})
 }
-
-func clusterConfig(cfg *config.Config, s *sockets, credentials *mtls.Store, feed *cluster.SealFeed, fatal func(error)) cluster.Config {
-	c := cluster.Config{
-		NodeID: cfg.Node.ID, Cluster: cfg.Node.Cluster, DataDir: cfg.Node.DataDir,
-		Bind: cfg.Raft.Bind, Advertise: cfg.Raft.Advertise, Insecure: cfg.Raft.Insecure, TLS: credentials, Listener: s.raft,
-		LogStore: cfg.Raft.LogStore, HeartbeatTimeout: cfg.Raft.HeartbeatTimeout, ElectionTimeout: cfg.Raft.ElectionTimeout,
-		SnapshotThreshold: cfg.Raft.SnapshotEntries, SnapshotInterval: cfg.Raft.SnapshotInterval, TrailingLogs: cfg.Raft.TrailingEntries,
-		Join: cfg.Raft.Join, AwaitVoters: cfg.Raft.AwaitVoters, CleanUpAfter: cfg.Raft.CleanUpAfter, CleanUpVoters: cfg.Raft.CleanUpVoters,
-		BeginWithoutSilent: cfg.Recovery.AcceptDataLoss,
-		MaxInFlight:        cfg.Raft.MaxInFlight, MaxEntryBytes: cfg.Raft.MaxEntryBytes,
-		DiskReserve: cfg.Disk.ReserveBytes, DiskBudget: cfg.Disk.BudgetBytes, LogBudget: cfg.Disk.LogBudgetBytes,
-		DiskSlowLimit: cfg.Disk.SlowLimit, DiskHangLimit: cfg.Disk.HangLimit,
-		StallLimit: cfg.Raft.StallLimit, TransferIdleLimit: cfg.Raft.TransferIdleLimit,
-		CloseTimeout: cfg.Node.ShutdownTimeout / 2, Seals: feed, OnFatal: fatal,
-		Genesis: Genesis(cfg), SlowRate: cfg.Intake.SlowRate,
-	}
-	if cfg.ZKVM.Executor == config.ExecutorRun {
-		c.MaxUnexecuted = cfg.Intake.MaxUnexecuted
-	}
-	if cfg.Anchoring() {
-		c.MaxUncommitted = cfg.Intake.MaxUncommitted
-	}
-	for _, p := range cfg.Raft.Peers {
-		c.Peers = append(c.Peers, cluster.Peer{ID: p.ID, Addr: p.Address, RPCAddr: p.RPCAddress})
-	}
-	if len(c.Peers) == 0 {
-		addr := cmp.Or(cfg.Raft.Advertise, s.raftAddr(), cfg.Raft.Bind)
-		c.Peers = []cluster.Peer{{ID: cfg.Node.ID, Addr: addr, RPCAddr: cmp.Or(cfg.RPC.Advertise, s.rpc.Addr().String())}}
-	}
-	return c
-}
-
-func managerConfig(cfg *config.Config, l *layers, m *metrics) manager.Config {
-	if l.proofs != nil {
-		l.proofs.Proved = m.proved
-	}
-	return manager.Config{
-		NodeID: cfg.Node.ID,
-		Seal: manager.SealPolicy{
-			MaxTransitions: cfg.Batches.MaxTransitions, MaxBytes: cfg.Batches.MaxBytes, MaxAge: cfg.Batches.MaxAge,
-		},
-		Interval:  cfg.Consistency.VerificationInterval,
-		Tolerance: consistency.Tolerance(cfg.Consistency.ToleranceThreshold),
-		Strategy:  consistency.Strategy(cfg.Consistency.ReconciliationStrategy),
-		L1:        l.l1,
-		Proofs:    l.proofs,
-
-		Submitters: acceptedSubmitters(cfg.Consistency.AcceptedSubmitters),
-
-		CensusInterval: cfg.DA.CensusInterval,
-		Checkpoints: manager.CheckpointPolicy{
-			Interval: cfg.Checkpoints.Interval, Batches: cfg.Checkpoints.Batches, Keep: cfg.Checkpoints.Keep,
-		},
-
-		ExecutorPaused: cfg.ZKVM.Executor == config.ExecutorPaused,
-		SealOnly:       cfg.ZKVM.Executor == config.ExecutorNone,
-	}
-}
-
-// acceptedSubmitters reads addresses that the configuration has checked.
-func acceptedSubmitters(texts []string) (out [][20]byte) {
-	for _, text := range texts {
-		if a, err := config.ParseAddress(text); err == nil {
-			out = append(out, a)
-		}
-	}
-	return out
-}
-
-func (p *parts) newServer(o Options) (*server.Server, error) {
-	cfg, l := o.Config, p.layers
-	yaml, err := cfg.YAML()
-	if err != nil {
-		return nil, err
-	}
-	values, err := config.ReadValues(yaml)
-	if err != nil {
-		return nil, err
-	}
-	sc := server.Config{
-		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, SubmitLatency: p.metrics.submitLatency, Logger: p.log,
-		ConfigYAML: yaml, ConfigDigest: values.Digest(), Settings: cfg.Settings(),
-		Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
-		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
-		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
-		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
-		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,
-		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
-	}
-	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
-	sc.Archive = archived{l.da.Archive()}
-	if l.anchors != nil {
-		sc.L1, sc.Anchors = l.anchors, orders{p.manager.Anchorer}
-	}
-	return server.New(sc)
-}
-
-// shutDown closes the cluster. It has a time limit of its own, because the caller's context has ended already.
-func shutDown(c *cluster.Node, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	if err := c.Close(ctx); err != nil {
-		return fmt.Errorf("close cluster: %w", err)
-	}
-	return nil
-}
-
-// drain waits for the calls under way. After the limit it cuts off the others, because a watch never ends by itself.
-func drain(s *grpc.Server, limit time.Duration) {
-	cutOff := time.AfterFunc(min(limit, drainLimit), s.Stop)
-	defer cutOff.Stop()
-	s.GracefulStop()
-}
-
-// drainLimit is short: the cluster is closed by then, so every write already has its outcome.
-const drainLimit = 500 * time.Millisecond

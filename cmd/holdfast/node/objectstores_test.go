@@ -19,11 +19,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// bucket is an S3 bucket in memory, of what an archive asks: conditional puts and gets of whole objects.
+// bucket is an S3 bucket in memory. It supports the requests of an archive: conditional puts, and gets of whole objects.
 type bucket struct {
-	mu      sync.Mutex // guards the fields below
-	objects map[string][]byte
-	blind   int // puts without a condition
+	mu            sync.Mutex // guards the fields below
+	objects       map[string][]byte
+	unconditional int // puts without a condition
 }
 
 func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -39,16 +39,16 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		if r.Header.Get("If-None-Match") != "*" {
-			b.blind++
+			b.unconditional++
 		}
 		if ok {
-			refused(w, http.StatusPreconditionFailed, "PreconditionFailed")
+			writeS3Error(w, http.StatusPreconditionFailed, "PreconditionFailed")
 			return
 		}
 		b.objects[name] = body
 		w.Header().Set("ETag", fmt.Sprintf("%q", sha256.Sum256(body)))
 	case !ok:
-		refused(w, http.StatusNotFound, "NoSuchKey")
+		writeS3Error(w, http.StatusNotFound, "NoSuchKey")
 	default:
 		w.Header().Set("Last-Modified", "Mon, 23 Nov 2026 00:00:00 GMT")
 		w.Header().Set("Content-Length", fmt.Sprint(len(stored)))
@@ -58,13 +58,13 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func refused(w http.ResponseWriter, status int, code string) {
+func writeS3Error(w http.ResponseWriter, status int, code string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)
 	fmt.Fprintf(w, `<?xml version="1.0"?><Error><Code>%s</Code></Error>`, code) //nolint:errcheck // the client notices
 }
 
-// container is a container of Azure's in memory, of what an archive asks.
+// container is an Azure container in memory. It supports the requests of an archive.
 type container struct {
 	bucket
 
@@ -112,7 +112,7 @@ func (c *container) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if r.Header.Get("If-None-Match") != "*" {
-		c.blind++
+		c.unconditional++
 	}
 	if ok {
 		w.Header().Set("X-Ms-Error-Code", "BlobAlreadyExists")
@@ -123,8 +123,8 @@ func (c *container) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusCreated)
 }
 
-// The archive on an object store: objects are created only if absent, by the store's own condition, and a
-// damaged one is left alone and stands in nobody's way.
+// The archive creates each object with the store's own "only if absent" condition. It leaves a damaged object alone, and
+// still publishes and fetches that batch.
 func TestArchiveOnS3(t *testing.T) {
 	store := &bucket{objects: map[string][]byte{}}
 	server := httptest.NewServer(store)
@@ -133,10 +133,10 @@ func TestArchiveOnS3(t *testing.T) {
 		"endpoint": {server.URL}, "region": {"none"}, "use_path_style": {"true"}, "anonymous": {"true"},
 		"request_checksum_calculation": {"when_required"}, "response_checksum_validation": {"when_required"},
 	}
-	onStore(t, store, "s3://bucket?"+query.Encode())
+	checkArchiveOn(t, store, "s3://bucket?"+query.Encode())
 }
 
-// The same on Azure, whose driver ended the program when an object was there already.
+// The same on Azure. Publishing an object that exists already must not end the program.
 func TestArchiveOnAzure(t *testing.T) {
 	store := &container{bucket: bucket{objects: map[string][]byte{}}, blocks: map[string][]byte{}}
 	server := httptest.NewServer(store)
@@ -145,10 +145,10 @@ func TestArchiveOnAzure(t *testing.T) {
 	t.Setenv("AZURE_STORAGE_SAS_TOKEN", "sv=1&sig=1")
 	t.Setenv("AZURE_STORAGE_DOMAIN", strings.TrimPrefix(server.URL, "http://"))
 	t.Setenv("AZURE_STORAGE_PROTOCOL", "http")
-	onStore(t, &store.bucket, "azblob://container")
+	checkArchiveOn(t, &store.bucket, "azblob://container")
 }
 
-func onStore(t *testing.T, store *bucket, where string) {
+func checkArchiveOn(t *testing.T, store *bucket, where string) {
 	t.Helper()
 	archive, err := da.OpenArchive(t.Context(), where, da.ArchiveOptions{Codec: da.CodecRaw})
 	if err != nil {
@@ -185,7 +185,7 @@ func onStore(t *testing.T, store *bucket, where string) {
 	}
 	store.mu.Lock()
 	defer store.mu.Unlock()
-	if store.blind != 0 || len(store.objects) != 3 {
-		t.Fatalf("%d puts without a condition, %d objects", store.blind, len(store.objects))
+	if store.unconditional != 0 || len(store.objects) != 3 {
+		t.Fatalf("%d puts without a condition, %d objects", store.unconditional, len(store.objects))
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
-// The genesis and the operators' settings go over a replica's configuration. A replica with other limits in its
+// The genesis and the operators' settings override a replica's configuration. A replica with other limits in its
 // configuration follows the cluster and logs a warning.
 
-// settingsInterval is the time between two looks at the settings.
+// settingsInterval is the time between two polls of the settings.
 const settingsInterval = 250 * time.Millisecond
 
 // followSettings keeps the log at the cluster's level until ctx ends. It compares the limits once, when the replica has caught
@@ -43,20 +43,21 @@ func followSettings(ctx context.Context, o Options, m *fsm.Machine, ready func(c
 	}
 }
 
-// compareLimits warns of each configured limit that is not in force. A default that an operator has overridden is no news.
+// compareLimits warns of each configured limit that is not in force. It does not warn of a default that an operator has
+// overridden.
 func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 	differs := func(key string, configured, inForce any) {
 		if configured != inForce {
 			log.Warn("configured limit is not in force: the cluster's value goes over it", "setting", key, "configured", configured, "in_force", inForce)
 		}
 	}
-	ruling, standard := m.Status().Genesis, config.Default()
-	differs("versions.recent", uint32(cfg.Versions.Recent), ruling.Limits.RecentVersions)
-	differs("versions.max_bytes", cfg.Versions.MaxBytes, ruling.Limits.RetainedBytes)
-	differs("risk.deposit_depth", cfg.Risk.DepositDepth, ruling.DepositDepth)
+	genesis, standard := m.Status().Genesis, config.Default()
+	differs("versions.recent", uint32(cfg.Versions.Recent), genesis.Limits.RecentVersions)
+	differs("versions.max_bytes", cfg.Versions.MaxBytes, genesis.Limits.RetainedBytes)
+	differs("risk.deposit_depth", cfg.Risk.DepositDepth, genesis.DepositDepth)
 	configured, defaults := cfg.Settings(), standard.Settings()
 	for _, s := range cursor.Settings() {
-		begun, ofGenesis := server.GenesisSetting(ruling.Limits, s)
+		begun, ofGenesis := server.GenesisSetting(genesis.Limits, s)
 		inForce, given := m.Cursor().Setting(s, begun)
 		if given && configured[s] != defaults[s] || !given && ofGenesis {
 			differs(s.Key(), server.SettingText(s, configured[s]), server.SettingText(s, inForce))

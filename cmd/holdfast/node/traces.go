@@ -18,7 +18,7 @@ import (
 // flushLimit is how long a replica that stops waits for the collector to take its last spans.
 const flushLimit = 2 * time.Second
 
-// startTraces traces the submissions that m is told of, if traces are configured, until the caller calls stop.
+// startTraces traces the submissions that m observes, until the caller calls stop. Without traces.endpoint it does nothing.
 func (m *metrics) startTraces(ctx context.Context, o Options, machine *fsm.Machine, log *slog.Logger) (stop func(), err error) {
 	if o.Config.Traces.Endpoint == "" {
 		return func() {}, nil

@@ -18,22 +18,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// If all replicas are empty and the contract holds a history, they are the remains of an old cluster, not a new one. A
-// voter that does not answer may hold transitions that L1 lacks, so the leader waits for it.
+// Invariant 12: if all replicas are empty and the contract holds a history, they are the remains of an old cluster, not a
+// new one. A voter that does not answer may hold transitions that L1 lacks, so the leader waits for it.
 
 // beginLimit bounds the wait for an answer of L1. Without an answer, a new history begins only if every other voter
 // has said that it is empty and the archive is empty too.
 const beginLimit = 5 * time.Second
 
-// beginner decides how a leader that finds no history begins.
-type beginner struct {
+// bootstrapper decides how a leader that finds no history begins.
+type bootstrapper struct {
 	cfg    *config.Config
 	layers *layers
 	log    *slog.Logger
 }
 
 // begin implements cluster.Config.Begin.
-func (b *beginner) begin(ctx context.Context, of cluster.Beginning) (func(io.Writer) error, error) {
+func (b *bootstrapper) begin(ctx context.Context, of cluster.Beginning) (func(io.Writer) error, error) {
 	if len(of.Holding) > 0 { // without asking L1, which may not know that history yet
 		return nil, fmt.Errorf("%w that hold a history and must lead: %s", cluster.ErrWaitForVoters, strings.Join(of.Holding, ", "))
 	}
@@ -48,7 +48,7 @@ func (b *beginner) begin(ctx context.Context, of cluster.Beginning) (func(io.Wri
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if err = withoutL1(ctx, of, b.layers.da.Archive(), err); err == nil {
+		if err = mayBeginWithoutL1(ctx, of, b.layers.da.Archive(), err); err == nil {
 			b.log.Warn("L1 does not answer; every voter and the archive are empty: a new history begins")
 		}
 		return nil, err
@@ -56,7 +56,7 @@ func (b *beginner) begin(ctx context.Context, of cluster.Beginning) (func(io.Wri
 	if seen.State.LastCommitted == 0 && seen.State.LastRoot == ([32]byte{}) {
 		return nil, nil // the contract has neither a batch nor an opening book
 	}
-	if err = b.may(of, seen.State.LastCommitted); err != nil {
+	if err = b.mayRestore(of, seen.State.LastCommitted); err != nil {
 		return nil, err
 	}
 	b.log.Warn("every voter is empty: the state comes back from L1 and DA", "l1_batch", seen.State.LastCommitted, "silent", strings.Join(of.Silent, ","))
@@ -72,23 +72,23 @@ func (b *beginner) begin(ctx context.Context, of cluster.Beginning) (func(io.Wri
 	return plan.Restore(ctx, of.Index)
 }
 
-// withoutL1 returns nil if a new history may begin while L1 does not answer, and otherwise the reason to wait.
-func withoutL1(ctx context.Context, of cluster.Beginning, archive *da.Archive, silence error) error {
+// mayBeginWithoutL1 returns nil if a new history may begin while L1 does not answer, and otherwise the reason to wait.
+func mayBeginWithoutL1(ctx context.Context, of cluster.Beginning, archive *da.Archive, l1Err error) error {
 	if len(of.Silent) > 0 {
 		return fmt.Errorf("%w that are silent (%s), or for L1 to say whether there is a history: %w",
-			cluster.ErrWaitForVoters, strings.Join(of.Silent, ", "), silence)
+			cluster.ErrWaitForVoters, strings.Join(of.Silent, ", "), l1Err)
 	}
 	err := archive.Entries(ctx, "", func(e da.Entry) error {
 		return fmt.Errorf("the archive is not empty (%s)", e.Name)
 	})
 	if err != nil {
-		return fmt.Errorf("%w and for L1 to say whether there is a history: %w: %w", cluster.ErrWaitForVoters, err, silence)
+		return fmt.Errorf("%w and for L1 to say whether there is a history: %w: %w", cluster.ErrWaitForVoters, err, l1Err)
 	}
 	return nil
 }
 
-// may returns nil if the state may be restored from L1 and DA without an operator, and otherwise the reason why not.
-func (b *beginner) may(of cluster.Beginning, batch uint64) error {
+// mayRestore returns nil if the state may be restored from L1 and DA without an operator, and otherwise the reason why not.
+func (b *bootstrapper) mayRestore(of cluster.Beginning, batch uint64) error {
 	switch {
 	case !b.cfg.Recovery.Automatic:
 		return fmt.Errorf("%w: the contract holds batch %d (0 is the book that it was created with); start the replicas that hold the history, run `holdfast recover l1`, or set recovery.automatic: true",

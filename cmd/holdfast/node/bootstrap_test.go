@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// L1/DA fallback is automatic only when every configured voter answers that its directory is empty;
-// otherwise wait, or accept the loss. Silent peers must never fork the cluster.
+// Invariant 12: the state is restored from L1 and DA only if every voter answers that it is empty, or if the operator
+// accepts the loss. A silent voter must never fork the cluster.
 func TestSilentVotersAreWaitedFor(t *testing.T) {
 	automatic, accepting := config.Recovery{Automatic: true}, config.Recovery{Automatic: true, AcceptDataLoss: true}
 	for _, c := range []struct {
@@ -25,14 +25,14 @@ func TestSilentVotersAreWaitedFor(t *testing.T) {
 		{"one silent", automatic, cluster.Beginning{Empty: []string{"b"}, Silent: []string{"c"}}, cluster.ErrWaitForVoters},
 		{"one silent, accepted", accepting, cluster.Beginning{Empty: []string{"b"}, Silent: []string{"c"}}, nil},
 	} {
-		err := (&beginner{cfg: &config.Config{Recovery: c.rule}}).may(c.of, 7)
+		err := (&bootstrapper{cfg: &config.Config{Recovery: c.rule}}).mayRestore(c.of, 7)
 		if c.want == nil && err != nil || c.want != nil && !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", c.name, err, c.want)
 		}
 	}
 }
 
-// Silent peers, an L1 that does not answer included, must never fork the cluster.
+// Invariant 12: while L1 does not answer, a new history begins only if every voter and the archive are empty.
 func TestNothingBeginsBesideAHistory(t *testing.T) {
 	set, err := da.Open(t.Context(), da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "file://" + t.TempDir()}, nil, nil)
 	if err != nil {
@@ -55,13 +55,13 @@ func TestNothingBeginsBesideAHistory(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err = withoutL1(t.Context(), c.of, set.Archive(), down)
+		err = mayBeginWithoutL1(t.Context(), c.of, set.Archive(), down)
 		if !errors.Is(err, c.want) || c.want != nil && !errors.Is(err, down) {
 			t.Errorf("case %d, %s: %v, want %v", i, c.name, err, c.want)
 		}
 	}
-	// Whatever L1 says, or without one: who holds a history is to lead.
-	b := &beginner{cfg: &config.Config{Recovery: config.Recovery{Automatic: true, AcceptDataLoss: true}}, layers: &layers{}}
+	// A voter that holds a history must lead, with or without an L1.
+	b := &bootstrapper{cfg: &config.Config{Recovery: config.Recovery{Automatic: true, AcceptDataLoss: true}}, layers: &layers{}}
 	if _, err = b.begin(t.Context(), cluster.Beginning{Holding: []string{"c"}, Silent: []string{"b"}}); !errors.Is(err, cluster.ErrWaitForVoters) {
 		t.Errorf("one holds a history: %v", err)
 	}
