@@ -26,7 +26,7 @@ func write(t *testing.T, text string) string {
 	return path
 }
 
-// faults loads and gives the paths of all faults, sorted.
+// faults loads a configuration, and returns the sorted paths of its faults.
 func faults(t *testing.T, src config.Sources) []string {
 	t.Helper()
 	_, err := config.Load(src)
@@ -58,7 +58,7 @@ func TestEmptyFileIsTheDefault(t *testing.T) {
 	}
 }
 
-// All faults reported at once with the key's path.
+// Load reports all faults at once, each with the path of its key.
 func TestAllFaultsAtOnce(t *testing.T) {
 	path := write(t, `
 node: {id: "Has Spaces", colour: red}
@@ -115,7 +115,7 @@ func TestEnvironmentOverFileAndFlagsOverEnvironment(t *testing.T) {
 	}
 }
 
-// Secrets only by file or environment reference, and `config print` masks.
+// A secret may be named only by a reference, and neither errors nor `config print` show one.
 func TestSecretsAreNeverRepeated(t *testing.T) {
 	const secret = "s3cr3tvalue"
 	for _, text := range []string{
@@ -156,7 +156,7 @@ func TestSecretsAreNeverRepeated(t *testing.T) {
 	}
 }
 
-// What config print shows must be a configuration that means the same.
+// The output of `config print` loads as the same configuration.
 func TestPrintedConfigurationLoads(t *testing.T) {
 	c := config.Default()
 	c.Node.DataDir = "/d"
@@ -194,7 +194,7 @@ func TestSecretRead(t *testing.T) {
 	}
 }
 
-// A configuration comes from people and templates: whatever it is, Load answers and does not fall.
+// Load does not panic, whatever the file holds.
 func FuzzLoad(f *testing.F) {
 	f.Add("node: {id: a}\nraft:\n  peers: [{id: a}]\n", "rpc.bind=x")
 	f.Add("a: &a [*a]", "=")
@@ -212,8 +212,7 @@ func FuzzLoad(f *testing.F) {
 	})
 }
 
-// Issue 5, proofs: what needs no proof that the world believes is for development chains alone, and a real system needs
-// its keys and programs.
+// Execution and development proofs are only for development chains. A real proof system needs its keys and programs.
 func TestProofsConfiguration(t *testing.T) {
 	const anchoring = `
 l1:
@@ -255,7 +254,7 @@ l1:
 	}
 }
 
-// The files with keys are relative to the configuration, and a program's key reads as the 32 bytes that it is.
+// The paths in zkvm.keys begin at the configuration's directory, and a program's key decodes to its 32 bytes.
 func TestProofKeys(t *testing.T) {
 	key := strings.Repeat("0a", 32)
 	path := write(t, "zkvm: {proofs: sp1, keys: [sp1.key, /abs.key], program: [{version: 3, key: \"0x"+key+"\"}]}\n")

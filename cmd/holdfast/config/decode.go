@@ -14,11 +14,11 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-// typed replaces characters that a word processor or a web page puts in place of those that YAML knows.
-var typed = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u2018", "'", "\u2019", "'", "\u00a0", " ", "\u202f", " ", "\u200b", "")
+// plainPunctuation replaces characters that a word processor or a web page puts in place of those that YAML knows.
+var plainPunctuation = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u2018", "'", "\u2019", "'", "\u00a0", " ", "\u202f", " ", "\u200b", "")
 
 func decodeFile(c *Config, name string, text []byte, warn func(Fault)) []Fault {
-	plain := typed.Replace(string(text))
+	plain := plainPunctuation.Replace(string(text))
 	file, err := parser.ParseBytes([]byte(plain), 0, parser.AllowDuplicateMapKey())
 	if err != nil {
 		return []Fault{syntaxFault(name, plain, err)}
@@ -87,7 +87,7 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 		switch {
 		case !ok && d.retired(it.Key(), it.Value(), at):
 		case !ok:
-			d.fault(it.Key(), at, "unknown key; "+known(v, path, token.Value))
+			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, token.Value))
 		case seen[token.Value] > 0:
 			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one", seen[token.Value]))
 		default:
@@ -97,8 +97,8 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 	}
 }
 
-// known suggests the key that the user may have meant, and lists the known ones.
-func known(v reflect.Value, path, key string) string {
+// suggestKey suggests the key that the user may have meant, and lists the known ones.
+func suggestKey(v reflect.Value, path, key string) string {
 	var below []string
 	for _, p := range Paths() {
 		if section, last := cutLast(p); last == key && path == "" {
@@ -125,7 +125,7 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
 	d.given[path] = true
 	switch {
 	case n.Type() == ast.NullType: // a key without a value keeps its default
-	case section(v):
+	case isSection(v):
 		d.object(n, v, path)
 	case v.Kind() == reflect.Slice:
 		d.list(n, v, path)
@@ -164,7 +164,7 @@ func (d *decoder) scalar(n ast.Node, v reflect.Value, path string) {
 // list decodes a sequence. It accepts a single value as a list of one.
 func (d *decoder) list(n ast.Node, v reflect.Value, path string) {
 	seq, ok := n.(*ast.SequenceNode)
-	if _, words := n.(*ast.StringNode); !ok && (!words || section(reflect.Zero(v.Type().Elem())) || strings.ContainsAny(n.GetToken().Value, ", ")) {
+	if _, words := n.(*ast.StringNode); !ok && (!words || isSection(reflect.Zero(v.Type().Elem())) || strings.ContainsAny(n.GetToken().Value, ", ")) {
 		d.fault(n, path, "must be a list: write [A, B], or each on a line of its own behind a dash and a space")
 		return
 	}

@@ -37,7 +37,7 @@ func differences(v, defaults reflect.Value) yaml.MapSlice {
 	for i, key := range keys(v) {
 		field, standard := v.Field(i), defaults.Field(i)
 		switch {
-		case section(field):
+		case isSection(field):
 			if below := differences(field, standard); len(below) > 0 {
 				out = append(out, yaml.MapItem{Key: key, Value: below})
 			}

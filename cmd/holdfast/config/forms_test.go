@@ -83,7 +83,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-// What is wrong in a file is named by its key or its line, with the way to mend it.
+// A fault in a file names its key or its line, and says how to correct it.
 func TestFaultsSayWhatToDo(t *testing.T) {
 	for text, says := range map[string]string{
 		"rpc:\n\tbind: 127.0.0.1:1\n":                            "node.yaml:2): line 2 is indented with a tab; use spaces",
@@ -116,7 +116,7 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 	}
 }
 
-// Every duration and number of bytes is what it says.
+// Durations and numbers of bytes are read correctly in each unit.
 func TestUnits(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"250ms": 250 * time.Millisecond, "5 s": 5 * time.Second, "1.5h": 90 * time.Minute, "1h 30 min": 90 * time.Minute, "2 Days": 48 * time.Hour,
@@ -137,7 +137,7 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// An environment variable that no key has is a fault, but for those that others read or make.
+// An unknown HOLDFAST_ variable is a fault, unless a command reads it or Kubernetes sets it.
 func TestUnknownVariable(t *testing.T) {
 	for name, says := range map[string]string{
 		"HOLDFAST_RPC_BNID": "HOLDFAST_RPC_BNID (environment): is not the variable of a key; did you mean HOLDFAST_RPC_BIND?",
@@ -192,7 +192,7 @@ func TestRetiredKeys(t *testing.T) {
 	}
 }
 
-// A file holds what differs from the defaults, and means the same wherever its directory is moved to.
+// A written file holds only the values that differ from the defaults, and still works after its directory is moved.
 func TestFileHoldsDifferences(t *testing.T) {
 	root := t.TempDir()
 	dir := filepath.Join(root, "a", "node1")

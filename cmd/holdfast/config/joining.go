@@ -24,13 +24,13 @@ func Joining(reported, name, address string, members []Peer) (string, error) {
 	for i := range members {
 		if m := &members[i]; m.RPCAddress == "" && err == nil { // the member is silent, so no replica knows its address
 			var bind, advertise string
-			bind, advertise, err = moved(c.RPC.Bind, from, m.Address)
+			bind, advertise, err = shiftAddress(c.RPC.Bind, from, m.Address)
 			m.RPCAddress = cmp.Or(advertise, bind)
 		}
 	}
 	move := func(bind, advertise *string) {
 		if *bind != "" && err == nil {
-			*bind, *advertise, err = moved(*bind, from, address)
+			*bind, *advertise, err = shiftAddress(*bind, from, address)
 		}
 	}
 	var http string // HTTP has no advertised address
@@ -55,9 +55,9 @@ func Joining(reported, name, address string, members []Peer) (string, error) {
 	return text, err
 }
 
-// moved converts a listening address for another host. If a replica with the Raft address from listens on bind, a replica
+// shiftAddress converts a listening address for another host. If a replica with the Raft address from listens on bind, a replica
 // with the Raft address to listens on newBind. It advertises an address only if it listens on all addresses of its host.
-func moved(bind, from, to string) (newBind, advertise string, err error) {
+func shiftAddress(bind, from, to string) (newBind, advertise string, err error) {
 	host, port, err := hostPort(bind)
 	if err != nil {
 		return "", "", err

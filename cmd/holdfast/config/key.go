@@ -81,7 +81,7 @@ func (k *Key) Validate() error {
 		errs = append(errs, fmt.Errorf("account %w", err))
 	}
 	for _, e := range []Endpoint{k.Web3Signer, k.Clef} {
-		if e != "" && !e.reference() {
+		if e != "" && !e.isReference() {
 			if err := checkURL(string(e)); err != nil {
 				errs = append(errs, fmt.Errorf("the signer's URL %w", err))
 			}

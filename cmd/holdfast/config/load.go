@@ -107,7 +107,7 @@ func Paths() []string {
 	var walk func(v reflect.Value, path string)
 	walk = func(v reflect.Value, path string) {
 		for i, k := range keys(v) {
-			if f := v.Field(i); section(f) {
+			if f := v.Field(i); isSection(f) {
 				walk(f, join(path, k))
 			} else {
 				out = append(out, join(path, k))
@@ -118,8 +118,8 @@ func Paths() []string {
 	return out
 }
 
-// section reports whether v is a group of keys, not a value.
-func section(v reflect.Value) bool {
+// isSection reports whether v is a group of keys, not a value.
+func isSection(v reflect.Value) bool {
 	return v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[Key]()
 }
 

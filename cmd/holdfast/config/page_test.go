@@ -37,7 +37,7 @@ Every key of a replica's configuration. ` + "`go generate ./cmd/holdfast/config`
   over every replica's file and the first leader's value until ` + "`holdfast config unset KEY`" + `.
 `
 
-// deploy/configuration.md is what the code says: every key, its unit, the default in force, and its meaning.
+// deploy/configuration.md matches the code: every key, its unit, its effective default, and its meaning.
 func TestConfigurationPage(t *testing.T) {
 	docs := comments(t)
 	var page bytes.Buffer
@@ -47,7 +47,7 @@ func TestConfigurationPage(t *testing.T) {
 	v := reflect.ValueOf(inForce)
 	for i := range v.NumField() {
 		name := yamlName(v.Type().Field(i))
-		fmt.Fprintf(&page, "\n## %s\n\n%s\n\n| key | value | default | whose | meaning |\n| --- | --- | --- | --- | --- |\n", name, aboutSection(docs[v.Type().Field(i).Type.Name()]))
+		fmt.Fprintf(&page, "\n## %s\n\n%s\n\n| key | value | default | whose | meaning |\n| --- | --- | --- | --- | --- |\n", name, sectionText(docs[v.Type().Field(i).Type.Name()]))
 		describe(&page, docs, v.Field(i), name)
 	}
 	path := filepath.Join("..", "..", "..", "deploy", "configuration.md")
@@ -67,7 +67,7 @@ func TestConfigurationPage(t *testing.T) {
 	}
 }
 
-// comments are those of each type and, as TYPE.FIELD, of each field.
+// comments returns the comment of each type and, under TYPE.FIELD, of each field.
 func comments(t *testing.T) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob("*.go")
@@ -112,21 +112,21 @@ func describe(page *bytes.Buffer, docs map[string]string, v reflect.Value, path 
 			describe(page, docs, value, key)
 			continue
 		}
-		whose := "replica"
+		scope := "replica"
 		if f.Tag.Get("replicated") != "" {
-			whose = "**cluster**"
+			scope = "**cluster**"
 		}
 		if slices.Contains(cursor.SettingKeys(), key) {
-			whose += ", **live**"
+			scope += ", **live**"
 		}
-		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", key, unit(key, f.Type), standard(key, value), whose, about(docs[v.Type().Name()+"."+f.Name], f.Name, v.Type(), path))
+		fmt.Fprintf(page, "| `%s` | %s | %s | %s | %s |\n", key, unit(key, f.Type), defaultText(key, value), scope, fieldText(docs[v.Type().Name()+"."+f.Name], f.Name, v.Type(), path))
 	}
 }
 
 var sentence = regexp.MustCompile(`^\w+ (is |are )?`)
 
-// about is a field's comment without its Go names.
-func about(comment, name string, of reflect.Type, path string) string {
+// fieldText is a field's comment without its Go names.
+func fieldText(comment, name string, of reflect.Type, path string) string {
 	text := strings.Join(strings.Fields(comment), " ")
 	text = sentence.ReplaceAllString(text, "")
 	for f := range of.Fields() {
@@ -137,13 +137,13 @@ func about(comment, name string, of reflect.Type, path string) string {
 	return strings.ToUpper(text[:1]) + strings.ReplaceAll(text[1:], "|", `\|`)
 }
 
-// aboutSection is a type's comment without its name.
-func aboutSection(comment string) string {
+// sectionText is a type's comment without its name.
+func sectionText(comment string) string {
 	text := sentence.ReplaceAllString(strings.Join(strings.Fields(comment), " "), "")
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// unit is what a key's value is, or counts.
+// unit returns the kind or the unit of a key's value.
 func unit(key string, t reflect.Type) string {
 	switch {
 	case t == reflect.TypeFor[time.Duration]():
@@ -167,8 +167,8 @@ func unit(key string, t reflect.Type) string {
 	}
 }
 
-// standard is a default as people write it, with its unit.
-func standard(key string, v reflect.Value) string {
+// defaultText is a default as people write it, with its unit.
+func defaultText(key string, v reflect.Value) string {
 	text := fmt.Sprint(v.Interface())
 	switch {
 	case v.Kind() == reflect.Slice, v.Kind() == reflect.Struct, text == "":
@@ -178,13 +178,13 @@ func standard(key string, v reflect.Value) string {
 	case v.Type() == reflect.TypeFor[time.Duration]():
 		text = regexp.MustCompile(`([hm])0[ms](0s)?$`).ReplaceAllString(text, "$1")
 	case strings.HasSuffix(key, "_bytes"), strings.HasSuffix(key, "_byte_rate"):
-		text = binary(v)
+		text = withByteUnit(v)
 	}
 	return "`" + text + "`"
 }
 
-// binary spells bytes with the largest unit that leaves a whole number.
-func binary(v reflect.Value) string {
+// withByteUnit spells bytes with the largest unit that leaves a whole number.
+func withByteUnit(v reflect.Value) string {
 	n := uint64(0)
 	if v.CanUint() {
 		n = v.Uint()

@@ -58,14 +58,14 @@ func (e Endpoint) Resolve() (string, error) {
 	return raw, checkURL(raw)
 }
 
-// reference reports whether the endpoint names the place of a URL.
-func (e Endpoint) reference() bool {
+// isReference reports whether the endpoint names the place of a URL.
+func (e Endpoint) isReference() bool {
 	return strings.HasPrefix(string(e), "env:") || strings.HasPrefix(string(e), "file:")
 }
 
 // masked hides the parts of a URL that may hold an access key: user, path, query and fragment.
 func (e Endpoint) masked() Endpoint {
-	if e == "" || e.reference() {
+	if e == "" || e.isReference() {
 		return e
 	}
 	u, err := url.Parse(string(e))

@@ -11,8 +11,8 @@ import (
 
 // Plaintext off loopback needs an explicit setting.
 
-// open reports whether Raft and the API may listen off loopback.
-func (c *Config) open() bool { return c.TLS.Given() || c.Raft.Insecure }
+// mayLeaveLoopback reports whether Raft and the API may listen off loopback.
+func (c *Config) mayLeaveLoopback() bool { return c.TLS.Given() || c.Raft.Insecure }
 
 func (c *Config) validateTLS(v *validator) {
 	if c.HTTP.Bind != "" {

@@ -52,7 +52,7 @@ func (c *Config) validateNode(v *validator) {
 }
 
 func (c *Config) validateRaft(v *validator) {
-	v.address("raft.bind", c.Raft.Bind, c.open())
+	v.address("raft.bind", c.Raft.Bind, c.mayLeaveLoopback())
 	if c.Raft.Advertise != "" {
 		v.address("raft.advertise", c.Raft.Advertise, true)
 	}
@@ -104,7 +104,7 @@ func (c *Config) validatePeers(v *validator) {
 }
 
 func (c *Config) validateRPC(v *validator) {
-	v.address("rpc.bind", c.RPC.Bind, c.open())
+	v.address("rpc.bind", c.RPC.Bind, c.mayLeaveLoopback())
 	if c.RPC.Advertise != "" {
 		v.address("rpc.advertise", c.RPC.Advertise, true)
 	}
@@ -156,7 +156,7 @@ func (c *Config) validateConsistency(v *validator) {
 
 func (c *Config) validateL1(v *validator) {
 	for i, e := range c.L1.Endpoints {
-		if !e.reference() {
+		if !e.isReference() {
 			v.check(fmt.Sprintf("l1.endpoints[%d]", i), checkURL(string(e)))
 		}
 	}
@@ -205,14 +205,14 @@ func (c *Config) validateDA(v *validator) {
 		v.fault("da.beacon", "must name a consensus client's Beacon API: the replica reads blobs back before a batch counts as committed")
 	}
 	for i, e := range d.Beacon {
-		if !e.reference() {
+		if !e.isReference() {
 			v.check(fmt.Sprintf("da.beacon[%d]", i), checkHTTP(string(e)))
 		}
 	}
 	if d.Primary == "altda" && d.AltDA == "" {
 		v.fault("da.altda", "must be the URL of an alt-DA server")
 	}
-	if d.AltDA != "" && !d.AltDA.reference() {
+	if d.AltDA != "" && !d.AltDA.isReference() {
 		v.check("da.altda", checkHTTP(string(d.AltDA)))
 	}
 	v.within("da.max_blobs", d.MaxBlobs, 1, da.MaxBlobs)

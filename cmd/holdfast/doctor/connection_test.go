@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// Each way to miss a replica has its own words, with what to do about it.
+// Each reason why a replica cannot be reached has its own message and next step.
 func TestConnection(t *testing.T) {
 	web := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(web.Close)

@@ -1,8 +1,3 @@
-// Package doctor checks everything that a replica needs, before it starts and while it runs: its disk, ports and
-// certificate, L1 with the contract and the accounts, the DA providers, and the other members.
-//
-// Each part is checked by the code that a replica itself uses for it. A check writes a small file to the data directory and
-// a small object to the archive, and removes both. It writes nothing to a data directory that a replica uses.
 package doctor
 
 import (
@@ -49,39 +44,39 @@ type Options struct {
 
 // examination holds the facts that all parts need. It does not change while the parts run.
 type examination struct {
-	cfg    *config.Config
-	home   home
-	view   view
-	l1     *layer1.Client // nil without an L1, or if l1Err is set
-	l1Err  error
-	dialed []grpc.DialOption
+	cfg         *config.Config
+	directory   directory
+	view        view
+	l1          *layer1.Client // nil without an L1, or if l1Err is set
+	l1Err       error
+	dialOptions []grpc.DialOption
 }
 
-// home is the result of the check of the data directory.
-type home struct {
+// directory is the result of the check of the data directory.
+type directory struct {
 	storage.Examination
 	err error
 }
 
 // Run runs all checks at the same time. Its findings are in the order in which an operator should mend them.
 func Run(ctx context.Context, o Options) []Finding {
-	x := &examination{cfg: o.Config, dialed: o.Credentials}
-	found := make(chan home, 1)
-	go func() { found <- examineHome(o.Config) }() // so that Run does not wait for a disk that hangs
-	if x.dialed == nil {
-		x.dialed = ownCredentials(o.Config)
+	x := &examination{cfg: o.Config, dialOptions: o.Credentials}
+	found := make(chan directory, 1)
+	go func() { found <- examineDirectory(o.Config) }() // so that Run does not wait for a disk that hangs
+	if x.dialOptions == nil {
+		x.dialOptions = ownCredentials(o.Config)
 	}
 	asking, cancel := context.WithTimeout(ctx, o.Limit)
 	defer cancel()
-	x.view = x.lookAround(asking)
+	x.view = x.discoverMembers(asking)
 	defer x.view.api.Close() //nolint:errcheck // the client changed nothing
 	select {
-	case x.home = <-found:
+	case x.directory = <-found:
 	case <-asking.Done():
 		if len(found) > 0 { // silent members have used up the time, not the disk
-			x.home = <-found
+			x.directory = <-found
 		} else {
-			x.home.err = fmt.Errorf("the disk has not answered for %s", o.Limit)
+			x.directory.err = fmt.Errorf("the disk has not answered for %s", o.Limit)
 		}
 	}
 	if o.Config.Anchoring() {
@@ -92,11 +87,11 @@ func Run(ctx context.Context, o Options) []Finding {
 	return x.parts(ctx, o.Limit)
 }
 
-func examineHome(cfg *config.Config) home {
+func examineDirectory(cfg *config.Config) directory {
 	seen, err := storage.Examine(storage.Config{
 		NodeID: cfg.Node.ID, Cluster: cfg.Node.Cluster, DataDir: cfg.Node.DataDir, LogStore: cfg.Raft.LogStore,
 	})
-	return home{Examination: seen, err: err}
+	return directory{Examination: seen, err: err}
 }
 
 func openL1(cfg *config.Config) (*layer1.Client, error) {

@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// patience bounds every wait: it is for a machine that others use as well.
+// patience bounds every wait. It is long, because the machine may be busy.
 const patience = 2 * time.Minute
 
 // freeAddress is an address that no other caller gets while the test runs.
@@ -40,22 +40,22 @@ func freeAddress(t *testing.T) string {
 	return fmt.Sprintf("127.0.0.1:%d", base+1)
 }
 
-// rig is an L1 and a cluster of three replicas, which tests start one by one.
-type rig struct {
+// fixture is an L1 and a cluster of three replicas, which tests start one by one.
+type fixture struct {
 	chain  *embedded.Chain
 	client *layer1.Client
 	cfgs   [3]config.Config
 	nodes  []*node.Replica // that were started
 }
 
-func newRig(t *testing.T) *rig {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 50 * time.Millisecond, SafeDepth: 1, FinalizedDepth: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = chain.Close() })
-	r := &rig{chain: chain}
+	r := &fixture{chain: chain}
 	if r.client, err = layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()}); err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func newRig(t *testing.T) *rig {
 	c.L1.Contract = r.deploy(t, c.L1.ProverKey)
 	c.DA.Archive = filepath.Join(dir, "archive")
 	c.ZKVM.Executor = config.ExecutorPaused
-	c.Disk.ReserveBytes, c.Disk.SlowLimit, c.Disk.HangLimit = 1<<20, patience, patience // whatever this machine does
+	c.Disk.ReserveBytes, c.Disk.SlowLimit, c.Disk.HangLimit = 1<<20, patience, patience // this machine's disk may be full or slow
 
 	c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 2*time.Second, 2*time.Second // a late heartbeat must not cost the leader
 	for i := range r.cfgs {
@@ -81,7 +81,7 @@ func newRig(t *testing.T) *rig {
 	return r
 }
 
-func (r *rig) key(t *testing.T, key [32]byte) config.Key {
+func (r *fixture) key(t *testing.T, key [32]byte) config.Key {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "key")
 	if err := layer1.WriteRawKey(path, key); err != nil {
@@ -91,7 +91,7 @@ func (r *rig) key(t *testing.T, key [32]byte) config.Key {
 }
 
 // deploy makes a contract with this prover.
-func (r *rig) deploy(t *testing.T, prover config.Key) string {
+func (r *fixture) deploy(t *testing.T, prover config.Key) string {
 	t.Helper()
 	submitter, err := layer1.NewKeySigner(embedded.DevKey(0))
 	if err != nil {
@@ -111,8 +111,8 @@ func (r *rig) deploy(t *testing.T, prover config.Key) string {
 	return fmt.Sprintf("0x%x", d.Contract)
 }
 
-// start runs all replicas until the test ends, and returns once each knows the cluster's history. stop ends the last one before.
-func (r *rig) start(t *testing.T) (stop func()) {
+// start runs all replicas until the test ends, and returns once each has applied the genesis. stop ends the last one early.
+func (r *fixture) start(t *testing.T) (stop func()) {
 	t.Helper()
 	ready := make(chan *node.Replica, len(r.cfgs))
 	for i := range r.cfgs {
@@ -148,7 +148,7 @@ func (r *rig) start(t *testing.T) (stop func()) {
 }
 
 // awaitLeader waits until each replica that runs knows a leader other than gone.
-func (r *rig) awaitLeader(t *testing.T, gone string) {
+func (r *fixture) awaitLeader(t *testing.T, gone string) {
 	t.Helper()
 	lacks := func(n *node.Replica) bool {
 		s := n.Cluster.Status()
@@ -162,7 +162,7 @@ func (r *rig) awaitLeader(t *testing.T, gone string) {
 	}
 }
 
-// files are those of a directory, with their sizes.
+// files lists the files below a directory, with their sizes.
 func files(t *testing.T, dir string) (out []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -179,7 +179,7 @@ func files(t *testing.T, dir string) (out []string) {
 	return out
 }
 
-// faults examines a configuration and returns its faults by check. What is wrong with this machine's disk is not among them.
+// faults examines a configuration and returns its faults by check. It leaves out faults of this machine's file system.
 func faults(t *testing.T, cfg config.Config) map[string]string {
 	t.Helper()
 	out := map[string]string{}
@@ -215,10 +215,10 @@ func expect(t *testing.T, found map[string]string, says string, checks ...string
 	}
 }
 
-// What is wrong is found, is said with what to do next, and hides nothing else that is wrong; a sound cluster has no fault,
-// before a replica starts and while it runs.
+// The doctor finds each fault, names the next step, and still finds the other faults. A sound cluster has no fault, before a
+// replica starts and while it runs.
 func TestDoctor(t *testing.T) {
-	r := newRig(t)
+	r := newFixture(t)
 	t.Run("before the first start", func(t *testing.T) { expect(t, faults(t, r.cfgs[2]), "") })
 	stop := r.start(t)
 	t.Run("sound, and running", func(t *testing.T) { expect(t, faults(t, r.cfgs[2]), "") })
@@ -229,7 +229,7 @@ func TestDoctor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close() //nolint:errcheck // nobody connects
+	defer taken.Close() //nolint:errcheck // it has no connections
 	hangs := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
 		_, _ = io.Copy(io.Discard, q.Body) // else the server does not see that the client has gone
 		<-q.Context().Done()
@@ -283,7 +283,7 @@ func TestDoctor(t *testing.T) {
 	}
 }
 
-// credentials are of a replica, for a while from now on.
+// credentials issues a certificate for a replica that expires after life, and returns its directory.
 func credentials(t *testing.T, id string, life time.Duration) string {
 	t.Helper()
 	now := time.Now()

@@ -22,7 +22,7 @@ func (x *examination) ports(ctx context.Context) []Finding {
 	} {
 		switch {
 		case p.addr == "": // no HTTP
-		case x.home.Running && x.home.err == nil:
+		case x.directory.Running && x.directory.err == nil:
 			out = append(out, good(p.key, "%s is this replica's", p.addr))
 		default:
 			out = append(out, tryPort(ctx, p.key, p.addr))

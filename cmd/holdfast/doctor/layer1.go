@@ -127,7 +127,7 @@ func (x *examination) contract(ctx context.Context) (there bool, _ []Finding) {
 		out = append(out, wrong(contractKey, "the contract's owner can end the pause: `holdfast contract unpause`", "%s is paused since %s",
 			address, time.Unix(int64(state.PausedSince), 0).UTC().Format(time.DateTime)))
 	}
-	if own := x.home.Lineage; own != ([16]byte{}) && state.Lineage != ([16]byte{}) && own != state.Lineage {
+	if own := x.directory.Lineage; own != ([16]byte{}) && state.Lineage != ([16]byte{}) && own != state.Lineage {
 		out = append(out, wrong(contractKey, "after a recovery the contract's guardian must hand it over: `holdfast contract take-over`; otherwise correct l1.contract or node.data_dir",
 			"%s holds the batches of lineage %x, and node.data_dir those of %x", address, state.Lineage, own))
 	}

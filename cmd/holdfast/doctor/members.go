@@ -43,11 +43,11 @@ type view struct {
 type member struct {
 	id, raft, rpc string
 
-	status *pb.StatusResponse // nil if it does not answer
-	err    error              // the reason why it does not answer
-	ahead  time.Duration      // how far its clock is ahead of this host's, if known
-	doubt  time.Duration      // the possible error of ahead
-	clock  bool               // whether ahead is known
+	status      *pb.StatusResponse // nil if it does not answer
+	err         error              // the reason why it does not answer
+	ahead       time.Duration      // how far its clock is ahead of this host's, if known
+	uncertainty time.Duration      // the possible error of ahead
+	clock       bool               // whether ahead is known
 }
 
 // ownCredentials returns the replica's own credentials. If they are not usable, another part reports that.
@@ -68,33 +68,33 @@ func reachable(addr string) string {
 	return addr
 }
 
-// lookAround asks the replicas that the configuration names, and then the members that these name.
-func (x *examination) lookAround(ctx context.Context) view {
+// discoverMembers asks the replicas that the configuration names, and then the members that these name.
+func (x *examination) discoverMembers(ctx context.Context) view {
 	v := view{own: &member{id: x.cfg.Node.ID, raft: x.cfg.Raft.Bind, rpc: reachable(x.cfg.RPC.Bind)}, member: true}
 	for _, p := range x.cfg.Raft.Peers {
 		if p.ID != x.cfg.Node.ID {
 			v.others = append(v.others, &member{id: p.ID, raft: p.Address, rpc: p.RPCAddress})
 		}
 	}
-	v.api, _ = client.New(client.Config{Endpoints: []string{v.own.rpc}, DialOptions: x.dialed, TryTimeout: askLimit}) // New fails only without endpoints
+	v.api, _ = client.New(client.Config{Endpoints: []string{v.own.rpc}, DialOptions: x.dialOptions, TryTimeout: askLimit}) // New fails only without endpoints
 	v.ask(ctx, append([]*member{v.own}, v.others...))
-	v.follow(ctx, x.cfg.Node.ID)
+	v.adoptMembers(ctx, x.cfg.Node.ID)
 	return v
 }
 
-// follow replaces the list of members by the one that a replica with a known leader reports, if there is such a
+// adoptMembers replaces the list of members by the one that a replica with a known leader reports, if there is such a
 // replica.
-func (v *view) follow(ctx context.Context, own string) {
-	var says *pb.StatusResponse
+func (v *view) adoptMembers(ctx context.Context, own string) {
+	var report *pb.StatusResponse
 	for _, m := range append([]*member{v.own}, v.others...) {
-		if m.status.GetId() == m.id && m.status.GetLeader() != "" && (says == nil || m.status.GetState() == "leader") {
-			says = m.status
+		if m.status.GetId() == m.id && m.status.GetLeader() != "" && (report == nil || m.status.GetState() == "leader") {
+			report = m.status
 		}
 	}
-	if says == nil {
+	if report == nil {
 		return
 	}
-	v.member = says.GetId() == own
+	v.member = report.GetId() == own
 	var now, unasked []*member
 	known := func(id string) *member {
 		if i := slices.IndexFunc(v.others, func(m *member) bool { return m.id == id }); i >= 0 {
@@ -102,10 +102,10 @@ func (v *view) follow(ctx context.Context, own string) {
 		}
 		return nil
 	}
-	if m := known(says.GetId()); m != nil {
+	if m := known(report.GetId()); m != nil {
 		now = append(now, m)
 	}
-	for _, p := range says.GetPeers() {
+	for _, p := range report.GetPeers() {
 		m := known(p.GetId())
 		switch {
 		case p.GetId() == own:
@@ -132,17 +132,17 @@ func (v *view) ask(ctx context.Context, members []*member) {
 			asked := time.Now()
 			m.status, m.err = client.AskAt(ctx, v.api, m.rpc, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 			if at := m.status.GetClockMs(); at != 0 { // an older program does not report its clock
-				m.doubt = time.Since(asked) / 2
-				m.ahead, m.clock = time.UnixMilli(at).Sub(asked.Add(m.doubt)), true
+				m.uncertainty = time.Since(asked) / 2
+				m.ahead, m.clock = time.UnixMilli(at).Sub(asked.Add(m.uncertainty)), true
 			}
 		})
 	}
 	all.Wait()
 }
 
-// begins reports whether the cluster has never run, as far as the answers show.
-func (x *examination) begins() bool {
-	return x.home.Empty && !slices.ContainsFunc(x.view.others, func(m *member) bool { return len(lineage(m.status)) > 0 })
+// neverStarted reports whether the cluster has never run, as far as the answers show.
+func (x *examination) neverStarted() bool {
+	return x.directory.Empty && !slices.ContainsFunc(x.view.others, func(m *member) bool { return len(lineage(m.status)) > 0 })
 }
 
 // lineage returns the lineage that a replica reports, or nil if it has none yet.
@@ -165,14 +165,14 @@ func (x *examination) members(ctx context.Context) []Finding {
 	all.Wait()
 	out = append(out, slices.Concat(answers...)...)
 	out = append(out, x.clocks()...)
-	return append(out, x.differences(ctx)...)
+	return append(out, x.configurations(ctx)...)
 }
 
 // self checks this replica as a member.
 func (x *examination) self() []Finding {
 	own, s := x.view.own, x.view.own.status
 	switch {
-	case s == nil && x.home.Running && x.home.err == nil:
+	case s == nil && x.directory.Running && x.directory.err == nil:
 		return []Finding{wrong(own.id, "see this replica's log, and restart it", "it runs, but its API does not answer at %s: %s", own.rpc, status.Convert(own.err).Message())}
 	case !x.view.member && x.cfg.Raft.Join:
 		return []Finding{note(own.id, "it is no member yet: `holdfast members add %s %s` invites it", own.id, cmp.Or(x.cfg.Raft.Advertise, x.cfg.Raft.Bind))}
@@ -204,13 +204,13 @@ func (x *examination) self() []Finding {
 // other checks another member.
 func (x *examination) other(ctx context.Context, m *member) []Finding {
 	if m.status == nil {
-		return []Finding{x.silent(ctx, m)}
+		return []Finding{x.diagnoseSilence(ctx, m)}
 	}
 	if id := m.status.GetId(); id != m.id {
 		return []Finding{wrong(m.id, "correct raft.peers, or the rpc.bind of one of the two", "%s answers at its address %s", id, m.rpc)}
 	}
-	own := x.home.Lineage[:]
-	if theirs := lineage(m.status); x.home.Lineage != ([16]byte{}) && len(theirs) > 0 && string(theirs) != string(own) {
+	own := x.directory.Lineage[:]
+	if theirs := lineage(m.status); x.directory.Lineage != ([16]byte{}) && len(theirs) > 0 && string(theirs) != string(own) {
 		return []Finding{wrong(m.id, "correct raft.peers or node.data_dir: one of them belongs to another cluster, or the cluster was recovered since",
 			"it has the history %s, and node.data_dir has %s", hex.EncodeToString(theirs), hex.EncodeToString(own))}
 	}
@@ -226,8 +226,8 @@ func (x *examination) other(ctx context.Context, m *member) []Finding {
 	return []Finding{good(m.id, "%s", text)}
 }
 
-// silent finds out why a member does not answer.
-func (x *examination) silent(ctx context.Context, m *member) Finding {
+// diagnoseSilence finds out why a member does not answer.
+func (x *examination) diagnoseSilence(ctx context.Context, m *member) Finding {
 	problem, next := Connection(ctx, m.rpc, x.cfg.TLS.Given())
 	switch {
 	case problem == wantsTLS || problem == noTLS:
@@ -237,7 +237,7 @@ func (x *examination) silent(ctx context.Context, m *member) Finding {
 		if x.cfg.TLS.Given() {
 			next += "; members do not answer a replica that they have not invited yet: use --credentials with a client's certificate"
 		}
-	case x.begins():
+	case x.neverStarted():
 		return note(m.id, "%s %s; a new cluster begins once all replicas have started", m.rpc, problem)
 	}
 	return wrong(m.id, next, "%s %s", m.rpc, problem)
@@ -260,7 +260,7 @@ func (x *examination) clocks() []Finding {
 	median := sorted[(len(sorted)-1)/2]
 	var out []Finding
 	for _, m := range all {
-		if off := m.ahead - median.ahead; off.Abs() > skewLimit+m.doubt+median.doubt {
+		if off := m.ahead - median.ahead; off.Abs() > skewLimit+m.uncertainty+median.uncertainty {
 			out = append(out, wrong("clocks", "set its clock right, and have NTP keep it so", "the clock of %s differs by %s from that of %s", m.id, off.Abs().Round(time.Millisecond), median.id))
 		}
 	}

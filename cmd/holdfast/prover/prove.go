@@ -86,7 +86,7 @@ func (e Exec) Prove(ctx context.Context, job Job) ([]byte, error) {
 		"HOLDFAST_MAX_PROOF_BYTES="+strconv.Itoa(job.MaxProofBytes),
 	)
 	c.Stdin = bytes.NewReader(job.Input)
-	out := &limited{limit: job.MaxProofBytes}
+	out := &limitedBuffer{limit: job.MaxProofBytes}
 	c.Stdout, c.Stderr = out, e.Stderr
 	if err := c.Run(); err != nil {
 		if ctx.Err() != nil {
@@ -100,14 +100,14 @@ func (e Exec) Prove(ctx context.Context, job Job) ([]byte, error) {
 	return out.b.Bytes(), nil
 }
 
-// limited is a buffer that refuses to grow beyond its limit.
-type limited struct {
+// limitedBuffer is a buffer that refuses to grow beyond its limit.
+type limitedBuffer struct {
 	b     bytes.Buffer
 	limit int
 	err   error
 }
 
-func (l *limited) Write(b []byte) (int, error) {
+func (l *limitedBuffer) Write(b []byte) (int, error) {
 	if l.b.Len()+len(b) > l.limit {
 		l.err = fmt.Errorf("more than %d bytes on standard output, which is only for the proof", l.limit)
 		return 0, l.err

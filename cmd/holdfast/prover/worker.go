@@ -115,12 +115,12 @@ func (r *run) report(e Event) {
 type worker struct {
 	*run
 	id    [16]byte
-	kept  made          // a proof whose lease ended before the worker submitted it
+	kept  finishedProof // a proof whose lease ended before the worker submitted it
 	pause time.Duration // the delay after the next failure
 }
 
-// made is a finished proof with the batch and the program that it belongs to.
-type made struct {
+// finishedProof is a finished proof with the batch and the program that it belongs to.
+type finishedProof struct {
 	batch      uint64
 	headerHash string
 	program    string
@@ -134,7 +134,7 @@ func (w *worker) loop(ctx context.Context) error {
 			return nil //nolint:nilerr // the worker has to end; a lease that it got meanwhile expires
 		}
 		switch {
-		case err != nil && hopeless(err):
+		case err != nil && permanent(err):
 			return err
 		case err != nil:
 			w.report(Event{Event: Trouble, Detail: err.Error()})
@@ -149,8 +149,8 @@ func (w *worker) loop(ctx context.Context) error {
 	}
 }
 
-// hopeless reports whether a retry would get the same answer.
-func hopeless(err error) bool {
+// permanent reports whether a retry would get the same answer.
+func permanent(err error) bool {
 	reason := wire.ErrorDetails(err).Reason
 	return reason == wire.ReasonInvalid || reason == wire.ReasonRefused
 }
@@ -162,14 +162,14 @@ func (e *leaseEnd) Error() string { return "the lease ended: " + e.how }
 
 // job proves and submits one batch. It returns only errors that a retry cannot fix.
 func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
-	j, lease := resp.GetJob(), new(held)
+	j, lease := resp.GetJob(), new(currentLease)
 	lease.Store(resp.GetLease())
 	began := time.Now()
 	w.report(Event{Event: Leased, Batch: j.GetBatch(), System: j.GetSystem()})
 
 	work, stop := context.WithCancelCause(ctx)
-	var beside sync.WaitGroup
-	beside.Go(func() { w.extend(work, stop, j, lease, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
+	var extending sync.WaitGroup
+	extending.Go(func() { w.extend(work, stop, j, lease, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
 	proof, err := w.prove(work, j)
 	var submitted *pb.SubmitProofResponse
 	if err == nil && !w.config.DryRun {
@@ -179,7 +179,7 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 		err = errors.Join(cause, err)
 	}
 	stop(nil)
-	beside.Wait()
+	extending.Wait()
 
 	if w.config.DryRun {
 		w.release(ctx, lease.Load())
@@ -187,7 +187,7 @@ func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 		return cmp.Or(err, errEnough)
 	}
 	if err == nil {
-		w.kept, w.pause = made{}, 0
+		w.kept, w.pause = finishedProof{}, 0
 		took := time.Since(began).Milliseconds()
 		detail := ""
 		if submitted.GetDuplicate() {
@@ -212,10 +212,10 @@ func (w *worker) failed(ctx context.Context, j *pb.ProofJob, lease *pb.ProofLeas
 	switch how {
 	case "invalid", "malformed":
 		event.Event = Refused
-		w.kept = made{}
+		w.kept = finishedProof{}
 	case "gone":
 		event.Event = Lost
-		w.kept = made{}
+		w.kept = finishedProof{}
 	case "":
 		w.release(ctx, lease)
 		if ctx.Err() != nil {
@@ -250,7 +250,7 @@ func (w *worker) prove(ctx context.Context, j *pb.ProofJob) ([]byte, error) {
 	if k := w.kept; k.proof != nil && k.headerHash == hash && k.program == program {
 		return k.proof, nil
 	}
-	w.kept = made{}
+	w.kept = finishedProof{}
 	if len(hash) != 32 || len(program) != 32 {
 		return nil, errors.New("the job's hashes do not have 32 bytes")
 	}
@@ -272,16 +272,16 @@ func (w *worker) prove(ctx context.Context, j *pb.ProofJob) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.kept = made{batch: j.GetBatch(), headerHash: hash, program: program, proof: proof}
+	w.kept = finishedProof{batch: j.GetBatch(), headerHash: hash, program: program, proof: proof}
 	return proof, nil
 }
 
-// held is the lease of a job. A new lease replaces it if the leader changes.
-type held = atomic.Pointer[pb.ProofLease]
+// currentLease is the lease of a job. A new lease replaces it if the leader changes.
+type currentLease = atomic.Pointer[pb.ProofLease]
 
 // extend renews the lease until ctx ends. If the lease was lost with its leader, or has expired, it leases the batch again.
 // If that fails, it stops the job.
-func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb.ProofJob, h *held, left time.Duration) {
+func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb.ProofJob, h *currentLease, left time.Duration) {
 	for {
 		sleep(ctx, left/3)
 		if ctx.Err() != nil {
@@ -290,7 +290,7 @@ func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb
 		resp, err := w.queue.ExtendLease(ctx, h.Load())
 		how := client.LeaseEnded(err)
 		if how == "stale" || how == "expired" {
-			if again := w.again(ctx, j); again != nil {
+			if again := w.leaseAgain(ctx, j); again != nil {
 				h.Store(again.GetLease())
 				left = time.Duration(again.GetExpiresMs()) * time.Millisecond
 				continue
@@ -308,8 +308,8 @@ func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb
 	}
 }
 
-// again leases the batch of a job once more. It returns nil if that is not possible.
-func (w *worker) again(ctx context.Context, j *pb.ProofJob) *pb.LeaseJobResponse {
+// leaseAgain leases the batch of a job once more. It returns nil if that is not possible.
+func (w *worker) leaseAgain(ctx context.Context, j *pb.ProofJob) *pb.LeaseJobResponse {
 	for {
 		resp, err := w.queue.LeaseJob(ctx, &pb.LeaseJobRequest{Prover: w.config.Name, Worker: w.id[:], ResumeBatch: j.GetBatch()})
 		switch {

@@ -25,13 +25,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
-// cluster is a queue behind the client's interface, of one leader at a time. It knows nothing of proofs: what begins with
-// "good" holds.
+// cluster is a real queue behind the client's interface, with one leader at a time. It accepts every proof that begins with
+// "good".
 type cluster struct {
 	t *testing.T
 	q *queue.Queue
 
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	jobs      []queue.Job
 	submitted []string
 	fetched   int
@@ -155,7 +155,7 @@ func (c *cluster) proofs() []string {
 	return slices.Clone(c.submitted)
 }
 
-// script is a prover that does what the test says.
+// script is a prover that runs a function of the test.
 type script func(ctx context.Context, job prover.Job) ([]byte, error)
 
 func (s script) Prove(ctx context.Context, job prover.Job) ([]byte, error) { return s(ctx, job) }
@@ -194,7 +194,7 @@ func (l *log) kinds() string {
 	return strings.Join(out, ", ")
 }
 
-// The worker proves what waits, the oldest first, in heartbeats as long as it takes, and ends after so many proofs.
+// The worker proves waiting batches, the oldest first, extends its lease meanwhile, and ends after Config.Jobs proofs.
 func TestWorkerProves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, l := newCluster(t, 3), &log{}
@@ -254,7 +254,7 @@ func TestWorkerKeepsItsProof(t *testing.T) {
 	})
 }
 
-// A job whose batch waits no longer is given up at the next heartbeat: a rollback removed it, or somebody else proved it.
+// The worker gives a job up at the next extension if its batch no longer waits: after a rollback, or another prover's proof.
 func TestWorkerGivesUpWhatNobodyWants(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, l := newCluster(t, 2), &log{}
@@ -294,7 +294,7 @@ func TestWorkerGivesBackWhatItHolds(t *testing.T) {
 	})
 }
 
-// A prover that fails, or whose proof is refused, is not run without a pause; its job goes back.
+// After a failed or refused proof, the job returns to the queue and the worker pauses.
 func TestWorkerPausesAfterFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, l := newCluster(t, 1), &log{}
@@ -327,7 +327,7 @@ func TestWorkerPausesAfterFailures(t *testing.T) {
 	})
 }
 
-// A worker believes no input that is not of the batch that it leased.
+// A worker refuses an input that does not belong to the leased batch.
 func TestWorkerChecksItsInput(t *testing.T) {
 	for name, spoil := range map[string]func([]byte) []byte{
 		"another batch": func([]byte) []byte {
@@ -358,7 +358,7 @@ func TestWorkerChecksItsInput(t *testing.T) {
 	}
 }
 
-// What no waiting heals ends the workers: no proofs are wanted, or of a system that the prover does not make.
+// Errors that a retry cannot fix end the workers: the cluster wants no proofs, or proofs of another system.
 func TestWorkerEndsWhereNothingHelps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 1)
@@ -382,7 +382,7 @@ func (noProofs) LeaseJob(context.Context, *pb.LeaseJobRequest) (*pb.LeaseJobResp
 	return nil, refusal(wire.ReasonRefused, "", "")
 }
 
-// The contract of --exec: input on standard input, what is asked for in the environment, the proof on standard output.
+// The contract of --exec: the input on standard input, the job in the environment, the proof on standard output.
 func TestExec(t *testing.T) {
 	job := prover.Job{
 		Batch: 7, HeaderHash: [32]byte{0xab}, System: "sp1", Program: [32]byte{0xcd}, ProgramVersion: 3, Public: []byte{1, 2},
@@ -433,7 +433,7 @@ type writer func([]byte) (int, error)
 
 func (w writer) Write(b []byte) (int, error) { return w(b) }
 
-// The development prover executes: it proves neither another system's jobs nor what its own execution contradicts.
+// The development prover refuses jobs of another system, and jobs whose public values differ from its own execution.
 func TestDevelopmentProverExecutes(t *testing.T) {
 	in := guest.Input{Header: header(1).Append(nil)}
 	input := in.Append(nil)

@@ -32,21 +32,23 @@ func Export(ctx context.Context, cfg *config.Config, version string, log *slog.L
 	}
 	return sdk.NewTracerProvider(
 		sdk.WithSampler(sdk.AlwaysSample()), // the Tracer has chosen already
-		sdk.WithBatcher(&reporting{SpanExporter: otlp, log: log}, sdk.WithMaxQueueSize(maxJourneys)), // L1 finalizes many batches at once
+		// The queue is large, because L1 finalizes many batches at once.
+		sdk.WithBatcher(&loggingExporter{SpanExporter: otlp, log: log}, sdk.WithMaxQueueSize(maxOpenTraces)),
 		sdk.WithResource(resource.NewSchemaless(
 			attribute.String("service.name", "holdfast"), attribute.String("service.version", version),
 			attribute.String("service.namespace", cfg.Node.Cluster), attribute.String("service.instance.id", cfg.Node.ID))),
 	), nil
 }
 
-// reporting logs when exports begin to fail and when they work again. The SDK would print every failure, past the log.
-type reporting struct {
+// loggingExporter logs when exports begin to fail and when they work again. The SDK itself would print every failure, and
+// not through the replica's logger.
+type loggingExporter struct {
 	sdk.SpanExporter
 	log     *slog.Logger
 	failing atomic.Bool
 }
 
-func (r *reporting) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
+func (r *loggingExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
 	err := r.SpanExporter.ExportSpans(ctx, spans)
 	switch failed := r.failing.Swap(err != nil); {
 	case err != nil && !failed:

@@ -1,9 +1,3 @@
-// Package traces follows submissions from their arrival until they are finalized, as OpenTelemetry traces.
-//
-// A trace has the span "submit", and below it one span for each head that the submission's batch reaches. Each span is made
-// after the fact, from its two times. So nothing of a trace enters the Raft log, and the duties know nothing of traces.
-// Heads are replicated: the replica that took a submission completes its trace even if another one leads by then. The
-// traces under way end with the process.
 package traces
 
 import (
@@ -23,9 +17,9 @@ import (
 )
 
 const (
-	// maxJourneys bounds the traces that wait for a head. A submission beyond it gets the span "submit" alone.
-	maxJourneys = 1 << 16
-	eventBuffer = 4096
+	// maxOpenTraces bounds the traces that wait for a head. A submission beyond it gets the span "submit" alone.
+	maxOpenTraces = 1 << 16
+	eventBuffer   = 4096
 )
 
 // Tracer makes the traces of one replica. Its methods may be called concurrently.
@@ -36,7 +30,7 @@ type Tracer struct {
 
 	mu       sync.Mutex // guards the fields below
 	progress progress
-	journeys []*journey
+	open     []*openTrace
 }
 
 // New makes a Tracer that begins perSecond traces a second at most, and joins as many. Without anchoring, a trace ends
@@ -51,7 +45,7 @@ func New(provider trace.TracerProvider, perSecond int, anchoring bool) *Tracer {
 // Submitted traces a group of transitions that has its outcome, below the caller's span if that is valid. The returned
 // span is not valid if the group is left out.
 func (t *Tracer) Submitted(caller trace.SpanContext, transitions int, o cluster.Outcome, took time.Duration) trace.SpanContext {
-	if !t.takes(caller) {
+	if !t.samples(caller) {
 		return trace.SpanContext{}
 	}
 	now := time.Now()
@@ -63,7 +57,7 @@ func (t *Tracer) Submitted(caller trace.SpanContext, transitions int, o cluster.
 	}
 	for _, r := range slices.Backward(o.Receipts) { // the last accepted transition is the last to be final
 		if (r.Status == session.Executed || r.Status == session.Duplicate) && r.Receipt.Sequence > 0 {
-			followed := t.add(&journey{submit: span.SpanContext(), batch: r.Batch, index: r.Index, answered: now})
+			followed := t.add(&openTrace{submit: span.SpanContext(), batch: r.Batch, index: r.Index, answered: now})
 			span.SetAttributes(batchAttribute(r.Batch), attribute.Int64("holdfast.sequence", int64(r.Receipt.Sequence)),
 				attribute.Bool("holdfast.followed", followed))
 			break
@@ -72,7 +66,7 @@ func (t *Tracer) Submitted(caller trace.SpanContext, transitions int, o cluster.
 	return span.SpanContext()
 }
 
-func (t *Tracer) takes(caller trace.SpanContext) bool {
+func (t *Tracer) samples(caller trace.SpanContext) bool {
 	if caller.IsValid() {
 		return caller.IsSampled() && t.joined.Allow()
 	}
@@ -87,14 +81,14 @@ func (t *Tracer) begin(parent trace.SpanContext, name string, at time.Time, opti
 func batchAttribute(n uint64) attribute.KeyValue { return attribute.Int64("holdfast.batch", int64(n)) }
 
 // add follows j, and reports whether there was room for it. The batch of a retry may have reached heads already.
-func (t *Tracer) add(j *journey) bool {
+func (t *Tracer) add(j *openTrace) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.journeys) == maxJourneys {
+	if len(t.open) == maxOpenTraces {
 		return false
 	}
 	if !t.advance(j, j.answered) {
-		t.journeys = append(t.journeys, j)
+		t.open = append(t.open, j)
 	}
 	return true
 }
@@ -123,5 +117,5 @@ func (t *Tracer) moved(p progress) {
 	defer t.mu.Unlock()
 	t.progress = p
 	now := time.Now()
-	t.journeys = slices.DeleteFunc(t.journeys, func(j *journey) bool { return t.advance(j, now) })
+	t.open = slices.DeleteFunc(t.open, func(j *openTrace) bool { return t.advance(j, now) })
 }

@@ -30,7 +30,7 @@ func accepted() cluster.Outcome {
 	return cluster.Outcome{Receipts: []session.Receipt{{Receipt: state.Receipt{Sequence: 1}, Status: session.Executed, Batch: 1, Index: 10}}}
 }
 
-// at is a progress whose first n heads have reached batch 1.
+// at returns a progress whose first n heads have reached batch 1.
 func at(index uint64, n int, rollbacks ...cursor.RollbackRecord) progress {
 	p := progress{index: index, rollbacks: rollbacks}
 	h := &p.heads
@@ -78,8 +78,8 @@ func TestSpans(t *testing.T) {
 				mark := map[codes.Code]string{codes.Error: "!"}[s.Status().Code]
 				all = append(all, fmt.Sprintf("%s%s %v..%v", s.Name(), mark, s.StartTime().Sub(zero).Seconds(), s.EndTime().Sub(zero).Seconds()))
 			}
-			if got := strings.Join(all, ", "); got != c.want || len(tracer.journeys) > 0 {
-				t.Errorf("%s: %s, and %d traces under way\nwant %s", name, got, len(tracer.journeys), c.want)
+			if got := strings.Join(all, ", "); got != c.want || len(tracer.open) > 0 {
+				t.Errorf("%s: %s, and %d traces under way\nwant %s", name, got, len(tracer.open), c.want)
 			}
 		})
 	}
@@ -89,11 +89,11 @@ func TestTracesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tracer := New(noop.NewTracerProvider(), 1000, true)
 		flood := func(caller trace.SpanContext) (traced int) {
-			before := len(tracer.journeys)
+			before := len(tracer.open)
 			for range 1100 {
 				tracer.Submitted(caller, 1, accepted(), 0)
 			}
-			return len(tracer.journeys) - before
+			return len(tracer.open) - before
 		}
 		caller := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{1}})
 		own, unwanted, joined := flood(trace.SpanContext{}), flood(caller), flood(caller.WithTraceFlags(trace.FlagsSampled))
@@ -104,8 +104,8 @@ func TestTracesAreBounded(t *testing.T) {
 			time.Sleep(time.Second)
 			flood(trace.SpanContext{})
 		}
-		if len(tracer.journeys) != maxJourneys {
-			t.Errorf("%d traces wait for a head", len(tracer.journeys))
+		if len(tracer.open) != maxOpenTraces {
+			t.Errorf("%d traces wait for a head", len(tracer.open))
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// stage is the way to one head. It begins when the stages of the step before have ended.
+// stage is the span until a batch reaches one head. It begins when the stages of the step before have ended.
 type stage struct {
 	name string
 	step int
@@ -47,8 +47,8 @@ type progress struct {
 	rollbacks []cursor.RollbackRecord
 }
 
-// journey is a traced submission on its way through the layers.
-type journey struct {
+// openTrace is a traced submission whose batch has not reached the last head.
+type openTrace struct {
 	submit       trace.SpanContext
 	batch, index uint64
 	answered     time.Time
@@ -57,7 +57,7 @@ type journey struct {
 
 // advance makes the spans of the heads that j has newly reached, and reports whether its trace is complete. The caller
 // holds t.mu.
-func (t *Tracer) advance(j *journey, now time.Time) (complete bool) {
+func (t *Tracer) advance(j *openTrace, now time.Time) (complete bool) {
 	p := &t.progress
 	if p.index < j.index {
 		return false // these heads may count batches that a rollback removed before the submission
@@ -83,7 +83,7 @@ func (t *Tracer) advance(j *journey, now time.Time) (complete bool) {
 }
 
 // began returns when j entered a stage.
-func (t *Tracer) began(j *journey, s stage) time.Time {
+func (t *Tracer) began(j *openTrace, s stage) time.Time {
 	at := j.answered
 	for i, before := range t.stages {
 		if before.step < s.step && j.reached[i].After(at) {

@@ -36,11 +36,11 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 	if dir == "" {
 		return []Finding{x.tryArchive(ctx, cfg, "the bucket")}
 	}
-	if x.cfg.DA.Archive == "" && x.home.err != nil {
+	if x.cfg.DA.Archive == "" && x.directory.err != nil {
 		return []Finding{note(archiveKey, "not examined: it is in node.data_dir")}
 	}
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) { // opening the archive would create it
-		if x.begins() {
+		if x.neverStarted() {
 			return []Finding{good(archiveKey, "%s does not exist yet; the first start creates it", dir)}
 		}
 		return []Finding{wrong(archiveKey, "mount the archive that the other replicas use, or correct da.archive; otherwise a start creates an empty archive",
@@ -48,7 +48,7 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 	}
 	out := []Finding{x.tryArchive(ctx, cfg, dir)}
 	if on, err := storage.FileSystemOf(dir); err == nil {
-		out = append(out, x.room(archiveKey, dir, on.Free))
+		out = append(out, x.checkFreeSpace(archiveKey, dir, on.Free))
 	}
 	return out
 }
@@ -63,7 +63,7 @@ func (x *examination) tryArchive(ctx context.Context, cfg da.Config, where strin
 	}
 	defer a.Close() //nolint:errcheck // all writes are complete
 	name, content := "doctor-"+x.cfg.Node.ID, []byte("holdfast doctor")
-	if x.home.Running && x.cfg.DA.Archive == "" {
+	if x.directory.Running && x.cfg.DA.Archive == "" {
 		if _, err = a.Head(ctx, name, 1); err != nil && !errors.Is(err, da.ErrAbsent) {
 			return wrong(archiveKey, next, "%s cannot be read: %v", where, err)
 		}

@@ -13,8 +13,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// differences compares this configuration with those of the running replicas, including this replica's own.
-func (x *examination) differences(ctx context.Context) []Finding {
+// configurations compares this configuration with those of the running replicas, including this replica's own.
+func (x *examination) configurations(ctx context.Context) []Finding {
 	const check = "configurations"
 	text, err := x.cfg.YAML()
 	if err != nil {
