@@ -1,10 +1,8 @@
-// Package history records the submissions of client sessions and their receipts, and accounts for them: each accepted
-// receipt has a number of its own in the one history of the cluster, no number is missing, and a model that executes the
-// transitions in that order trades as the receipts say (package models).
 package history
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -43,6 +41,26 @@ func (s *Session) Answer(rs ...*pb.Receipt) {
 			s.accepted++
 		}
 	}
+}
+
+// SetUp submits transitions through the client's session, and records them. It returns an error unless all are accepted.
+func (s *Session) SetUp(ctx context.Context, through *client.Session, all []command.Transition) error {
+	stream := through.Stream(ctx, client.StreamConfig{}, func(r client.Result) { s.Answer(r.Receipts...) })
+	for group := range slices.Chunk(all, 100) {
+		s.Submit(group...)
+		if err := stream.Send(ctx, group); err != nil {
+			return err
+		}
+	}
+	if err := stream.Close(ctx); err != nil {
+		return err
+	}
+	for i, r := range s.Receipts {
+		if !client.Accepted(r) {
+			return fmt.Errorf("%+v was answered %v", s.Sent[i], r)
+		}
+	}
+	return nil
 }
 
 // Accepted counts the accepted receipts.
@@ -118,7 +136,7 @@ func side(s pb.Side) command.Side {
 	return command.Bid
 }
 
-// SameFills says where the trades of a receipt differ from the model's.
+// SameFills returns an error if the trades of a receipt differ from the model's.
 func SameFills(o models.Outcome, r *pb.Receipt) error {
 	same := slices.EqualFunc(o.Fills, r.GetFills(), func(f models.Fill, g *pb.Fill) bool {
 		return f.Maker == g.GetMakerOrderId() && f.Taker == g.GetTakerOrderId() && f.Price == g.GetPrice() && f.Size == g.GetSize()

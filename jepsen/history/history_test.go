@@ -9,7 +9,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// session has a market and two orders that trade, all accepted from the history's number 1 on.
+// session returns a session with a market and two orders that trade, accepted as numbers 1 to 3.
 func session() *history.Session {
 	s := &history.Session{ID: 7}
 	s.Submit(
@@ -32,7 +32,7 @@ func replay(s *history.Session) error {
 	return err
 }
 
-// Package comment: receipts account for the history exactly, and the model trades as they say.
+// Invariants 6 and 8: Replay finds a missing, a doubled and a wrong receipt.
 func TestReplay(t *testing.T) {
 	if err := replay(session()); err != nil {
 		t.Fatal(err)

@@ -22,8 +22,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// checkReads demands that each read shows the state at its position: the newest write at or below that Raft index or batch.
-// It also demands that no read is older than it asked for.
+// checkReads checks that each read shows the newest write at or below its Raft index or batch, and that no read is older
+// than it asked for.
 func checkReads(all []operation) error {
 	writes := make(map[int][]operation)
 	for _, o := range all {
@@ -84,8 +84,8 @@ var registerModel = porcupine.Model{
 	},
 }
 
-// checkLinearizable demands one order of all writes and linearizable reads that explains every answer and contradicts no
-// clock. On a violation it writes a picture of the history.
+// checkLinearizable checks that the writes and the linearizable reads are linearizable. On a violation it writes a picture
+// of the history.
 func checkLinearizable(all []operation, picture string) error {
 	var ops []porcupine.Operation
 	for _, o := range all {
@@ -106,8 +106,8 @@ func checkLinearizable(all []operation, picture string) error {
 	}
 }
 
-// checkHistory demands that receipts account for the cluster's whole history, and that every replica's books and balances
-// are those of the models.
+// checkHistory checks that receipts account for the cluster's whole history (invariants 6 and 8), and that every replica's
+// books and balances are those of the models (invariant 7).
 func (c *cluster) checkHistory(ctx context.Context, sessions []*history.Session) (accepted int, err error) {
 	all, err := history.Accepted(sessions)
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *cluster) checkHistory(ctx context.Context, sessions []*history.Session)
 	}
 	delete(markets, 0)
 	for _, h := range c.members {
-		s, err := insist(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		s, err := askUntilAnswered(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 		if err != nil {
 			return len(all), err
 		}
@@ -143,7 +143,7 @@ func (c *cluster) checkHistory(ctx context.Context, sessions []*history.Session)
 }
 
 func (c *cluster) checkBook(ctx context.Context, h *host, market uint32, exchange *models.Exchange) error {
-	got, err := insist(ctx, c, h, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: market, Levels: 1000})
+	got, err := askUntilAnswered(ctx, c, h, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: market, Levels: 1000})
 	if err != nil {
 		return fmt.Errorf("read market %d of %s: %w", market, h.id, err)
 	}
@@ -157,7 +157,7 @@ func (c *cluster) checkBook(ctx context.Context, h *host, market uint32, exchang
 func (c *cluster) checkBalances(ctx context.Context, h *host, accounts map[uint64]bool, ledger *models.Ledger) error {
 	balances := map[models.Holding]uint64{}
 	for account := range accounts {
-		got, err := insist(ctx, c, h, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: account})
+		got, err := askUntilAnswered(ctx, c, h, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: account})
 		if err != nil {
 			return fmt.Errorf("read the balances of account %d of %s: %w", account, h.id, err)
 		}
@@ -171,7 +171,7 @@ func (c *cluster) checkBalances(ctx context.Context, h *host, accounts map[uint6
 	return nil
 }
 
-// checkRoots demands that all members state the same root for each batch that two of them keep.
+// checkRoots checks that all members state the same root for each batch that two of them keep (invariant 1).
 func (c *cluster) checkRoots(ctx context.Context) (compared int, err error) {
 	type stated struct {
 		root string
@@ -179,7 +179,7 @@ func (c *cluster) checkRoots(ctx context.Context) (compared int, err error) {
 	}
 	roots := map[uint64]stated{}
 	for _, h := range c.members {
-		s, err := insist(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		s, err := askUntilAnswered(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 		if err != nil {
 			return 0, err
 		}
@@ -205,8 +205,9 @@ func (c *cluster) checkRoots(ctx context.Context) (compared int, err error) {
 	return compared, nil
 }
 
-// checkAskedAgain submits the last transition of each session again: it must get its first receipt, and nothing may move.
-func (l *load) checkAskedAgain(ctx context.Context) error {
+// checkResubmission submits the last transition of each session again. The answer must be its first receipt, or that it was
+// acknowledged (invariant 8).
+func (l *load) checkResubmission(ctx context.Context) error {
 	for _, h := range l.sessions {
 		last := len(h.Sent) - 1
 		if last < 0 {

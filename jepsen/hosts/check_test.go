@@ -23,7 +23,7 @@ func written() []operation {
 	return all
 }
 
-// A read shows what its position says, at every level.
+// At every level, a read must show the value at its position.
 func TestCheckReads(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -81,24 +82,9 @@ func (c *cluster) configure(members []*host) error {
 	})
 }
 
-// await polls until ok gives no error, or reports the last one when the limit has passed.
+// await polls until ok returns nil, or returns its last error when the limit has passed.
 func await(ctx context.Context, limit time.Duration, ok func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	var last error
-	for {
-		err := ok(ctx)
-		if err == nil {
-			return nil
-		}
-		if last == nil || ctx.Err() == nil { // the end of the wait explains nothing
-			last = err
-		}
-		rest(ctx, 100*time.Millisecond)
-		if ctx.Err() != nil {
-			return fmt.Errorf("after %v: %w", limit, last)
-		}
-	}
+	return harness.Await(ctx, limit, 100*time.Millisecond, ok)
 }
 
 // askAt calls a method once, at one replica.
@@ -112,9 +98,9 @@ func (c *cluster) status(ctx context.Context, h *host) (*pb.StatusResponse, erro
 	return askAt(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 }
 
-// insist is askAt for a replica of a whole cluster. It repeats the call, because such a replica
-// answers in the end, however busy the machine is.
-func insist[S, Q, A any](ctx context.Context, c *cluster, h *host, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q) (resp *A, err error) {
+// askUntilAnswered is askAt for a replica of a healthy cluster. It repeats the call, because that replica answers in the
+// end, however busy the machine is. It turns "not found" into an empty answer.
+func askUntilAnswered[S, Q, A any](ctx context.Context, c *cluster, h *host, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q) (resp *A, err error) {
 	err = await(ctx, recoveryLimit, func(ctx context.Context) (err error) {
 		resp, err = askAt(ctx, c, h, service, method, req)
 		if wire.ErrorDetails(err).Reason == wire.ReasonNotFound {
@@ -155,8 +141,8 @@ func (c *cluster) membership(ctx context.Context) (*pb.ListMembersResponse, erro
 	return askAt(ctx, c, leader, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
 }
 
-// whole returns nil if every member votes, is healthy, and has applied all committed entries.
-func (c *cluster) whole(ctx context.Context) error {
+// healthy returns nil if every member votes, is healthy, and has applied all committed entries.
+func (c *cluster) healthy(ctx context.Context) error {
 	list, err := c.membership(ctx)
 	if err != nil {
 		return err

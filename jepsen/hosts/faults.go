@@ -20,24 +20,24 @@ import (
 // fault begins at victims that the run's random numbers choose.
 type fault struct {
 	name  string
-	begin func(ctx context.Context, r *run) (injury, error)
-	// alone is a procedure that needs an otherwise whole cluster.
+	begin func(ctx context.Context, r *run) (activeFault, error)
+	// alone faults are never paired, because they need an otherwise healthy cluster.
 	alone bool
 	// network faults touch no host. Only they are paired with a fault of every host.
 	network, everyHost bool
 }
 
-// injury is a fault that goes on.
-type injury struct {
+// activeFault is a fault that has begun.
+type activeFault struct {
 	what string
 	// heal ends the fault; nil if it has ended by itself.
 	heal func(ctx context.Context) error
-	// said returns an error until the cluster has reported the fault; nil if operators need not know.
-	said func(ctx context.Context) error
+	// reported returns an error until the cluster has reported the fault; nil if operators need not know.
+	reported func(ctx context.Context) error
 }
 
 func allFaults() []fault {
-	return slices.Concat(networkFaults(), processFaults(), diskFaults(), memoryFaults(), clockFaults(), memberFaults())
+	return slices.Concat(networkFaults(), processFaults(), diskFaults(), dataLossFaults(), clockFaults(), memberFaults())
 }
 
 func chosenFaults(names string) ([]fault, error) {
@@ -64,19 +64,19 @@ func faultNames(faults []fault) string {
 	return strings.Join(names, ", ")
 }
 
-// victim returns the leader, or as often another member. Each fault of a pair gets another one.
+// victim returns the leader half of the time, and otherwise a follower. The two faults of a pair get different victims.
 func (r *run) victim() *host {
 	h := r.follower()
-	if r.random.IntN(2) == 0 && r.hurt != r.leader {
+	if r.random.IntN(2) == 0 && r.lastVictim != r.leader {
 		h = r.leader
 	}
-	r.hurt = h
+	r.lastVictim = h
 	return h
 }
 
 // follower returns a member that neither leads nor is a victim.
 func (r *run) follower() *host {
-	others := slices.DeleteFunc(r.others(r.leader), func(h *host) bool { return h == r.hurt })
+	others := slices.DeleteFunc(r.others(r.leader), func(h *host) bool { return h == r.lastVictim })
 	return others[r.random.IntN(len(others))]
 }
 
@@ -93,8 +93,8 @@ func (r *run) logEnds() map[*host]int64 {
 	return ends
 }
 
-// saidInLogs waits until some replica has logged a warning or an error with one of the words.
-func (r *run) saidInLogs(since map[*host]int64, words ...string) func(context.Context) error {
+// reportedInLogs returns a check that fails until some replica has logged a warning or an error with one of the words.
+func (r *run) reportedInLogs(since map[*host]int64, words ...string) func(context.Context) error {
 	return func(context.Context) error {
 		for h, end := range since {
 			if h.warned(end, words...) {
@@ -105,8 +105,8 @@ func (r *run) saidInLogs(since map[*host]int64, words ...string) func(context.Co
 	}
 }
 
-// saidUnhealthy waits until the leader's list of members calls a replica unhealthy and says why.
-func (r *run) saidUnhealthy(h *host) func(context.Context) error {
+// reportedUnhealthy returns a check that fails until the leader's list of members calls a replica unhealthy and says why.
+func (r *run) reportedUnhealthy(h *host) func(context.Context) error {
 	return func(ctx context.Context) error {
 		list, err := r.cluster.membership(ctx)
 		if err != nil {
@@ -136,16 +136,16 @@ func processFaults() []fault {
 
 // atVictim is a fault of one host, which the members list must report.
 func atVictim(name string, begin, heal func(*host) error) fault {
-	return fault{name: name, begin: func(_ context.Context, r *run) (injury, error) {
+	return fault{name: name, begin: func(_ context.Context, r *run) (activeFault, error) {
 		h := r.victim()
-		return injury{h.id, func(context.Context) error { return heal(h) }, r.saidUnhealthy(h)}, begin(h)
+		return activeFault{h.id, func(context.Context) error { return heal(h) }, r.reportedUnhealthy(h)}, begin(h)
 	}}
 }
 
 // atAll is a fault of all hosts at the same time.
 func atAll(name string, begin, heal func(*host) error) fault {
-	return fault{name: name, everyHost: true, begin: func(_ context.Context, r *run) (injury, error) {
-		return injury{what: "all", heal: func(context.Context) error { return atOnce(r.cluster.members, heal) }}, atOnce(r.cluster.members, begin)
+	return fault{name: name, everyHost: true, begin: func(_ context.Context, r *run) (activeFault, error) {
+		return activeFault{what: "all", heal: func(context.Context) error { return atOnce(r.cluster.members, heal) }}, atOnce(r.cluster.members, begin)
 	}}
 }
 
@@ -163,49 +163,50 @@ func switchOn(h *host) error { return h.start() }
 
 func powerOff(h *host) error { return h.stop(syscall.SIGKILL) }
 
-// rollingRestart ends one replica after the other as an operator does, and goes on when the cluster is whole.
-func rollingRestart(ctx context.Context, r *run) (injury, error) {
+// rollingRestart restarts one replica after the other as an operator does, and waits after each until the cluster is
+// healthy.
+func rollingRestart(ctx context.Context, r *run) (activeFault, error) {
 	for _, h := range r.cluster.members {
 		if err := h.stop(syscall.SIGTERM); err != nil {
-			return injury{}, err
+			return activeFault{}, err
 		}
 		if err := h.start(); err != nil {
-			return injury{}, err
+			return activeFault{}, err
 		}
-		if err := await(ctx, recoveryLimit, r.cluster.whole); err != nil {
-			return injury{}, fmt.Errorf("after the restart of %s: %w", h.id, err)
+		if err := await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
+			return activeFault{}, fmt.Errorf("after the restart of %s: %w", h.id, err)
 		}
 	}
-	return injury{what: "all, one after the other"}, nil
+	return activeFault{what: "all, one after the other"}, nil
 }
 
 func networkFaults() []fault {
-	partition := func(name string, cut func(r *run, leader *host) (what string, said func(context.Context) error)) fault {
-		return fault{name: name, network: true, begin: func(_ context.Context, r *run) (injury, error) {
-			what, said := cut(r, r.leader)
-			return injury{what, r.reconnect, said}, nil
+	partition := func(name string, cut func(r *run, leader *host) (what string, reported func(context.Context) error)) fault {
+		return fault{name: name, network: true, begin: func(_ context.Context, r *run) (activeFault, error) {
+			what, reported := cut(r, r.leader)
+			return activeFault{what, r.reconnect, reported}, nil
 		}}
 	}
 	return []fault{
 		partition("partition-one", func(r *run, _ *host) (string, func(context.Context) error) {
 			h := r.follower()
-			r.isolate(h, way{cut: true})
-			return h.id, r.saidUnhealthy(h)
+			r.isolate(h, link{cut: true})
+			return h.id, r.reportedUnhealthy(h)
 		}),
 		partition("partition-leader", func(r *run, leader *host) (string, func(context.Context) error) {
-			r.isolate(leader, way{cut: true})
-			return leader.id, r.saidUnhealthy(leader)
+			r.isolate(leader, link{cut: true})
+			return leader.id, r.reportedUnhealthy(leader)
 		}),
 		partition("partition-half", partitionHalf),
 		partition("partition-ring", partitionRing),
 		partition("one-way", oneWay),
-		everyWay("loss", way{loss: 0.2}),
-		everyWay("delay", way{delay: 40 * time.Millisecond, jitter: 40 * time.Millisecond}),
+		everyLink("loss", link{loss: 0.2}),
+		everyLink("delay", link{delay: 40 * time.Millisecond, jitter: 40 * time.Millisecond}),
 	}
 }
 
-// isolate makes rule the state of all ways between a member and the others. Clients still reach all of them.
-func (r *run) isolate(h *host, rule way) {
+// isolate applies a rule to all links between a member and the others. Clients still reach all of them.
+func (r *run) isolate(h *host, rule link) {
 	for _, other := range r.others(h) {
 		r.cluster.net.between(h.number, other.number, rule)
 	}
@@ -213,7 +214,7 @@ func (r *run) isolate(h *host, rule way) {
 
 func (r *run) reconnect(context.Context) error {
 	for _, h := range r.cluster.members {
-		r.isolate(h, way{})
+		r.isolate(h, link{})
 	}
 	return nil
 }
@@ -226,30 +227,30 @@ func partitionHalf(r *run, leader *host) (string, func(context.Context) error) {
 	minority, majority := append(slices.Clone(others[:with]), leader), others[with:]
 	for _, a := range minority {
 		for _, b := range majority {
-			r.cluster.net.between(a.number, b.number, way{cut: true})
+			r.cluster.net.between(a.number, b.number, link{cut: true})
 		}
 	}
-	return names(minority) + " | " + names(majority), r.saidUnhealthy(leader)
+	return names(minority) + " | " + names(majority), r.reportedUnhealthy(leader)
 }
 
 // partitionRing leaves each member with its two neighbours in a ring; of three members, the leader with one.
 func partitionRing(r *run, leader *host) (string, func(context.Context) error) {
 	ring := append([]*host{leader}, r.others(leader)...)
 	if len(ring) == 3 {
-		r.cluster.net.between(ring[0].number, ring[2].number, way{cut: true})
+		r.cluster.net.between(ring[0].number, ring[2].number, link{cut: true})
 		return ring[0].id + " | " + ring[2].id, nil
 	}
 	for i, a := range ring {
 		for j, b := range ring[:i] {
 			if i-j > 1 && i-j < len(ring)-1 {
-				r.cluster.net.between(a.number, b.number, way{cut: true})
+				r.cluster.net.between(a.number, b.number, link{cut: true})
 			}
 		}
 	}
 	return names(ring), nil
 }
 
-// oneWay cuts the way from the leader to one member, or the way back. No replica misses a way between two followers. So if
+// oneWay cuts the link from the leader to one member, or the link back. A cut between two followers goes unnoticed. So if
 // another replica is elected before the fault is reported, the cut moves to that leader.
 func oneWay(r *run, leader *host) (string, func(context.Context) error) {
 	follower, back := r.follower(), r.random.IntN(2) == 0
@@ -258,28 +259,28 @@ func oneWay(r *run, leader *host) (string, func(context.Context) error) {
 		if back {
 			from, to = to, from
 		}
-		r.cluster.net.set(from.number, to.number, way{cut: true})
+		r.cluster.net.set(from.number, to.number, link{cut: true})
 		return from.id + " to " + to.id
 	}
 	return cut(), func(ctx context.Context) error {
 		if now, err := r.cluster.leader(ctx); err == nil && now != leader {
-			r.cluster.net.between(leader.number, follower.number, way{})
+			r.cluster.net.between(leader.number, follower.number, link{})
 			if now == follower {
 				follower = leader
 			}
 			leader = now
 			r.timeline.add("one-way: %s leads now, so %s", leader.id, cut())
 		}
-		return r.saidUnhealthy(follower)(ctx)
+		return r.reportedUnhealthy(follower)(ctx)
 	}
 }
 
-func everyWay(name string, rule way) fault {
-	return fault{name: name, network: true, begin: func(_ context.Context, r *run) (injury, error) {
+func everyLink(name string, rule link) fault {
+	return fault{name: name, network: true, begin: func(_ context.Context, r *run) (activeFault, error) {
 		for _, h := range r.cluster.members {
 			r.isolate(h, rule)
 		}
-		return injury{what: "between all", heal: r.reconnect}, nil
+		return activeFault{what: "between all", heal: r.reconnect}, nil
 	}}
 }
 
@@ -293,7 +294,7 @@ func names(hosts []*host) string {
 
 // transferLeadership asks the leader to hand over to any other member, also to one that the other fault of a pair has hit. The
 // leader may refuse, or be hit itself.
-func transferLeadership(ctx context.Context, r *run) (injury, error) {
+func transferLeadership(ctx context.Context, r *run) (activeFault, error) {
 	others := r.others(r.leader)
 	to := others[r.random.IntN(len(others))]
 	transfer := func(ctx context.Context) error {
@@ -305,7 +306,7 @@ func transferLeadership(ctx context.Context, r *run) (injury, error) {
 	}
 	what := r.leader.id + " to " + to.id
 	if err := transfer(ctx); err != nil {
-		return injury{what: fmt.Sprintf("%s fails: %v", what, err), said: transfer}, nil // by itself, it must succeed in the end
+		return activeFault{what: fmt.Sprintf("%s fails: %v", what, err), reported: transfer}, nil // by itself, it must succeed in the end
 	}
-	return injury{what: what}, nil
+	return activeFault{what: what}, nil
 }

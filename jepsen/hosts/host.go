@@ -4,7 +4,6 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/clock"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 )
 
@@ -32,13 +32,7 @@ type host struct {
 	extra  []string   // environment of the runs that begin now
 	off    bool       // the replica is not started again
 	offset time.Duration
-	run    *process
-}
-
-// process is one run of the program.
-type process struct {
-	cmd   *exec.Cmd
-	ended chan struct{} // closed when it has ended
+	run    *harness.Process
 }
 
 func (h *host) raft() string { return address(h.number) + ":7001" }
@@ -70,16 +64,10 @@ func (h *host) joined() {
 
 // launch starts the replica. The caller holds mu.
 func (h *host) launch() error {
-	log, err := os.OpenFile(h.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	cmd := exec.Command("nsenter", "--net=/run/netns/"+namespace(h.number), "--", h.program, "node", "--config", h.config)
+	cmd.Env = slices.Concat(os.Environ(), []string{"HOLDFAST_NODE_DATA_DIR=" + h.data()}, h.env, h.extra)
+	p, err := harness.Start(cmd, h.log, h.relaunch)
 	if err != nil {
-		return err
-	}
-	defer log.Close() //nolint:errcheck // the program has its own descriptor
-	p := &process{ended: make(chan struct{})}
-	p.cmd = exec.Command("nsenter", "--net=/run/netns/"+namespace(h.number), "--", h.program, "node", "--config", h.config)
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	p.cmd.Env = slices.Concat(os.Environ(), []string{"HOLDFAST_NODE_DATA_DIR=" + h.data()}, h.env, h.extra)
-	if err = child.Start(p.cmd, func(error) { h.relaunch(p) }); err != nil {
 		return fmt.Errorf("start %s: %w", h.id, err)
 	}
 	h.run = p
@@ -89,8 +77,8 @@ func (h *host) launch() error {
 	return nil
 }
 
-func (h *host) relaunch(p *process) {
-	close(p.ended)
+// relaunch starts the replica again after its process has ended, unless the host is off or runs another process by then.
+func (h *host) relaunch(p *harness.Process) {
 	time.Sleep(restartAfter)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -101,7 +89,7 @@ func (h *host) relaunch(p *process) {
 
 // shift gives the running replica the host's clock. The caller holds mu.
 func (h *host) shift() error {
-	pid := h.run.cmd.Process.Pid
+	pid := h.run.Pid()
 	for { // nsenter becomes the program
 		name, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
 		if err != nil || name == h.program {
@@ -112,33 +100,21 @@ func (h *host) shift() error {
 	return clock.Shift(pid, h.offset)
 }
 
-// setClock sets the host's clock off from that of the others.
+// setClock shifts the host's clock by an offset from the true time.
 func (h *host) setClock(offset time.Duration) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.offset = offset
-	if !h.run.running() {
+	if !h.run.Running() {
 		return nil
 	}
 	return h.shift()
 }
 
-func (p *process) running() bool {
-	if p == nil {
-		return false
-	}
-	select {
-	case <-p.ended:
-		return false
-	default:
-		return true
-	}
-}
-
 func (h *host) signal(s syscall.Signal) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err := h.run.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := h.run.Signal(s); err != nil {
 		return fmt.Errorf("signal %s: %w", h.id, err)
 	}
 	return nil
@@ -154,7 +130,7 @@ func (h *host) stop(s syscall.Signal) error {
 		return err
 	}
 	select {
-	case <-p.ended:
+	case <-p.Ended():
 		return nil
 	case <-time.After(time.Minute):
 		return fmt.Errorf("%s has not ended a minute after %v", h.id, s)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/history"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -170,27 +171,14 @@ func (l *load) setUp(ctx context.Context, generators []*workload.Market) error {
 	if err != nil {
 		return err
 	}
-	stream := s.Stream(ctx, client.StreamConfig{}, func(r client.Result) { h.Answer(r.Receipts...) })
-	for group := range slices.Chunk(all, 100) {
-		h.Submit(group...)
-		if err = stream.Send(ctx, group); err != nil {
-			return err
-		}
-	}
-	if err = stream.Close(ctx); err != nil {
+	if err = h.SetUp(ctx, s, all); err != nil {
 		return err
 	}
-	for i, r := range h.Receipts {
-		if !client.Accepted(r) {
-			return fmt.Errorf("%+v was answered %v", h.Sent[i], r)
-		}
-		if i >= len(all)-registers {
-			register := i - (len(all) - registers)
-			l.add(operation{
-				Client: -1, Register: register, Write: true, Value: 1, Returned: l.now(),
-				Index: r.GetIndex(), Batch: r.GetBatch(), Sequence: r.GetAcceptedSequence(),
-			})
-		}
+	for register, r := range h.Receipts[len(all)-registers:] {
+		l.add(operation{
+			Client: -1, Register: register, Write: true, Value: 1, Returned: l.now(),
+			Index: r.GetIndex(), Batch: r.GetBatch(), Sequence: r.GetAcceptedSequence(),
+		})
 	}
 	return nil
 }
@@ -264,7 +252,7 @@ func (l *load) write(ctx context.Context, s *client.Session, h *history.Session,
 			return fmt.Errorf("the write %+v was answered %v", t, r)
 		}
 		l.count(1)
-		rest(ctx, l.pause)
+		harness.Sleep(ctx, l.pause)
 	}
 	return nil
 }
@@ -280,7 +268,7 @@ const maxStaleness = 2 * time.Second
 // read reads registers at every replica and every level. It ignores reads that get no answer.
 func (l *load) read(ctx context.Context, id int) {
 	seen := uint64(0) // newest Raft index that this client knows of
-	for ; ctx.Err() == nil; rest(ctx, l.pause) {
+	for ; ctx.Err() == nil; harness.Sleep(ctx, l.pause) {
 		at := l.hosts[rand.IntN(len(l.hosts))]
 		o := operation{Client: id, Register: rand.IntN(registers), Host: at.id, Level: levels[rand.IntN(len(levels))], Called: l.now()}
 		options := &pb.ReadOptions{Consistency: o.Level}
@@ -309,14 +297,6 @@ func (l *load) read(ctx context.Context, id int) {
 	}
 }
 
-// rest waits for a while, or until ctx ends.
-func rest(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 // progress returns how many submissions of each session were accepted.
 func (l *load) progress() []int {
 	counts := make([]int, len(l.sessions))
@@ -326,8 +306,8 @@ func (l *load) progress() []int {
 	return counts[1:] // the first one set up
 }
 
-// goesOn returns a check that fails until each client has had another submission accepted.
-func (l *load) goesOn() func(context.Context) error {
+// progressCheck returns a check that fails until each client has had another submission accepted.
+func (l *load) progressCheck() func(context.Context) error {
 	before := l.progress()
 	return func(context.Context) error {
 		for i, n := range l.progress() {

@@ -29,8 +29,8 @@ type options struct {
 
 func main() { os.Exit(start(os.Args[1:], os.Stdout, os.Stderr)) }
 
-// start returns the exit status: 0 for a run that holds or a machine that cannot do it, 1 for a violation, 2
-// for wrong arguments.
+// start returns the exit status: 0 if all checks pass or the machine cannot run them, 1 for a violation, 2 for wrong
+// arguments.
 func start(args []string, out, errs io.Writer) int {
 	o, err := parse(args, errs)
 	if err != nil {
@@ -39,7 +39,7 @@ func start(args []string, out, errs io.Writer) int {
 		}
 		return 2
 	}
-	if missing := unable(); missing != "" {
+	if missing := missingPrerequisites(); missing != "" {
 		_, _ = fmt.Fprintln(out, "skipped: faults on hosts need "+missing)
 		return 0
 	}
@@ -55,14 +55,14 @@ func start(args []string, out, errs io.Writer) int {
 	defer stop()
 	if err = play(ctx, o, out); err != nil {
 		_, _ = fmt.Fprintf(errs, "\nFAILED with seed %d: %v\n\nLook at %s/timeline.txt first, then at the replicas' logs beside it.\nAgain: %s\n",
-			o.seed, err, o.dir, o.again())
+			o.seed, err, o.dir, o.rerunCommand())
 		return 1
 	}
 	return 0
 }
 
-// again is the command that repeats the run.
-func (o *options) again() string {
+// rerunCommand returns the command that repeats the run.
+func (o *options) rerunCommand() string {
 	text := fmt.Sprintf("make jepsen SEED=%d DURATION=%v REPLICAS=%d PAUSE=%v", o.seed, o.duration, o.replicas, o.pause)
 	if o.faults != "" {
 		text += " FAULTS=" + o.faults
@@ -104,8 +104,8 @@ func parse(args []string, errs io.Writer) (*options, error) {
 	return o, err
 }
 
-// unable names the things that the machine lacks.
-func unable() string {
+// missingPrerequisites names the things that the machine lacks.
+func missingPrerequisites() string {
 	if os.Geteuid() != 0 {
 		return "root"
 	}

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// way is the state of the way from one host to another. The zero value is a healthy one.
-type way struct {
+// link is the state of the link from one host to another. The zero value is a healthy link.
+type link struct {
 	cut           bool
 	loss          float64 // share of the packets that are lost
 	delay, jitter time.Duration
@@ -32,8 +32,8 @@ type network struct {
 	taps   []*os.File
 	queues [][]chan packet // by sender and receiver
 
-	mu   sync.RWMutex // guards the fields below
-	ways map[[2]int]way
+	mu    sync.RWMutex // guards the fields below
+	links map[[2]int]link
 }
 
 const tapQueue = 4096 // packets; the switch drops those beyond
@@ -42,11 +42,11 @@ func address(host int) string { return fmt.Sprintf("10.77.0.%d", host+1) }
 
 func namespace(host int) string { return fmt.Sprintf("host%d", host+1) }
 
-func hardware(host int) string { return fmt.Sprintf("02:00:00:00:00:%02x", host) }
+func macAddress(host int) string { return fmt.Sprintf("02:00:00:00:00:%02x", host) }
 
 // newNetwork makes n hosts in namespaces of their own and one more, which is the namespace of this process.
 func newNetwork(n int) (*network, error) {
-	w := &network{ways: map[[2]int]way{}}
+	w := &network{links: map[[2]int]link{}}
 	var script strings.Builder
 	for i := range n + 1 {
 		tap, err := openTap(fmt.Sprintf("tap%d", i))
@@ -64,10 +64,10 @@ func newNetwork(n int) (*network, error) {
 			in = "-n " + namespace(i)
 		}
 		fmt.Fprintf(&script, "ip %s link set lo up\nip %s link set tap%d address %s\nip %s addr add %s/24 dev tap%d\nip %s link set tap%d up\n",
-			in, in, i, hardware(i), in, address(i), i, in, i)
+			in, in, i, macAddress(i), in, address(i), i, in, i)
 		for j := range n + 1 {
 			if j != i { // a partition is silence, not "no route to host"
-				fmt.Fprintf(&script, "ip %s neigh replace %s lladdr %s dev tap%d nud permanent\n", in, address(j), hardware(j), i)
+				fmt.Fprintf(&script, "ip %s neigh replace %s lladdr %s dev tap%d nud permanent\n", in, address(j), macAddress(j), i)
 			}
 		}
 	}
@@ -110,7 +110,7 @@ func (w *network) receive(i int) {
 			return
 		}
 		for j := range w.taps {
-			if everybody := b[0]&1 == 1; n > 14 && j != i && (everybody || int(b[5]) == j) {
+			if broadcast := b[0]&1 == 1; n > 14 && j != i && (broadcast || int(b[5]) == j) {
 				w.forward(i, j, b[:n])
 			}
 		}
@@ -119,7 +119,7 @@ func (w *network) receive(i int) {
 
 func (w *network) forward(from, to int, frame []byte) {
 	w.mu.RLock()
-	rule := w.ways[[2]int{from, to}]
+	rule := w.links[[2]int{from, to}]
 	w.mu.RUnlock()
 	if rule.cut || rand.Float64() < rule.loss {
 		return
@@ -141,15 +141,15 @@ func (w *network) deliver(queue <-chan packet, tap *os.File) {
 	}
 }
 
-// set makes rule the state of the way from one host to another.
-func (w *network) set(from, to int, rule way) {
+// set applies a rule to the link from one host to another.
+func (w *network) set(from, to int, rule link) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.ways[[2]int{from, to}] = rule
+	w.links[[2]int{from, to}] = rule
 }
 
-// between makes rule the state of the ways between two hosts.
-func (w *network) between(a, b int, rule way) {
+// between applies a rule to both links between two hosts.
+func (w *network) between(a, b int, rule link) {
 	w.set(a, b, rule)
 	w.set(b, a, rule)
 }

@@ -12,33 +12,35 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // recoveryLimit bounds the time from the end of a fault until every member votes, is healthy and has caught up, and every
 // client gets answers again. saidLimit bounds the time until the cluster reports a fault to its operators.
 const (
 	recoveryLimit = time.Minute
-	saidLimit     = 20 * time.Second
+	reportLimit   = 20 * time.Second
 )
 
-// run is one run.
+// run is one run of faults and checks on a cluster.
 type run struct {
-	o        *options
-	random   *rand.Rand
-	cluster  *cluster
-	load     *load
-	timeline *timeline
-	slowest  time.Duration // recovery
-	begun    int           // faults
-	unsaid   []error       // faults that the cluster did not report; the run goes on, and fails in the end
+	o          *options
+	random     *rand.Rand
+	cluster    *cluster
+	load       *load
+	timeline   *timeline
+	slowest    time.Duration // recovery
+	begun      int           // faults
+	unreported []error       // faults that the cluster did not report; the run goes on, and fails in the end
 
-	leader *host // at the beginning of the present step
-	hurt   *host // the victim of the step so far
+	leader     *host // at the beginning of the present step
+	lastVictim *host // the victim of the step so far
 }
 
 // play makes a cluster, breaks it for the run's duration, and checks everything.
 func play(ctx context.Context, o *options, out io.Writer) (err error) {
-	if err = settle(); err != nil {
+	if err = mountPrivately(); err != nil {
 		return err
 	}
 	if err = os.MkdirAll(o.dir, 0o755); err != nil { //nolint:gosec // no secret
@@ -55,13 +57,13 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 			return err
 		}
 	}
-	if err = await(ctx, recoveryLimit, r.cluster.whole); err != nil {
+	if err = await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
 		return fmt.Errorf("the cluster does not begin: %w", err)
 	}
 	if r.load, err = newLoad(ctx, o, r.timeline.began, r.cluster.hosts); err != nil {
 		return fmt.Errorf("start the clients: %w", err)
 	}
-	err = r.breakThings(ctx)
+	err = r.injectFaults(ctx)
 	err = errors.Join(err, r.load.finish(recoveryLimit))
 	err = errors.Join(err, writeHistory(o.dir, r.load.operations, r.load.sessions))
 	if err == nil {
@@ -73,8 +75,8 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 	return errors.Join(err, r.timeline.write(filepath.Join(o.dir, "timeline.txt"), r.load.perSecond))
 }
 
-// breakThings begins faults until the duration has passed, in rounds.
-func (r *run) breakThings(ctx context.Context) error {
+// injectFaults begins faults until the duration has passed, in rounds.
+func (r *run) injectFaults(ctx context.Context) error {
 	faults, err := chosenFaults(r.o.faults)
 	if err != nil {
 		return err
@@ -116,16 +118,16 @@ func (r *run) round(faults []fault) (steps [][]fault) {
 	return steps
 }
 
-// step begins faults, lets them overlap, ends them, and waits until the cluster is whole.
+// step begins faults, lets them overlap, ends them, and waits until the cluster is healthy.
 func (r *run) step(ctx context.Context, faults []fault) error {
-	r.hurt = nil
+	r.lastVictim = nil
 	if err := await(ctx, recoveryLimit, func(ctx context.Context) (err error) {
 		r.leader, err = r.cluster.leader(ctx)
 		return err
 	}); err != nil {
 		return err
 	}
-	var injuries []injury
+	var active []activeFault
 	var errs []error
 	for _, f := range faults {
 		i, err := f.begin(ctx, r)
@@ -135,17 +137,17 @@ func (r *run) step(ctx context.Context, faults []fault) error {
 		}
 		r.timeline.add("%s: %s", f.name, i.what)
 		r.begun++
-		injuries = append(injuries, i)
-		rest(ctx, time.Duration(r.random.IntN(1000))*time.Millisecond)
+		active = append(active, i)
+		harness.Sleep(ctx, time.Duration(r.random.IntN(1000))*time.Millisecond)
 	}
-	if len(faults) == 1 && len(injuries) == 1 && injuries[0].said != nil { // two may hide each other
-		if err := await(ctx, saidLimit, injuries[0].said); err != nil {
+	if len(faults) == 1 && len(active) == 1 && active[0].reported != nil { // two may hide each other
+		if err := await(ctx, reportLimit, active[0].reported); err != nil {
 			r.timeline.add("NOT REPORTED: %v", err)
-			r.unsaid = append(r.unsaid, fmt.Errorf("%s: the cluster does not report it: %w", faults[0].name, err))
+			r.unreported = append(r.unreported, fmt.Errorf("%s: the cluster does not report it: %w", faults[0].name, err))
 		}
 	}
-	rest(ctx, time.Second+time.Duration(r.random.IntN(3000))*time.Millisecond)
-	for _, i := range injuries {
+	harness.Sleep(ctx, time.Second+time.Duration(r.random.IntN(3000))*time.Millisecond)
+	for _, i := range active {
 		if i.heal != nil {
 			errs = append(errs, i.heal(ctx))
 		}
@@ -156,14 +158,14 @@ func (r *run) step(ctx context.Context, faults []fault) error {
 	return r.recover(ctx)
 }
 
-// recover waits until the cluster is whole and every client gets answers.
+// recover waits until the cluster is healthy and every client gets answers.
 func (r *run) recover(ctx context.Context) error {
-	began, answered := time.Now(), r.load.goesOn()
+	began, answered := time.Now(), r.load.progressCheck()
 	err := await(ctx, recoveryLimit, func(ctx context.Context) error {
 		if err := r.load.err(); err != nil {
 			return err
 		}
-		if err := r.cluster.whole(ctx); err != nil {
+		if err := r.cluster.healthy(ctx); err != nil {
 			return err
 		}
 		return answered(ctx)
@@ -180,7 +182,7 @@ func (r *run) recover(ctx context.Context) error {
 // check compares everything that clients were told with the cluster and the models.
 func (r *run) check(ctx context.Context) error {
 	operations := r.load.operations
-	if err := await(ctx, recoveryLimit, r.cluster.whole); err != nil {
+	if err := await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
 		return err
 	}
 	accepted, err := r.cluster.checkHistory(ctx, r.load.sessions)
@@ -197,7 +199,7 @@ func (r *run) check(ctx context.Context) error {
 	if err = checkLinearizable(operations, filepath.Join(r.o.dir, "registers.html")); err != nil {
 		return err
 	}
-	if err = errors.Join(append(r.unsaid, r.load.checkAskedAgain(ctx))...); err != nil {
+	if err = errors.Join(append(r.unreported, r.load.checkResubmission(ctx))...); err != nil {
 		return err
 	}
 	r.timeline.add("holds: %d faults, %d accepted submissions, %d operations on registers, %d equal roots; slowest recovery %v",

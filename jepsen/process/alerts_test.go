@@ -50,7 +50,7 @@ func TestAlerts(t *testing.T) {
 				}
 				heal()
 			}
-			w.awaitTogether() // an alert must not end only because its replica is silent
+			w.awaitCaughtUp() // an alert must not end only because its replica is silent
 			w.pager.await(t, "the end of the alerts", x.fires, false)
 			t.Logf("delivered: %s", strings.Join(w.pager.delivered(), " "))
 		})
@@ -228,9 +228,9 @@ func (c *cluster) monitor() *pager {
 		return filepath.Join(c.dir, name)
 	}
 	file("rules.yml", shorten(source(t, rulesFile)))
-	c.beside("prometheus-alertmanager", "--config.file", file("alertmanager.yml", fmt.Sprintf(alertmanagerConfig, webhook.URL)),
+	c.background("prometheus-alertmanager", "--config.file", file("alertmanager.yml", fmt.Sprintf(alertmanagerConfig, webhook.URL)),
 		"--storage.path", filepath.Join(c.dir, "alertmanager"), "--web.listen-address", alertmanager, "--cluster.listen-address=")
-	c.beside("prometheus", "--config.file", file("prometheus.yml", fmt.Sprintf(prometheusConfig, alertmanager, strings.Join(targets, ", "))),
+	c.background("prometheus", "--config.file", file("prometheus.yml", fmt.Sprintf(prometheusConfig, alertmanager, strings.Join(targets, ", "))),
 		"--storage.tsdb.path", filepath.Join(c.dir, "prometheus"), "--web.listen-address", prometheus, "--rules.alert.resend-delay", "5s")
 	await(t, "Prometheus to scrape every replica", func(ctx context.Context) error {
 		text, err := fetch(ctx, http.MethodGet, prometheus+"/api/v1/query?query=count(holdfast_raft_term)", "", http.Header{})
@@ -243,13 +243,13 @@ func (c *cluster) monitor() *pager {
 	return p
 }
 
-// beside runs a program until stop is called or the test ends.
-func (c *cluster) beside(program string, args ...string) (stop func()) {
+// background runs a program until stop is called or the test ends.
+func (c *cluster) background(program string, args ...string) (stop func()) {
 	c.t.Helper()
 	p := run(c.t, program, filepath.Join(c.dir, filepath.Base(program)+".log"), nil, args...)
 	stop = func() {
-		_ = p.cmd.Process.Kill() // it may have ended already
-		<-p.ended
+		_ = p.Signal(os.Kill) // it may have ended already
+		p.Wait()
 	}
 	c.t.Cleanup(stop)
 	return stop
@@ -262,7 +262,7 @@ func (w *watched) awaitTop(alerts []string) {
 	known := matches(`"(Holdfast\w+)"`, source(w.t, "cmd/holdfast/alerts.go"))
 	await(w.t, "top to say the same as the rules", func(context.Context) error {
 		sleep(w.t, time.Second)
-		out, _ := w.holdfast("top --count 1") // it fails without a leader
+		out, _ := w.runLine(w.commandLine("top --count 1")) // it fails without a leader
 		named := matches(`ALERT (\w+):`, out)
 		for _, name := range named {
 			if !w.pager.fires(name) {

@@ -2,8 +2,8 @@
 
 package process_test
 
-// What is damaged is a copy of a replica's directory: the refusal must leave
-// the copy as it was, and the replica goes on from its own directory.
+// A replica refuses a start with a wrong setting or directory. With a damaged log or snapshot it starts, and the others
+// refill it.
 
 import (
 	"bytes"
@@ -21,30 +21,31 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// refused starts a replica with these settings besides its own, which must end
-// it with a status other than 0 and a message that holds every one of words.
-func (c *cluster) refused(t *testing.T, r *replica, env []string, words ...string) {
+// expectRefusal starts a replica with further settings. It must end with a status above 0, and a message that has all the
+// words.
+func (c *cluster) expectRefusal(t *testing.T, r *replica, env []string, words ...string) {
 	t.Helper()
 	logPath := filepath.Join(t.TempDir(), "log.txt")
-	p := run(t, binary, logPath, append(append([]string{}, r.env...), env...), "node", "--config", r.config)
+	p := run(t, binary(t), logPath, append(append([]string{}, r.env...), env...), "node", "--config", r.config)
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
 	select {
-	case <-p.ended:
+	case <-p.Ended():
 	case <-timer.C:
-		p.signal(t, syscall.SIGKILL)
-		<-p.ended
+		must(t, p.Signal(syscall.SIGKILL))
+		p.Wait()
 		t.Errorf("%s goes on", r.id)
 	}
 	out, err := os.ReadFile(logPath)
 	must(t, err)
-	if p.code <= 0 {
-		t.Errorf("status %d, want an error's", p.code)
+	if p.Wait() <= 0 {
+		t.Errorf("status %d, want an error's", p.Wait())
 	}
-	// The last lines are the message for people; what stands before is the log.
+	// The message for people follows the log lines.
 	_, message, found := bytes.Cut(out, []byte("\nholdfast: "))
 	if !found {
 		message, found = bytes.CutPrefix(out, []byte("holdfast: "))
@@ -57,9 +58,9 @@ func (c *cluster) refused(t *testing.T, r *replica, env []string, words ...strin
 	t.Logf("%s", bytes.TrimSpace(message))
 }
 
-// refilled starts the replica on stores that are damaged: it names the damage, serves nothing of it, and is filled by the
-// others.
-func (c *cluster) refilled(t *testing.T, r *replica, words ...string) {
+// expectRefill starts a replica on damaged stores. Its log must name the damage with all the words, and the others must
+// refill it.
+func (c *cluster) expectRefill(t *testing.T, r *replica, words ...string) {
 	t.Helper()
 	before, err := os.ReadFile(r.logPath())
 	must(t, err)
@@ -80,17 +81,14 @@ func (c *cluster) refilled(t *testing.T, r *replica, words ...string) {
 			t.Errorf("the log does not say %q:\n%s", w, said)
 		}
 	}
-	c.awaitTogether()
+	c.awaitCaughtUp()
 }
 
-// Rule: issue, bad input: an L1 that is down at start is waited for; writes run
-// meanwhile, and everything is anchored when it is back, also after it dies in between.
+// Replicas start and take writes while L1 is down. They anchor everything when L1 is back, also after a second outage.
 func TestL1DownAtStart(t *testing.T) {
 	c := initCluster(t, options{})
 	c.l1.SetFault(embedded.FaultRefuse)
-	for _, r := range c.replicas {
-		c.start(r)
-	}
+	c.startAll()
 	c.awaitLeader()
 	l := newLoad(c, 3)
 	l.awaitProgress()
@@ -103,8 +101,8 @@ func TestL1DownAtStart(t *testing.T) {
 	c.conclude(l)
 }
 
-// Rule: issue, bad input: a start that cannot be right ends with a message that
-// says what is wrong, and loses nothing: the replica then starts as it was. What other replicas make good, they do.
+// A start with a wrong setting or directory ends with a message that names the fault. A replica with damaged stores is
+// refilled by the others. Nothing is lost either way (invariant 6).
 func TestBadStarts(t *testing.T) {
 	c := newCluster(t, options{env: []string{
 		"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=500ms", "HOLDFAST_RAFT_TRAILING_ENTRIES=50",
@@ -122,17 +120,17 @@ func TestBadStarts(t *testing.T) {
 
 	t.Run("data directory in use", func(t *testing.T) {
 		r := c.awaitLeader()
-		c.refused(t, r, c.otherPorts(t), "data directory is in use by another process", r.dir)
+		c.expectRefusal(t, r, c.otherPorts(t), "data directory is in use by another process", r.dir)
 	})
 	t.Run("port in use", func(t *testing.T) { c.portsInUse(t, victim) })
 	t.Run("wrong L1 chain id", func(t *testing.T) {
-		c.refused(t, victim, []string{"HOLDFAST_L1_CHAIN_ID=31337"}, "serves chain 1337", "says 31337", "l1.chain_id")
+		c.expectRefusal(t, victim, []string{"HOLDFAST_L1_CHAIN_ID=31337"}, "serves chain 1337", "says 31337", "l1.chain_id")
 	})
 	t.Run("directory of another node", func(t *testing.T) {
-		c.refused(t, victim, []string{"HOLDFAST_NODE_DATA_DIR=" + c.versionOf(t, c.replicas[0])}, "another node id", "node1 there")
+		c.expectRefusal(t, victim, []string{"HOLDFAST_NODE_DATA_DIR=" + c.directoryOwnedBy(t, c.replicas[0])}, "another node id", "node1 there")
 	})
 	t.Run("directory of another cluster", func(t *testing.T) {
-		c.refused(t, victim, []string{"HOLDFAST_NODE_CLUSTER=other"}, "another cluster", "holdfast there, other here")
+		c.expectRefusal(t, victim, []string{"HOLDFAST_NODE_CLUSTER=other"}, "another cluster", "holdfast there, other here")
 	})
 	t.Run("directory of another lineage", func(t *testing.T) { c.otherLineage(t, victim) })
 	t.Run("truncated log", func(t *testing.T) {
@@ -140,7 +138,7 @@ func TestBadStarts(t *testing.T) {
 		info, err := os.Stat(path)
 		must(t, err)
 		must(t, os.Truncate(path, info.Size()/4)) // bbolt doubles its file, so the second half may hold nothing
-		c.refilled(t, victim, "log is damaged", path, "truncated")
+		c.expectRefill(t, victim, "log is damaged", path, "truncated")
 	})
 	t.Run("every snapshot with a flipped bit", func(t *testing.T) {
 		data := filepath.Join(victim.dir, "data")
@@ -151,8 +149,8 @@ func TestBadStarts(t *testing.T) {
 			return nil
 		})
 		c.kill(victim)
-		flip(t, snapshots(t, data)...)
-		c.refilled(t, victim, "snapshot is damaged", data)
+		flipBit(t, snapshots(t, data)...)
+		c.expectRefill(t, victim, "snapshot is damaged", data)
 		c.kill(victim)
 	})
 	if t.Failed() {
@@ -161,7 +159,7 @@ func TestBadStarts(t *testing.T) {
 
 	// Nothing was lost: the replica goes on from its own directory.
 	c.start(victim)
-	c.awaitTogether()
+	c.awaitCaughtUp()
 	// The way out of every refusal above: an empty directory, filled by the others.
 	c.kill(victim)
 	must(t, os.Rename(filepath.Join(victim.dir, "data"), filepath.Join(victim.dir, "aside")))
@@ -169,7 +167,7 @@ func TestBadStarts(t *testing.T) {
 	c.conclude(l)
 }
 
-func flip(t *testing.T, paths ...string) {
+func flipBit(t *testing.T, paths ...string) {
 	t.Helper()
 	for _, path := range paths {
 		b, err := os.ReadFile(path)
@@ -179,7 +177,7 @@ func flip(t *testing.T, paths ...string) {
 	}
 }
 
-// snapshots are the state files of all snapshots in a data directory.
+// snapshots returns the state files of all snapshots in a data directory.
 func snapshots(t *testing.T, data string) []string {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join(data, "snapshots", "*-*", "state.bin"))
@@ -193,7 +191,7 @@ func snapshots(t *testing.T, data string) []string {
 	return kept
 }
 
-// otherPorts are settings that bind elsewhere.
+// otherPorts returns settings that bind free ports.
 func (c *cluster) otherPorts(t *testing.T) []string {
 	t.Helper()
 	base := freePorts(t)
@@ -209,13 +207,13 @@ func (c *cluster) portsInUse(t *testing.T, victim *replica) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		must(t, err)
 		variable := "HOLDFAST_" + strings.ToUpper(strings.ReplaceAll(key, ".", "_"))
-		c.refused(t, victim, []string{variable + "=" + l.Addr().String()}, key, l.Addr().String(), "another process listens")
+		c.expectRefusal(t, victim, []string{variable + "=" + l.Addr().String()}, key, l.Addr().String(), "another process listens")
 		must(t, l.Close())
 	}
 }
 
-// versionOf makes a directory with the file that names another replica as its owner.
-func (c *cluster) versionOf(t *testing.T, of *replica) string {
+// directoryOwnedBy makes a directory with the file that names another replica as its owner.
+func (c *cluster) directoryOwnedBy(t *testing.T, of *replica) string {
 	t.Helper()
 	to := t.TempDir()
 	b, err := os.ReadFile(filepath.Join(of.dir, "data", "VERSION"))
@@ -229,16 +227,16 @@ func (c *cluster) versionOf(t *testing.T, of *replica) string {
 func (c *cluster) otherLineage(t *testing.T, victim *replica) {
 	t.Helper()
 	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), binary, "init", "--dir", dir, "--base-port", strconv.Itoa(freePorts(t))).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), binary(t), "init", "--dir", dir, "--base-port", strconv.Itoa(freePorts(t))).CombinedOutput()
 	if err != nil {
 		t.Fatalf("holdfast init: %v\n%s", err, out)
 	}
-	var others []*process
-	env := []string{"HOLDFAST_ZKVM_CACHE_DIR=" + compiled} // or executors, which outlive a killed replica, would write to dir
+	var others []*harness.Process
+	env := []string{"HOLDFAST_ZKVM_CACHE_DIR=" + guestCache()} // or executors, which outlive a killed replica, would write to dir
 	for i := range 3 {
 		home := filepath.Join(dir, fmt.Sprintf("node%d", i+1))
 		config := filepath.Join(home, "holdfast.yaml")
-		others = append(others, run(t, binary, filepath.Join(home, "log.txt"), env, "node", "--config", config))
+		others = append(others, run(t, binary(t), filepath.Join(home, "log.txt"), env, "node", "--config", config))
 	}
 	data := filepath.Join(dir, victim.id, "data")
 	await(t, "the other cluster's lineage", func(context.Context) error {
@@ -249,8 +247,8 @@ func (c *cluster) otherLineage(t *testing.T, victim *replica) {
 		return err
 	})
 	for _, p := range others {
-		p.signal(t, syscall.SIGKILL)
-		<-p.ended
+		must(t, p.Signal(syscall.SIGKILL))
+		p.Wait()
 	}
-	c.refused(t, victim, []string{"HOLDFAST_NODE_DATA_DIR=" + data}, "another lineage")
+	c.expectRefusal(t, victim, []string{"HOLDFAST_NODE_DATA_DIR=" + data}, "another lineage")
 }

@@ -2,8 +2,7 @@
 
 package process_test
 
-// The checks start from L1's events and the archive's bytes. Replicas are
-// compared with those, and only then believed.
+// The checks trust only L1's events and the archive's bytes, and compare the replicas with these.
 
 import (
 	"context"
@@ -12,14 +11,13 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
-	"slices"
-	"sort"
 	"testing"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/history"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -56,8 +54,8 @@ type anchored struct {
 	payload []command.Transition
 }
 
-// anchoredChain reads what L1 committed and checks that it is one chain, each
-// batch once and in order.
+// anchoredChain reads the batches that L1 has committed. It checks that they form one chain, each once and in order
+// (invariants 3 and 5).
 func (c *cluster) anchoredChain() []anchored {
 	t := c.t
 	t.Helper()
@@ -99,7 +97,7 @@ func (c *cluster) anchoredChain() []anchored {
 	return chain
 }
 
-// verify is every check of the package comment but the reads under faults.
+// verify runs every check of the package comment, except that of the reads under faults.
 func (c *cluster) verify(l *load) {
 	c.t.Helper()
 	chain := c.anchoredChain()
@@ -108,12 +106,12 @@ func (c *cluster) verify(l *load) {
 	exchange := checkModel(c.t, chain, l.histories())
 	c.checkBooks(exchange, l)
 	l.checkFlows()
-	c.checkAskedAgain(l)
+	c.checkResubmission(l)
 	c.checkConsistent()
 	c.t.Logf("%d batches, %d transitions accepted, reads checked %v", len(chain), chain[len(chain)-1].header.LastSequence, l.reads)
 }
 
-// checkRoots demands that every replica states the chain's root for each batch.
+// checkRoots checks that every replica states the chain's root for each batch that it keeps (invariant 1).
 func (c *cluster) checkRoots(chain []anchored) {
 	t := c.t
 	t.Helper()
@@ -125,7 +123,7 @@ func (c *cluster) checkRoots(chain []anchored) {
 		}
 		stated := 0
 		for _, a := range chain {
-			got, refused := insist(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetRootResponse, error) {
+			got, refused := askUntilAnswered(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetRootResponse, error) {
 				return pb.NewStateServiceClient(conn).GetRoot(ctx, &pb.GetRootRequest{
 					Number: a.header.Number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL},
 				})
@@ -144,44 +142,16 @@ func (c *cluster) checkRoots(chain []anchored) {
 	}
 }
 
-// owner is the session and sequence whose receipt accounts for a transition.
-type owner struct {
-	history *history
-	at      int // index in sent and receipts
-}
-
-func (o owner) receipt() *pb.Receipt          { return o.history.receipts[o.at] }
-func (o owner) submitted() command.Transition { return o.history.sent[o.at] }
-
-// acceptedReceipts are all accepted receipts by their accepted sequence.
-func acceptedReceipts(t *testing.T, histories []*history) []owner {
-	t.Helper()
-	var all []owner
-	for _, h := range histories {
-		for i, r := range h.receipts {
-			if r.GetSession() != h.session || r.GetSequence() != uint64(i)+1 {
-				t.Fatalf("session %d got the receipt %v for sequence %d", h.session, r, i+1)
-			}
-			if client.Accepted(r) {
-				all = append(all, owner{h, i})
-			}
-		}
-	}
-	sort.Slice(all, func(i, j int) bool {
-		return all[i].receipt().GetAcceptedSequence() < all[j].receipt().GetAcceptedSequence()
-	})
-	return all
-}
-
-// checkReceipts demands that receipts and payload transitions account for each
-// other exactly: none is lost, none stands twice, none came from nowhere.
-func (c *cluster) checkReceipts(chain []anchored, histories []*history) {
+// checkReceipts checks that accepted receipts and the transitions of the payloads match one to one (invariants 6 and 8).
+func (c *cluster) checkReceipts(chain []anchored, histories []*history.Session) {
 	t := c.t
 	t.Helper()
 	sequence := uint64(0) // accounted for
 	number := 0           // index into chain
-	for _, o := range acceptedReceipts(t, histories) {
-		r, sent := o.receipt(), o.submitted()
+	accepted, err := history.Accepted(histories)
+	must(t, err)
+	for _, s := range accepted {
+		r, sent := s.Receipt, s.Transition
 		at := r.GetAcceptedSequence()
 		for number < len(chain) && chain[number].header.LastSequence < at {
 			number++
@@ -196,7 +166,7 @@ func (c *cluster) checkReceipts(chain []anchored, histories []*history) {
 		if at <= sequence || (at != sequence+1 && sent.Kind != command.CancelAll) {
 			t.Fatalf("%v: the accepted sequence before it is %d", r, sequence)
 		}
-		if err := sameTransition(sent, in.payload[at-in.header.FirstSequence], r); err != nil {
+		if err = sameTransition(sent, in.payload[at-in.header.FirstSequence], r); err != nil {
 			t.Fatalf("session %d, sequence %d, accepted as %d: %v", r.GetSession(), r.GetSequence(), at, err)
 		}
 		sequence = at
@@ -206,7 +176,7 @@ func (c *cluster) checkReceipts(chain []anchored, histories []*history) {
 	}
 }
 
-// sameTransition compares what was submitted with its normalised form.
+// sameTransition compares a submitted transition with its normalised form in the payload.
 func sameTransition(sent, recorded command.Transition, r *pb.Receipt) error {
 	var same bool
 	switch sent.Kind {
@@ -228,17 +198,17 @@ func sameTransition(sent, recorded command.Transition, r *pb.Receipt) error {
 	return nil
 }
 
-// checkModel replays the payloads: each transition must be accepted and fill
-// what its receipt says.
-func checkModel(t *testing.T, chain []anchored, histories []*history) *models.Exchange {
+// checkModel replays the payloads. The model must accept each transition, with the fills of its receipt.
+func checkModel(t *testing.T, chain []anchored, histories []*history.Session) *models.Exchange {
 	t.Helper()
-	receipts := acceptedReceipts(t, histories)
+	accepted, err := history.Accepted(histories)
+	must(t, err)
 	exchange := models.NewExchange()
 	for _, a := range chain {
 		for i := range a.payload {
-			r, tr := receipts[0].receipt(), a.payload[i]
+			r, tr := accepted[0].Receipt, a.payload[i]
 			if tr.Kind == command.Cancel || tr.Kind == command.Amend {
-				tr.Account = receipts[0].submitted().Account // the id suffices for the cluster, the model wants the owner
+				tr.Account = accepted[0].Transition.Account // the id suffices for the cluster, the model wants the owner
 			}
 			o := exchange.Apply(&tr)
 			if !o.Accepted() {
@@ -247,15 +217,8 @@ func checkModel(t *testing.T, chain []anchored, histories []*history) *models.Ex
 			if exchange.Sequence() < r.GetAcceptedSequence() {
 				continue // within a cancel-all
 			}
-			receipts = receipts[1:]
-			if o.Filled != r.GetFilled() || len(o.Fills) != len(r.GetFills()) {
-				t.Fatalf("the model fills %d in %d trades, the receipt says %v", o.Filled, len(o.Fills), r)
-			}
-			for k, f := range o.Fills {
-				if g := r.GetFills()[k]; g.GetMakerOrderId() != f.Maker || g.GetTakerOrderId() != f.Taker || g.GetPrice() != f.Price || g.GetSize() != f.Size {
-					t.Fatalf("the model's fill is %+v, the receipt's %v", f, g)
-				}
-			}
+			accepted = accepted[1:]
+			must(t, history.SameFills(o, r))
 		}
 	}
 	return exchange
@@ -270,14 +233,14 @@ func (c *cluster) checkBooks(exchange *models.Exchange, l *load) {
 			if tr.Kind != command.CreateMarket {
 				continue
 			}
-			bids, asks := levels(exchange.Book(tr.Market))
+			bids, asks := history.Levels(exchange.Book(tr.Market))
 			for _, r := range c.replicas {
-				got, _ := insist(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetDepthResponse, error) {
+				got, _ := askUntilAnswered(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetDepthResponse, error) {
 					return pb.NewStateServiceClient(conn).GetDepth(ctx, &pb.GetDepthRequest{
 						Market: tr.Market, Levels: 1000, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE},
 					})
 				})
-				if !sameLevels(bids, got.GetBids()) || !sameLevels(asks, got.GetAsks()) {
+				if !history.SameLevels(bids, got.GetBids()) || !history.SameLevels(asks, got.GetAsks()) {
 					t.Errorf("%s: the book of market %d is not the model's:\n%v\n%v\nmodel:\n%v\n%v", r.id, tr.Market, got.GetBids(), got.GetAsks(), bids, asks)
 				}
 			}
@@ -285,35 +248,8 @@ func (c *cluster) checkBooks(exchange *models.Exchange, l *load) {
 	}
 }
 
-type level struct {
-	price, size uint64
-	orders      uint32
-}
-
-func levels(orders []models.Order) (bids, asks []level) {
-	for _, o := range orders {
-		side := &bids
-		if o.Side == command.Ask {
-			side = &asks
-		}
-		if n := len(*side); n == 0 || (*side)[n-1].price != o.Price {
-			*side = append(*side, level{price: o.Price})
-		}
-		last := &(*side)[len(*side)-1]
-		last.size += o.Remaining
-		last.orders++
-	}
-	return bids, asks
-}
-
-func sameLevels(want []level, got []*pb.Level) bool {
-	return slices.EqualFunc(want, got, func(w level, g *pb.Level) bool {
-		return w.price == g.GetPrice() && w.size == g.GetSize() && w.orders == g.GetOrders()
-	})
-}
-
-// checkFlows runs each flow through a model of its own: what a session is
-// answered follows from its order alone, whatever happened in between.
+// checkFlows runs each flow through a model of its own. A session's receipts must follow from its own transitions alone,
+// whatever faults came in between.
 func (l *load) checkFlows() {
 	t := l.c.t
 	t.Helper()
@@ -322,25 +258,26 @@ func (l *load) checkFlows() {
 		for k := range l.setups[i] {
 			exchange.Apply(&l.setups[i][k])
 		}
-		for k := range h.sent {
-			o, r := exchange.Apply(&h.sent[k]), h.receipts[k]
+		for k := range h.Sent {
+			o, r := exchange.Apply(&h.Sent[k]), h.Receipts[k]
 			if o.Accepted() != client.Accepted(r) || o.Filled != r.GetFilled() {
-				t.Fatalf("flow %d: %+v: the model says %+v, the receipt %v", i, h.sent[k], o, r)
+				t.Fatalf("flow %d: %+v: the model says %+v, the receipt %v", i, h.Sent[k], o, r)
 			}
 		}
 	}
 }
 
-// checkAskedAgain submits old sequences again: nothing moves, and the answer is the first one or that it was acknowledged.
-func (c *cluster) checkAskedAgain(l *load) {
+// checkResubmission submits old sequences again (invariant 8). The state must not change, and the answer must be the first
+// receipt, or that it was acknowledged.
+func (c *cluster) checkResubmission(l *load) {
 	t := c.t
 	t.Helper()
 	kept := 0
 	for _, h := range l.histories() {
-		n := len(h.sent)
+		n := len(h.Sent)
 		for _, k := range []int{0, n / 2, n - 2, n - 1} {
-			first := h.receipts[k]
-			sub := command.Submission{Session: h.session, Sequence: uint64(k) + 1, Transition: h.sent[k]}
+			first := h.Receipts[k]
+			sub := command.Submission{Session: h.ID, Sequence: uint64(k) + 1, Transition: h.Sent[k]}
 			again := c.submitAgain(sub)
 			switch again.GetStatus() {
 			case pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE:
@@ -379,7 +316,7 @@ func (c *cluster) submitAgain(sub command.Submission) *pb.Receipt {
 	return r
 }
 
-// checkConsistent demands that no replica's checker ever found a divergence.
+// checkConsistent waits until each replica's checker calls the layers consistent. It fails at once on a divergence.
 func (c *cluster) checkConsistent() {
 	t := c.t
 	t.Helper()

@@ -2,7 +2,7 @@
 
 package process_test
 
-// A process that ends without the test having ended it is a failure of the test.
+// A test fails if a replica ends by itself.
 
 import (
 	"bytes"
@@ -18,80 +18,73 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
-	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// binary is the path of the holdfast program under test, compiled that of the directory with its guest.
-var binary, compiled string
+// buildDir holds the program under test.
+var buildDir string
 
-func TestMain(m *testing.M) { os.Exit(build(m)) }
-
-func build(m *testing.M) int {
-	dir, err := os.MkdirTemp("", "holdfast-process-")
-	if err != nil {
+func TestMain(m *testing.M) {
+	var err error
+	if buildDir, err = os.MkdirTemp("", "holdfast-process-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		return 1
+		os.Exit(1)
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // a temporary directory
-	binary = filepath.Join(dir, "holdfast")
-	out, err := exec.Command("go", "build", "-ldflags", "-s -w", "-o", binary, "github.com/holdfast-rollup/holdfast/cmd/holdfast").CombinedOutput()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "build holdfast: %v\n%s", err, out)
-		return 1
-	}
-	compiled = zkvm.SharedCache(context.Background())
-	return m.Run()
+	defer os.RemoveAll(buildDir) //nolint:errcheck // a temporary directory
+	m.Run()
 }
+
+// build links the program, which takes seconds. So it waits for the first test that needs the program.
+var build = sync.OnceValues(func() (string, error) {
+	path := filepath.Join(buildDir, "holdfast")
+	out, err := exec.Command("go", "build", "-ldflags", "-s -w", "-o", path, "github.com/holdfast-rollup/holdfast/cmd/holdfast").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("build holdfast: %w\n%s", err, out)
+	}
+	return path, nil
+})
+
+// binary returns the path of the holdfast program under test.
+func binary(t *testing.T) string {
+	t.Helper()
+	path, err := build()
+	must(t, err)
+	return path
+}
+
+// guestCache returns the directory of the compiled zkVM program, which all replicas share.
+var guestCache = sync.OnceValue(func() string { return zkvm.SharedCache(context.Background()) })
 
 // patience bounds every wait for a condition, on a busy machine.
 const patience = 5 * time.Minute
 
-// await polls until ok gives no error, and fails with the last one when patience ends.
+// await polls until ok returns nil. After patience it fails the test with the last error.
 func await(t *testing.T, what string, ok func(ctx context.Context) error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	var last error
-	for {
-		err := ok(ctx)
-		if err == nil {
-			return
-		}
-		if last == nil || ctx.Err() == nil { // the end of the wait explains nothing
-			last = err
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("waited %v for %s: %v", patience, what, last)
-		case <-tick.C:
-		}
+	if err := harness.Await(t.Context(), patience, 20*time.Millisecond, ok); err != nil {
+		t.Fatalf("wait for %s: %v", what, err)
 	}
 }
 
-// sleep is the length of a fault, the only thing that is waited for by time.
+// sleep lets a fault last, or slows a poll down. No test sleeps to wait for a condition.
 func sleep(t *testing.T, d time.Duration) {
 	t.Helper()
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-t.Context().Done():
+	if !harness.Sleep(t.Context(), d) {
 		t.Fatal(t.Context().Err())
 	}
 }
@@ -103,63 +96,34 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// process is a run of the program.
-type process struct {
-	cmd   *exec.Cmd
-	log   *os.File
-	ended chan struct{} // closed when it has ended; code is set then
-	code  int
-}
-
 func environment(extra ...string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "HOLDFAST_") })
 	return append(env, extra...)
 }
 
-// run starts a program; its output is appended to the file at logPath.
-func run(t *testing.T, program, logPath string, env []string, args ...string) *process {
+// run starts a program, and appends its output to the file at logPath.
+func run(t *testing.T, program, logPath string, env []string, args ...string) *harness.Process {
 	t.Helper()
-	log, err := os.OpenFile(logPath, os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
+	cmd := exec.Command(program, args...)
+	cmd.Env = environment(env...)
+	p, err := harness.Start(cmd, logPath, nil)
 	must(t, err)
-	p := &process{cmd: exec.Command(program, args...), log: log, ended: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr, p.cmd.Env = log, log, environment(env...)
-	must(t, child.Start(p.cmd, func(error) {
-		p.code = p.cmd.ProcessState.ExitCode()
-		_ = log.Close()
-		close(p.ended)
-	}))
 	return p
 }
 
-func (p *process) signal(t *testing.T, s syscall.Signal) {
-	t.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		t.Fatal(err)
-	}
-}
-
-func (p *process) running() bool {
-	select {
-	case <-p.ended:
-		return false
-	default:
-		return true
-	}
-}
-
-// replica is one node of the cluster and what runs of it, if anything.
+// replica is one node of the cluster. Its process is nil until the first start.
 type replica struct {
 	id, config, dir, rpc string
-	program              string // that it runs
+	program              string // the build that it runs
 	env                  []string
 	relay                *relay.Relay // in front of it; nil without relays
-	process              *process
+	process              *harness.Process
 }
 
 func (r *replica) logPath() string { return filepath.Join(r.dir, "log.txt") }
 
-// logged is the end of what the replica wrote.
-func (r *replica) logged() string {
+// logTail returns the last lines of the replica's log.
+func (r *replica) logTail() string {
 	b, _ := os.ReadFile(r.logPath())
 	lines := bytes.Split(bytes.TrimSpace(b), []byte("\n"))
 	return string(bytes.Join(lines[max(0, len(lines)-12):], []byte("\n")))
@@ -168,14 +132,14 @@ func (r *replica) logged() string {
 // cluster is three replicas, their L1 and a client.
 type cluster struct {
 	t        *testing.T
-	dir      string // above everything
-	home     string // what init made
+	dir      string // the parent of all files of the test
+	home     string // the directory that `holdfast init` wrote
 	l1       *embedded.Chain
 	contract *layer1.Contract
 	client   *client.Client
 	dial     []grpc.DialOption // of every client; empty for plaintext
 	replicas []*replica
-	// program is that of the options.
+	// program is options.program.
 	program string
 	// recovered says that the history goes on under another lineage than it began with.
 	recovered bool
@@ -185,7 +149,7 @@ type options struct {
 	relays bool
 	// tls is mutual TLS, between the replicas and with the test.
 	tls bool
-	// guarded gives the contract an owner and guardian that no replica is: the key is keys/guardian beside the cluster.
+	// guarded gives the contract an owner and guardian whose key no replica has: keys/guardian, beside the cluster.
 	guarded bool
 	// chain is the L1; nil for one of its own. l1 is where the replicas find it; empty for the chain itself.
 	chain *embedded.Chain
@@ -206,14 +170,12 @@ const blockInterval = 250 * time.Millisecond
 func newCluster(t *testing.T, o options) *cluster {
 	t.Helper()
 	c := initCluster(t, o)
-	for _, r := range c.replicas {
-		c.start(r)
-	}
+	c.startAll()
 	c.awaitLeader()
 	return c
 }
 
-// workDir is a temporary directory, of which a copy is kept if that is asked for.
+// workDir returns a temporary directory. With HOLDFAST_PROCESS_KEEP a copy of it is kept.
 func workDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -229,9 +191,10 @@ func workDir(t *testing.T) string {
 	return dir
 }
 
-func startL1(t *testing.T) *embedded.Chain {
+func startL1(t *testing.T, interval time.Duration) *embedded.Chain {
 	t.Helper()
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: blockInterval, SafeDepth: 1, FinalizedDepth: 2})
+	binary(t) // first, so that the chain does not grow during the build
+	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: interval, SafeDepth: 1, FinalizedDepth: 2})
 	must(t, err)
 	t.Cleanup(func() { _ = chain.Close() })
 	return chain
@@ -241,7 +204,7 @@ func startL1(t *testing.T) *embedded.Chain {
 func initCluster(t *testing.T, o options) *cluster {
 	t.Helper()
 	if o.chain == nil {
-		o.chain = startL1(t)
+		o.chain = startL1(t, blockInterval)
 	}
 	c := &cluster{t: t, dir: workDir(t), l1: o.chain, program: o.program}
 	more := slices.Clone(o.init)
@@ -275,7 +238,7 @@ func (c *cluster) key(name string, i int) string {
 	return "0x" + hex.EncodeToString(address[:])
 }
 
-// adopt takes what was initialized as the cluster of the test.
+// adopt makes the cluster that `holdfast init` reported the cluster of the test.
 func (c *cluster) adopt(report initReport, o options) {
 	c.t.Helper()
 	if o.tls {
@@ -283,7 +246,7 @@ func (c *cluster) adopt(report initReport, o options) {
 	}
 	c.home = filepath.Dir(filepath.Dir(report.Configs[0]))
 	c.openContract(report.Contract)
-	c.take(report, o)
+	c.addReplicas(report, o)
 	var endpoints []string
 	for _, r := range c.replicas {
 		endpoints = append(endpoints, r.rpc)
@@ -311,7 +274,7 @@ func (c *cluster) init(dir string, base int, more ...string) initReport {
 		must(c.t, layer1.WriteRawKey(path, embedded.DevKey(i)))
 		args = append(args, "--"+name+"-key", path)
 	}
-	cmd := exec.CommandContext(c.t.Context(), cmp.Or(c.program, binary), args...)
+	cmd := exec.CommandContext(c.t.Context(), cmp.Or(c.program, binary(c.t)), args...)
 	cmd.Env = environment()
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -334,17 +297,18 @@ func (c *cluster) openContract(address string) {
 	c.contract = layer1.NewContract(l1, [20]byte(raw))
 }
 
-// take makes the replicas of a report. With relays the addresses of the
-// configurations are the relays', and each replica binds elsewhere.
-func (c *cluster) take(report initReport, o options) {
+// addReplicas adds the replicas of a report. With relays, the addresses in the configurations are the relays', and each
+// replica binds elsewhere.
+func (c *cluster) addReplicas(report initReport, o options) {
 	c.t.Helper()
+	program := cmp.Or(c.program, binary(c.t))
 	for i, config := range report.Configs {
 		dir := filepath.Dir(config)
-		r := &replica{id: filepath.Base(dir), config: config, dir: dir, rpc: report.Endpoints[i], program: cmp.Or(c.program, binary)}
+		r := &replica{id: filepath.Base(dir), config: config, dir: dir, rpc: report.Endpoints[i], program: program}
 		if !o.shipped {
 			r.env = []string{"HOLDFAST_L1_POLL_INTERVAL=200ms", "HOLDFAST_BATCHES_MAX_AGE=300ms"}
 		}
-		r.env = append(r.env, "HOLDFAST_ZKVM_CACHE_DIR="+compiled, "HOLDFAST_DISK_HANG_LIMIT=1m") // a busy machine's disk is slow, and no test here is about a hung one
+		r.env = append(r.env, "HOLDFAST_ZKVM_CACHE_DIR="+guestCache(), "HOLDFAST_DISK_HANG_LIMIT=1m") // a busy machine's disk is slow, and no test here is about a hung one
 		r.env = append(r.env, o.env...)
 		if o.relays {
 			advertised := fmt.Sprintf("127.0.0.1:%d", report.base+i+1)
@@ -358,7 +322,7 @@ func (c *cluster) take(report initReport, o options) {
 	}
 }
 
-// boundOffset is from a relay's port to that of the replica behind it.
+// boundOffset is the distance from a relay's port to that of the replica behind it.
 const boundOffset = 50
 
 // freePorts reserves the ports of a cluster for the test.
@@ -375,10 +339,36 @@ func (c *cluster) start(r *replica) {
 	r.process = run(c.t, r.program, r.logPath(), r.env, "node", "--config", r.config)
 }
 
+func (c *cluster) startAll() {
+	c.t.Helper()
+	for _, r := range c.replicas {
+		c.start(r)
+	}
+}
+
+func (c *cluster) killAll() {
+	c.t.Helper()
+	for _, r := range c.replicas {
+		c.kill(r)
+	}
+}
+
 func (c *cluster) kill(r *replica) {
 	c.t.Helper()
-	r.process.signal(c.t, syscall.SIGKILL)
-	<-r.process.ended
+	c.signal(r, syscall.SIGKILL)
+	r.process.Wait()
+}
+
+// stop ends a replica as an operator does, and waits for its end.
+func (c *cluster) stop(r *replica) {
+	c.t.Helper()
+	c.signal(r, syscall.SIGTERM)
+	r.process.Wait()
+}
+
+func (c *cluster) signal(r *replica, s syscall.Signal) {
+	c.t.Helper()
+	must(c.t, r.process.Signal(s))
 }
 
 // end stops everything and fails if a replica had ended by itself.
@@ -387,15 +377,15 @@ func (c *cluster) end() {
 		if r.process == nil {
 			continue
 		}
-		if !r.process.running() && r.process.code >= 0 {
-			c.t.Errorf("%s ended by itself with status %d:\n%s", r.id, r.process.code, r.logged())
+		if !r.process.Running() && r.process.Wait() >= 0 {
+			c.t.Errorf("%s ended by itself with status %d:\n%s", r.id, r.process.Wait(), r.logTail())
 		}
-		_ = r.process.cmd.Process.Kill()
-		<-r.process.ended
+		_ = r.process.Signal(os.Kill)
+		r.process.Wait()
 	}
 	if c.t.Failed() {
 		for _, r := range c.replicas {
-			c.t.Logf("the end of %s's log:\n%s", r.id, r.logged())
+			c.t.Logf("the end of %s's log:\n%s", r.id, r.logTail())
 		}
 	}
 	_ = c.client.Close()
@@ -406,7 +396,7 @@ func (c *cluster) end() {
 	}
 }
 
-// ask is a read of one replica's own view, bounded.
+// ask makes one call to one replica, with a time limit.
 func ask[T any](ctx context.Context, c *cluster, r *replica, call func(ctx context.Context, conn grpc.ClientConnInterface) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -418,8 +408,8 @@ func ask[T any](ctx context.Context, c *cluster, r *replica, call func(ctx conte
 	return v, err
 }
 
-// insist is ask for a replica that has to answer, however busy the machine is; it ends with an answer or one of these refusals.
-func insist[T any](c *cluster, r *replica, call func(ctx context.Context, conn grpc.ClientConnInterface) (T, error), refusals ...wire.Reason) (v T, refused error) {
+// askUntilAnswered repeats a call until the replica answers, or refuses for one of the given reasons.
+func askUntilAnswered[T any](c *cluster, r *replica, call func(ctx context.Context, conn grpc.ClientConnInterface) (T, error), refusals ...wire.Reason) (v T, refused error) {
 	c.t.Helper()
 	await(c.t, "an answer of "+r.id, func(ctx context.Context) (err error) {
 		v, err = ask(ctx, c, r, call)
@@ -438,7 +428,7 @@ func (c *cluster) status(ctx context.Context, r *replica) (*pb.StatusResponse, e
 // statusOf is the status of a replica that has to answer.
 func (c *cluster) statusOf(r *replica) *pb.StatusResponse {
 	c.t.Helper()
-	s, _ := insist(c, r, getStatus)
+	s, _ := askUntilAnswered(c, r, getStatus)
 	return s
 }
 
@@ -446,13 +436,13 @@ func getStatus(ctx context.Context, conn grpc.ClientConnInterface) (*pb.StatusRe
 	return pb.NewAdminServiceClient(conn).Status(ctx, &pb.StatusRequest{})
 }
 
-// awaitLeader waits for a replica that leads, takes writes and is none of not.
+// awaitLeader waits for a leader that takes writes, and ignores the replicas in not.
 func (c *cluster) awaitLeader(not ...*replica) *replica {
 	c.t.Helper()
 	var leader *replica
 	await(c.t, "a leader", func(ctx context.Context) error {
 		for _, r := range c.replicas {
-			if r.process == nil || !r.process.running() || slices.Contains(not, r) {
+			if !r.process.Running() || slices.Contains(not, r) {
 				continue
 			}
 			s, err := c.status(ctx, r)
@@ -466,8 +456,8 @@ func (c *cluster) awaitLeader(not ...*replica) *replica {
 	return leader
 }
 
-// awaitTogether waits until every replica has applied what any had applied when it began.
-func (c *cluster) awaitTogether() {
+// awaitCaughtUp waits until every replica knows a leader, and has applied the highest commit index of the first poll.
+func (c *cluster) awaitCaughtUp() {
 	c.t.Helper()
 	var goal uint64
 	await(c.t, "all replicas to answer and catch up", func(ctx context.Context) error {
@@ -497,7 +487,7 @@ func (c *cluster) awaitTogether() {
 	})
 }
 
-// awaitCommit waits until L1 holds a batch that it did not hold when it began.
+// awaitCommit waits until L1 holds one more batch.
 func (c *cluster) awaitCommit() {
 	c.t.Helper()
 	var before uint64
@@ -515,7 +505,7 @@ func (c *cluster) awaitCommit() {
 	})
 }
 
-// cut makes rule the state of every link from and to r.
+// cut applies a rule to every link from and to r.
 func (c *cluster) cut(r *replica, rule relay.Rule) {
 	for _, other := range c.replicas {
 		if other != r {

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"syscall"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -20,14 +19,14 @@ import (
 // Invariant 1. The memory of the leader and of one follower goes wrong, each in its own way, so no root has a majority and the
 // cluster halts. By deploy/runbooks/disputed-roots.md it goes on from the third replica, with every acknowledged transition.
 func TestDisputedRoots(t *testing.T) {
-	booksDrill(t)
-	page := pageOf(t, "disputed-roots.md", 4)
-	c, l := filled(t)
+	skipWithoutRunbooks(t)
+	page := runbook(t, "disputed-roots.md", 4)
+	c, l := finalizedCluster(t)
 	w := newWriter(c, l)
 	w.write(t) // the balance is now a number that nothing else has
 	c.awaitDrained()
 	if c.awaitLeader() == c.replicas[0] {
-		c.follow([]string{"holdfast leader transfer --to node2 --endpoints 127.0.0.1:7101"})
+		c.runBlock([]string{"holdfast leader transfer --to node2 --endpoints 127.0.0.1:7101"})
 	}
 	for i, r := range c.replicas[1:] {
 		r.flipInMemory(t, c.probeBalance(r), 2<<i)
@@ -40,20 +39,19 @@ func TestDisputedRoots(t *testing.T) {
 		}
 		return err
 	})
-	c.follow(page[0])
+	c.runBlock(page[0])
 	for _, r := range c.replicas {
-		r.process.signal(t, syscall.SIGTERM)
-		<-r.process.ended
+		c.stop(r)
 	}
 	for _, commands := range page[1:] {
-		c.follow(commands)
+		c.runBlock(commands)
 	}
-	c.goesOn(l)
+	c.checkRecovered(l)
 }
 
 // probeBalance returns how much of the quote asset the probe's account has available at a replica.
 func (c *cluster) probeBalance(r *replica) uint64 {
-	got, _ := insist(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
+	got, _ := askUntilAnswered(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ListBalancesResponse, error) {
 		return pb.NewStateServiceClient(conn).ListBalances(ctx, &pb.ListBalancesRequest{
 			Account: probeAccount, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE},
 		})
@@ -64,7 +62,7 @@ func (c *cluster) probeBalance(r *replica) uint64 {
 // flipInMemory changes bits of a number, wherever the replica has that number in its memory.
 func (r *replica) flipInMemory(t *testing.T, number, bits uint64) {
 	t.Helper()
-	proc := fmt.Sprintf("/proc/%d/", r.process.cmd.Process.Pid)
+	proc := fmt.Sprintf("/proc/%d/", r.process.Pid())
 	regions, err := os.ReadFile(proc + "maps")
 	must(t, err)
 	memory, err := os.OpenFile(proc+"mem", os.O_RDWR, 0)

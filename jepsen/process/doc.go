@@ -1,15 +1,16 @@
 // Package process contains only tests: a cluster of three processes of the holdfast binary, with real TCP and real
 // disks, an L1 in the test's own process, and faults that need no privileges while an order flow goes on. Linux only.
 //
+//	go test ./jepsen/process -v -run TestKillTheLeader    one fault; begin reading there, in faults_test.go
+//	make runbooks                                         the procedures
+//	make test-alerts                                      the alerts
+//
 // # The cluster
 //
-// The configurations are what `holdfast init` writes. Where a test partitions
-// replicas, the addresses in them are those of relays (package relay), one in
-// front of each replica; a relay knows the dialler of a connection by the hello
-// that every connection between replicas begins with. Cutting every link from
-// and to a replica therefore partitions it from its peers in both directions,
-// while clients and L1 still reach it: the hardest case for a leader that does
-// not know yet. The one RPC path between replicas, forwarding, stays open.
+// `holdfast init` writes the configurations. In a test with partitions, their addresses are those of relays (package relay),
+// one in front of each replica. Cutting every link from and to a replica partitions it from its peers, while clients and L1
+// still reach it: the hardest case for a leader that does not know yet. Forwarding, the one RPC path between replicas, stays
+// open.
 //
 // # The faults
 //
@@ -20,11 +21,9 @@
 //
 // # The procedures
 //
-// With HOLDFAST_RUNBOOKS=1 the commands of the pages under deploy/runbooks are run as they stand there: keys are rotated
-// while orders flow and a new file is broken; a replica that lost its disk is replaced, and all are restarted one after
-// the other; a cluster begins, loses its majority or every disk, has a damaged node, or goes over to another endpoint of
-// L1 or another contract; its replicas dispute a root; and it is upgraded under load, from the release's own binary to this
-// build and from this build to the next version.
+// With HOLDFAST_RUNBOOKS=1 the tests run the commands of deploy/runbooks as they stand there: bootstrap, key rotation, replacing
+// a replica, a damaged replica, disputed roots, a lost quorum, a lost cluster, another L1 endpoint, another contract, proofs, and
+// rolling restarts and upgrades (from the release to this build, and from this build to the next version).
 //
 // # The alerts
 //

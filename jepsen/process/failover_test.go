@@ -2,8 +2,7 @@
 
 package process_test
 
-// What is measured is a client's view: from the signal to the first receipt of
-// a write that was submitted after it.
+// The time is measured as a client sees it: from the signal to the first receipt of a write that was submitted after it.
 
 import (
 	"context"
@@ -15,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/history"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
@@ -36,8 +35,8 @@ func failoverRounds(t *testing.T) int {
 	return n
 }
 
-// Kill -9 of the leader under load, with the
-// shipped defaults; nothing acknowledged is lost and nothing is anchored twice.
+// Invariants 5 and 6: after SIGKILL of the leader under load, with the shipped defaults, nothing acknowledged is lost and
+// nothing is anchored twice.
 func TestFailover(t *testing.T) {
 	c := newCluster(t, options{shipped: true})
 	l := newLoad(c, 7)
@@ -49,13 +48,13 @@ func TestFailover(t *testing.T) {
 		leader := c.awaitLeader()
 		writer.write(t) // the writer knows the leader, as a running client does
 		began := time.Now()
-		leader.process.signal(t, syscall.SIGKILL)
+		c.signal(leader, syscall.SIGKILL)
 		writer.write(t)
 		took = append(took, time.Since(began))
 		t.Logf("%s killed at %s: %v", leader.id, began.UTC().Format("15:04:05.000"), took[len(took)-1].Round(time.Millisecond))
-		<-leader.process.ended
+		leader.process.Wait()
 		c.start(leader)
-		c.awaitTogether()
+		c.awaitCaughtUp()
 		l.awaitProgress()
 	}
 	c.conclude(l) // fails on any loss or doubled anchor
@@ -64,7 +63,7 @@ func TestFailover(t *testing.T) {
 		len(took), quantile(took, 50), quantile(took, 90), quantile(took, 99), took[len(took)-1].Round(time.Millisecond))
 }
 
-// quantile of sorted values, the nearest rank.
+// quantile returns a percentile of sorted values, by the nearest rank.
 func quantile(sorted []time.Duration, percent int) time.Duration {
 	rank := max(1, (len(sorted)*percent+99)/100)
 	return sorted[rank-1].Round(time.Millisecond)
@@ -73,7 +72,7 @@ func quantile(sorted []time.Duration, percent int) time.Duration {
 // writer submits one transition after the other, with a client that has the shipped defaults.
 type writer struct {
 	session *client.Session
-	history *history
+	history *history.Session
 }
 
 func newWriter(c *cluster, l *load) *writer {
@@ -83,7 +82,7 @@ func newWriter(c *cluster, l *load) *writer {
 	c.t.Cleanup(func() { _ = cl.Close() })
 	s, err := cl.OpenSession(c.t.Context(), "writer")
 	must(c.t, err)
-	w := &writer{session: s, history: &history{session: s.State().ID}}
+	w := &writer{session: s, history: &history.Session{ID: s.State().ID}}
 	l.others = append(l.others, w.history)
 	return w
 }
@@ -92,11 +91,11 @@ func (w *writer) write(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	tr := command.Transition{Kind: command.Place, Market: probeMarket, Account: probeAccount, Price: probeTick, Size: probeTick}
-	w.history.add(tr)
+	tr := smallOrder(probeAccount)
+	w.history.Submit(tr)
 	r, err := w.session.Submit(ctx, tr)
 	must(t, err)
-	w.history.answer(r)
+	w.history.Answer(r)
 	if !client.Accepted(r) {
 		t.Fatalf("rejected: %v", r)
 	}

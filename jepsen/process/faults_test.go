@@ -2,8 +2,7 @@
 
 package process_test
 
-// Every fault is followed by its healing, also when the test fails in between:
-// a stopped process would never end.
+// A pause or a partition is healed even if the test fails meanwhile, because a stopped process would never end.
 
 import (
 	"math/rand/v2"
@@ -29,22 +28,22 @@ func killed(c *cluster, l *load, victim *replica, _ time.Duration) {
 }
 
 func paused(c *cluster, l *load, victim *replica, length time.Duration) {
-	victim.process.signal(c.t, syscall.SIGSTOP)
-	defer victim.process.signal(c.t, syscall.SIGCONT)
+	c.signal(victim, syscall.SIGSTOP)
+	defer c.signal(victim, syscall.SIGCONT)
 	c.awaitLeader(victim)
 	l.awaitProgress()
 	sleep(c.t, length)
 }
 
 func partitioned(c *cluster, l *load, victim *replica, length time.Duration) {
-	c.without(l, victim, length, relay.Rule{Cut: true})
+	c.isolateFor(l, victim, length, relay.Rule{Cut: true})
 }
 
 func silenced(c *cluster, l *load, victim *replica, length time.Duration) {
-	c.without(l, victim, length, relay.Rule{Forward: relay.Flow{Hold: true}, Back: relay.Flow{Hold: true}})
+	c.isolateFor(l, victim, length, relay.Rule{Forward: relay.Flow{Hold: true}, Back: relay.Flow{Hold: true}})
 }
 
-func (c *cluster) without(l *load, victim *replica, length time.Duration, rule relay.Rule) {
+func (c *cluster) isolateFor(l *load, victim *replica, length time.Duration, rule relay.Rule) {
 	c.t.Helper()
 	c.cut(victim, rule)
 	defer c.cut(victim, relay.Rule{})
@@ -53,7 +52,7 @@ func (c *cluster) without(l *load, victim *replica, length time.Duration, rule r
 	sleep(c.t, length)
 }
 
-// underLoad is a cluster that takes writes.
+// underLoad starts a cluster and a load, and waits until the load gets receipts.
 func underLoad(t *testing.T, o options) (*cluster, *load) {
 	t.Helper()
 	c := newCluster(t, o)
@@ -62,17 +61,17 @@ func underLoad(t *testing.T, o options) (*cluster, *load) {
 	return c, l
 }
 
-// conclude ends the flow once the whole cluster takes part in it, and holds everything that was acknowledged against L1.
+// conclude waits until all replicas have caught up, ends the load, and checks everything that was acknowledged against L1.
 func (c *cluster) conclude(l *load) {
 	c.t.Helper()
-	c.awaitTogether()
+	c.awaitCaughtUp()
 	l.awaitProgress()
 	l.finish()
 	c.awaitDrained()
 	c.verify(l)
 }
 
-// drill runs the flow, the faults one after the other at who leads then, and every check.
+// drill starts a load, causes the faults one after the other, each at the present leader, and runs every check.
 func drill(t *testing.T, o options, faults ...fault) {
 	t.Helper()
 	c, l := underLoad(t, o)
@@ -82,24 +81,25 @@ func drill(t *testing.T, o options, faults ...fault) {
 	for _, f := range faults {
 		c.awaitCommit() // anchors are on their way when the fault comes
 		f(c, l, c.awaitLeader(), faultLength)
-		c.awaitTogether()
+		c.awaitCaughtUp()
 		l.awaitProgress()
 	}
 	c.conclude(l)
 }
 
-// After kill -9 of the leader nothing acknowledged is lost, nothing is executed or anchored twice.
+// Invariants 5, 6 and 8: after SIGKILL of the leader nothing acknowledged is lost, and nothing is executed or anchored
+// twice.
 func TestKillTheLeader(t *testing.T) { drill(t, options{}, killed, killed) }
 
-// Rule: a leader that was stopped finds itself deposed; what it had not committed it has not acknowledged.
+// Invariant 6: a paused leader finds itself deposed, and has acknowledged only committed transitions.
 func TestPauseTheLeader(t *testing.T) { drill(t, options{}, paused) }
 
-// Rule: a leader without its peers neither acknowledges nor serves linearizable reads, and follows when it is back.
+// A leader that is cut off from its peers neither acknowledges writes nor serves linearizable reads. Afterwards it follows.
 func TestPartitionTheLeader(t *testing.T) {
 	drill(t, options{relays: true}, partitioned, silenced)
 }
 
-// Rule: all of that in any order, at any replica.
+// All checks pass after a seeded sequence of these faults, at any replica.
 func TestMixedFaults(t *testing.T) {
 	steps := 5
 	if testing.Short() {
@@ -124,7 +124,7 @@ func TestMixedFaults(t *testing.T) {
 		t.Logf("%s %s for %v", names[kind], victim.id, length)
 		kinds[kind](c, l, victim, length)
 		if random.IntN(2) == 0 {
-			c.awaitTogether() // else the next fault meets a cluster that is still catching up
+			c.awaitCaughtUp() // else the next fault meets a cluster that is still catching up
 		}
 		c.awaitLeader()
 	}

@@ -23,13 +23,11 @@ func TestFlashCrash(t *testing.T) {
 	if os.Getenv("HOLDFAST_FIGURES") != "" {
 		accounts, capMB = 1_000_000, 3000
 	}
-	c := &cluster{t: t, dir: workDir(t), l1: startL1(t)}
+	c := &cluster{t: t, dir: workDir(t), l1: startL1(t, blockInterval)}
 	book, side := filepath.Join(c.dir, "book.txt"), accounts/4
 	must(t, os.WriteFile(book, deepBook(accounts, side), 0o600))
 	c.adopt(c.init(filepath.Join(c.dir, "cluster"), freePorts(t), "--book", book), options{})
-	for _, r := range c.replicas {
-		c.start(r)
-	}
+	c.startAll()
 	c.awaitLeader()
 	c.sweep(command.Ask, side)
 	c.awaitDrained()
@@ -38,19 +36,16 @@ func TestFlashCrash(t *testing.T) {
 	}
 	c.checkMemory(capMB)
 	c.sweep(command.Bid, side)
-	for _, r := range c.replicas {
-		c.kill(r)
-	}
-	for _, r := range c.replicas {
-		c.start(r)
-	}
+	c.killAll()
+	c.startAll()
 	c.awaitLeader()
 	c.awaitDrained()
 	c.checkMemory(capMB)
 	c.checkConsistent()
 }
 
-// deepBook has so many orders of one lot on each side, all at different prices. Odd accounts sell and even ones buy.
+// deepBook returns a book file with side orders of one lot on each side, all at different prices. Odd accounts sell and even
+// ones buy.
 func deepBook(accounts, side int) []byte {
 	b := fmt.Appendf(nil, "holdfast book 1\nasset,1,0,0x%040x,%d\nasset,2,0,0x%040x,%d\nmarket,1,1,2,1,1,0,0,open\n", 1, accounts/2*1e9, 2, accounts/2*1e9)
 	for i := 1; i <= accounts; i++ {
@@ -62,7 +57,7 @@ func deepBook(accounts, side int) []byte {
 	return fmt.Appendf(b, "end,%d\n", bytes.Count(b, []byte("\n"))-1)
 }
 
-// sweep takes nearly so many resting orders with one request.
+// sweep trades with nearly the given number of resting orders, in one request.
 func (c *cluster) sweep(side command.Side, resting int) {
 	c.t.Helper()
 	ctx, each := c.t.Context(), resting/wire.MaxGroup
@@ -89,11 +84,11 @@ func (c *cluster) sweep(side command.Side, resting int) {
 	}
 }
 
-// checkMemory holds the peaks of each replica and its executors, added up, against a cap.
+// checkMemory checks that the peak memory of each replica and its executors together stays below a cap.
 func (c *cluster) checkMemory(capMB int) {
 	c.t.Helper()
 	for _, r := range c.replicas {
-		pid := r.process.cmd.Process.Pid
+		pid := r.process.Pid()
 		own, executors := procNumber(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")>>10, 0
 		all, err := filepath.Glob("/proc/[0-9]*/status")
 		must(c.t, err)

@@ -60,34 +60,34 @@ func replicaIncidents() []incident {
 	}, {
 		name: "follower is suspended", fires: []string{"HoldfastReplicaBehind peer=node3"},
 		cause: func(w *watched) func() {
-			w.node3.process.signal(w.t, syscall.SIGSTOP)
+			w.signal(w.node3, syscall.SIGSTOP)
 			w.submit("burst", slices.Repeat([]command.Transition{smallOrder(probeAccount)}, 5001)...)
-			return func() { w.node3.process.signal(w.t, syscall.SIGCONT) }
+			return func() { w.signal(w.node3, syscall.SIGCONT) }
 		},
 	}, {
 		name: "clock is an hour ahead", fires: []string{"HoldfastClockSkewed instance=node3"},
 		cause: func(w *watched) func() {
-			must(w.t, clock.Shift(w.node3.process.cmd.Process.Pid, time.Hour))
-			return func() { must(w.t, clock.Shift(w.node3.process.cmd.Process.Pid, 0)) }
+			must(w.t, clock.Shift(w.node3.process.Pid(), time.Hour))
+			return func() { must(w.t, clock.Shift(w.node3.process.Pid(), 0)) }
 		},
 	}, {
 		name: "bit flips in memory", fires: []string{"HoldfastReplicaQuarantined"},
 		cause: func(w *watched) func() {
 			w.node3.flipInMemory(w.t, markedBalance, 2)
 			w.submit("marked", smallOrder(markedAccount))
-			return func() { w.lose(w.node3); w.start(w.node3) }
+			return func() { w.killAndWipe(w.node3); w.start(w.node3) }
 		},
 	}, {
 		name: "directory comes back from a backup", fires: []string{"HoldfastReplicaForgot instance=node3"},
 		cause: func(w *watched) func() {
 			w.kill(w.node3)
-			w.follow([]string{"cp -a cluster/node3/data backup"})
+			w.runBlock([]string{"cp -a cluster/node3/data backup"})
 			w.start(w.node3)
-			w.awaitTogether()
+			w.awaitCaughtUp()
 			w.kill(w.node2) // otherwise the others fill node3 at once
 			w.submit("after the backup", smallOrder(probeAccount))
-			w.lose(w.node3)
-			w.follow([]string{"mv backup cluster/node3/data"})
+			w.killAndWipe(w.node3)
+			w.runBlock([]string{"mv backup cluster/node3/data"})
 			w.start(w.node3)
 			return func() { w.start(w.node2) }
 		},
@@ -103,7 +103,7 @@ func diskIncidents() []incident {
 	}, {
 		name: "disk is slow", fires: []string{"HoldfastDiskSlow instance=node3"},
 		cause: func(w *watched) func() {
-			return w.beside("strace", "--follow-forks", "--attach", strconv.Itoa(w.node3.process.cmd.Process.Pid), "--output", os.DevNull,
+			return w.background("strace", "--follow-forks", "--attach", strconv.Itoa(w.node3.process.Pid()), "--output", os.DevNull,
 				"--trace", "fsync,fdatasync", "--inject", "fsync,fdatasync:delay_enter=700ms")
 		},
 	}, {
@@ -119,7 +119,7 @@ func layerIncidents() []incident {
 		name: "executors cannot start", fires: []string{"HoldfastExecutionFailing", "HoldfastIntakeSlowed", "HoldfastHeadStalled head=executed"},
 		options: options{env: []string{"HOLDFAST_INTAKE_MAX_UNEXECUTED=30"}},
 		prepare: func(w *watched) {
-			must(w.t, os.Link(binary, filepath.Join(w.dir, "holdfast")))
+			must(w.t, os.Link(binary(w.t), filepath.Join(w.dir, "holdfast")))
 			for _, r := range w.replicas {
 				r.program = filepath.Join(w.dir, "holdfast")
 			}
@@ -127,9 +127,9 @@ func layerIncidents() []incident {
 		cause: func(w *watched) func() {
 			must(w.t, os.Remove(w.node1.program))
 			for _, r := range w.replicas { // and the executors that run end
-				_ = exec.CommandContext(w.t.Context(), "pkill", "-KILL", "--parent", strconv.Itoa(r.process.cmd.Process.Pid)).Run() // it may have none
+				_ = exec.CommandContext(w.t.Context(), "pkill", "-KILL", "--parent", strconv.Itoa(r.process.Pid())).Run() // it may have none
 			}
-			return func() { must(w.t, os.Link(binary, w.node1.program)) }
+			return func() { must(w.t, os.Link(binary(w.t), w.node1.program)) }
 		},
 	}, {
 		name: "archive loses batches", fires: []string{"HoldfastDataMissing"},
@@ -150,16 +150,16 @@ func layerIncidents() []incident {
 		name: "alt-DA server loses batches", fires: []string{"HoldfastSingleCopy"},
 		options: options{env: []string{"HOLDFAST_DA_PRIMARY=altda", "HOLDFAST_DA_CENSUS_INTERVAL=300ms"}},
 		prepare: func(w *watched) {
-			w.altDA = newFront(w.t, altserver.New(altserver.Options{MaxInputs: 1 << 10, MaxBytes: 1 << 20}))
+			w.altDA = newFaultyServer(w.t, altserver.New(altserver.Options{MaxInputs: 1 << 10, MaxBytes: 1 << 20}))
 			for _, r := range w.replicas {
 				r.env = append(r.env, "HOLDFAST_DA_ALTDA="+w.altDA.url)
 			}
 		},
 		cause: func(w *watched) func() {
-			heal := spoil([]*front{w.altDA}, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(out, r) })
+			heal := override([]*faultyServer{w.altDA}, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(out, r) })
 			return func() { // by now the replicas have released the first batches, and another one leads
 				w.awaitHeads("ten more batches", func(h *pb.Heads) bool { return h.GetSealed() > h.GetCommitted()+10 })
-				w.do("leader transfer --to node2")
+				w.operate("leader transfer --to node2")
 				w.awaitValue(w.node2, "holdfast_da_single_copy_batches", 1)
 				heal()
 			}
@@ -167,7 +167,7 @@ func layerIncidents() []incident {
 	}}
 }
 
-// awaitValue waits until a metric of a replica is at least so high.
+// awaitValue waits until a metric of a replica has reached a value.
 func (w *watched) awaitValue(r *replica, name string, least float64) {
 	w.t.Helper()
 	await(w.t, name+" of "+r.id, func(ctx context.Context) error {
@@ -183,11 +183,11 @@ func (w *watched) awaitValue(r *replica, name string, least float64) {
 func proofIncidents() []incident {
 	proofs := options{init: []string{"--proofs", "development"}} // without a prover no batch is verified, so the guardian can revert each
 	prover := func(w *watched, how ...string) (stop func()) {
-		return w.beside(binary, append([]string{"prove-worker", "--endpoints", w.node1.rpc, "--parallel", "4"}, how...)...)
+		return w.background(binary(w.t), append([]string{"prove-worker", "--endpoints", w.node1.rpc, "--parallel", "4"}, how...)...)
 	}
 	revert := func(w *watched) {
 		w.awaitHeads("three committed batches", func(h *pb.Heads) bool { return h.GetCommitted() >= 3 })
-		w.do("contract revert --from 3 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+		w.operate("contract revert --from 3 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
 	}
 	return []incident{{
 		name: "no prover runs", fires: []string{"HoldfastProofsWaiting"}, spares: []string{"HoldfastProofsRefused"}, options: proofs,
@@ -204,13 +204,13 @@ func proofIncidents() []incident {
 		name: "guardian takes batches back", fires: []string{"HoldfastDivergence finding=reverted", "HoldfastAnchoringHalted"}, options: proofs,
 		cause: func(w *watched) func() {
 			revert(w)
-			return func() { w.do("reconcile --re-anchor --reason test") }
+			return func() { w.operate("reconcile --re-anchor --reason test") }
 		},
 	}, {
 		name: "operator rolls back", fires: []string{"HoldfastRollback"}, options: proofs,
 		cause: func(w *watched) func() {
 			revert(w)
-			w.do("reconcile --to 2 --reason test")
+			w.operate("reconcile --to 2 --reason test")
 			return nil
 		},
 	}}
@@ -235,7 +235,7 @@ func chainIncidents() []incident {
 	}, {
 		name: "L1 is slow", fires: []string{"HoldfastVerificationSlow"},
 		cause: func(w *watched) func() {
-			return spoil(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
+			return override(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
 				time.Sleep(1200 * time.Millisecond)
 				usual.ServeHTTP(out, r)
 			})
@@ -249,10 +249,10 @@ func chainIncidents() []incident {
 	}, {
 		name: "L1 finalizes nothing", fires: []string{"HoldfastDepositsWaiting", "HoldfastHeadStalled head=finalized"},
 		cause: func(w *watched) func() {
-			w.do("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
+			w.operate("contract list-token --asset 1 --token eth --scale 9 --key-file keys/guardian --config cluster/node1/holdfast.yaml")
 			heal := w.stopFinality()
 			w.key("trader", strangerKey)
-			w.do("deposit 1000 --asset 1 --key-file keys/trader --config cluster/node1/holdfast.yaml")
+			w.operate("deposit 1000 --asset 1 --key-file keys/trader --config cluster/node1/holdfast.yaml")
 			return heal
 		},
 	}, {
@@ -283,9 +283,7 @@ func moneyIncidents() []incident {
 	}, {
 		name: "account is empty at the start", fires: []string{"HoldfastL1FundsLow kind=verify"},
 		cause: func(w *watched) func() {
-			for _, r := range w.replicas {
-				w.kill(r)
-			}
+			w.killAll()
 			w.transfer(proverKey, strangerKey, new(big.Int).Sub(w.settledBalance(proverKey), gwei(transferGas*transferPrice)))
 			if left := w.settledBalance(proverKey); left.Sign() != 0 {
 				w.t.Fatalf("%v wei are left", left)
@@ -303,8 +301,8 @@ func operatorIncidents() []incident {
 	return []incident{{
 		name: "operator halts", fires: []string{"HoldfastIntakeHalted", "HoldfastAnchoringHalted"}, spares: []string{"HoldfastDivergence"},
 		cause: func(w *watched) func() {
-			w.do("halt --drain none --reason test")
-			return func() { w.do("resume --scope all --reason test") }
+			w.operate("halt --drain none --reason test")
+			return func() { w.operate("resume --scope all --reason test") }
 		},
 	}, {
 		name: "batches may grow too old", fires: []string{"HoldfastSealStalled"},
@@ -316,25 +314,25 @@ func operatorIncidents() []incident {
 			for range 58 {
 				w.submit("leaks")
 			}
-			return func() { w.do("sessions end --owner leaks") }
+			return func() { w.operate("sessions end --owner leaks") }
 		},
 	}, {
 		name: "state nears its limit", fires: []string{"HoldfastStateFilling"},
 		cause: func(w *watched) func() {
-			w.do("config set state.max_records 1")
-			return func() { w.do("config unset state.max_records") }
+			w.operate("config set state.max_records 1")
+			return func() { w.operate("config unset state.max_records") }
 		},
 	}, {
 		name: "certificates are neglected", options: options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}},
 		fires: []string{"HoldfastCertificateExpiring instance=node2", "HoldfastCertificateReloadFailing instance=node3"},
 		cause: func(w *watched) func() {
-			w.do("tls rotate cluster/node2/tls --authority cluster/ca --days 1")
+			w.operate("tls rotate cluster/node2/tls --authority cluster/ca --days 1")
 			path := filepath.Join(w.node3.dir, "tls", mtls.CertificateFile)
 			whole, err := os.ReadFile(path)
 			must(w.t, err)
 			must(w.t, os.WriteFile(path, whole[:len(whole)/4], 0o600))
 			return func() {
-				w.do("tls rotate cluster/node2/tls --authority cluster/ca")
+				w.operate("tls rotate cluster/node2/tls --authority cluster/ca")
 				must(w.t, os.WriteFile(path, whole, 0o600))
 			}
 		},

@@ -2,8 +2,7 @@
 
 package process_test
 
-// What a session submitted and what it was answered is kept whole: the checks
-// need every receipt.
+// The load keeps every submission and every receipt, because the checks need them all.
 
 import (
 	"context"
@@ -16,14 +15,14 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/history"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// The flows of the sessions share nothing but the quote asset, so that what one
-// session is answered does not depend on the others.
+// The flows share nothing but the quote asset, so the receipts of one session do not depend on the others.
 const (
 	flows          = 3
 	accountsOfFlow = 50
@@ -40,52 +39,19 @@ const (
 	funds        = 1_000_000_000_000
 )
 
-// history is what one session submitted, by sequence from 1, and its receipts.
-type history struct {
-	session uint64
-
-	mu       sync.Mutex // guards what follows
-	sent     []command.Transition
-	receipts []*pb.Receipt
-	accepted int
-}
-
-func (h *history) add(ts ...command.Transition) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.sent = append(h.sent, ts...)
-}
-
-func (h *history) answer(rs ...*pb.Receipt) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.receipts = append(h.receipts, rs...)
-	for _, r := range rs {
-		if client.Accepted(r) {
-			h.accepted++
-		}
-	}
-}
-
-func (h *history) count() int {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.accepted
-}
-
 // load is an order flow over several sessions, and a probe of reads.
 type load struct {
 	c       *cluster
 	client  *client.Client
-	setup   history
-	flows   []*history
-	setups  [][]command.Transition // what of the setup is each flow's
-	probe   history
-	others  []*history // of sessions that a test has beside the load
+	setup   history.Session
+	flows   []*history.Session
+	setups  [][]command.Transition // each flow's part of the setup
+	probe   history.Session
+	others  []*history.Session // of sessions that a test has beside the load
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	mu    sync.Mutex // guards what follows, and a change of c.replicas
+	mu    sync.Mutex // guards the fields below, and a change of c.replicas
 	errs  []error
 	reads map[string]int // checked reads by replica
 }
@@ -112,13 +78,13 @@ func newLoad(c *cluster, seed uint64) *load {
 	for i, g := range generators {
 		s, refused := l.client.OpenSession(c.t.Context(), fmt.Sprintf("flow%d", i))
 		must(c.t, refused)
-		h := &history{session: s.State().ID}
+		h := &history.Session{ID: s.State().ID}
 		l.flows = append(l.flows, h)
 		l.running.Go(func() { l.report(l.flow(ctx, s, h, i, g)) })
 	}
 	s, err := l.client.OpenSession(c.t.Context(), "probe")
 	must(c.t, err)
-	l.probe.session = s.State().ID
+	l.probe.ID = s.State().ID
 	l.running.Go(func() { l.report(l.probeReads(ctx, s)) })
 	return l
 }
@@ -144,31 +110,19 @@ func (l *load) setUp(generators []*workload.Market) {
 		command.Transition{Kind: command.EndImport})
 	s, err := l.client.OpenSession(t.Context(), "setup")
 	must(t, err)
-	l.setup.session = s.State().ID
-	stream := s.Stream(t.Context(), client.StreamConfig{}, func(r client.Result) { l.setup.answer(r.Receipts...) })
-	for len(all) > 0 {
-		n := min(200, len(all))
-		l.setup.add(all[:n]...)
-		must(t, stream.Send(t.Context(), all[:n]))
-		all = all[n:]
-	}
-	must(t, stream.Close(t.Context()))
-	for i, r := range l.setup.receipts {
-		if !client.Accepted(r) {
-			t.Fatalf("setup transition %d (%+v): %v", i, l.setup.sent[i], r)
-		}
-	}
+	l.setup.ID = s.State().ID
+	must(t, l.setup.SetUp(t.Context(), s, all))
 }
 
 // flow submits until ctx ends, and then waits for every receipt.
-func (l *load) flow(ctx context.Context, s *client.Session, h *history, i int, g *workload.Market) (err error) {
+func (l *load) flow(ctx context.Context, s *client.Session, h *history.Session, i int, g *workload.Market) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("flow %d: %w", i, err)
 		}
 	}()
 	background := context.WithoutCancel(ctx)
-	stream := s.Stream(background, client.StreamConfig{}, func(r client.Result) { h.answer(r.Receipts...) })
+	stream := s.Stream(background, client.StreamConfig{}, func(r client.Result) { h.Answer(r.Receipts...) })
 	defer func() {
 		bounded, cancel := context.WithTimeout(background, patience)
 		defer cancel()
@@ -194,7 +148,7 @@ func (l *load) flow(ctx context.Context, s *client.Session, h *history, i int, g
 		if err != nil {
 			return err
 		}
-		h.add(group...)
+		h.Submit(group...)
 	}
 }
 
@@ -228,20 +182,19 @@ func (l *load) probeReads(ctx context.Context, s *client.Session) error {
 func (l *load) submit(ctx context.Context, s *client.Session, t command.Transition) (*pb.Receipt, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	l.probe.add(t)
+	l.probe.Submit(t)
 	r, err := s.Submit(ctx, t)
 	if err != nil {
 		return nil, fmt.Errorf("probe: %w", err)
 	}
-	l.probe.answer(r)
+	l.probe.Answer(r)
 	if !client.Accepted(r) {
 		return nil, fmt.Errorf("probe: %+v was rejected: %v", t, r)
 	}
 	return r, nil
 }
 
-// readEverywhere demands that every replica that answers shows the order with
-// this remaining size, or none for 0.
+// readEverywhere checks that every replica that answers shows the order with this remaining size, or no order for 0.
 func (l *load) readEverywhere(ctx context.Context, order, want uint64) {
 	l.mu.Lock()
 	replicas := l.c.replicas
@@ -255,7 +208,7 @@ func (l *load) readEverywhere(ctx context.Context, order, want uint64) {
 				})
 			})
 			if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotFound {
-				return // no answer is no wrong answer
+				return // a replica may fail to answer during a fault
 			}
 			if remaining := got.GetOrder().GetRemaining(); remaining != want {
 				l.report(fmt.Errorf("stale read: %s shows order %d with %d, acknowledged before was %d", r.id, order, remaining, want))
@@ -268,12 +221,12 @@ func (l *load) readEverywhere(ctx context.Context, order, want uint64) {
 	all.Wait()
 }
 
-// awaitProgress waits until every flow has accepted receipts that it had not when it began.
+// awaitProgress waits until each flow has had another group of transitions accepted.
 func (l *load) awaitProgress() {
 	l.c.t.Helper()
 	before := make([]int, len(l.flows))
 	for i, h := range l.flows {
-		before[i] = h.count()
+		before[i] = h.Accepted()
 	}
 	await(l.c.t, "every flow to go on", func(context.Context) error {
 		l.mu.Lock()
@@ -282,8 +235,8 @@ func (l *load) awaitProgress() {
 			return err
 		}
 		for i, h := range l.flows {
-			if h.count() < before[i]+groupSize {
-				return fmt.Errorf("flow %d stands at %d accepted", i, h.count())
+			if h.Accepted() < before[i]+groupSize {
+				return fmt.Errorf("flow %d stands at %d accepted", i, h.Accepted())
 			}
 		}
 		return nil
@@ -310,8 +263,8 @@ func (l *load) finish() {
 		t.Error(err)
 	}
 	for _, h := range l.histories() {
-		if len(h.sent) != len(h.receipts) {
-			t.Errorf("session %d: %d submitted, %d receipts", h.session, len(h.sent), len(h.receipts))
+		if len(h.Sent) != len(h.Receipts) {
+			t.Errorf("session %d: %d submitted, %d receipts", h.ID, len(h.Sent), len(h.Receipts))
 		}
 	}
 	if t.Failed() {
@@ -319,6 +272,6 @@ func (l *load) finish() {
 	}
 }
 
-func (l *load) histories() []*history {
-	return slices.Concat([]*history{&l.setup, &l.probe}, l.flows, l.others)
+func (l *load) histories() []*history.Session {
+	return slices.Concat([]*history.Session{&l.setup, &l.probe}, l.flows, l.others)
 }

@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/sync/child"
@@ -24,7 +23,7 @@ import (
 // under load: it waits for its invitation, gets a snapshot, and votes again. Then the cluster stands on its vote. Nothing
 // acknowledged is lost, and all roots are equal.
 func TestReplaceAMember(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	c, l := underLoad(t, options{env: []string{
 		"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=500ms",
 		"HOLDFAST_RAFT_LOG_STORE=boltdb", // raft-wal still finds deleted entries in its newest file, and sends no snapshot
@@ -42,8 +41,8 @@ func TestReplaceAMember(t *testing.T) {
 		}
 		return err
 	})
-	for _, commands := range blocks(t, "replace-node.md") {
-		c.follow(from(other, commands, "node3", victim.id))
+	for _, commands := range commandBlocks(t, "replace-node.md") {
+		c.runBlock(adapted(other, commands, "node3", victim.id))
 		l.awaitProgress()
 	}
 	if log, err := os.ReadFile(victim.logPath()); err != nil || !strings.Contains(strings.ToLower(string(log)), "installed remote snapshot") {
@@ -56,31 +55,31 @@ func TestReplaceAMember(t *testing.T) {
 // A member is replaced by a replica of another name under load; the new
 // one votes before the old one goes.
 func TestReplaceByAnother(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	c, l := underLoad(t, options{env: []string{"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=200", "HOLDFAST_RAFT_TRAILING_ENTRIES=50"}})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	victim, other := c.followersOf(leader)[0], c.followersOf(leader)[1]
-	heir, address := c.heirOf(victim)
-	c.start(heir)
-	c.follow([]string{"holdfast members replace " + victim.id + " --with node4 --address " + address + " --endpoints " + other.rpc + " --wait 5m"})
-	victim.process.signal(t, syscall.SIGTERM)
-	<-victim.process.ended
+	replacement, address := c.replacementFor(victim)
+	c.start(replacement)
+	c.runBlock([]string{"holdfast members replace " + victim.id + " --with node4 --address " + address + " --endpoints " + other.rpc + " --wait 5m"})
+	c.stop(victim)
 	l.mu.Lock()
-	c.replicas = append(c.followersOf(victim), heir) // all but the victim
+	c.replicas = append(c.followersOf(victim), replacement) // all but the victim
 	l.mu.Unlock()
 	l.awaitProgress()
-	c.follow([]string{"holdfast members list --wait 5m --endpoints " + other.rpc})
+	c.runBlock([]string{"holdfast members list --wait 5m --endpoints " + other.rpc})
 	killed(c, l, other, 0) // the load goes on with the new one's vote
 	c.conclude(l)
 }
 
-// heirOf gives a replica of another name on ports of its own the configuration of a member, and its Raft address.
-func (c *cluster) heirOf(r *replica) (heir *replica, address string) {
+// replacementFor copies a member's configuration for a replica named node4, on ports of its own. It returns that replica and
+// its Raft address.
+func (c *cluster) replacementFor(r *replica) (replacement *replica, address string) {
 	c.t.Helper()
-	heir = &replica{id: "node4", dir: filepath.Join(filepath.Dir(r.dir), "node4"), program: r.program}
-	heir.env = append(slices.Clone(r.env), "HOLDFAST_RAFT_JOIN=true")
-	heir.config = filepath.Join(heir.dir, filepath.Base(r.config))
+	replacement = &replica{id: "node4", dir: filepath.Join(filepath.Dir(r.dir), "node4"), program: r.program}
+	replacement.env = append(slices.Clone(r.env), "HOLDFAST_RAFT_JOIN=true")
+	replacement.config = filepath.Join(replacement.dir, filepath.Base(r.config))
 	text, err := os.ReadFile(r.config)
 	must(c.t, err)
 	_, port, err := net.SplitHostPort(r.rpc)
@@ -89,41 +88,42 @@ func (c *cluster) heirOf(r *replica) (heir *replica, address string) {
 	must(c.t, err)
 	next := old - old%10 + 4
 	at := func(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
-	address, heir.rpc = at(next-100), at(next)
+	address, replacement.rpc = at(next-100), at(next)
 	for _, change := range [][2]string{
 		{"  id: " + r.id, "  id: node4"},
 		{"  bind: " + at(old-100), "  bind: " + address},
-		{"  bind: " + at(old), "  bind: " + heir.rpc},
+		{"  bind: " + at(old), "  bind: " + replacement.rpc},
 		{"  bind: " + at(old+100), "  bind: " + at(next+100)},
-		{"  peers:\n", "  peers:\n  - id: node4\n    address: " + address + "\n    rpc_address: " + heir.rpc + "\n"},
+		{"  peers:\n", "  peers:\n  - id: node4\n    address: " + address + "\n    rpc_address: " + replacement.rpc + "\n"},
 	} {
 		before := string(text)
 		if text = []byte(strings.Replace(before, change[0], change[1], 1)); string(text) == before {
 			c.t.Fatalf("%s has no %q", r.config, change[0])
 		}
 	}
-	must(c.t, os.MkdirAll(heir.dir, 0o750))
-	must(c.t, os.WriteFile(heir.config, text, 0o600))
-	return heir, address
+	must(c.t, os.MkdirAll(replacement.dir, 0o750))
+	must(c.t, os.WriteFile(replacement.config, text, 0o600))
+	return replacement, address
 }
 
 // A rolling restart by deploy/runbooks/rolling-upgrade.md, the leader last, loses nothing.
 func TestRollingRestart(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	c, l := underLoad(t, options{})
 	page := rollingPage(t)
 	before, handOver, healthy, after := page[0], page[1], page[2], page[4]
 	leader := c.awaitLeader()
-	c.follow(from(leader, before))
-	c.restartEach(l, leader, handOver, healthy, binary)
-	c.follow(from(leader, after))
+	c.runBlock(adapted(leader, before))
+	c.restartEach(l, leader, handOver, healthy, binary(t))
+	c.runBlock(adapted(leader, after))
 	c.conclude(l)
 }
 
-// rollingPage is what to do before, to hand over, until a node is healthy, to bring a version into use, and at the end.
+// rollingPage returns the five blocks of the runbook: before the upgrade, hand over, wait for health, activate, and
+// afterwards.
 func rollingPage(t *testing.T) [][]string {
 	t.Helper()
-	return pageOf(t, "rolling-upgrade.md", 5)
+	return runbook(t, "rolling-upgrade.md", 5)
 }
 
 // restartEach restarts every replica under load with a program, the leader last after it handed over, and waits after each.
@@ -132,20 +132,19 @@ func (c *cluster) restartEach(l *load, leader *replica, handOver, healthy []stri
 	for _, r := range append(c.followersOf(leader), leader) {
 		asked := c.followersOf(r)[0]
 		if r == leader {
-			c.follow(from(asked, handOver, "node1", asked.id))
+			c.runBlock(adapted(asked, handOver, "node1", asked.id))
 		}
 		c.restart(l, r, program)
-		c.follow(from(asked, healthy))
+		c.runBlock(adapted(asked, healthy))
 	}
 }
 
 // restart ends a replica as an operator does, and starts it again with a program.
 func (c *cluster) restart(l *load, r *replica, program string) {
 	c.t.Helper()
-	r.process.signal(c.t, syscall.SIGTERM)
-	<-r.process.ended
-	if r.process.code != 0 {
-		c.t.Errorf("%s ended with status %d:\n%s", r.id, r.process.code, r.logged())
+	c.stop(r)
+	if status := r.process.Wait(); status != 0 {
+		c.t.Errorf("%s ended with status %d:\n%s", r.id, status, r.logTail())
 	}
 	l.awaitProgress()
 	r.program = program

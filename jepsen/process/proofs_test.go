@@ -22,25 +22,25 @@ import (
 // The dry runs need HOLDFAST_PROVER_SP1. A test cannot make Groth16 proofs of SP1, so development proofs show that a proof
 // ends a batch's wait in a rehearsal.
 func TestProofsAndBack(t *testing.T) {
-	booksDrill(t)
-	page := pageOf(t, "proofs.md", 6)
+	skipWithoutRunbooks(t)
+	page := runbook(t, "proofs.md", 6)
 	dry, check, waiting, back, demand := page[0], page[1], page[2], page[4], page[5]
 	key, err := zkvm.SP1Key(zkvm.ProgramVersion)
 	must(t, err)
 	names := []string{"KEY", key, "/etc/holdfast/groth16_vk.bin", filepath.Join(specimen.Directory(t), "sp1_v6.1.0_groth16_vk.hex")}
-	c, l := filled(t)
+	c, l := finalizedCluster(t)
 	w := newWriter(c, l)
-	c.says(dry[0], `"sp1_key": "`+key)
-	c.says(dry[1], "execution at 0x")
-	c.follow(dry[2:])
+	c.expectOutput(dry[0], `"sp1_key": "`+key)
+	c.expectOutput(dry[1], "execution at 0x")
+	c.runBlock(dry[2:])
 
 	reconfigure := c.reconfigurer(w)
 	text, err := os.ReadFile("../../deploy/runbooks/proofs.md")
 	must(t, err)
 	reconfigure(strings.NewReplacer(names...).Replace(regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(text))[1]))
-	c.follow(check)
+	c.runBlock(check)
 	c.awaitUnproved(w)
-	c.says(waiting[0], "sp1")
+	c.expectOutput(waiting[0], "sp1")
 	if prover := os.Getenv("HOLDFAST_PROVER_SP1"); prover != "" {
 		t.Setenv("PATH", filepath.Dir(prover)+":"+os.Getenv("PATH"))
 		execute := exec.CommandContext(t.Context(), "sh", "-ec", regexp.MustCompile(`(?m)^prover-sp1 .*`).FindString(string(text)))
@@ -48,12 +48,12 @@ func TestProofsAndBack(t *testing.T) {
 		if out, failed := execute.CombinedOutput(); failed != nil || !strings.Contains(string(out), "public_values") {
 			t.Errorf("%s: %v\n%s", execute, failed, out)
 		}
-		c.says(waiting[1], "units of prover gas")
+		c.expectOutput(waiting[1], "units of prover gas")
 	}
 
 	reconfigure("zkvm: {proofs: development, rehearsal: true}\n")
 	stuck := c.awaitUnproved(w)
-	c.follow([]string{"holdfast prove-worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
+	c.runBlock([]string{"holdfast prove-worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
 	await(t, "the proved batch to be verified on L1", func(ctx context.Context) error {
 		s, failed := c.status(ctx, c.replicas[0])
 		if proven := s.GetHeads().GetProven(); failed == nil && proven != stuck+1 {
@@ -63,32 +63,24 @@ func TestProofsAndBack(t *testing.T) {
 	})
 
 	reconfigure("")
-	c.follow(back)
+	c.runBlock(back)
 	c.awaitDrained()
 	c.checkReceipts(c.anchoredChain(), l.histories())
 
 	c.key("submitter", 3)
 	c.key("prover", 4)
-	demand = from(c.replicas[0], demand, append(names, "http://127.0.0.1:8545", c.l1.URL(), "7000", strconv.Itoa(freePorts(t)))...)
-	c.follow(demand[:1])
-	c.says(demand[1], "the key for SP1, with selector 0x4388a21c")
-	rehearsing := run(t, binary, filepath.Join(c.dir, "next.txt"), []string{"HOLDFAST_ZKVM_REHEARSAL=true", "HOLDFAST_ZKVM_CACHE_DIR=" + compiled},
+	demand = adapted(c.replicas[0], demand, append(names, "http://127.0.0.1:8545", c.l1.URL(), "7000", strconv.Itoa(freePorts(t)))...)
+	c.runBlock(demand[:1])
+	c.expectOutput(demand[1], "the key for SP1, with selector 0x4388a21c")
+	rehearsing := run(t, binary(t), filepath.Join(c.dir, "next.txt"), []string{"HOLDFAST_ZKVM_REHEARSAL=true", "HOLDFAST_ZKVM_CACHE_DIR=" + guestCache()},
 		"node", "--config", filepath.Join(c.dir, "next", "node1", "holdfast.yaml"))
-	defer func() { _ = rehearsing.cmd.Process.Signal(syscall.SIGKILL) }()
+	defer func() { _ = rehearsing.Signal(syscall.SIGKILL) }()
 	await(t, "a rehearsal to be refused under a contract that demands proofs", func(context.Context) error {
-		if log, _ := os.ReadFile(filepath.Join(c.dir, "next.txt")); rehearsing.running() || !strings.Contains(string(log), "zkvm.rehearsal is only for") {
+		if log, _ := os.ReadFile(filepath.Join(c.dir, "next.txt")); rehearsing.Running() || !strings.Contains(string(log), "zkvm.rehearsal is only for") {
 			return fmt.Errorf("the node logged: %s", log)
 		}
 		return nil
 	})
-}
-
-// says runs a line of a page, whose output must contain a text.
-func (c *cluster) says(line, want string) {
-	c.t.Helper()
-	if out, err := c.typed(line); err != nil || !strings.Contains(out, want) {
-		c.t.Fatalf("%s: %v, want %q in\n%s", line, err, want, out)
-	}
 }
 
 // reconfigurer returns a function that restarts each replica with its present configuration and one more section. An
@@ -105,11 +97,10 @@ func (c *cluster) reconfigurer(w *writer) func(section string) {
 		leader := c.awaitLeader()
 		for _, r := range append(c.followersOf(leader), leader) {
 			must(c.t, os.WriteFile(r.config, []byte(string(present[r.config])+section), 0o600))
-			r.process.signal(c.t, syscall.SIGTERM)
-			<-r.process.ended
+			c.stop(r)
 			w.write(c.t)
 			c.start(r)
-			c.awaitTogether()
+			c.awaitCaughtUp()
 		}
 	}
 }

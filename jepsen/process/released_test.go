@@ -32,38 +32,33 @@ func releasedBuild(t *testing.T) string {
 // A cluster that the release made and runs goes to this build by deploy/runbooks/rolling-upgrade.md, under the load of this
 // build's client. While the builds are mixed each of them leads and anchors, and a replica goes back. Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	old := releasedBuild(t)
 	page := rollingPage(t)
 	before, handOver, healthy, after := page[0], page[1], page[2], page[4]
 	c, l := underLoad(t, options{program: old})
 	c.awaitCommit()
 	leader := c.awaitLeader()
-	c.follow(from(leader, before))
+	c.runBlock(adapted(leader, before))
 	lead := func(r *replica) {
-		c.follow(from(r, healthy))
-		c.follow(from(r, handOver, "node1", r.id))
+		c.runBlock(adapted(r, healthy))
+		c.runBlock(adapted(r, handOver, "node1", r.id))
 		l.awaitProgress()
 		c.awaitCommit()
 	}
 
 	first := c.followersOf(leader)[0]
-	c.restart(l, first, binary)
+	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.typed("holdfast upgrade activate --minimum 2 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 1") {
+	if out, err := c.runLine("holdfast upgrade activate --minimum 2 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 1") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)
-	c.follow(from(leader, healthy))
+	c.runBlock(adapted(leader, healthy))
 	c.restart(l, first, old) // it reads what this build wrote
 	lead(first)
 
-	c.restartEach(l, first, handOver, healthy, binary)
-	c.follow(from(leader, []string{"holdfast upgrade activate --endpoints 127.0.0.1:7101"}))
-	l.awaitProgress()
-	c.awaitCommit()
-	c.refusesToRun(l, old)
-	c.awaitTogether()
-	c.follow(from(leader, after))
-	c.conclude(l)
+	c.restartEach(l, first, handOver, healthy, binary(t))
+	c.runBlock(adapted(leader, []string{"holdfast upgrade activate --endpoints 127.0.0.1:7101"}))
+	c.concludeUpgrade(l, old, adapted(leader, after))
 }

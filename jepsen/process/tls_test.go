@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 )
 
-// openCredentials are the test's own: those of a sequencer, read again when the runbook renews them.
+// openCredentials opens a sequencer's credentials for the test, and reloads them when the runbook renews them.
 func (c *cluster) openCredentials() []grpc.DialOption {
 	c.t.Helper()
 	own, err := mtls.Open(filepath.Join(c.dir, "cluster", "clients", "sequencer"))
@@ -63,23 +63,23 @@ func (c *cluster) awaitMetric(name string, ok func(r *replica, v float64) bool) 
 	}
 }
 
-// Certificates are taken without a restart, and a broken new one keeps the old. The whole of
-// deploy/runbooks/key-rotation.md runs while orders flow; then the leader is killed, so that every connection is made
-// anew by what the runbook left; nothing is lost, nothing is executed twice.
+// Replicas load new certificates without a restart, and keep the old one if the new one is broken. All of
+// deploy/runbooks/key-rotation.md runs under load. Then the leader is killed, so that new connections use the new
+// certificates. Nothing is lost or executed twice (invariants 6 and 8).
 func TestRotateKeysUnderLoad(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	c, l := underLoad(t, options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=50ms"}})
 	rounds := 0
-	for _, commands := range blocks(t, "key-rotation.md") {
+	for _, commands := range commandBlocks(t, "key-rotation.md") {
 		before := map[*replica]float64{}
 		c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { before[r] = v; return true })
-		c.follow(commands)
+		c.runBlock(commands)
 		if strings.Contains(strings.Join(commands, "\n"), "cluster/node3/tls") && !strings.HasPrefix(commands[0], "holdfast tls inspect") {
 			rounds++
 			c.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { return v > before[r] })
 		}
 		c.awaitMetric("holdfast_tls_reload_failing", func(_ *replica, v float64) bool { return v == 0 })
-		c.awaitTogether()
+		c.awaitCaughtUp()
 		l.awaitProgress()
 	}
 	if rounds != 4 {
@@ -89,7 +89,7 @@ func TestRotateKeysUnderLoad(t *testing.T) {
 	if c.awaitLeader() == next {
 		next = c.replicas[1]
 	}
-	c.follow([]string{"holdfast leader transfer --to " + next.id + " --endpoints " + c.replicas[2].rpc + " --timeout 60s --credentials cluster/clients/operator"})
+	c.runBlock([]string{"holdfast leader transfer --to " + next.id + " --endpoints " + c.replicas[2].rpc + " --timeout 60s --credentials cluster/clients/operator"})
 	l.awaitProgress()
 	victim := c.awaitLeader()
 	broken := filepath.Join(victim.dir, "tls", mtls.CertificateFile)

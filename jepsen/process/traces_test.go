@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	otlp "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/protobuf/proto"
@@ -112,27 +111,4 @@ func TestTraceFromSubmitToFinalized(t *testing.T) {
 			t.Errorf("%s has no exemplar of the trace", histogram)
 		}
 	}
-}
-
-// operate runs a command of holdfast on the cluster until it succeeds: a busy machine may cause an election at any time.
-func (c *cluster) operate(command string) (output string) {
-	c.t.Helper()
-	line := "holdfast " + command + " --endpoints " + strings.Join(c.client.Endpoints(), ",")
-	if len(c.dial) > 0 {
-		line += " --credentials cluster/clients/operator"
-	}
-	return c.repeat(line)
-}
-
-// repeat runs a line until it succeeds.
-func (c *cluster) repeat(line string) (output string) {
-	c.t.Helper()
-	await(c.t, line, func(context.Context) (err error) {
-		if output, err = c.typed(line); err != nil {
-			sleep(c.t, time.Second)
-			return fmt.Errorf("%w: %s", err, output)
-		}
-		return nil
-	})
-	return output
 }

@@ -2,8 +2,8 @@
 
 package process_test
 
-// Two builds of one source whose versions differ by one, and nothing else: what is tried is how a version comes into use,
-// not what it brings.
+// The two builds differ only in their version numbers. The test is about how a version comes into use, not about its
+// features.
 
 import (
 	"encoding/hex"
@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
@@ -52,7 +51,7 @@ func nextBuild(t *testing.T) string {
 	return next
 }
 
-// copySource copies what the program is built of.
+// copySource copies the program's source.
 func copySource(t *testing.T, to string) {
 	t.Helper()
 	root := filepath.Join("..", "..")
@@ -78,65 +77,71 @@ func copySource(t *testing.T, to string) {
 	}))
 }
 
-// By deploy/runbooks/rolling-upgrade.md three nodes go from one build to the next under
-// load, and back while they may; the new version comes into use only when all have it, from one batch on, and the old build
-// serves no more. Nothing acknowledged is lost, and L1 has batches of both versions in one chain.
+// Invariant 13. By deploy/runbooks/rolling-upgrade.md three nodes go to the next build under load; one goes back before the
+// activation. The new version can be activated only when all nodes have it, and applies from one batch on. After that the
+// old build does not run. Nothing acknowledged is lost, and L1 has batches of both versions in one chain.
 func TestRollingUpgrade(t *testing.T) {
-	booksDrill(t)
+	skipWithoutRunbooks(t)
 	next := nextBuild(t)
 	page := rollingPage(t)
 	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := underLoad(t, options{guarded: true})
 	c.awaitCommit()
 	leader := c.awaitLeader()
-	c.follow(from(leader, before))
+	c.runBlock(adapted(leader, before))
 
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, next)
-	c.follow(from(leader, healthy))
-	if out, err := c.typed("holdfast upgrade activate --minimum 3 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "version 2") {
+	c.runBlock(adapted(leader, healthy))
+	if out, err := c.runLine("holdfast upgrade activate --minimum 3 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "version 2") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
-	c.restart(l, first, binary) // and back
-	c.follow(from(leader, healthy))
+	c.restart(l, first, binary(t)) // and back
+	c.runBlock(adapted(leader, healthy))
 	c.restartEach(l, leader, handOver, healthy, next)
 	c.awaitCommit() // batches of the old version, executed by the new build
 
-	if out, err := c.typed("holdfast upgrade activate --program 2 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "no verifier of version 2") {
+	if out, err := c.runLine("holdfast upgrade activate --program 2 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "no verifier of version 2") {
 		t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
 	}
 	adapter, err := c.contract.Program(t.Context(), 1)
 	must(t, err)
 	verifier := "0x" + hex.EncodeToString(adapter.Adapter[:])
-	c.follow(from(leader, use, "0x00000000000000000000000000000000000000bb", verifier))
-	l.awaitProgress()
-	c.awaitCommit()
-	c.refusesToRun(l, binary)
-	c.awaitTogether()
-	c.follow(from(leader, after))
-	c.conclude(l)
+	c.runBlock(adapted(leader, use, "0x00000000000000000000000000000000000000bb", verifier))
+	c.concludeUpgrade(l, binary(t), adapted(leader, after))
 	c.checkVersions()
 }
 
-// refusesToRun starts a follower with a program that is too old, which ends by itself and says why, and then with its own.
+// concludeUpgrade ends a test after the new version was activated: the cluster still anchors, the old build no longer runs,
+// the runbook's last commands succeed, and all checks pass.
+func (c *cluster) concludeUpgrade(l *load, old string, last []string) {
+	c.t.Helper()
+	l.awaitProgress()
+	c.awaitCommit()
+	c.refusesToRun(l, old)
+	c.awaitCaughtUp()
+	c.runBlock(last)
+	c.conclude(l)
+}
+
+// refusesToRun starts a follower with a build that is too old, which must end and say why. Then it starts the follower's own
+// build again.
 func (c *cluster) refusesToRun(l *load, old string) {
 	c.t.Helper()
 	r := c.followersOf(c.awaitLeader())[0]
 	own := r.program
-	r.process.signal(c.t, syscall.SIGTERM)
-	<-r.process.ended
+	c.stop(r)
 	r.program = old
 	c.start(r)
-	<-r.process.ended
-	if r.process.code <= 0 || !strings.Contains(r.logged(), "older than the cluster's minimum version") {
-		c.t.Errorf("the old build ended with status %d:\n%s", r.process.code, r.logged())
+	if status := r.process.Wait(); status <= 0 || !strings.Contains(r.logTail(), "older than the cluster's minimum version") {
+		c.t.Errorf("the old build ended with status %d:\n%s", status, r.logTail())
 	}
 	l.awaitProgress()
 	r.program = own
 	c.start(r)
 }
 
-// checkVersions demands that L1 has batches of version 1, and from one on of version 2.
+// checkVersions checks that the batches on L1 switch once from version 1 to version 2.
 func (c *cluster) checkVersions() {
 	c.t.Helper()
 	switched := 0

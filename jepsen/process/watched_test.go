@@ -39,10 +39,9 @@ type watched struct {
 	node1, node2, node3 *replica
 
 	pager     *pager
-	endpoints []*front // of L1, one for each replica
-	altDA     *front   // nil unless the incident starts one
+	endpoints []*faultyServer // of L1, one for each replica
+	altDA     *faultyServer   // nil unless the incident starts one
 	eth       *ethclient.Client
-	tls       bool
 }
 
 // Development accounts on L1, by their numbers.
@@ -52,69 +51,39 @@ const (
 	strangerKey  = 3
 )
 
+// watchedBlockInterval is a second, because the timestamps of a faster L1 would run ahead of the clock.
+const watchedBlockInterval = time.Second
+
 func watch(t *testing.T, x *incident) *watched {
 	t.Helper()
 	o := x.options
-	o.chain, o.shipped, o.guarded = secondsChain(t), true, true
+	o.chain, o.shipped, o.guarded = startL1(t, watchedBlockInterval), true, true
 	o.env = append([]string{
 		"HOLDFAST_BATCHES_MAX_AGE=2s", "HOLDFAST_L1_POLL_INTERVAL=1s",
 		"HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s", "HOLDFAST_DISK_SLOW_LIMIT=10s", // node1 stays leader on a busy machine
 	}, o.env...)
-	w := &watched{cluster: initCluster(t, o), tls: o.tls}
+	w := &watched{cluster: initCluster(t, o)}
 	w.node1, w.node2, w.node3 = w.replicas[0], w.replicas[1], w.replicas[2]
 	var err error
 	w.eth, err = ethclient.Dial(w.l1.URL())
 	must(t, err)
 	t.Cleanup(w.eth.Close)
 	for _, r := range w.replicas {
-		endpoint := newFront(t, proxyTo(t, w.l1))
+		endpoint := newFaultyServer(t, proxyTo(t, w.l1))
 		w.endpoints = append(w.endpoints, endpoint)
 		r.env = append(r.env, "HOLDFAST_L1_ENDPOINTS="+endpoint.url)
 	}
 	if x.prepare != nil {
 		x.prepare(w)
 	}
-	for _, r := range w.replicas {
-		w.start(r)
-	}
+	w.startAll()
 	if w.awaitLeader() != w.node1 {
-		w.do("leader transfer --to node1")
+		w.operate("leader transfer --to node1")
 	}
 	w.trade()
 	w.pager = w.monitor()
 	w.awaitHeads("a committed batch", func(h *pb.Heads) bool { return h.GetCommitted() > 0 })
 	return w
-}
-
-// secondsChain starts an L1 with a block each second. The timestamps of a faster one would run ahead of the clock.
-func secondsChain(t *testing.T) *embedded.Chain {
-	t.Helper()
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: time.Second, SafeDepth: 1, FinalizedDepth: 2})
-	must(t, err)
-	t.Cleanup(func() { _ = chain.Close() })
-	return chain
-}
-
-// holdfast runs a command against the cluster.
-func (w *watched) holdfast(line string) (string, error) {
-	env := "HOLDFAST_ENDPOINTS=" + w.node1.rpc + "," + w.node2.rpc + "," + w.node3.rpc
-	if w.tls {
-		env += " HOLDFAST_CREDENTIALS=cluster/clients/operator"
-	}
-	return w.typed(env + " holdfast " + line)
-}
-
-// do repeats a command until it succeeds.
-func (w *watched) do(line string) {
-	w.t.Helper()
-	await(w.t, "holdfast "+line, func(context.Context) error {
-		out, err := w.holdfast(line)
-		if err != nil {
-			sleep(w.t, time.Second)
-			return fmt.Errorf("%w\n%s", err, out)
-		}
-		return nil
-	})
 }
 
 func (w *watched) awaitHeads(what string, ok func(*pb.Heads) bool) {
@@ -131,9 +100,7 @@ func (w *watched) awaitHeads(what string, ok func(*pb.Heads) bool) {
 
 // restart restarts all replicas with these variables. undo restarts them without.
 func (w *watched) restart(env ...string) (undo func()) {
-	for _, r := range w.replicas {
-		w.kill(r)
-	}
+	w.killAll()
 	for _, r := range w.replicas {
 		usual := r.env
 		r.env = slices.Concat(usual, env)
@@ -192,8 +159,8 @@ func (w *watched) trade() {
 	})
 }
 
-// front is a server whose handler a fault can wrap or replace.
-type front struct {
+// faultyServer is a server whose handler a fault can wrap or replace.
+type faultyServer struct {
 	url     string
 	usual   http.Handler
 	instead atomic.Pointer[faultyHandler]
@@ -201,16 +168,16 @@ type front struct {
 
 type faultyHandler func(w http.ResponseWriter, r *http.Request, usual http.Handler)
 
-func newFront(t *testing.T, usual http.Handler) *front {
+func newFaultyServer(t *testing.T, usual http.Handler) *faultyServer {
 	t.Helper()
-	f := &front{usual: usual}
+	f := &faultyServer{usual: usual}
 	server := httptest.NewServer(f)
 	t.Cleanup(func() { server.CloseClientConnections(); server.Close() })
 	f.url = server.URL
 	return f
 }
 
-func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *faultyServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if instead := f.instead.Load(); instead != nil {
 		(*instead)(w, r, f.usual)
 	} else {
@@ -218,13 +185,13 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// spoil has the fronts answer by another handler until heal is called.
-func spoil(fronts []*front, instead faultyHandler) (heal func()) {
-	for _, f := range fronts {
+// override makes the servers answer with another handler until heal is called.
+func override(servers []*faultyServer, instead faultyHandler) (heal func()) {
+	for _, f := range servers {
 		f.instead.Store(&instead)
 	}
 	return func() {
-		for _, f := range fronts {
+		for _, f := range servers {
 			f.instead.Store(nil)
 		}
 	}
@@ -240,18 +207,18 @@ func proxyTo(t *testing.T, chain *embedded.Chain) http.Handler {
 }
 
 // anotherChain has endpoints serve a chain with the same id and height, and without the contract.
-func (w *watched) anotherChain(endpoints ...*front) (heal func()) {
-	chain := secondsChain(w.t)
+func (w *watched) anotherChain(endpoints ...*faultyServer) (heal func()) {
+	chain := startL1(w.t, watchedBlockInterval)
 	_, err := chain.Mine(int(w.l1.Head().Number))
 	must(w.t, err)
 	other := proxyTo(w.t, chain)
-	return spoil(endpoints, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { other.ServeHTTP(out, r) })
+	return override(endpoints, func(out http.ResponseWriter, r *http.Request, _ http.Handler) { other.ServeHTTP(out, r) })
 }
 
 // stopFinality has the endpoints answer requests about the finalized block with the one that is finalized now.
 func (w *watched) stopFinality() (heal func()) {
 	final := fmt.Appendf(nil, `"%#x"`, w.l1.Head().Number-2)
-	return spoil(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
+	return override(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
 		body, _ := io.ReadAll(r.Body) // the chain refuses a part of a request
 		body = bytes.ReplaceAll(body, []byte(`"finalized"`), final)
 		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
@@ -313,7 +280,7 @@ func (w *watched) mountSmall(dir, size string) {
 	})
 }
 
-// fill takes the room of a directory's file system, but for so many bytes.
+// fill fills a directory's file system until only leave bytes are free.
 func (w *watched) fill(dir string, leave int64) (heal func()) {
 	w.t.Helper()
 	file, err := os.Create(filepath.Join(dir, "filler"))

@@ -64,8 +64,8 @@ func killed(s *os.ProcessState) error {
 	return fmt.Errorf("the run ended by %v", s)
 }
 
-// settle makes the mounts that the run works on. They are not seen outside.
-func settle() error {
+// mountPrivately makes the mounts that the run works on. They are not seen outside.
+func mountPrivately() error {
 	unix.CloseOnExec(3)
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("keep mounts to this run: %w", err)

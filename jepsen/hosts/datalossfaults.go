@@ -14,18 +14,20 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
-func memoryFaults() []fault {
+func dataLossFaults() []fault {
 	return []fault{
-		{name: "older-copy", alone: true, begin: func(ctx context.Context, r *run) (injury, error) {
-			return r.amnesia(ctx, (*host).copyData, (*host).putBack)
+		{name: "older-copy", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
+			return r.loseData(ctx, (*host).copyData, (*host).putBack)
 		}},
-		{name: "older-volume", alone: true, begin: func(ctx context.Context, r *run) (injury, error) {
-			return r.amnesia(ctx, func(h *host) error { return r.copyVolume(ctx, h) }, (*host).putVolumeBack)
+		{name: "older-volume", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
+			return r.loseData(ctx, func(h *host) error { return r.copyVolume(ctx, h) }, (*host).putVolumeBack)
 		}},
-		{name: "deleted-directory", alone: true, begin: func(ctx context.Context, r *run) (injury, error) {
-			return r.amnesia(ctx, func(*host) error { return nil }, (*host).wipe)
+		{name: "deleted-directory", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
+			return r.loseData(ctx, func(*host) error { return nil }, (*host).wipe)
 		}},
 		{name: "deleted-while-running", begin: deletedWhileRunning},
 		{name: "clone", alone: true, begin: clone},
@@ -50,8 +52,8 @@ func (h *host) putBack() error {
 	return execute("cp", "-a", h.copied(), h.data())
 }
 
-// copyVolume copies a host's whole disk, and lets the others hear of the replica afterwards. Nothing else can tell that
-// such a copy is one.
+// copyVolume copies a host's whole disk, and then lets the replica run on beside the others. Their memory of that time is
+// the only way to recognize the copy as old.
 func (r *run) copyVolume(ctx context.Context, h *host) error {
 	if err := errors.Join(powerOff(h), os.RemoveAll(h.copied()), h.disk.unmount()); err != nil {
 		return err
@@ -59,8 +61,8 @@ func (r *run) copyVolume(ctx context.Context, h *host) error {
 	if err := errors.Join(execute("cp", "--sparse=always", h.disk.image, h.copied()), h.disk.mount(), h.start()); err != nil {
 		return err
 	}
-	defer rest(ctx, meanwhile)
-	return await(ctx, recoveryLimit, r.cluster.whole)
+	defer harness.Sleep(ctx, stepPause)
+	return await(ctx, recoveryLimit, r.cluster.healthy)
 }
 
 func (h *host) putVolumeBack() error {
@@ -70,62 +72,64 @@ func (h *host) putVolumeBack() error {
 	return errors.Join(os.Rename(h.copied(), h.disk.image), h.disk.mount())
 }
 
-// meanwhile is how long clients go on between two steps of a fault.
-const meanwhile = 2 * time.Second
+// stepPause is how long clients go on between two steps of a fault.
+const stepPause = 2 * time.Second
 
-// amnesia has one replica forget data that it acknowledged. While a minority is away, a majority with the leader takes writes.
+// loseData has one replica forget data that it acknowledged. While a minority is away, a majority with the leader takes writes.
 // Then the majority goes down. One of its replicas forgets, and comes back first, with those that were away. They lack
 // acknowledged writes, so they must wait for the others.
-func (r *run) amnesia(ctx context.Context, keep, forget func(*host) error) (injury, error) {
+func (r *run) loseData(ctx context.Context, keep, forget func(*host) error) (activeFault, error) {
 	others := r.others(r.leader)
 	r.random.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 	away, majority := others[:(len(r.cluster.members)-1)/2], append(others[(len(r.cluster.members)-1)/2:], r.leader)
 	victim, down := majority[0], majority[1:]
 	if err := keep(victim); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
 	if err := atOnce(away, powerOff); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
-	if err := await(ctx, recoveryLimit, r.load.goesOn()); err != nil {
-		return injury{}, fmt.Errorf("without a minority: %w", err)
+	if err := await(ctx, recoveryLimit, r.load.progressCheck()); err != nil {
+		return activeFault{}, fmt.Errorf("without a minority: %w", err)
 	}
-	rest(ctx, meanwhile)
+	harness.Sleep(ctx, stepPause)
 	before := r.logEnds()
 	if err := errors.Join(atOnce(majority, powerOff), forget(victim), victim.start(), atOnce(away, switchOn)); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
-	reported := r.saidInLogs(before, "forgotten")
-	heal := func(ctx context.Context) error { // it may take those that are down to notice
+	reported := r.reportedInLogs(before, "forgotten")
+	heal := func(ctx context.Context) error { // perhaps only the replicas that are down can notice the loss
 		return errors.Join(atOnce(down, switchOn), await(ctx, recoveryLimit, reported))
 	}
-	return injury{what: fmt.Sprintf("%s forgets; %s were away; %s are down", victim.id, names(away), names(down)), heal: heal}, nil
+	what := fmt.Sprintf("%s forgets; %s were away; %s are down", victim.id, names(away), names(down))
+	return activeFault{what: what, heal: heal}, nil
 }
 
 // deletedWhileRunning deletes the directory under a replica that goes on running, and later restarts it.
-func deletedWhileRunning(_ context.Context, r *run) (injury, error) {
+func deletedWhileRunning(_ context.Context, r *run) (activeFault, error) {
 	h := r.victim()
 	before := r.logEnds()
 	if err := h.wipe(); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
-	return injury{h.id, func(context.Context) error {
+	return activeFault{h.id, func(context.Context) error {
 		return errors.Join(h.stop(syscall.SIGKILL), h.start())
-	}, r.saidInLogs(before, "deleted or replaced")}, nil
+	}, r.reportedInLogs(before, "deleted or replaced")}, nil
 }
 
 // clone starts a copy of a member's directory on the spare host, under the member's name, beside the member.
-func clone(_ context.Context, r *run) (injury, error) {
+func clone(_ context.Context, r *run) (activeFault, error) {
 	h := r.victim()
 	if err := h.copyData(); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
 	spare, before := r.cluster.spare, r.logEnds()
 	if err := errors.Join(spare.wipe(), execute("cp", "-a", h.copied(), spare.data())); err != nil {
-		return injury{}, err
+		return activeFault{}, err
 	}
 	// The clone has the member's configuration, and only listens elsewhere.
 	err := spare.start("HOLDFAST_NODE_ID="+h.id, "HOLDFAST_RAFT_ADVERTISE="+h.raft())
 	heal := func(context.Context) error { return errors.Join(spare.stop(syscall.SIGKILL), spare.wipe()) }
-	return injury{h.id + " beside itself", heal, r.saidInLogs(before, "clone", "copy", "twice", "same name", "another process")}, err
+	reported := r.reportedInLogs(before, "clone", "copy", "twice", "same name", "another process")
+	return activeFault{h.id + " beside itself", heal, reported}, err
 }
