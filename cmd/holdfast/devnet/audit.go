@@ -69,7 +69,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 		return a, err
 	}
 	defer func() { err = errors.Join(err, set.Close()) }()
-	prints := map[uint64]uint64{} // fingerprints by accepted sequence
+	fingerprints := map[uint64]uint64{} // by accepted sequence
 	for _, e := range events {
 		// The header comes from the archive, under the hash on L1. The payload comes from the place that L1 names.
 		object, err := set.Archive().Load(ctx, e.HeaderHash)
@@ -83,7 +83,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 		if err != nil {
 			return a, fmt.Errorf("batch %d of L1: %w", e.Number, err)
 		}
-		if err := a.batch(object.Header, fetched.Payload, l, prints); err != nil {
+		if err := a.batch(object.Header, fetched.Payload, l, fingerprints); err != nil {
 			return a, err
 		}
 		a.envelopeBytes += uint64(e.Ref.Bytes)
@@ -93,7 +93,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 	for _, ack := range l.accepted {
 		if ack.sequence > a.last && ack.sequence <= applied {
 			a.pending++
-		} else if held, ok := prints[ack.sequence]; !ok || held != ack.print {
+		} else if held, ok := fingerprints[ack.sequence]; !ok || held != ack.fingerprint {
 			a.lost++
 		}
 	}
@@ -113,7 +113,7 @@ func duplicated(events []layer1.CommitEvent) uint64 {
 	return n
 }
 
-func (a *audited) batch(header batch.Header, payload []byte, l *load, prints map[uint64]uint64) error {
+func (a *audited) batch(header batch.Header, payload []byte, l *load, fingerprints map[uint64]uint64) error {
 	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return fmt.Errorf("payload of batch %d: %w", header.Number, err)
@@ -121,7 +121,7 @@ func (a *audited) batch(header batch.Header, payload []byte, l *load, prints map
 	a.transitions += uint64(len(ts))
 	a.payloadBytes += uint64(len(payload))
 	for i := range ts {
-		prints[header.FirstSequence+uint64(i)] = l.fingerprint(&ts[i])
+		fingerprints[header.FirstSequence+uint64(i)] = l.fingerprint(&ts[i])
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func TestConsoleAndExamples(t *testing.T) {
 	defer control.Close()
 	flowing, stop := context.WithCancel(t.Context())
 	defer stop()
-	o := short(t)
+	o := shortRun(t)
 	o.Processes, o.Executable, o.Origins, o.LogStore = true, program, []string{control.URL}, "wal"
 	o.Speed, o.Duration, o.BlockTime = 40, 0, 500*time.Millisecond
 	o.View = func(Sample) { stop() }

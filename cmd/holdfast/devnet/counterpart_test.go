@@ -4,24 +4,22 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// fault is done to a chain when a run's flow has run so long.
+// fault happens to the chain after the flow has run for a time.
 type fault struct {
 	after time.Duration
 	name  string
 	do    func()
 }
 
-// README "devnet": a whole cluster on an L1 of another make, with a reorganization that takes anchors back and an outage
-// of JSON-RPC and Beacon API: nothing is lost, nothing is anchored twice, and everything is final in the end.
+// Invariants 5 and 6 on another L1 implementation, through a reorganization that takes anchors back and an outage of
+// JSON-RPC and the Beacon API. Everything is final in the end.
 func TestRunOnAnotherL1(t *testing.T) {
 	if os.Getenv(counterpart.KindEnv) == "" {
 		t.Skipf("%s names no L1; see sync/layer1/README.md", counterpart.KindEnv)
@@ -46,7 +44,7 @@ func runOn(t *testing.T, kind counterpart.Kind, primary string) {
 			t.Error(cerr)
 		}
 	}()
-	o := short(t)
+	o := shortRun(t)
 	o.DA, o.Speed, o.Duration, o.Drain = primary, 200, 30*time.Second, 3*time.Minute
 	onChain(t, &o, chain)
 	outage := func(f embedded.Fault) {
@@ -88,11 +86,5 @@ func runOn(t *testing.T, kind counterpart.Kind, primary string) {
 func onChain(t *testing.T, o *Options, chain counterpart.Chain) {
 	t.Helper()
 	o.L1, o.ChainID = chain.URL(), chain.ChainID()
-	keys := t.TempDir()
-	for i, path := range []*string{&o.SubmitterKey, &o.ProverKey} {
-		*path = filepath.Join(keys, []string{"submitter", "prover"}[i])
-		if err := layer1.WriteRawKey(*path, embedded.DevKey(i)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	o.SubmitterKey, o.ProverKey = keyFiles(t, t.TempDir())
 }

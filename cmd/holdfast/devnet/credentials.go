@@ -43,9 +43,9 @@ func (i *issuer) issue(kind mtls.Kind, name string, units ...string) (string, er
 	return dir, mtls.WriteCredentials(dir, cert, key, i.authority.Certificate())
 }
 
-// guard gives a replica its credentials. It removes the rate limits, because one client submits the load of the whole
+// configure gives a replica its credentials. It removes the rate limits, because one client submits the load of the whole
 // run.
-func (i *issuer) guard(c *config.Config) (err error) {
+func (i *issuer) configure(c *config.Config) (err error) {
 	if i == nil {
 		return nil
 	}

@@ -1,6 +1,6 @@
 package devnet
 
-// A run that holds, and the same run with one thing taken from its audit: an audit that cannot fail shows nothing.
+// Some tests falsify one input of the audit after a good run, because an audit that cannot fail shows nothing.
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-func short(t *testing.T) Options {
+func shortRun(t *testing.T) Options {
 	t.Helper()
 	return Options{
 		Replicas: 3, LogStore: "boltdb", Version: "test", Dir: filepath.Join(t.TempDir(), "run"),
@@ -30,8 +30,8 @@ func short(t *testing.T) Options {
 	}
 }
 
-// promised are the keys of the summary that scripts may rely on.
-func promised() []string {
+// stableKeys are the keys of the summary that scripts may rely on.
+func stableKeys() []string {
 	return []string{
 		"replicas", "transitions_acknowledged", "transitions_per_second", "batches_sealed", "batches_executed", "batches_published",
 		"batches_committed", "batches_proven", "batches_finalized", "proof_policy", "executed_lag", "roots_equal", "divergences",
@@ -49,7 +49,7 @@ func checkSummary(t *testing.T, s *Summary) {
 	if err := json.Unmarshal(b, &doc); err != nil {
 		t.Fatal(err)
 	}
-	for _, key := range promised() {
+	for _, key := range stableKeys() {
 		if _, ok := doc[key]; !ok {
 			t.Errorf("the summary has no %s", key)
 		}
@@ -70,12 +70,12 @@ func checkSummary(t *testing.T, s *Summary) {
 	}
 }
 
-// issue "DA": the main job with every place of payloads; what the audit reads, it reads from where L1 says that it is.
+// A run passes with each primary DA provider, and the audit reads every payload from the provider that L1 names.
 func TestRunOnEveryPrimary(t *testing.T) {
 	for _, primary := range []string{"blob", "calldata", "altda"} {
 		t.Run(primary, func(t *testing.T) {
 			t.Parallel()
-			o := short(t)
+			o := shortRun(t)
 			o.DA, o.Speed = primary, 300
 			s, err := Run(t.Context(), o)
 			if err != nil {
@@ -89,10 +89,11 @@ func TestRunOnEveryPrimary(t *testing.T) {
 	}
 }
 
-// README "devnet": order flow in, anchored roots out, and nothing acknowledged is lost. Then each thing that the audit
-// is there for goes wrong once.
+// Invariants 1, 5 and 6: an order flow ends in anchored roots, and nothing acknowledged is lost. Then the test falsifies
+// each input of the audit once, and the audit must notice.
 func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
-	o := short(t)
+	t.Parallel()
+	o := shortRun(t)
 	r := newRun(o)
 	defer func() {
 		if err := r.close(); err != nil {
@@ -132,12 +133,12 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 		}
 	}
 	held := r.load.accepted
-	r.load.accepted = append(slices.Clone(held), acknowledged{sequence: 1 << 40, print: held[0].print})
-	summaryBreaks("acknowledged transitions are lost") // a receipt for what the archive does not hold
-	place := slices.IndexFunc(held, func(a acknowledged) bool { return a.print != held[0].print })
+	r.load.accepted = append(slices.Clone(held), acknowledged{sequence: 1 << 40, fingerprint: held[0].fingerprint})
+	summaryBreaks("acknowledged transitions are lost") // the archive has no transition with that number
+	place := slices.IndexFunc(held, func(a acknowledged) bool { return a.fingerprint != held[0].fingerprint })
 	r.load.accepted = slices.Clone(held)
-	r.load.accepted[0].print = held[place].print
-	summaryBreaks("acknowledged transitions are lost") // it holds another one under the number
+	r.load.accepted[0].fingerprint = held[place].fingerprint
+	summaryBreaks("acknowledged transitions are lost") // the archive has another transition with that number
 	r.load.accepted = held
 	r.load.refused = 1
 	summaryBreaks("refused")
@@ -151,19 +152,19 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 		compare := func(ctx context.Context) (bool, error) {
 			return rootsEqual(ctx, r.client, s.BatchesSealed, [32]byte(root))
 		}
-		if got, err := patiently(ctx, compare); err != nil || got != equal {
+		if got, err := askUntilAnswered(ctx, compare); err != nil || got != equal {
 			t.Errorf("roots equal %v, want %v: %v", got, equal, err)
 		}
 		root[7] ^= 1
 	}
-	takeArchive(t, r.replicas.members[0])
+	emptyArchive(t, r.replicas.members[0])
 	if _, err := r.summarize(ctx, drained); err == nil || !strings.Contains(err.Error(), "batch 1 of L1") {
 		t.Errorf("a summary without the archive's payloads: %v", err)
 	}
 }
 
-// takeArchive gives the audit an archive whose objects are all empty. The leader would repair those of the real one.
-func takeArchive(t *testing.T, m *member) {
+// emptyArchive gives the audit an archive whose objects are all empty. The leader would repair those of the real one.
+func emptyArchive(t *testing.T, m *member) {
 	t.Helper()
 	objects, err := filepath.Glob(filepath.Join(m.config.DA.Archive, "*.batch"))
 	if err != nil || len(objects) == 0 {
@@ -179,7 +180,7 @@ func takeArchive(t *testing.T, m *member) {
 	m.config = &taken
 }
 
-// Every event beyond the row 1, 2, 3 is counted.
+// Invariant 5: the audit counts every commit event that does not continue the sequence 1, 2, 3.
 func TestDuplicatedAnchorsAreCounted(t *testing.T) {
 	for _, c := range []struct {
 		numbers []uint64
@@ -203,7 +204,7 @@ func TestDuplicatedAnchorsAreCounted(t *testing.T) {
 	}
 }
 
-// Each invariant of a summary is a reason of its own.
+// A summary names each broken invariant separately.
 func TestBrokenNamesEveryInvariant(t *testing.T) {
 	good := Summary{RootsEqual: true, Drained: true}
 	if b := broken(&good, 0, nil); len(b) > 0 {
@@ -224,12 +225,13 @@ func TestBrokenNamesEveryInvariant(t *testing.T) {
 	}
 }
 
-// The recorded flow: every message is consumed, and the book that L1's root proves is the one of an independent replay.
+// The cluster consumes every message of the recorded flow, and the book under L1's root equals that of an independent
+// replay.
 func TestRecordedFlow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("replays the whole recording")
 	}
-	o := short(t)
+	o := shortRun(t)
 	o.Flow, o.Speed, o.Duration = workload.FlowBitstamp+recording(t), 0, 0
 	o.BookOut = filepath.Join(t.TempDir(), "book.csv")
 	s, err := Run(context.Background(), o)
@@ -254,7 +256,7 @@ func TestRecordedFlow(t *testing.T) {
 	}
 }
 
-// replay is the model's final book.
+// replay returns the model's final book.
 func replay(t *testing.T, flow string) string {
 	t.Helper()
 	f, done, err := workload.Open(flow, 0, workload.Options{})
@@ -281,7 +283,7 @@ func replay(t *testing.T, flow string) string {
 	return b.String()
 }
 
-// recording is the recorded flow's file, or skips; in CI it must be there.
+// recording returns the path of the recorded flow. Without that file it skips the test, or fails it in CI.
 func recording(t *testing.T) string {
 	t.Helper()
 	shared := os.Getenv("HOLDFAST_SHARED")
@@ -302,9 +304,9 @@ func recording(t *testing.T) string {
 func TestDivergencesOfTheWholeRunCount(t *testing.T) {
 	r := newRun(Options{})
 	foreign := &pb.Verdict{Layers: "local-L1", Batch: 3, Kind: pb.VerdictKind_VERDICT_KIND_FOREIGN}
-	r.note([]*pb.Verdict{foreign, {Layers: "local-DA", Batch: 3, Kind: pb.VerdictKind_VERDICT_KIND_MISSING}})
-	r.note([]*pb.Verdict{foreign, {Layers: "local-L1", Batch: 4, Kind: pb.VerdictKind_VERDICT_KIND_STALLED}})
-	r.note(nil)
+	r.recordVerdicts([]*pb.Verdict{foreign, {Layers: "local-DA", Batch: 3, Kind: pb.VerdictKind_VERDICT_KIND_MISSING}})
+	r.recordVerdicts([]*pb.Verdict{foreign, {Layers: "local-L1", Batch: 4, Kind: pb.VerdictKind_VERDICT_KIND_STALLED}})
+	r.recordVerdicts(nil)
 	if len(r.diverged) != 1 {
 		t.Errorf("%d divergences counted, want 1", len(r.diverged))
 	}
@@ -313,7 +315,7 @@ func TestDivergencesOfTheWholeRunCount(t *testing.T) {
 func TestAnAuditCountsWhileItDisagrees(t *testing.T) {
 	r := newRun(Options{})
 	for i, kind := range []pb.VerdictKind{pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_CONSISTENT} {
-		r.note([]*pb.Verdict{{Layers: "audit", Kind: kind}, {Layers: "local_l1", Kind: kind}})
+		r.recordVerdicts([]*pb.Verdict{{Layers: "audit", Kind: kind}, {Layers: "local_l1", Kind: kind}})
 		if len(r.diverged) != 2-i {
 			t.Errorf("after %s: %v", kind, r.diverged)
 		}

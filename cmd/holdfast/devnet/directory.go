@@ -13,9 +13,9 @@ import (
 // logFile is the name of a replica's log, beside its configuration.
 const logFile = "log.txt"
 
-// leave removes the directory of a run that has ended well, or in which no replica has started. Otherwise it returns a
+// removeOrKeep removes the directory of a run that has ended well, or in which no replica has started. Otherwise it returns a
 // pattern for the logs that are kept, and adds it to the run's error.
-func leave(dir string, remove func() error, failed bool, err error) (logs string, _ error) {
+func removeOrKeep(dir string, remove func() error, failed bool, err error) (logs string, _ error) {
 	_, unstarted := os.Stat(filepath.Join(dir, "node1", logFile))
 	if unstarted != nil || errors.Is(err, ErrInterrupted) || err == nil && !failed {
 		return "", errors.Join(err, remove())

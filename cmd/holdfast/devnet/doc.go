@@ -1,5 +1,9 @@
-// Package devnet runs the main job in one command: an L1, a cluster of replicas, an order flow through the public API, and
-// an audit of the result.
+// Package devnet runs the whole system in one command: an L1, a cluster of replicas, an order flow through the public API,
+// and an audit of the result.
+//
+//	holdfast devnet --duration 20s        Run: an order flow, then the audit
+//	holdfast drill leader-kill            Drill: the same under a repeated fault
+//	holdfast bench submit --replicas 3    StartCluster: only the replicas, for a load of the caller's
 //
 // The replicas are those of production (package node), in this process or in processes of their own, with real TCP and real
 // disks. The flow uses rpc/client, so the client handles failover and retries. The L1 is an Ethereum chain in this process
@@ -21,7 +25,7 @@
 // commits by the contract's events. It compares the roots of all replicas, of the zkVM and of the contract. It also
 // compares the root before batch 1 with the root of the book that the run began with.
 //
-// If the drain ran out of time, transitions that the replicas have and L1 has not yet count as pending, not as lost.
+// If the drain ran out of time, transitions that the replicas have and L1 still lacks count as pending, not as lost.
 //
 // # Drills
 //

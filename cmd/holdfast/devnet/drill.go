@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -97,7 +98,7 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	}
 	defer func() {
 		var logs string
-		if logs, err = leave(dir, remove, rep == nil || len(rep.Broken) > 0, err); rep != nil {
+		if logs, err = removeOrKeep(dir, remove, rep == nil || len(rep.Broken) > 0, err); rep != nil {
 			rep.Logs = logs
 		}
 	}()
@@ -109,7 +110,7 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	})
 	d := &drill{run: r, kind: kind, o: o}
 	r.drill = d
-	s, err := r.conduct(ctx, dir)
+	s, err := r.execute(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -179,18 +180,18 @@ func (d *drill) rounds(ctx context.Context) error {
 
 // once runs one round: from a steady cluster through the fault to a consistent cluster.
 func (d *drill) once(ctx context.Context) error {
-	leader, err := d.steady(ctx)
+	leader, err := d.awaitSteady(ctx)
 	if err != nil {
 		return fmt.Errorf("before the fault: %w", err)
 	}
-	if d.kind.fatal {
-		if err = d.outlives(ctx); err != nil {
+	if d.kind.losesCluster {
+		if err = d.prepareForLoss(ctx); err != nil {
 			return fmt.Errorf("before the fault: %w", err)
 		}
 	}
 	d.faulted = time.Now()
 	first, stop := d.load.firstWrite(func(r client.Result) bool {
-		if d.kind.moves {
+		if d.kind.movesLeader {
 			return r.Leader != "" && r.Leader != leader.config.Node.ID
 		}
 		return time.Since(d.faulted) >= r.Latency
@@ -206,13 +207,13 @@ func (d *drill) once(ctx context.Context) error {
 	d.event("%s", what)
 	limit, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
-	if !d.kind.fatal {
-		if err = d.written(limit, first); err != nil {
+	if !d.kind.losesCluster {
+		if err = d.awaitFirstWrite(limit, first); err != nil {
 			return err
 		}
 	}
-	if err = sleep(ctx, d.kind.hold); err != nil {
-		return err
+	if !harness.Sleep(ctx, d.kind.hold) {
+		return ctx.Err()
 	}
 	healed := time.Now()
 	if heal != nil {
@@ -221,8 +222,8 @@ func (d *drill) once(ctx context.Context) error {
 		}
 		d.event("%s", d.kind.healed)
 	}
-	if d.kind.fatal {
-		if err = d.written(limit, first); err != nil {
+	if d.kind.losesCluster {
+		if err = d.awaitFirstWrite(limit, first); err != nil {
 			return err
 		}
 	}
@@ -234,8 +235,8 @@ func (d *drill) once(ctx context.Context) error {
 	return nil
 }
 
-// written waits for the first write after the fault.
-func (d *drill) written(ctx context.Context, first <-chan time.Time) error {
+// awaitFirstWrite waits for the first write after the fault.
+func (d *drill) awaitFirstWrite(ctx context.Context, first <-chan time.Time) error {
 	select {
 	case at := <-first:
 		d.firsts = append(d.firsts, at.Sub(d.faulted))
@@ -246,8 +247,8 @@ func (d *drill) written(ctx context.Context, first <-chan time.Time) error {
 	}
 }
 
-// steady waits until the layers agree, and returns the leader.
-func (d *drill) steady(ctx context.Context) (*member, error) {
+// awaitSteady waits until the layers agree, and returns the leader.
+func (d *drill) awaitSteady(ctx context.Context) (*member, error) {
 	limit, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	if err := d.settle(limit); err != nil {
@@ -350,7 +351,7 @@ func transfer(ctx context.Context, c *client.Client) error {
 	for began := time.Now(); ; {
 		_, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
 		refused := wire.ErrorDetails(err).Reason == wire.ReasonRefused
-		if !refused || time.Since(began) > transferLimit || sleep(ctx, time.Second) != nil {
+		if !refused || time.Since(began) > transferLimit || !harness.Sleep(ctx, time.Second) {
 			return err
 		}
 	}

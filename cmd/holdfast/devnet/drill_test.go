@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// issue "drills": what a report says, for scripts and for people, and that a drill that was cut short is no success.
+// A drill's report has its fields for scripts and its table for people. A drill that was cut short counts as broken.
 func TestDrillReport(t *testing.T) {
 	d := &drill{
 		kind: drillKind{name: "leader-kill"}, o: DrillOptions{Rounds: 3, Replicas: 3},
@@ -48,11 +48,13 @@ func TestDrillReport(t *testing.T) {
 	}
 }
 
-// issue "drills": of a cluster that was lost whole, what is newer than what came back is counted and called lost, and no
-// acknowledgement that the recovered state holds goes unaudited; a state older than L1's finality is a defect.
+// After the loss of a cluster, transitions newer than the recovered state count as lost, and all others are still audited. A
+// recovered state older than L1's finalized batch is a defect (invariant 9).
 func TestReportOfALostCluster(t *testing.T) {
 	l := &load{accepted: []acknowledged{{1, 11}, {2, 12}, {3, 13}, {4, 14}}}
-	d := &drill{kind: drillKind{name: "cluster-loss", fatal: true}, o: DrillOptions{Rounds: 1}, consistent: []time.Duration{1}}
+	d := &drill{
+		kind: drillKind{name: "cluster-loss", losesCluster: true}, o: DrillOptions{Rounds: 1}, consistent: []time.Duration{1},
+	}
 	if d.lost = l.forget(2); d.lost != 2 || !slices.Equal(l.accepted, []acknowledged{{1, 11}, {2, 12}}) {
 		t.Errorf("lost %d, still audited %v", d.lost, l.accepted)
 	}
@@ -71,9 +73,10 @@ func TestReportOfALostCluster(t *testing.T) {
 	}
 }
 
-// issue "drills": the safe drill on a cluster that is not the drill's own. It changes nothing that is traded.
+// The safe drill runs on a cluster that it did not start, and does not change the book.
 func TestDrillOnANamedCluster(t *testing.T) {
-	o := short(t)
+	t.Parallel()
+	o := shortRun(t)
 	r := newRun(o)
 	defer func() {
 		if err := r.close(); err != nil {
@@ -97,7 +100,7 @@ func TestDrillOnANamedCluster(t *testing.T) {
 	if len(rep.Broken) != 0 || rep.AcknowledgedLost != 0 || rep.TimeToFirstWriteMs.Rounds != 2 || rep.Replicas != 3 || events != 6 || len(rep.Timeline) != events {
 		t.Errorf("%+v", rep)
 	}
-	heads, err := patiently(t.Context(), r.heads)
+	heads, err := askUntilAnswered(t.Context(), r.heads)
 	if err != nil {
 		t.Fatal(err)
 	}

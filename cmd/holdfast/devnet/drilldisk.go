@@ -42,11 +42,11 @@ func diskFull(ctx context.Context, d *drill, leader *member) (heal func() error,
 			return heal, "", fmt.Errorf("fill the disk of %s: %w", m.config.Node.ID, err)
 		}
 	}
-	said, err := d.refusedSession(ctx, leader)
+	message, err := d.refusedSession(ctx, leader)
 	if err != nil {
 		return heal, "", err
 	}
-	d.event("no replica has room: %s", said)
+	d.event("no replica has room: %s", message)
 	for _, m := range followers {
 		if err = emptyDisk(m); err != nil {
 			return heal, "", err
@@ -61,7 +61,9 @@ func ballast(m *member) string { return filepath.Join(m.config.Node.DataDir, "da
 
 // fillDisk leaves half of the reserve free, and waits until the replica has noticed that.
 func (d *drill) fillDisk(ctx context.Context, m *member) error {
-	st, err := patiently(ctx, func(ctx context.Context) (*pb.StatusResponse, error) { return d.status(ctx, m.config.RPC.Bind) })
+	st, err := askUntilAnswered(ctx, func(ctx context.Context) (*pb.StatusResponse, error) {
+		return d.status(ctx, m.config.RPC.Bind)
+	})
 	if err != nil {
 		return err
 	}

@@ -16,22 +16,22 @@ import (
 
 // drillKind is one kind of fault.
 type drillKind struct {
-	name   string
-	short  string // description for people
-	moves  bool   // it takes leadership away from the leader
-	relays bool   // it cuts links between replicas
-	budget bool   // the replicas need a budget for their disks
-	fatal  bool   // it stops all writes until its end, and sessions do not survive it
-	hold   time.Duration
-	healed string // event in the timeline at its end
+	name         string
+	short        string // description for people
+	movesLeader  bool   // it takes leadership away from the leader
+	relays       bool   // it cuts links between replicas
+	budget       bool   // the replicas need a budget for their disks
+	losesCluster bool   // it stops all writes until its end, and sessions do not survive it
+	hold         time.Duration
+	healed       string // event in the timeline at its end
 	// inject causes the fault and describes it. heal, if not nil, ends the fault. A second call of heal does nothing.
 	inject func(ctx context.Context, d *drill, leader *member) (heal func() error, what string, err error)
 }
 
 // Durations of faults after the first write. They cover many election timeouts and a few L1 blocks.
 const (
-	briefly = time.Second
-	longer  = 3 * time.Second
+	shortHold = time.Second
+	longHold  = 3 * time.Second
 )
 
 // reorgDepth is smaller than the depth of finality.
@@ -40,31 +40,31 @@ const reorgDepth = finalizedDepth - 2
 func drillKinds() []drillKind {
 	return []drillKind{
 		{
-			name: "leader-kill", short: "SIGKILL of the leader, and a restart", moves: true, hold: briefly,
+			name: "leader-kill", short: "SIGKILL of the leader, and a restart", movesLeader: true, hold: shortHold,
 			healed: "replica started again", inject: killLeader,
 		},
-		{name: "leader-transfer", short: "leadership is handed over on request", moves: true, inject: transferLeader},
+		{name: "leader-transfer", short: "leadership is handed over on request", movesLeader: true, inject: transferLeader},
 		{
-			name: "partition", short: "every link of the leader to its peers is cut", moves: true, relays: true, hold: longer,
+			name: "partition", short: "every link of the leader to its peers is cut", movesLeader: true, relays: true, hold: longHold,
 			healed: "links healed", inject: partitionLeader,
 		},
-		{name: "l1-outage", short: "no endpoint of the L1 answers", hold: longer, healed: "L1 answers again", inject: l1Outage},
+		{name: "l1-outage", short: "no endpoint of the L1 answers", hold: longHold, healed: "L1 answers again", inject: l1Outage},
 		{name: "l1-reorg", short: "the newest L1 blocks are replaced by others", inject: l1Reorg},
 		{
-			name: "disk-full", short: "no disk has room, then all disks but the leader's", moves: true, budget: true, hold: briefly,
-			healed: "there is room again", inject: diskFull,
+			name: "disk-full", short: "no disk has room, then all disks but the leader's",
+			movesLeader: true, budget: true, hold: shortHold, healed: "there is room again", inject: diskFull,
 		},
 		{
-			name: "disk-failing", short: "every write of the leader to a file fails", moves: true, hold: briefly,
+			name: "disk-failing", short: "every write of the leader to a file fails", movesLeader: true, hold: shortHold,
 			healed: "writes succeed again", inject: diskFailing,
 		},
 		{
-			name: "replace-node", short: "a follower loses its disk and comes back with an empty one", hold: briefly,
+			name: "replace-node", short: "a follower loses its disk and comes back with an empty one", hold: shortHold,
 			healed: "replica started with an empty disk", inject: replaceNode,
 		},
 		{
-			name: "cluster-loss", short: "all replicas and all disks are lost, and the cluster is recovered from L1 and DA", fatal: true,
-			healed: "all replicas started on the recovered state", inject: loseCluster,
+			name: "cluster-loss", short: "all replicas and all disks are lost, and the cluster is recovered from L1 and DA",
+			losesCluster: true, healed: "all replicas started on the recovered state", inject: loseCluster,
 		},
 	}
 }

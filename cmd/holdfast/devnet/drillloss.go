@@ -41,7 +41,7 @@ func loseCluster(ctx context.Context, d *drill, _ *member) (heal func() error, w
 		return nil, "", fmt.Errorf("take the disks: %w", err)
 	}
 	life := context.WithoutCancel(ctx) // an interrupt must not leave a dead cluster to the audit
-	heal = sync.OnceValue(func() error { return d.bringBack(life) })
+	heal = sync.OnceValue(func() error { return d.recoverCluster(life) })
 	return heal, "all replicas killed, all disks lost", nil
 }
 
@@ -57,8 +57,8 @@ type recovered struct {
 	} `json:"lost"`
 }
 
-// bringBack recovers one data directory from L1 and DA, gives each replica a copy, and starts them.
-func (d *drill) bringBack(ctx context.Context) error {
+// recoverCluster recovers one data directory from L1 and DA, gives each replica a copy, and starts them.
+func (d *drill) recoverCluster(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	first := d.replicas.members[0]
@@ -96,10 +96,10 @@ func (d *drill) bringBack(ctx context.Context) error {
 func (d *drill) recoverL1(ctx context.Context, m *member, dir string) (r recovered, err error) {
 	cmd := exec.CommandContext(ctx, d.o.Executable, "recover", "l1", "--config", m.path, "--dir", dir,
 		"--key-file", d.chain.submitter, "--accept-data-loss", "-o", "json")
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err = cmd.Run(); err != nil {
-		return r, fmt.Errorf("%s: %w: %s", cmd.Args[1:3], err, lastLine(said.Bytes()))
+		return r, fmt.Errorf("%s: %w: %s", cmd.Args[1:3], err, lastLine(stderr.Bytes()))
 	}
 	if err = json.Unmarshal(out.Bytes(), &r); err != nil {
 		return r, fmt.Errorf("read the recovery's report: %w", err)
@@ -121,9 +121,9 @@ func (l *load) forget(sequence uint64) (lost uint64) {
 	return uint64(before - len(l.accepted))
 }
 
-// again continues the load in a new session after the cluster has lost the old one. Pending transitions of the old
+// reopen continues the load in a new session after the cluster has lost the old one. Pending transitions of the old
 // session do not count as acknowledged.
-func (l *load) again(ctx context.Context) error {
+func (l *load) reopen(ctx context.Context) error {
 	_ = l.stream.Close(ctx) // the stream has ended; Close returns the same error once more
 	session, err := l.renew(ctx)
 	if err != nil {
@@ -136,10 +136,10 @@ func (l *load) again(ctx context.Context) error {
 	return nil
 }
 
-// outlives prepares the load for the loss of all sessions, and notes the newest final batch.
-func (d *drill) outlives(ctx context.Context) error {
+// prepareForLoss prepares the load for the loss of all sessions, and notes the newest final batch.
+func (d *drill) prepareForLoss(ctx context.Context) error {
 	d.load.renew = func(ctx context.Context) (*client.Session, error) { return d.client.OpenSession(ctx, "drill") }
-	heads, err := patiently(ctx, d.heads)
+	heads, err := askUntilAnswered(ctx, d.heads)
 	d.anchored = heads.GetFinalized()
 	return err
 }

@@ -12,7 +12,8 @@ import (
 
 // While L1 stands still, acknowledged transitions are pending. Only one that no replica has is lost.
 func TestSlowRunIsNotFinalYetAndNotLost(t *testing.T) {
-	o := short(t)
+	t.Parallel()
+	o := shortRun(t)
 	o.Replicas, o.Duration, o.Speed = 1, time.Second, 100
 	r, ctx := newRun(o), t.Context()
 	defer func() { _ = r.close() }()
@@ -37,7 +38,7 @@ func TestSlowRunIsNotFinalYetAndNotLost(t *testing.T) {
 func TestRunStaysUntilInterrupted(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	o := short(t)
+	o := shortRun(t)
 	o.Replicas, o.Duration, o.Stay = 1, time.Millisecond, true
 	o.View = func(s Sample) {
 		if h := s.Replicas[0].Heads; !s.Draining && h.GetFinalized() > 0 && h.GetFinalized() == h.GetSealed() {
@@ -73,7 +74,7 @@ func TestFailedRunKeepsItsLogs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		logs, err := leave(dir, remove, c.failed, c.err)
+		logs, err := removeOrKeep(dir, remove, c.failed, c.err)
 		found, _ := filepath.Glob(logs)
 		if _, gone := os.Stat(dir); (gone == nil) != c.kept || (len(found) == 1) != c.kept {
 			t.Errorf("%s: logs %q, directory: %v", name, logs, gone)

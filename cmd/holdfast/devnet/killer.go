@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
@@ -20,8 +21,8 @@ type Failovers struct {
 	MaximumMs float64 `json:"maximum"`
 }
 
-// down is how long a killed replica stays down after another one has taken over.
-const down = time.Second
+// downtime is how long a killed replica stays down after another one has taken over.
+const downtime = time.Second
 
 // killer kills the leader at a regular interval.
 type killer struct {
@@ -69,7 +70,7 @@ func (k *killer) round(ctx context.Context) error {
 		k.times = append(k.times, at.Sub(killed))
 	case <-ctx.Done(): // the flow has ended, so there are no more writes
 	}
-	_ = sleep(ctx, down) // the drain needs the replica too
+	harness.Sleep(ctx, downtime) // the drain needs the replica too
 	return k.replicas.start(victim)
 }
 

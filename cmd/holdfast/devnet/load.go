@@ -31,8 +31,8 @@ const (
 
 // acknowledged is an accepted transition whose receipt has arrived.
 type acknowledged struct {
-	sequence uint64 // the accepted sequence, from the receipt
-	print    uint64 // fingerprint of the submitted transition
+	sequence    uint64 // the accepted sequence, from the receipt
+	fingerprint uint64 // fingerprint of the submitted transition
 }
 
 // load submits a flow through one session and keeps the results.
@@ -43,15 +43,15 @@ type load struct {
 	// renew opens another session after the cluster has lost this one. It is nil if a lost session is a defect.
 	renew func(context.Context) (*client.Session, error)
 
-	mu        sync.Mutex // guards the fields below
-	queue     [][]uint64 // fingerprints of the groups in flight, in order
-	accepted  []acknowledged
-	rejected  uint64
-	refused   uint64 // receipts without an execution, which are a defect of this run
-	latencies latency.Histogram
-	measure   bool                // whether results count in the measurements; false during the setup
-	within    uint64              // transitions acknowledged while measuring
-	waiting   func(client.Result) // called with each result until it is reset
+	mu            sync.Mutex // guards the fields below
+	queue         [][]uint64 // fingerprints of the groups in flight, in order
+	accepted      []acknowledged
+	rejected      uint64
+	refused       uint64 // receipts without an execution, which are a defect of this run
+	latencies     latency.Histogram
+	measure       bool                // whether results count in the measurements; false during the setup
+	measuredCount uint64              // transitions acknowledged while measuring
+	onResult      func(client.Result) // called with each result until it is reset
 }
 
 func newLoad(flow workload.Flow) *load { return &load{flow: flow, seed: maphash.MakeSeed()} }
@@ -63,12 +63,12 @@ func (l *load) open(ctx context.Context, session *client.Session) {
 func (l *load) result(r client.Result) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	prints := l.queue[0]
+	fingerprints := l.queue[0]
 	l.queue = l.queue[1:]
 	for i, receipt := range r.Receipts {
 		switch {
 		case client.Accepted(receipt):
-			l.accepted = append(l.accepted, acknowledged{receipt.GetAcceptedSequence(), prints[i]})
+			l.accepted = append(l.accepted, acknowledged{receipt.GetAcceptedSequence(), fingerprints[i]})
 		case receipt.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, receipt.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE:
 			l.rejected++
 		default:
@@ -76,11 +76,11 @@ func (l *load) result(r client.Result) {
 		}
 	}
 	if l.measure {
-		l.within += uint64(len(r.Receipts))
+		l.measuredCount += uint64(len(r.Receipts))
 		l.latencies.Add(r.Latency)
 	}
-	if l.waiting != nil {
-		l.waiting(r)
+	if l.onResult != nil {
+		l.onResult(r)
 	}
 }
 
@@ -91,7 +91,7 @@ func (l *load) firstWrite(fits func(client.Result) bool) (at <-chan time.Time, s
 	watch := func(fn func(client.Result)) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.waiting = fn
+		l.onResult = fn
 	}
 	watch(func(r client.Result) {
 		if fits(r) {
@@ -105,12 +105,12 @@ func (l *load) firstWrite(fits func(client.Result) bool) (at <-chan time.Time, s
 }
 
 func (l *load) send(ctx context.Context, ts []command.Transition) error {
-	prints := make([]uint64, len(ts))
+	fingerprints := make([]uint64, len(ts))
 	for i := range ts {
-		prints[i] = l.fingerprint(&ts[i])
+		fingerprints[i] = l.fingerprint(&ts[i])
 	}
 	l.mu.Lock()
-	l.queue = append(l.queue, prints)
+	l.queue = append(l.queue, fingerprints)
 	l.mu.Unlock()
 	if err := l.stream.Send(ctx, ts); err != nil {
 		l.mu.Lock()
@@ -157,7 +157,7 @@ func (l *load) run(ctx context.Context, perSecond int) error {
 		}
 		if err := l.send(ctx, group); err != nil {
 			if l.renew != nil && errors.Is(err, client.ErrSessionLost) {
-				err = l.again(ctx)
+				err = l.reopen(ctx)
 			}
 			if ctx.Err() != nil {
 				return nil //nolint:nilerr // the same
@@ -199,7 +199,7 @@ func (l *load) counts() (accepted, rejected, refused uint64) {
 func (l *load) measured() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.within
+	return l.measuredCount
 }
 
 // latency returns two percentiles of the measured latencies, in milliseconds.

@@ -18,7 +18,7 @@ import (
 var (
 	// A name of a metric; a job's name has a hyphen and does not match.
 	metricName = regexp.MustCompile(`\b(?:holdfast|process)_[a-z0-9_]+`)
-	// A metric with what is asked of its labels, or that it has.
+	// A metric with its labels, in a query or in a scrape.
 	selector = regexp.MustCompile(`\b((?:holdfast|process)_[a-z0-9_]+)\{([^}]*)\}`)
 	matcher  = regexp.MustCompile(`([a-z_]+)(=~|!=|!~|=)"([^"]*)"`)
 	// Labels that a result is grouped, joined or named by.
@@ -26,7 +26,7 @@ var (
 	naming   = regexp.MustCompile(`\{\{\s*(?:\$labels\.)?([a-z_]+)\s*\}\}`)
 )
 
-// exports are what replicas say of themselves: each metric with its labels, as "name", "name.label" and "name.label=value".
+// exports are the metrics that replicas export, with their labels, as "name", "name.label" and "name.label=value".
 type exports map[string]bool
 
 func readExports(t *testing.T, r *replicas) exports {
@@ -49,7 +49,7 @@ func readExports(t *testing.T, r *replicas) exports {
 	return seen
 }
 
-// missing lists what an expression names and no replica exports.
+// missing lists the metrics and labels that an expression names and no replica exports.
 func (e exports) missing(expr string) (out []string) {
 	want := func(what string) {
 		if !e[what] && !slices.Contains(out, what) {
@@ -82,8 +82,8 @@ func (e exports) missing(expr string) (out []string) {
 	return out
 }
 
-// An alert or a picture of a metric that no replica exports never shows anything. With a leader and its followers all
-// metrics are there.
+// checkWatchedMetrics checks that the replicas export every metric of the alert rules and the dashboards. An alert on a
+// missing metric would never fire. A leader and its followers together export all metrics.
 func checkWatchedMetrics(t *testing.T, r *replicas) {
 	t.Helper()
 	deploy := filepath.Join("..", "..", "..", "deploy")
@@ -97,7 +97,7 @@ func checkWatchedMetrics(t *testing.T, r *replicas) {
 	}
 	texts := map[string]string{"the alert rules": string(rules)}
 	for _, file := range files {
-		texts[file] = shown(t, file)
+		texts[file] = dashboardQueries(t, file)
 	}
 	for where, text := range texts {
 		if n := len(metricName.FindAllString(text, -1)); n < 9 {
@@ -124,8 +124,8 @@ func checkWatchedMetrics(t *testing.T, r *replicas) {
 	}
 }
 
-// shown is what a dashboard asks Prometheus for, and how it names the answers.
-func shown(t *testing.T, file string) string {
+// dashboardQueries returns a dashboard's queries and their legends.
+func dashboardQueries(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -110,7 +110,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}
-		if err := errors.Join(issuer.guard(&c), c.Validate()); err != nil {
+		if err := errors.Join(issuer.configure(&c), c.Validate()); err != nil {
 			return r, err
 		}
 		m.config, m.path = &c, filepath.Join(dir, c.Node.ID, "holdfast.yaml")

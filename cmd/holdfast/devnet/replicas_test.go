@@ -21,7 +21,7 @@ func keyFiles(t *testing.T, dir string) (submitter, prover string) {
 	return submitter, prover
 }
 
-// A replica that cannot be started is an error, and what was started before it still ends.
+// A replica that cannot start is an error, and close does not wait for it.
 func TestReplicaThatDoesNotStart(t *testing.T) {
 	dir := t.TempDir()
 	chain := &l1{url: "http://127.0.0.1:1", chainID: 1337, contract: [20]byte{1}}

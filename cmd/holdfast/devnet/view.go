@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -124,13 +125,14 @@ func (r *run) consistency(ctx context.Context) (*pb.ConsistencyResponse, error) 
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	resp, err := client.Ask(ctx, r.client, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
-	r.note(resp.GetVerdicts())
+	r.recordVerdicts(resp.GetVerdicts())
 	return resp, err
 }
 
-// note records divergences. A divergence between layers counts even if it has ended. A disagreement of the audit counts only
-// while it lasts: a follower that sees a reorganization before a busy leader does reports one, and no state is wrong.
-func (r *run) note(verdicts []*pb.Verdict) {
+// recordVerdicts records divergences. A divergence between layers counts even if it has ended. A disagreement of the audit
+// counts only while it lasts: a follower that sees a reorganization before a busy leader does reports one, and no state is
+// wrong.
+func (r *run) recordVerdicts(verdicts []*pb.Verdict) {
 	for _, v := range verdicts {
 		switch found := (divergence{v.GetLayers(), v.GetBatch()}); {
 		case cursor.Finding(v.GetKind()).Stops():
@@ -141,11 +143,11 @@ func (r *run) note(verdicts []*pb.Verdict) {
 	}
 }
 
-// lastVerdicts notes the verdicts at the end of a run. A follower takes a disagreement back only with its next audit, so one
-// that stands gets time to end.
+// lastVerdicts records the verdicts at the end of a run. A follower withdraws a disagreement only with its next audit, so
+// lastVerdicts waits for that.
 func (r *run) lastVerdicts(ctx context.Context) error {
 	for began := time.Now(); ; time.Sleep(drainEvery) {
-		_, err := patiently(ctx, r.consistency)
+		_, err := askUntilAnswered(ctx, r.consistency)
 		disputed := slices.ContainsFunc(slices.Collect(maps.Keys(r.diverged)), divergence.ofAudit)
 		if err != nil || !disputed || time.Since(began) > disputeLimit {
 			return err
@@ -174,7 +176,7 @@ func (r *run) drain(ctx context.Context) (bool, error) {
 			r.show(ctx, true)
 			shown = time.Now()
 		}
-		if sleep(ctx, drainEvery) != nil {
+		if !harness.Sleep(ctx, drainEvery) {
 			return false, nil // the time of the drain is over
 		}
 	}

@@ -2,7 +2,7 @@
 
 package devnet
 
-// The test's own program is the replicas' program, so that a process can die at a place that no configuration reaches.
+// The replicas run the test binary, so that they can crash at failpoints that no configuration reaches.
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const marksEnv = "DEVNET_TEST_MARKS"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 4 && os.Args[1] == "node" {
-		if err := mortal(os.Args[3]); err != nil {
+		if err := runCrashingReplica(os.Args[3]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -35,8 +35,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// deadly are the places at which a process dies, once each: before and behind what it does outside.
-func deadly() []string {
+// crashPoints are the failpoints at which a process dies, once each: before and after a duty acts outside.
+func crashPoints() []string {
 	return []string{"published/unrecorded", "intent/recorded", "commit/sent", "included/unrecorded", "verify/fenced"}
 }
 
@@ -44,8 +44,8 @@ func mark(place string) string {
 	return filepath.Join(os.Getenv(marksEnv), strings.ReplaceAll(place, "/", "-"))
 }
 
-// mortal runs a replica that kills itself at the deadly places where no replica has died yet.
-func mortal(file string) error {
+// runCrashingReplica runs a replica that kills itself at each crash point where no replica has died yet.
+func runCrashingReplica(file string) error {
 	cfg, err := config.Load(config.Sources{File: file})
 	if err != nil {
 		return err
@@ -55,12 +55,12 @@ func mortal(file string) error {
 	return node.Run(ctx, node.Options{
 		Config: cfg, Version: "test", Logger: slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		Failpoint: func(_ context.Context, place string) error {
-			if os.Getenv(marksEnv) == "" || !slices.Contains(deadly(), place) {
+			if os.Getenv(marksEnv) == "" || !slices.Contains(crashPoints(), place) {
 				return nil
 			}
 			f, err := os.OpenFile(mark(place), os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
-				return nil //nolint:nilerr // somebody has died here
+				return nil //nolint:nilerr // a replica has died here already
 			}
 			_ = f.Close()
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
@@ -69,15 +69,14 @@ func mortal(file string) error {
 	})
 }
 
-// Processes that are killed in the middle of a duty's step leave what the next leader
-// finishes; nothing is lost and nothing is anchored twice.
+// Invariants 5 and 6: if a leader dies in the middle of a duty's step, the next leader finishes the step.
 func TestProcessesDieInTheMiddleOfDuties(t *testing.T) {
 	t.Setenv(marksEnv, t.TempDir())
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := short(t)
+	o := shortRun(t)
 	o.Processes, o.Executable, o.Speed, o.Duration = true, program, 300, 0
 	r := newRun(o)
 	defer func() {
@@ -101,13 +100,13 @@ func TestProcessesDieInTheMiddleOfDuties(t *testing.T) {
 	go func() { supervised <- supervise(life, r.replicas, end) }()
 	drained := false
 	if err = r.submit(flow); err == nil {
-		drained, err = r.drain(ctx) // who died at the last place is started again meanwhile
+		drained, err = r.drain(ctx) // meanwhile supervise restarts the replica that died last
 	}
 	stop()
 	if serr := <-supervised; err != nil || serr != nil {
 		t.Fatal(err, serr)
 	}
-	for _, place := range deadly() {
+	for _, place := range crashPoints() {
 		if _, missing := os.Stat(mark(place)); missing != nil {
 			t.Errorf("nobody died at %s", place)
 		}
@@ -119,7 +118,7 @@ func TestProcessesDieInTheMiddleOfDuties(t *testing.T) {
 	checkSummary(t, s)
 }
 
-// supervise starts replicas again that died, and calls end once somebody has died at each place.
+// supervise restarts replicas that died, and calls end once a replica has died at each crash point.
 func supervise(ctx context.Context, r *replicas, end func()) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -133,7 +132,7 @@ func supervise(ctx context.Context, r *replicas, end func()) error {
 			default:
 			}
 		}
-		if !slices.ContainsFunc(deadly(), func(p string) bool { _, err := os.Stat(mark(p)); return err != nil }) {
+		if !slices.ContainsFunc(crashPoints(), func(p string) bool { _, err := os.Stat(mark(p)); return err != nil }) {
 			end()
 		}
 		select {

@@ -33,8 +33,8 @@ type NamedOptions struct {
 	Event     func(DrillEvent)
 }
 
-// named is a drill on a running cluster.
-type named struct {
+// liveDrill is a drill on a running cluster.
+type liveDrill struct {
 	o       NamedOptions
 	client  *client.Client
 	session *client.Session
@@ -51,7 +51,7 @@ func DrillNamed(ctx context.Context, o NamedOptions) (_ *DrillReport, err error)
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	d := &named{o: o, client: c, began: time.Now(), report: &DrillReport{Drill: SafeDrill, Rounds: o.Rounds, Replicas: len(o.Endpoints), Broken: []string{}}}
+	d := &liveDrill{o: o, client: c, began: time.Now(), report: &DrillReport{Drill: SafeDrill, Rounds: o.Rounds, Replicas: len(o.Endpoints), Broken: []string{}}}
 	if d.session, err = c.OpenSession(ctx, "drill"); err != nil {
 		return nil, fmt.Errorf("open a session: %w", err)
 	}
@@ -69,7 +69,7 @@ func DrillNamed(ctx context.Context, o NamedOptions) (_ *DrillReport, err error)
 	return d.report, d.auditProbes(ctx)
 }
 
-func (d *named) event(round int, format string, args ...any) {
+func (d *liveDrill) event(round int, format string, args ...any) {
 	e := DrillEvent{AtMs: time.Since(d.began).Milliseconds(), Round: round, Event: fmt.Sprintf(format, args...)}
 	d.report.Timeline = append(d.report.Timeline, e)
 	if d.o.Event != nil {
@@ -77,7 +77,7 @@ func (d *named) event(round int, format string, args ...any) {
 	}
 }
 
-func (d *named) once(ctx context.Context, round int) (first, settled time.Duration, err error) {
+func (d *liveDrill) once(ctx context.Context, round int) (first, settled time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	if err = d.probe(ctx); err != nil { // from here on the client knows the leader
@@ -102,7 +102,7 @@ func (d *named) once(ctx context.Context, round int) (first, settled time.Durati
 }
 
 // probe submits one write.
-func (d *named) probe(ctx context.Context) error {
+func (d *liveDrill) probe(ctx context.Context) error {
 	r, err := d.session.Submit(ctx, noOrder())
 	if err != nil {
 		return fmt.Errorf("submit: %w", err)
@@ -119,7 +119,7 @@ func noOrder() command.Transition {
 }
 
 // agreed returns nil if every replica answers and knows the same leader, and no checker finds a difference.
-func (d *named) agreed(ctx context.Context) error {
+func (d *liveDrill) agreed(ctx context.Context) error {
 	leader := ""
 	for _, addr := range d.client.Endpoints() {
 		st, err := client.AskAt(ctx, d.client, addr, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
@@ -142,7 +142,7 @@ func (d *named) agreed(ctx context.Context) error {
 }
 
 // auditProbes submits every sequence again. The cluster must know it, and must not execute it a second time.
-func (d *named) auditProbes(ctx context.Context) error {
+func (d *liveDrill) auditProbes(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	for i, first := range d.probes {
