@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The files are what the code says, and no panel leaves somebody alone with a figure.
+// The JSON files match the code, and every panel has a description.
 func TestDashboardsAreWritten(t *testing.T) {
 	uids := map[string]bool{}
 	for _, d := range dashboards() {
@@ -37,7 +37,7 @@ func TestDashboardsAreWritten(t *testing.T) {
 	}
 }
 
-// A picture is well-formed whatever a label holds, shows a bad value in red, and leaves out what is no number.
+// A picture is well-formed with any label, shows a bad value in red, and leaves out values that are not numbers.
 func TestPicture(t *testing.T) {
 	end := time.Unix(7200, 0)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -6,8 +6,8 @@
 //
 //	go run ./deploy/dashboards -draw http://127.0.0.1:9090 -to DIRECTORY
 //
-// Each dashboard answers one question of somebody who runs a cluster, and its first row answers it at a glance. A test of
-// cmd/holdfast/devnet compares every metric and label that the dashboards name with what running replicas export.
+// Each dashboard answers one question of an operator, and its first row answers it at a glance. A test of cmd/holdfast/devnet
+// checks that running replicas export every metric and label that the dashboards name.
 package main
 
 //go:generate go run .

@@ -18,7 +18,7 @@ type panel struct {
 	unit         string // Grafana's name; empty for a plain number
 	queries      []query
 	bad          string         // stat: when it is red, such as ">=1" or "<1"; empty for never
-	words        map[int]string // stat: what values are called
+	words        map[int]string // stat: names for values
 }
 
 // query is a line of a panel.

@@ -30,7 +30,7 @@ var clockCode = []byte{
 
 const offsetAt = 18
 
-// Shift sets the process's clock off by whole seconds.
+// Shift shifts the process's wall clock by whole seconds. An offset of 0 restores it.
 func Shift(pid int, offset time.Duration) error {
 	if runtime.GOARCH != "amd64" {
 		return errors.New("shift a clock: this needs an amd64 processor")

@@ -1,7 +1,9 @@
-// Package clock sets the wall clock of another Go process off, on Linux for amd64. The caller must be allowed to trace that
+// Package clock shifts the wall clock of another Go process, on Linux for amd64. The caller must be allowed to trace that
 // process.
 //
-// A Go program asks the kernel's code page in its own memory (the vDSO) for the time. Shift replaces that code, so that
-// CLOCK_REALTIME is off by an offset; CLOCK_MONOTONIC is not. The process is stopped meanwhile, and no thread may be within
-// the page.
+//	make jepsen FAULTS=clock    calls Shift(pid, time.Hour) and the like on running replicas
+//
+// A Go program reads the time through the vDSO, a page of kernel code in its own memory. Shift replaces that code, so that
+// CLOCK_REALTIME is off by an offset; CLOCK_MONOTONIC is not. Shift stops the process meanwhile, at a moment when no thread is
+// within the page.
 package clock

@@ -82,8 +82,8 @@ func (g *group) deposit(w state.Withdrawal) command.Transition {
 	return command.Transition{Kind: command.Deposit, Inbox: g.store.Inbox().Next, Account: account, Address: w.Address, Asset: w.Asset, Amount: w.Amount}
 }
 
-// round has each group credit what the others sent in the round before, and then place orders. Before a share of its orders,
-// an account moves money to the next group.
+// round lets each group credit the transfers of the round before, and then place orders. Before a share of the orders, an
+// account moves money to the next group.
 func (x *exchange) round(orders int, moving float64) {
 	inboxes := make([][]state.Withdrawal, len(x.groups))
 	for _, g := range x.groups {
@@ -140,7 +140,8 @@ func prove(t *tree.Tree, v tree.Version, root tree.Hash, key []byte) (value []by
 	return value, len(proof.Marshal())
 }
 
-// Money is in one group or on its way, never in two. A transfer is credited once, and a balance is proved under the one root.
+// Invariant 7: money is in one group or on its way, never in two. A transfer is credited once, and a balance is proved under
+// the one root.
 func TestGroupsAreOneExchange(t *testing.T) {
 	const groups, accounts = 16, 100
 	x := newExchange(groups, accounts)

@@ -1,9 +1,3 @@
-// Package loopback gives listeners for servers that are stopped and started again on the same address, in tests and in the
-// devnet, and gRPC connections over simulated networks.
-//
-// A port that the kernel chooses is one of those that it also gives to outgoing connections: while the server is down any
-// connection on the machine may take it, and the server does not start again. The ports here lie below that range (from
-// 32768 on Linux, from 49152 elsewhere). Clusters of processes have blocks of ports to themselves below those.
 package loopback
 
 import (

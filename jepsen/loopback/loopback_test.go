@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
-// Package comment: no outgoing connection takes such a port, and it can be taken again.
+// A port lies below the range of outgoing connections, and can be bound again.
 func TestListen(t *testing.T) {
 	for range 20 {
 		l, err := loopback.Listen()
@@ -33,7 +33,7 @@ func TestListen(t *testing.T) {
 	}
 }
 
-// Listen: a port whose server is down goes to nobody else. Among so many ports, chance would repeat one.
+// Listen does not give out a closed port again. Among 400 random ports, one would repeat by chance.
 func TestAClosedPortIsNotGivenAgain(t *testing.T) {
 	given := map[string]bool{}
 	for range 400 {
@@ -51,7 +51,7 @@ func TestAClosedPortIsNotGivenAgain(t *testing.T) {
 	}
 }
 
-// Block: no port is in two blocks at a time, and a block is free again after its release.
+// No port is in two blocks at a time.
 func TestBlock(t *testing.T) {
 	owner := map[int]int{}
 	var releases []func() error
@@ -77,7 +77,7 @@ func TestBlock(t *testing.T) {
 	}
 }
 
-// A call reaches the server and its answer the caller, if they are carried; a stream cannot be opened.
+// A call and its answer pass through Carry, whose error reaches the caller. A stream cannot be opened.
 func TestConn(t *testing.T) {
 	server, lost := health.NewServer(), error(nil)
 	server.SetServingStatus("a", grpc_health_v1.HealthCheckResponse_NOT_SERVING)

@@ -1,9 +1,17 @@
 // Package models holds models of the cluster's rules, written to be obviously right and nothing else. They follow the written
 // rules of package state and use fsm/command's types. They import none of the code that they are compared with.
 //
+//	x := models.NewExchange()
+//	x.Apply(&command.Transition{Kind: command.CreateMarket, Market: 1, Tick: 1, Lot: 1})
+//	x.Apply(&command.Transition{Kind: command.Place, Market: 1, Account: 5, Side: command.Bid, Price: 10, Size: 4})
+//	o := x.Apply(&command.Transition{Kind: command.Place, Market: 1, Account: 6, Side: command.Ask, Price: 9, Size: 3})
+//	o.Fills // 3 at the maker's price of 10
+//
+// The package's example runs this.
+//
 // Exchange is the order book: sorted slices, strict price-time priority, no index. It models orders, not money: every
 // account exists and can pay. A flow that is compared with it must therefore be funded so that nothing is rejected
-// for money. Fees do not move orders and are not modelled either.
+// for money. Fees do not move orders and are not modelled either. [Ledger] follows the money, from the fills in receipts.
 //
 // The tests of package state have another model, with money and every refusal. It sums and sorts all orders at each step, which
 // suits a few hundred transitions. This one replays whole runs, and flows use it to know which orders rest.

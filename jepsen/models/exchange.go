@@ -211,8 +211,8 @@ func crosses(taker, maker Order) bool {
 	return taker.Price <= maker.Price
 }
 
-// carry does the steps that plan returned.
-func (b *book) carry(taker Order, steps []step) (fills []Fill) {
+// execute does the steps that plan returned.
+func (b *book) execute(taker Order, steps []step) (fills []Fill) {
 	makers := b.sides[taker.Side.Opposite()]
 	gone := 0
 	for i, s := range steps {
@@ -305,7 +305,7 @@ func mayRest(tif command.TIF) bool {
 func (x *Exchange) enter(b *book, taker Order, priced bool, tif command.TIF, stp command.STP, payload command.Transition) Outcome {
 	steps, filled, left := b.plan(taker, priced, stp)
 	rests := left > 0 && mayRest(tif)
-	o := Outcome{Order: taker.ID, Filled: filled, Fills: b.carry(taker, steps)}
+	o := Outcome{Order: taker.ID, Filled: filled, Fills: b.execute(taker, steps)}
 	if rests {
 		taker.Remaining = left
 		o.Remaining = left

@@ -66,7 +66,7 @@ func TestPriceTimePriority(t *testing.T) {
 	}
 }
 
-// Times in force, and what is rejected changes nothing.
+// Each time in force has its rule, and a rejected order changes nothing.
 func TestTimesInForce(t *testing.T) {
 	x := exchange(t)
 	must(t, x, limit(1, 1, command.Ask, 100, 10))
@@ -94,7 +94,7 @@ func TestTimesInForce(t *testing.T) {
 	}
 }
 
-// Amend reducing size keeps priority, anything else queues again under a new id.
+// An amend that only reduces the size keeps its priority. Any other amend queues the order again under a new id.
 func TestAmend(t *testing.T) {
 	x := exchange(t)
 	first := must(t, x, limit(1, 1, command.Bid, 100, 20)).Order
@@ -129,7 +129,7 @@ func ids(x *models.Exchange) []uint64 {
 	return out
 }
 
-// command: what each self-trade prevention mode does when an account meets its own order behind a stranger's.
+// Each self-trade prevention mode, when an account meets its own order behind another account's.
 func TestSelfTradePrevention(t *testing.T) {
 	for _, c := range []struct {
 		stp               command.STP
@@ -186,7 +186,7 @@ func TestMaxTouched(t *testing.T) {
 	}
 }
 
-// Whatever happens: the book is sorted and not crossed, no order is empty, and size is neither made nor lost.
+// After any transitions the book is sorted and not crossed, no order is empty, and size is conserved.
 func TestBookInvariants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := models.NewExchange()
@@ -240,7 +240,7 @@ func checkBook(t *rapid.T, book []models.Order) {
 	}
 }
 
-// issue: order id of the file, side, price, remaining size in 1e-8 BTC.
+// A row has the recording's order id, the side, the price, and the remaining size in 1e-8 BTC.
 func TestWriteCSV(t *testing.T) {
 	var b bytes.Buffer
 	rows := []models.Row{{ID: 7, Side: command.Bid, Cents: 23605, Remaining: 1}, {ID: 8, Side: command.Ask, Cents: 90000, Remaining: 20}}

@@ -1,7 +1,7 @@
 package models
 
-// Money is neither made nor lost: each entry of the ledger takes from one account what it gives to
-// another. Only deposits, imports and withdrawals change the total.
+// Invariant 7: each trade moves the same amount out of one account and into another. Only deposits, imports and withdrawals
+// change the total.
 
 import (
 	"fmt"
@@ -63,8 +63,8 @@ func (l *Ledger) Trade(f Trade) {
 	l.owned[Holding{0, pair[1]}] += buyerFee + sellerFee
 }
 
-// Compare says where balances, available and locked together, differ from the
-// ledger's. A missing one is zero.
+// Compare returns an error if a balance, available and locked together, differs from the ledger's. A missing balance is
+// zero.
 func (l *Ledger) Compare(balances map[Holding]uint64) error {
 	for h, want := range l.owned {
 		if got := balances[h]; got != want {
@@ -79,8 +79,7 @@ func (l *Ledger) Compare(balances map[Holding]uint64) error {
 	return nil
 }
 
-// SameOrders says where two lists of resting orders of one market, in order of
-// priority, differ.
+// SameOrders returns an error if two lists of one market's resting orders, in order of priority, differ.
 func SameOrders(got, want []Order) error {
 	if i := slices.IndexFunc(want, func(o Order) bool { return !slices.Contains(got, o) }); i >= 0 {
 		return fmt.Errorf("lacks %+v", want[i])

@@ -7,8 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
-// Invariant 7: a trade takes from one what it gives to another, and
-// a balance that differs by one unit is found, missing ones too.
+// Invariant 7: trades conserve assets. Compare finds a balance that is off by one unit, missing or unexpected.
 func TestLedger(t *testing.T) {
 	l := models.NewLedger()
 	l.Accept(&command.Transition{Kind: command.CreateMarket, Market: 7, Asset: 2, Quote: 1})

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// doc.go: each peer is three processes that replicate what clients put.
+// Each peer is three processes that replicate the clients' puts.
 func TestPeersReplicate(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
@@ -54,7 +54,7 @@ func TestPeersReplicate(t *testing.T) {
 	}
 }
 
-// doc.go: what takes too long has fewer rounds, and one at least.
+// A topic that takes too long has fewer rounds, but at least one.
 func TestBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget(10 * time.Second)
@@ -70,7 +70,7 @@ func TestBudget(t *testing.T) {
 	})
 }
 
-// doc.go: a figure is the median of the rounds, and what is missing is named and divides nothing.
+// A figure is the median of the rounds. The report names a missing contender, and computes no ratio with it.
 func TestReport(t *testing.T) {
 	x := &result{name: "etcd", levels: []*series{{clients: 1, rounds: []rates{{perSecond: 9}, {perSecond: 1}, {perSecond: 4}}}}}
 	if got := x.at(1).perSecond; got != 4 {

@@ -89,7 +89,7 @@ func freeAddresses(n int) ([]string, error) {
 	return out, nil
 }
 
-// stop ends the members and removes what they wrote.
+// stop ends the members and removes their files.
 func (c *cluster) stop() {
 	for _, p := range c.processes {
 		_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended already

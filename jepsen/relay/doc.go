@@ -2,6 +2,14 @@
 // holds or delays the connections of chosen diallers. It runs in user space, so it needs no
 // privileges.
 //
+//	r, err := relay.Listen(ctx, "127.0.0.1:0", serverAddr, nil) // without an Identify every dialler is ""
+//	defer r.Close()
+//	// clients dial r.Addr()
+//	r.Set("", relay.Rule{Cut: true}) // a partition
+//	r.Set("", relay.Rule{})          // healed
+//
+// The package's example runs this.
+//
 // A Relay forwards to one target. It learns the dialler's name from the first bytes of a connection
 // (Identify). So one relay in front of each server of a group controls every ordered pair of them:
 // the link from a to b is the rule for source a at b's relay. A connection carries bytes both ways.

@@ -1,7 +1,6 @@
 package relay
 
-// The bytes of one direction pass in the order in which they came, whole or as
-// a prefix; a rule changes when they pass, never which.
+// The bytes of one direction pass in order, all of them or a prefix. A rule changes only when they pass.
 
 import (
 	"context"
@@ -17,7 +16,7 @@ import (
 type Flow struct {
 	// Hold keeps the bytes until the rule changes.
 	Hold bool
-	// Delay is added to each byte's way.
+	// Delay is the latency that each byte gets.
 	Delay time.Duration
 }
 
@@ -92,7 +91,7 @@ func Listen(ctx context.Context, addr, target string, identify Identify) (*Relay
 // Addr is the address that the relay listens on.
 func (r *Relay) Addr() string { return r.listener.Addr().String() }
 
-// Set makes rule the state of the link from source, for open and for new connections.
+// Set applies a rule to the link from source, for open and for new connections.
 func (r *Relay) Set(source string, rule Rule) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,7 +146,7 @@ func (r *Relay) accept() {
 	}
 }
 
-// register makes conn one that Set and Close can end, or reports that it must end now.
+// register records conn, so that Set and Close can end it. It returns false if the link is cut or the relay has ended.
 func (r *Relay) register(conn net.Conn, source string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

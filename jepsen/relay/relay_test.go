@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
 )
 
-// limit bounds what must happen; quiet is how long something must not happen.
+// limit bounds the wait for an expected event. quiet is how long a test watches for an event that must not happen.
 const (
 	limit = time.Minute
 	quiet = 100 * time.Millisecond
@@ -106,7 +106,7 @@ func ended(t *testing.T, conn net.Conn) {
 	}
 }
 
-// Rule: a healthy link passes both directions, and a clean end as a half-close.
+// A healthy link passes both directions, and a clean end as a half-close.
 func TestHealthyLinkPassesBytesAndEnds(t *testing.T) {
 	conn := dial(t, start(t, echo(t)))
 	say(t, conn, "a1")
@@ -120,7 +120,7 @@ func TestHealthyLinkPassesBytesAndEnds(t *testing.T) {
 	}
 }
 
-// Rule: a cut ends the open connections of its source and every new one, and no other's.
+// A cut ends the open connections of its source and every new one, and no other's.
 func TestCutIsForOneSource(t *testing.T) {
 	r := start(t, echo(t))
 	a, b := dial(t, r), dial(t, r)
@@ -142,7 +142,7 @@ func TestCutIsForOneSource(t *testing.T) {
 	hear(t, healed, "a")
 }
 
-// Rule: held bytes wait and pass in order; the other direction is free.
+// Held bytes wait and pass in order; the other direction is free.
 func TestHoldKeepsOrderAndLosesNothing(t *testing.T) {
 	for name, rule := range map[string]relay.Rule{
 		"forward": {Forward: relay.Flow{Hold: true}},
@@ -164,7 +164,7 @@ func TestHoldKeepsOrderAndLosesNothing(t *testing.T) {
 	}
 }
 
-// Rule: a new connection over a held link is accepted and gets no answer until it heals.
+// A new connection over a held link is accepted and gets no answer until it heals.
 func TestHoldAppliesToNewConnections(t *testing.T) {
 	r := start(t, echo(t))
 	r.Set("a", relay.Rule{Forward: relay.Flow{Hold: true}, Back: relay.Flow{Hold: true}})
@@ -175,7 +175,7 @@ func TestHoldAppliesToNewConnections(t *testing.T) {
 	hear(t, conn, "a")
 }
 
-// Rule: a delay is added to the way, once, also where many chunks are under way.
+// Bytes arrive no earlier than the link's delay.
 func TestDelay(t *testing.T) {
 	r := start(t, echo(t))
 	const delay = 80 * time.Millisecond
@@ -189,7 +189,7 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// Rule: Close ends held connections too, and returns.
+// Close ends held connections too, and returns.
 func TestCloseEndsHeldConnections(t *testing.T) {
 	r := start(t, echo(t))
 	conn := dial(t, r)
@@ -201,9 +201,9 @@ func TestCloseEndsHeldConnections(t *testing.T) {
 	ended(t, conn)
 }
 
-// Rule: a target that is not there ends the connection.
+// A target that is not there ends the connection.
 func TestAbsentTarget(t *testing.T) {
-	l, err := loopback.Listen() // nobody else takes the port
+	l, err := loopback.Listen() // no other test gets this port
 	must(t, err)
 	addr := l.Addr().String()
 	must(t, l.Close())

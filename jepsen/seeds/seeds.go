@@ -1,4 +1,7 @@
-// Package seeds says which seeds a test of random faults runs, the same way in all of them.
+// Package seeds chooses the seeds of a test with random faults, the same way in all these tests.
+//
+//	HOLDFAST_SIM_SEED=7 go test ...      only seed 7
+//	HOLDFAST_SIM_SEEDS=50 go test ...    seeds 1 to 50
 package seeds
 
 import (
@@ -8,14 +11,14 @@ import (
 	"strconv"
 )
 
-// The environment variables that choose: one seed alone, or how many, from 1 on.
+// The environment variables: One names a single seed, and Many the number of seeds from 1 on.
 const (
 	One  = "HOLDFAST_SIM_SEED"
 	Many = "HOLDFAST_SIM_SEEDS"
 )
 
-// Chosen returns the first seed and how many follow it, itself included: what the environment chooses, usual of them
-// otherwise. An error is a variable that is no number below 2^32.
+// Chosen returns the first seed and the number of seeds. One wins over Many; without either there are usual seeds. It
+// returns an error if a variable is not a number below 2^32.
 func Chosen(usual uint64) (first, count uint64, err error) {
 	one, err := number(One)
 	if err != nil {

@@ -8,8 +8,8 @@ const (
 	accountStride = 1000
 )
 
-// Beside makes a transition of flow i one of that flow's own markets, assets and accounts. A flow may have at most 9 markets
-// and 999 accounts.
+// Beside moves a transition of flow i to that flow's own markets, assets and accounts. A flow may have at most 9 markets and
+// 999 accounts.
 func Beside(i int, t command.Transition) command.Transition {
 	if t.Market > 0 {
 		t.Market += uint32(i * idStride)

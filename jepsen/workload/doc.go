@@ -1,9 +1,19 @@
-// Package workload holds the order flows that clusters are run with: a seeded generator that looks like a market, and the replay
-// of a recorded one. A flow is a sequence of transitions. It is the same on every machine. It does not depend on the cluster's
-// answers or their time, as long as its transitions are executed in its order, so submit them through one session. Flows use
-// client order ids throughout, so a client needs no id of the server's.
+// Package workload has the order flows that clusters are run with: a seeded generator that looks like a market, and the replay
+// of a recorded one. A flow is a sequence of transitions, the same on every machine.
 //
-// A flow may not be used concurrently. Split makes several that may run side by side, on the same markets.
+//	flow, err := workload.Generator(1, workload.Options{Accounts: 10, Markets: 1, Transitions: 3})
+//	setup := flow.Setup() // assets, markets, accounts and funds
+//	for t := new(command.Transition); flow.Next(t); {
+//		// submit t
+//	}
+//
+// The package's example runs this.
+//
+// # Duties of the caller
+//
+//   - Submit the setup first, and then the flow in its order, through one session. The flow then does not depend on the
+//     cluster's answers or their timing. It uses client order ids throughout, so it needs no id from the server.
+//   - Use a flow from one goroutine. [Split] makes several flows that may run side by side, on the same markets.
 //
 // # The generator
 //

@@ -11,7 +11,7 @@ import (
 
 // Flow is a sequence of transitions.
 type Flow interface {
-	// Setup returns what must be executed before the first Next: assets, markets, accounts and their funds.
+	// Setup returns the transitions that must be executed before the first Next: assets, markets, accounts and their funds.
 	Setup() []command.Transition
 	// Next overwrites its argument with the next transition and returns false when there is none.
 	Next(t *command.Transition) bool
@@ -46,8 +46,8 @@ const (
 	takerFee      = 500    // 5 bp
 )
 
-// believed is an order that the flow believes live.
-type believed struct {
+// liveOrder is an order that the flow believes live.
+type liveOrder struct {
 	account, clientID uint64
 	lots              uint64
 	market            uint32 // from 0
@@ -64,7 +64,7 @@ type Market struct {
 	clients  []uint32 // last client id by account id
 	mids     []uint64 // in ticks, by market
 	start    []uint64
-	live     []believed // a ring: the oldest at first
+	live     []liveOrder // a ring: the oldest at first
 	first    int
 	count    int
 	left     uint64
@@ -101,7 +101,7 @@ func Generator(seed uint64, o Options) (*Market, error) {
 		options: o, random: random{state: seed},
 		accounts: zipf(o.Accounts, 8), markets: zipf(o.Markets, 2),
 		ids: make([]uint32, o.Accounts), clients: make([]uint32, o.Accounts+1),
-		live: make([]believed, o.Live), left: o.Transitions,
+		live: make([]liveOrder, o.Live), left: o.Transitions,
 	}
 	for i := range m.ids {
 		j := m.random.below(uint64(i + 1))
@@ -206,7 +206,7 @@ func (m *Market) recent() int {
 }
 
 // at returns the believed order that is back places before the newest.
-func (m *Market) at(back int) *believed {
+func (m *Market) at(back int) *liveOrder {
 	return &m.live[(m.first+m.count-1-back)%len(m.live)]
 }
 
@@ -300,7 +300,9 @@ func (m *Market) place(t *command.Transition) {
 	}
 	t.Price = tick * m.price(market, t.Side, across)
 	if t.TIF == command.GTC || t.TIF == command.PostOnly {
-		m.live[(m.first+m.count)%len(m.live)] = believed{account: account, clientID: t.ClientID, lots: lots, market: market, side: t.Side}
+		m.live[(m.first+m.count)%len(m.live)] = liveOrder{
+			account: account, clientID: t.ClientID, lots: lots, market: market, side: t.Side,
+		}
 		m.count++
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
-// leaves.go: keys are distinct and none is a prefix of another, a pick has no key twice, and a seed fixes all of it.
+// Keys are distinct and none is a prefix of another, a pick has no key twice, and a seed fixes all of it.
 func TestLeaves(t *testing.T) {
 	const n = 10_000
 	l, same := workload.NewLeaves(3, n), workload.NewLeaves(3, n)
@@ -34,7 +34,7 @@ func TestLeaves(t *testing.T) {
 	}
 }
 
-// accepted.go: what is returned is recorded transitions, as many as asked for, without the setup's and without rejections.
+// Accepted returns the wanted number of recorded transitions, without the setup and without rejected ones.
 func TestAccepted(t *testing.T) {
 	const n = 2000
 	got, err := workload.Accepted(generator(t, 1, workload.Options{Accounts: 100}), n)

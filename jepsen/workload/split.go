@@ -31,7 +31,7 @@ func Split(seed uint64, o Options, n int) (setup []command.Transition, flows []*
 		m.offset = uint64(i * part.Accounts)
 		m.clients = make([]uint32, len(first.clients))
 		m.mids = append([]uint64(nil), first.mids...)
-		m.live = make([]believed, len(first.live))
+		m.live = make([]liveOrder, len(first.live))
 		flows = append(flows, &m)
 	}
 	all := *first

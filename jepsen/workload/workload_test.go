@@ -41,7 +41,7 @@ func generator(tb testing.TB, seed uint64, o workload.Options) *workload.Market 
 	return m
 }
 
-// issue: the generator is pinned by its seed. Figures that name seed 1 mean this very flow.
+// A seed pins the generator's flow. Figures that name seed 1 mean this flow.
 func TestGeneratorIsPinned(t *testing.T) {
 	const want = "a26867f0c6110bc33865a67ffba6a21063d4aebfe9647db2324d247dde581b0c"
 	if got := flowHash(generator(t, 1, workload.Options{}), 100_000); got != want {
@@ -52,7 +52,7 @@ func TestGeneratorIsPinned(t *testing.T) {
 	}
 }
 
-// doc.go: the shares of the kinds, clustered sizes, Zipf's accounts, and a book that executes most of it.
+// The flow has the shares of the package comment, its accounts follow Zipf's law, and a book accepts most of it.
 func TestGeneratorLooksLikeAMarket(t *testing.T) {
 	m := generator(t, 1, workload.Options{})
 	x := models.NewExchange()
@@ -130,7 +130,7 @@ func TestGeneratorOptions(t *testing.T) {
 	}
 }
 
-// split.go: parts share markets and no account, and each is valid however they are interleaved.
+// The flows of a split share markets and no account, and each is valid however they are interleaved.
 func TestSplitFlowsAreIndependent(t *testing.T) {
 	const parts, n = 7, 30_000
 	setup, flows, err := workload.Split(1, workload.Options{Accounts: 100, Markets: 2, Live: 500}, parts)
@@ -207,7 +207,7 @@ func recording(tb testing.TB) io.Reader {
 	return r
 }
 
-// issue: all 50,414 messages are consumed by the one mapping there is, and the final book is this one.
+// The flow consumes all 50,414 recorded messages, and ends with a pinned book.
 func TestRecordedFlow(t *testing.T) {
 	b, err := workload.Bitstamp(recording(t))
 	if err != nil {
@@ -242,7 +242,7 @@ func TestRecordedFlow(t *testing.T) {
 
 const header = "id,timestamp,exchange.timestamp,price,volume,action,direction\n"
 
-// issue: the mapping, case by case.
+// Each kind of recorded event becomes the transition that the package comment names.
 func TestMapping(t *testing.T) {
 	lines := []struct {
 		line string
@@ -338,7 +338,7 @@ func TestBadRecordings(t *testing.T) {
 	}
 }
 
-// The generator must not be what limits a run: far above a million transitions a second.
+// The generator must not limit a run, so it should make far more than a million transitions a second.
 func BenchmarkGenerator(b *testing.B) {
 	m := generator(b, 1, workload.Options{})
 	var t command.Transition

@@ -126,7 +126,7 @@ func inputs(s specimen.Specimen) fr.Vector {
 	return v
 }
 
-// Package proof takes what gnark takes, and refuses what gnark refuses: the real proofs, and changes of each part.
+// Package proof and gnark agree on the real proofs, and on changes of each part.
 func TestVerdictsAreGnarks(t *testing.T) {
 	reg, err := proof.NewRegistry(chainID, append(specimen.Keys(t), develop.Key())...)
 	if err != nil {
