@@ -30,7 +30,7 @@ func altda(t *testing.T, config da.AltDAConfig) *da.AltDA {
 	return p
 }
 
-// OP-style alt-DA servers, keccak and generic commitments.
+// The provider publishes to OP-style alt-DA servers and fetches from them, with keccak and with generic commitments.
 func TestAltDAPublishesAndFetches(t *testing.T) {
 	for _, generic := range []bool{false, true} {
 		t.Run(fmt.Sprintf("generic %v", generic), func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestAltDAPublishesAndFetches(t *testing.T) {
 	}
 }
 
-// Generic commitments may be whole certificates, as EigenDA's are: a transaction then commits as many batches as have room.
+// A generic commitment may be a whole certificate, as EigenDA's is. A transaction then commits only as many batches as fit.
 func TestAltDACommitsCertificates(t *testing.T) {
 	var stored [][]byte
 	certificate := func(i int) []byte { return append(bytes.Repeat([]byte{1}, 4095), byte(i)) }
@@ -94,7 +94,7 @@ func TestAltDACommitsCertificates(t *testing.T) {
 	}
 }
 
-// Wrong bytes are absent bytes, whatever the server calls them; a server without them is absent too.
+// Wrong bytes count as absent, whatever status the server gives them. So does an input that the server lacks.
 func TestAltDABindsItsServer(t *testing.T) {
 	header, payload := sealed(1, 500)
 	for _, generic := range []bool{false, true} {
@@ -156,7 +156,7 @@ type recorder struct {
 func (r *recorder) Header() http.Header    { return r.header }
 func (r *recorder) WriteHeader(status int) { r.status = status }
 
-// Sizes are bounded, overload is asked again, definite answers are not, and no error repeats the URL's secrets.
+// Sizes are bounded. The client retries after an overload, but not after a definite answer. No error repeats the URL's secrets.
 func TestAltDAErrorsAreTyped(t *testing.T) {
 	header, payload := sealed(1, 500)
 	server := altserver.New(altserver.Options{MaxInputs: 1})
@@ -222,7 +222,7 @@ func TestAltDAErrorsAreTyped(t *testing.T) {
 	}
 }
 
-// A server that hangs is given up after the timeout, one that chooses commitments may not choose nonsense.
+// The client gives up on a hanging server after the timeout. It refuses a malformed commitment that a generic server chose.
 func TestAltDAGivesUp(t *testing.T) {
 	header, payload := sealed(1, 500)
 	hung := serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -244,7 +244,7 @@ func TestAltDAGivesUp(t *testing.T) {
 	}
 }
 
-// A reference or a hostile server must not choose whom this machine asks: redirects are answers like any other.
+// The client follows no redirect: a hostile server must not choose which other server this machine asks.
 func TestWebFollowsNoRedirects(t *testing.T) {
 	header, payload := sealed(1, 500)
 	var asked atomic.Int64

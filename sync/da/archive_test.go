@@ -27,7 +27,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// Publish payload -> reference, fetch reference -> bytes; codec and bytes stand in the reference.
+// Publish returns a reference with the codec and the size, and Fetch returns the payload for that reference.
 func TestArchivePublishesAndFetches(t *testing.T) {
 	header, payload := sealed(1, 3000)
 	for _, codec := range []da.Codec{da.CodecRaw, da.CodecZstd, da.CodecRange} {
@@ -57,7 +57,8 @@ func TestArchivePublishesAndFetches(t *testing.T) {
 	}
 }
 
-// Created only if absent, so that a paused old leader cannot overwrite; the same content is success.
+// The archive creates an object only if its name is free, so a paused old leader cannot overwrite it. Publishing the same batch
+// again succeeds.
 func TestArchiveNeverOverwrites(t *testing.T) {
 	header, payload := sealed(1, 3000)
 	bucket := memblob.OpenBucket(nil)
@@ -86,8 +87,8 @@ func TestArchiveNeverOverwrites(t *testing.T) {
 	}
 }
 
-// Created only if absent. What stands under the batch's name and is not the batch is left alone, and the
-// batch is published beside it: no damaged object blocks publishing until somebody removes it.
+// The archive leaves a damaged object under the batch's name alone, and publishes the batch under its next name. So a damaged
+// object does not block publishing.
 func TestArchivePublishesBesideADamagedObject(t *testing.T) {
 	header, payload := sealed(1, 500)
 	other, otherPayload := sealed(2, 500)
@@ -107,7 +108,7 @@ func TestArchivePublishesBesideADamagedObject(t *testing.T) {
 				t.Fatal(err)
 			}
 			var refs [3]cursor.Ref
-			for i := range refs { // published once, whoever publishes how often
+			for i := range refs { // the archive writes one copy, however often the batch is published
 				if refs[i], err = archive.Publish(t.Context(), header, payload); err != nil {
 					t.Fatal(err)
 				}
@@ -134,7 +135,7 @@ func TestArchivePublishesBesideADamagedObject(t *testing.T) {
 	}
 }
 
-// doc.go: an operator may remove damaged objects at any time, however many there are.
+// An operator may remove any number of damaged objects at any time: readers still find the intact copy.
 func TestArchiveFindsACopyBehindRemovedOnes(t *testing.T) {
 	header, payload := sealed(1, 500)
 	bucket := memblob.OpenBucket(nil)
@@ -159,7 +160,7 @@ func TestArchiveFindsACopyBehindRemovedOnes(t *testing.T) {
 	}
 }
 
-// A store in which every name of a batch is damaged is broken: that is reported, and nothing is touched.
+// If every name of a batch holds a damaged object, the store is broken. Publish reports that and changes nothing.
 func TestArchiveGivesUpWhenAllNamesAreTaken(t *testing.T) {
 	header, payload := sealed(1, 500)
 	bucket := memblob.OpenBucket(nil)
@@ -187,7 +188,7 @@ func TestArchiveGivesUpWhenAllNamesAreTaken(t *testing.T) {
 	}
 }
 
-// An object that cannot be read says nothing about itself: publishing goes on beside it, and reading finds the copy.
+// An unreadable object may be intact or damaged. Publish writes a copy beside it, and readers find the copy.
 func TestArchivePublishesBesideAnUnreadableObject(t *testing.T) {
 	header, payload := sealed(1, 500)
 	disk := &badSector{bad: da.ObjectName(header.Hash()), stored: map[string][]byte{}}
@@ -205,7 +206,7 @@ func TestArchivePublishesBesideAnUnreadableObject(t *testing.T) {
 	}
 }
 
-// A store that is out of reach says nothing about an object, and its URL, which may be signed, is in no error.
+// If the store is unreachable, an object does not count as absent. No error repeats the store's URL, which may be signed.
 func TestArchiveOutOfReach(t *testing.T) {
 	store := &away{}
 	archive := da.NewArchive(blob.NewBucket(store), da.ArchiveOptions{})
@@ -223,7 +224,7 @@ func TestArchiveOutOfReach(t *testing.T) {
 	}
 }
 
-// away is a store that nobody reaches, as Azure's driver tells it.
+// away is a store that cannot be reached. It fails with the errors of Azure's driver.
 type away struct {
 	driver.Bucket
 	err error
@@ -254,7 +255,7 @@ func (d *away) ErrorCode(err error) gcerrors.ErrorCode {
 	return gcerrors.Unknown
 }
 
-// badSector is a store that holds an object which it cannot read, and others. It implements what an archive needs.
+// badSector is a store with one unreadable object among others. It implements only the methods that an archive calls.
 type badSector struct {
 	driver.Bucket
 
@@ -327,7 +328,7 @@ func objects(t *testing.T, bucket *blob.Bucket) int {
 	}
 }
 
-// Wrong bytes are absent bytes, whichever bit of the object is wrong and wherever it ends.
+// A damaged object counts as absent, whichever bit is flipped and wherever the object is cut.
 func TestArchiveTakesDamagedObjectsForAbsent(t *testing.T) {
 	header, payload := sealed(1, 200)
 	ref := cursor.Ref{Provider: uint8(da.ProviderArchive), Commitment: header.PayloadHash}
@@ -407,7 +408,7 @@ func TestArchiveBoundsWhatItReads(t *testing.T) {
 	}
 }
 
-// README: the default archive is a directory. Another process opens it and finds the same.
+// An archive in a directory has the same batches after it is opened again.
 func TestFileArchiveSurvivesReopening(t *testing.T) {
 	header, payload := sealed(1, 3000)
 	dir := filepath.Join(t.TempDir(), "made", "on", "demand")
@@ -430,7 +431,7 @@ func TestFileArchiveSurvivesReopening(t *testing.T) {
 	}
 }
 
-// Two publishers of one batch at the same time both succeed, and one intact object stands.
+// Two concurrent publishers of one batch both succeed, and leave one intact object.
 func TestFileArchiveTakesConcurrentPublishers(t *testing.T) {
 	header, payload := sealed(1, 3000)
 	dir := t.TempDir()
@@ -449,7 +450,7 @@ func TestFileArchiveTakesConcurrentPublishers(t *testing.T) {
 	}
 }
 
-// A directory that cannot be written is an error that says so, and nothing is called published.
+// If the directory cannot be written, Publish fails with that cause.
 func TestFileArchiveSurfacesAnUnwritableDirectory(t *testing.T) {
 	header, payload := sealed(1, 300)
 	dir := filepath.Join(t.TempDir(), "archive")
@@ -472,7 +473,7 @@ func TestFileArchiveSurfacesAnUnwritableDirectory(t *testing.T) {
 	}
 }
 
-// A full disk is surfaced with its cause at whichever step it shows, and nothing is called published.
+// If the disk is full, Publish fails with that cause, at whichever step of the write it shows.
 func TestArchiveSurfacesAFullDisk(t *testing.T) {
 	header, payload := sealed(1, 300)
 	for _, step := range []string{"open", "write", "close"} {
@@ -486,7 +487,7 @@ func TestArchiveSurfacesAFullDisk(t *testing.T) {
 	}
 }
 
-// The same on a real file system, where mounting one is allowed.
+// Publish also fails on a real full file system. The test needs the right to mount one.
 func TestFileArchiveOnAFullFileSystem(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64k"); err != nil {
@@ -512,7 +513,7 @@ func TestFileArchiveOnAFullFileSystem(t *testing.T) {
 	}
 }
 
-// fullDisk is a store without space: the named step of a write fails. It implements what a write needs.
+// fullDisk is a store without space: the named step of a write fails. It implements only the methods that a write calls.
 type fullDisk struct {
 	driver.Bucket
 
@@ -557,7 +558,7 @@ func FuzzDecodeObject(f *testing.F) {
 	}
 	const limit = 1 << 16
 	f.Fuzz(func(t *testing.T, body []byte) {
-		// The sum is added here: no fuzzer finds a preimage, and what lies behind the sum is what must hold.
+		// The test appends the checksum, because no fuzzer finds a right one, and the checks behind it must be reached.
 		sum := sha256.Sum256(body)
 		b := append(bytes.Clone(body), sum[:]...)
 		object, err := da.DecodeObject(b, limit)
@@ -614,7 +615,7 @@ func closed(t *testing.T, archive *da.Archive) {
 	}
 }
 
-// Invariant 9: a payload is used only if it is the one that the header names, whatever the object's own sum.
+// Invariant 9: the decoder accepts only the payload that the header names, even if the object's own checksum is right.
 func TestObjectWithAnotherPayloadIsRefused(t *testing.T) {
 	header, payload := sealed(1, 100)
 	object, err := da.EncodeObject(nil, header, da.CodecRaw, payload)
@@ -632,7 +633,7 @@ func TestObjectWithAnotherPayloadIsRefused(t *testing.T) {
 	}
 }
 
-// hungStore never answers before its caller gives up. It implements what an archive needs.
+// hungStore never answers before its caller gives up. It implements only the methods that an archive calls.
 type hungStore struct {
 	driver.Bucket
 
@@ -656,7 +657,7 @@ func (hungStore) ErrorCode(error) gcerrors.ErrorCode { return gcerrors.Unknown }
 func (hungStore) ErrorAs(error, any) bool            { return false }
 func (hungStore) Close() error                       { return nil }
 
-// A store that hangs is given up after the timeout: unknown, not absent, and publishing can be tried again.
+// The archive gives up on a hanging store after the timeout. The batch does not count as absent then.
 func TestArchiveGivesUpOnAStoreThatHangs(t *testing.T) {
 	header, payload := sealed(1, 100)
 	for _, writes := range []bool{false, true} {

@@ -20,14 +20,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
-// What the recorded chain says of itself.
+// Facts about the chain whose answers were recorded.
 const (
 	recordedGenesisMs = 1_795_396_569_000
 	recordedSlotMs    = 3_000
 	recordedBlobSlot  = 29
 )
 
-// fixture is a recorded answer, or skips; in CI it must be there.
+// fixture returns a recorded answer. If the file is missing, it skips the test, or fails it in CI.
 func fixture(t *testing.T, name string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(sharedBeacon(), name))
@@ -48,7 +48,7 @@ func sharedBeacon() string {
 	return filepath.Join(shared, "fixtures", "beacon")
 }
 
-// recorded answers as the recorded beacon node did, and with 404 what nobody recorded.
+// recorded answers as the recorded beacon node did. Any other request gets status 404.
 func recorded(t *testing.T, asked *atomic.Int64) http.HandlerFunc {
 	t.Helper()
 	ssz := fixture(t, "b29.ssz")
@@ -122,8 +122,8 @@ func sszBlobs(t *testing.T) ([]da.Blob, [][32]byte) {
 	return blobs, hashes
 }
 
-// Blobs read back through the standard Beacon API, checked against versioned hashes; recorded answers of a
-// real node: raw SSZ, a slot without blobs, an unknown slot, another chain.
+// The reader gets blobs through the standard Beacon API and checks them against their versioned hashes. The answers were
+// recorded from a real node: raw SSZ, a slot without blobs, an unknown slot. A block of another chain is an error.
 func TestBeaconReadsRecordedAnswers(t *testing.T) {
 	blobs, hashes := sszBlobs(t)
 	var asked atomic.Int64
@@ -158,7 +158,8 @@ func TestBeaconReadsRecordedAnswers(t *testing.T) {
 	}
 }
 
-// A client that serves sidecars alone (Deneb to Electra), in JSON; a sidecar that lies about its commitment is not taken.
+// The reader gets blobs from a client that serves only sidecars (Deneb to Electra), in JSON. It refuses a sidecar with a false
+// commitment.
 func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 	blobs, hashes := sszBlobs(t)
 	lying := atomic.Bool{}
@@ -198,8 +199,8 @@ func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 	}
 }
 
-// facts: anvil calls the block number the slot, serves blobs in JSON, and answers 410 for sidecars. Of several hashes that
-// it is asked for it gives the last one's blob.
+// Anvil uses block numbers as slots, serves blobs in JSON, and answers 410 for sidecars. If a request names several hashes,
+// anvil returns only the last one's blob.
 func TestBeaconReadsAnvil(t *testing.T) {
 	blobs, hashes := sszBlobs(t)
 	mux := http.NewServeMux()
@@ -228,8 +229,8 @@ func TestBeaconReadsAnvil(t *testing.T) {
 	}
 }
 
-// Consensus clients that do not keep the data columns of a block, or keep them no more, do not have its blobs, in whatever
-// way they say so; and why is in the error, because it names the option that helps. Who is out of order says nothing.
+// If a consensus client lacks the data columns of a block, the blobs count as absent, however the client words it. The error
+// quotes the client, because its message names the option that helps. After status 503 the blobs do not count as absent.
 func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 	for _, c := range []struct {
 		client, says string
@@ -251,7 +252,7 @@ func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 	}
 }
 
-// Failover; who could not be asked may have it.
+// The reader fails over to the next endpoint. While an endpoint is down, a blob does not count as absent.
 func TestBeaconAsksTheNextEndpoint(t *testing.T) {
 	blobs, hashes := sszBlobs(t)
 	down := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -281,7 +282,7 @@ func TestBeaconAsksTheNextEndpoint(t *testing.T) {
 	}
 }
 
-// Overload is asked again, a definite answer is not, and a context ends the waiting.
+// The reader retries after an overload, and stops when its context ends.
 func TestBeaconRetriesOverload(t *testing.T) {
 	_, hashes := sszBlobs(t)
 	var asked, overloaded atomic.Int64

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// A metric says how many batches only one provider still has; who could not be asked may have it.
+// A tally counts the batches that only one provider still has. A provider that did not answer may have the batch too.
 func TestTallyCountsBatchesFoundInOnePlace(t *testing.T) {
 	header, payload := sealed(1, 50)
 	refs := []cursor.Ref{{Provider: 1}, {Provider: 2}, {Provider: 2}}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// The envelope is a packing of the payload; packing and unpacking lose nothing, whatever the codec.
+// Unpack returns the payload that Pack was given, with every codec.
 func TestPackUnpackIsTheIdentity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		payload := rapid.SliceOfN(rapid.Byte(), 0, 4096).Draw(t, "payload")
@@ -42,7 +42,7 @@ func TestPackUnpackIsTheIdentity(t *testing.T) {
 	})
 }
 
-// Declared sizes are checked before memory is taken; a bomb is an error.
+// Unpack checks declared sizes before it allocates, so a decompression bomb is an error.
 func TestUnpackRefusesBombs(t *testing.T) {
 	const size = 64 << 20
 	bomb, err := da.Pack(da.CodecZstd, make([]byte, size))
@@ -81,7 +81,7 @@ func TestUnpackRefusesBombs(t *testing.T) {
 	}
 }
 
-// A frame whose header is honest about a small size but whose blocks go beyond it.
+// Unpack refuses a frame that declares a small size and has blocks beyond it.
 func TestUnpackRefusesAFrameLongerThanItDeclares(t *testing.T) {
 	e, err := da.Pack(da.CodecZstd, bytes.Repeat([]byte{7}, 200))
 	if err != nil {
@@ -102,7 +102,7 @@ func TestUnpackRefusesAFrameLongerThanItDeclares(t *testing.T) {
 	}
 }
 
-// Codecs are told by the names that the configuration uses.
+// ParseCodec reads the names that the configuration uses.
 func TestCodecNames(t *testing.T) {
 	for _, codec := range []da.Codec{da.CodecRaw, da.CodecZstd, da.CodecRange} {
 		if got, err := da.ParseCodec(codec.String()); got != codec || err != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The decoders of servers' answers take anything: they end, they give whole blobs, and never more than the bound.
+// For any input, the decoders of servers' answers end, return only whole blobs, and stay within their bound.
 
 func FuzzDecodeBlobs(f *testing.F) {
 	blob := bytes.Repeat([]byte{0x2a}, BlobSize)
@@ -31,7 +31,7 @@ func FuzzDecodeBlobs(f *testing.F) {
 		if err == nil && contentType == "application/octet-stream" && len(body) != n*BlobSize {
 			t.Fatalf("%d blobs of %d bytes", n, len(body))
 		}
-		// What follows whole blobs is taken or refused, never cut.
+		// The decoder accepts or refuses the bytes behind whole blobs. It never cuts them off.
 		n = 0
 		err = decodeBlobs("application/octet-stream", bytes.NewReader(append(bytes.Clone(blob), body...)), each)
 		if (err == nil) != (len(body)%BlobSize == 0) || n != 1+len(body)/BlobSize {

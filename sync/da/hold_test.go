@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// While anybody holds an archive nobody removes from it, whoever opened it; who waits gets it when it is free, and says
-// so if it does not become free.
+// While any process holds an archive, HoldAlone fails. While one holds it alone, Hold waits for the release, and fails after
+// its timeout.
 func TestHold(t *testing.T) {
 	dir := t.TempDir()
 	open := func(timeout time.Duration) *da.Archive {
@@ -77,7 +77,7 @@ func TestHold(t *testing.T) {
 		t.Errorf("who waited: %v", err)
 	}
 
-	// Held or not, the lock is no object of anybody's, and batches go on.
+	// Put and Remove work after the lock was used, and a missing object is no error for Remove.
 	if err := a.Put(t.Context(), "x/y", []byte("z")); err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// An object store has no locks: nothing is refused.
+// An object store has no locks, so Hold and HoldAlone always succeed.
 func TestWhatCannotBeHeld(t *testing.T) {
 	a := da.NewArchive(memblob.OpenBucket(nil), da.ArchiveOptions{})
 	defer a.Close() //nolint:errcheck // in memory
@@ -103,7 +103,7 @@ func TestWhatCannotBeHeld(t *testing.T) {
 	}
 }
 
-// A listing goes on though others write and remove what it lists, and gives each entry once.
+// A listing goes on while others write and remove objects, and returns each entry once.
 func TestListingsGoOnWhileOthersWrite(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(t.TempDir(), "archive")

@@ -19,7 +19,7 @@ func sumHasher(b *Blob) ([32]byte, error) {
 	return h, nil
 }
 
-// EIP-4844: each field element is below the modulus, whatever the data; what was laid out is read back.
+// For any data, each field element is below the modulus (EIP-4844), and the data can be read back.
 func TestBlobHoldsItsCapacity(t *testing.T) {
 	modulus, ok := new(big.Int).SetString("73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001", 16)
 	if !ok {
@@ -49,7 +49,7 @@ func TestBlobHoldsItsCapacity(t *testing.T) {
 	}
 }
 
-// Every bit pattern with clear high bits is the layout of exactly one data, so a blob has no second reading.
+// Each blob with clear high bits is the layout of exactly one byte string, so it cannot be read in two ways.
 func TestBlobLayoutIsOneToOne(t *testing.T) {
 	var b, again Blob
 	seed := sha256.Sum256(nil)
@@ -76,8 +76,8 @@ func TestBlobLayoutIsOneToOne(t *testing.T) {
 	}
 }
 
-// One transaction carries one or more whole batches and their envelopes over 1 to 6 blobs; each envelope is
-// found again by its own reference and the span's blobs alone.
+// A transaction carries the whole envelopes of one or more batches in 1 to 6 blobs. A reader needs only an envelope's reference
+// and the blobs of its span to get it back.
 func TestCargoGivesEveryEnvelopeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		envelopes := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Envelope {
@@ -126,7 +126,7 @@ func TestCargoGivesEveryEnvelopeBack(t *testing.T) {
 	})
 }
 
-// Calldata; every envelope is found again in the transaction's input, whatever stands before the tail.
+// A reader finds every envelope in the transaction's call data, whatever bytes precede the envelopes.
 func TestCalldataCargoGivesEveryEnvelopeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		datas := rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 0, 200), 1, 6).Draw(t, "datas")

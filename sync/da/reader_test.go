@@ -31,7 +31,7 @@ func (p *scripted) Fetch(context.Context, cursor.Ref, batch.Header) ([]byte, err
 	return p.payload, p.err
 }
 
-// Reading tries all, in order, and says which one served.
+// A reader tries the providers in order, and names the one that served.
 func TestReaderTriesProvidersInOrder(t *testing.T) {
 	header, payload := sealed(1, 50)
 	first := &scripted{id: 2, name: "first", err: &da.WrongBytesError{Provider: "first"}}
@@ -48,7 +48,7 @@ func TestReaderTriesProvidersInOrder(t *testing.T) {
 	}
 }
 
-// Missing data is not divergence, and what could not be read is not missing.
+// A payload counts as absent only if every provider says so. A provider that did not answer may still have it.
 func TestReaderKeepsAbsentAndUnknownApart(t *testing.T) {
 	header, _ := sealed(1, 50)
 	refs := []cursor.Ref{{Provider: 2}, {Provider: 3}}
@@ -75,7 +75,7 @@ func TestReaderKeepsAbsentAndUnknownApart(t *testing.T) {
 	}
 }
 
-// A reader whose context ended asks nobody else.
+// A reader whose context has ended asks no further provider.
 func TestReaderStopsWithItsContext(t *testing.T) {
 	header, payload := sealed(1, 50)
 	ctx, cancel := context.WithCancel(t.Context())

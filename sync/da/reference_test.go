@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// The layout and the references stand on L1 for ever: they do not change unnoticed. The figures are those of the first
-// release; the contract and readers of other releases rely on them.
+// Layouts and references stay on L1 for ever, and the contract and readers of other releases rely on them. These vectors pin
+// their bytes.
 func TestWhatStandsOnL1DoesNotChange(t *testing.T) {
 	pattern := make([]byte, BlobCapacity+1000)
 	for i := range pattern {

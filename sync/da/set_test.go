@@ -107,8 +107,8 @@ func published(t *testing.T, s *da.Set, sizes ...int) []da.Parcel {
 	return out
 }
 
-// Archive before commit, and to the primary; reading tries all in order and says which one served; each
-// mode's content comes back from its primary.
+// With every primary, a batch is archived before its commit, and its payload can be read back from the primary. The set's
+// reader tries all providers in order and names the one that served.
 func TestSetCarriesEveryMode(t *testing.T) {
 	for _, mode := range []da.ProviderID{da.ProviderArchive, da.ProviderCalldata, da.ProviderAltDA} {
 		t.Run(mode.String(), func(t *testing.T) {
@@ -141,8 +141,8 @@ func TestSetCarriesEveryMode(t *testing.T) {
 	}
 }
 
-// Blobs are read of the transaction that the canonical chain holds now. Batches that share blobs share the
-// reading; after a reorganization they are read again.
+// The reader takes blobs from the transaction that the canonical chain holds now. It reads a blob once for all batches that
+// share it, and again after a reorganization.
 func TestBlobsFollowTheChain(t *testing.T) {
 	l1 := newChain()
 	fetcher := da.NewBlobs(l1, l1, 0)
@@ -193,7 +193,7 @@ func TestBlobsFollowTheChain(t *testing.T) {
 	}
 }
 
-// Wrong bytes are absent bytes: blobs whose envelope is another's, is damaged or is no envelope.
+// A batch counts as absent if its blobs hold another batch's envelope, a damaged one, or none.
 func TestBlobsRefuseWrongEnvelopes(t *testing.T) {
 	l1 := newChain()
 	fetcher := da.NewBlobs(l1, l1, 1000)
@@ -245,7 +245,7 @@ func TestBlobsRefuseWrongEnvelopes(t *testing.T) {
 	}
 }
 
-// Wrong bytes are absent bytes, in call data too.
+// A batch counts as absent if the call data holds wrong bytes.
 func TestCalldataRefusesWrongEnvelopes(t *testing.T) {
 	l1 := newChain()
 	fetcher := da.NewCalldata(l1, 0)
@@ -276,8 +276,8 @@ func TestCalldataRefusesWrongEnvelopes(t *testing.T) {
 	}
 }
 
-// Nothing stops anchoring for good: a batch too large for any transaction is committed by its archive
-// reference, alone, and those that follow go on.
+// A batch that is too large for any transaction does not stop anchoring. It is committed alone, by its archive reference, and
+// later batches follow as usual.
 func TestSetCommitsWhatIsTooLargeByItsArchive(t *testing.T) {
 	s := open(t, da.Config{Primary: da.ProviderCalldata, MaxCalldataBytes: 300}, newChain())
 	parcels := published(t, s, 400, 100, 100)
@@ -295,8 +295,8 @@ func TestSetCommitsWhatIsTooLargeByItsArchive(t *testing.T) {
 	}
 }
 
-// Blob sidecars are rebuilt from the retained payloads, so any replica can send the same bytes again:
-// whatever codec is configured there, and from the archive where its release packs otherwise.
+// Any replica rebuilds the blobs of a signed transaction from the retained payloads, whatever codec it has configured. If its
+// release packs differently, it takes the envelopes from the archive.
 func TestSetRebuildsBlobs(t *testing.T) {
 	dir := "file://" + t.TempDir()
 	blob := da.Config{Primary: da.ProviderBlob, Codec: da.CodecZstd, ArchiveURL: dir, Beacon: da.BeaconConfig{Endpoints: []string{"http://127.0.0.1:1"}}}
@@ -313,7 +313,7 @@ func TestSetRebuildsBlobs(t *testing.T) {
 		t.Fatalf("another codec: %v", err)
 	}
 
-	// Another release packs a fourth batch otherwise than this one does, whatever the codec.
+	// Another release packs a fourth batch differently from this one, with every codec.
 	header, payload := sealed(4, 5000)
 	parcels = []da.Parcel{{Header: header, Payload: payload}}
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithSingleSegment(true), zstd.WithEncoderCRC(true))
@@ -367,7 +367,7 @@ func TestSetConfigReportsEverything(t *testing.T) {
 	}
 }
 
-// Alt-DA is down: the batch is archived, its error says what is missing, and publishing again completes it.
+// While the alt-DA server is down, Publish archives the batch and returns an error. A later Publish completes the work.
 func TestSetPublishesAgainWhenThePrimaryWasDown(t *testing.T) {
 	var down atomic.Bool
 	server := altserver.New(altserver.Options{})

@@ -22,7 +22,7 @@ func poor(t *testing.T) layer1.Signer {
 	return s
 }
 
-// submitBy has the contract take commits from an account, and lets its manager make them.
+// submitBy names an account as the contract's submitter, and gives the rig a manager for it.
 func (r *rig) submitBy(s layer1.Signer) {
 	r.t.Helper()
 	r.foreignTx(ownerKey, r.contract, contract.NewHoldfast().PackSetRoles(s.Address(), embedded.DevAddress(proverKey), embedded.DevAddress(guardianKey)))
@@ -40,8 +40,8 @@ func (r *rig) pay(to [20]byte, wei *big.Int) {
 	})
 }
 
-// Replacement at the same nonce. What the account cannot pay for is not what its fee keeps from L1: the fee does
-// not rise meanwhile, and a few times what the anchors were to cost is enough to go on.
+// A higher fee does not help an account without funds, so the manager does not raise it. Anchoring goes on once the account has
+// a few times the anchors' original cost.
 func TestNoFunds(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -65,8 +65,8 @@ func TestNoFunds(t *testing.T) {
 	r.finish()
 }
 
-// The contract's owner names another submitter while anchors are in flight, and the old one's funds are gone: nobody can
-// send, replace or cancel them any more. Their batches go out from the new account, rolled-back ones too.
+// The contract's owner names another submitter while anchors are in flight. The old account has no funds, so its anchors cannot
+// be sent, replaced or cancelled. The new account anchors their batches, also after a rollback.
 func TestSubmitterReplaced(t *testing.T) {
 	t.Parallel()
 	for name, rolledBack := range map[string]bool{"as they are": false, "rolled back": true} {
@@ -88,14 +88,14 @@ func TestSubmitterReplaced(t *testing.T) {
 				}
 			}
 			if rolledBack {
-				r.mine(finalizedDepth) // what it gives up must be final before other content goes out
+				r.mine(finalizedDepth) // the abandoned anchors must be final before other content goes out
 			}
 			r.finish()
 		})
 	}
 }
 
-// What the contract refused from the account before says nothing of this one's: several are in flight at once.
+// The contract's refusal of the old account's anchor does not slow the new account down: it may have several anchors in flight.
 func TestRefusalsOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	for _, old := range []int{submitterKey, otherKey} { // whichever address is the higher one
@@ -109,7 +109,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 		r.setFence(nil)
 		before := r.commits
 		r.submitBy(signer(t, submitterKey+otherKey-old))
-		if err := before.Maintain(t.Context()); err != nil { // who has not heard of the change sends it
+		if err := before.Maintain(t.Context()); err != nil { // the old manager has not heard of the change, and sends
 			t.Fatal(err)
 		}
 		r.mine(1 + depth)
@@ -122,8 +122,8 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 	}
 }
 
-// Where the batches of an anchor that was given up have landed otherwise, nobody asks for its receipts until they are final:
-// with proofs that takes hours, and there may be forty of each.
+// Once another anchor has landed the batches of an abandoned one, the follower stops asking for the abandoned one's receipts.
+// With proofs, finality takes hours, and each anchor may have forty attempts.
 func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 100, FinalizedDepth: 100})
@@ -141,8 +141,8 @@ func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
 	}
 }
 
-// An endpoint that lies about the first nonce of an account is not believed either: an intent above a gap that it invented
-// would have to wait until that is filled.
+// The manager does not believe an endpoint that lies about the first nonce of an account. An intent above the invented gap
+// would have to wait until the gap is filled.
 func TestFirstNonceLie(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -161,7 +161,7 @@ func TestFirstNonceLie(t *testing.T) {
 	r.proxy.Mend()
 	r.finish()
 
-	// Of an account that was used before it was ours nothing is wrong, once that is deep.
+	// Earlier transactions of the account raise no alarm, once they are at depth.
 	r.foreignTx(5, embedded.DevAddress(ownerKey), nil)
 	r.submitBy(signer(t, 5))
 	r.rep.seal(t, 1)

@@ -31,7 +31,7 @@ func blobRig(t *testing.T) *rig {
 
 var errNoPayload = errors.New("no payload")
 
-// blobs makes new managers that know the blobs' source alone, as after a failover.
+// blobs makes new managers that know only the source of blobs, as after a failover.
 func (r *rig) blobs(edit func(*layer1.TxConfig)) {
 	r.t.Helper()
 	r.prover = prover
@@ -46,8 +46,8 @@ func (r *rig) rebuild(_ context.Context, first, last uint64, _ [][32]byte) ([]da
 	return r.cargo(first, last).Blobs, nil
 }
 
-// cargo is what a commit of these batches carries: their payload hashes stand for
-// the payloads, the first one's repeated over a whole blob and more.
+// cargo returns the cargo of a commit of these batches. Their payload hashes stand in for the payloads. If there are several
+// batches, the first one's hash is repeated until it fills more than a blob.
 func (r *rig) cargo(first, last uint64) da.Cargo {
 	r.t.Helper()
 	var envelopes []da.Envelope
@@ -86,9 +86,8 @@ func decodeRaw(t *testing.T, raw []byte) *types.Transaction {
 	return &tx
 }
 
-// Several batches in one transaction, with their envelopes over its
-// blobs; the cursor holds the transaction without them, and any replica sends the
-// same bytes again after a crash.
+// One transaction commits several batches, with their envelopes in its blobs. The cursor holds the transaction without the
+// blobs, and any replica sends the same bytes again after a crash.
 func TestBlobCommit(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -120,8 +119,8 @@ func TestBlobCommit(t *testing.T) {
 	r.noAlarms()
 }
 
-// Blob replacements double all three fees; a reorganization or a
-// restarted node drops the transaction, and it is sent again with its blobs.
+// The replacement of a blob transaction doubles all three fees. If a reorganization or a restarted node drops the transaction,
+// the manager sends it again with its blobs.
 func TestBlobReplacementAndReorg(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -159,8 +158,8 @@ func TestBlobReplacementAndReorg(t *testing.T) {
 	r.noAlarms()
 }
 
-// Rolled-back content gives way to a cancellation of the blob pool, and
-// that to new content, at one nonce.
+// After a rollback, a cancellation with a blob replaces the old content, and new content replaces the cancellation, all at one
+// nonce.
 func TestBlobRollback(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -184,8 +183,8 @@ func TestBlobRollback(t *testing.T) {
 	r.noAlarms()
 }
 
-// Blob and plain transactions never share an account: not ours, and
-// where somebody else's are in the way, anchoring waits with an alarm and goes on.
+// The manager never has blob and plain transactions of one account in flight together. If another program's transaction blocks
+// the pool, anchoring waits with an alarm and goes on afterwards.
 func TestPoolConflict(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -217,8 +216,7 @@ func TestPoolConflict(t *testing.T) {
 	r.checkContract(3)
 }
 
-// Both sidecar versions, the chain's fork decides; and before Osaka
-// that is the one with a proof per blob.
+// The chain's fork decides the sidecar's version: cell proofs from Osaka on, one proof per blob before.
 func TestBothSidecarVersions(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -256,8 +254,7 @@ func TestBothSidecarVersions(t *testing.T) {
 	r.noAlarms()
 }
 
-// A blob transaction whose blobs cannot be had is not sent, with an alarm; and
-// it goes out once they can.
+// If the blobs of a transaction cannot be rebuilt, the manager raises an alarm and does not send it. It sends it once they can.
 func TestBlobsThatCannotBeHad(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -291,8 +288,8 @@ func TestBlobsThatCannotBeHad(t *testing.T) {
 	r.settle("committed", committed(1))
 }
 
-// Replacement with a market floor. When blobs become dear, all that is in flight follows at once: one after
-// the other would take the whole patience for each.
+// When the blob fee rises, the manager replaces all anchors in flight at once. One after the other, each would wait for
+// ReplaceAfter blocks.
 func TestBlobFeeSpike(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -317,13 +314,14 @@ func TestBlobFeeSpike(t *testing.T) {
 	r.checkContract(2)
 }
 
-// A failed transaction is repeated as a call with its blobs: their want is not taken for the reason.
+// To find out why a blob transaction failed, the follower repeats it as a call with its blob hashes. Otherwise it would report
+// missing blobs as the reason.
 func TestReasonOfAFailedBlobTransaction(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommitBlobs(1, 1)
-	r.pause(true) // in the same block, and before
+	r.pause(true) // lands before the commit, in the same block
 	r.mine(1 + depth)
 	r.poll()
 	if a := r.anchorAt(0); a.Status != cursor.StatusFailed || a.Reason != "status 0" {

@@ -22,7 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// wire sends commits and verifications with nothing between it and the chain, and makes the batches they are of.
+// wire makes batches, and sends their commits and verifications straight to the chain, without a manager or a proxy.
 type wire struct {
 	t        *testing.T
 	chain    counterpart.Chain
@@ -93,7 +93,7 @@ func (w *wire) send(role int, data []byte, blobs []da.Blob) *types.Receipt {
 	return receipt
 }
 
-// sendRaw is send and gives the signed transaction too, without its blobs, as an intent holds it.
+// sendRaw is send, and also returns the signed transaction without its blobs, as an intent holds it.
 func (w *wire) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, []byte) {
 	w.t.Helper()
 	secret := embedded.DevKey(submitterKey + role)
@@ -156,8 +156,8 @@ func (w *wire) receipt(hash common.Hash) *types.Receipt {
 	return receipt
 }
 
-// One transaction carries one or more whole batches with their envelopes; they are read back from the
-// transaction that the canonical chain holds, decoded and checked.
+// One transaction carries the envelopes of one or more batches. A reader gets them back from the transaction on the canonical
+// chain, decoded and checked.
 func TestCarriedEnvelopesComeBack(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
@@ -209,7 +209,7 @@ func TestCarriedEnvelopesComeBack(t *testing.T) {
 		t.Fatalf("not committed: %v", err)
 	}
 
-	// The block with the call data is reorganized away: what it carried is absent until the chain has it again.
+	// A reorganization removes the block with the call data. Its payloads are absent until the chain has the transaction again.
 	if _, err := w.chain.Reorg(1, 2); err != nil {
 		t.Fatal(err)
 	}

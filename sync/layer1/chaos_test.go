@@ -17,14 +17,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// Invariant 5, under random schedules of blocks, empty blocks, reorgs
-// above finality, forgotten pools, crashes at every step, lost sends, outages,
-// failovers, rollbacks, lies about nonces, foreign uses of the account, fee spikes,
-// a signer that is down, halts, an operator's orders, low fee caps, an account
-// without funds and another submitter, with blobs and without: each batch takes
-// effect once with our content, every transaction of the accounts but the foreign
-// ones had an intent, all is proven in the end, and nothing stays in flight. The
-// one other end is the halt that rolled-back content which has landed brings.
+// Invariant 5 holds under random schedules, with and without blobs. The schedules mix blocks, empty blocks, reorganizations
+// above finality, emptied pools, crashes at every step, lost sends, outages, failovers, rollbacks, lies about nonces, foreign
+// uses of the account, fee spikes, a signer that is down, halts, an operator's orders, low fee caps, an account without funds
+// and another submitter. In the end each batch has taken effect once with our content and is proven, every transaction but the
+// foreign ones had an intent, and no anchor is in flight. A run may end in one other way: rolled-back content has landed, and
+// anchoring is halted.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -92,8 +90,7 @@ func (r *rig) close() {
 	}
 }
 
-// chaosStep does one thing that can happen. Errors of the managers and the
-// follower are part of it; only panics and broken invariants are not.
+// chaosStep plays one random event. The managers and the follower may return the errors that faults cause.
 func (r *rig) chaosStep(rt *rapid.T) {
 	step := rapid.SampledFrom([]string{
 		"commit", "commit", "commit", "verify", "verify", "mine", "mine", "poll", "poll", "maintain", "maintain", "empty",
@@ -106,7 +103,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 	case "verify":
 		r.verifyNext(rt)
 	case "mine":
-		r.mine(rapid.SampledFrom([]int{1, 1, depth + 1}).Draw(rt, "blocks")) // the last: nobody looks for a while
+		r.mine(rapid.SampledFrom([]int{1, 1, depth + 1}).Draw(rt, "blocks")) // depth + 1: no poll for a while
 	case "empty":
 		r.mineEmpty(rapid.IntRange(1, 3).Draw(rt, "blocks"))
 	case "poll":
@@ -193,11 +190,11 @@ func (down) Sign(context.Context, *types.Transaction, uint64) (*types.Transactio
 func (r *rig) foreignUses(key int) {
 	next := r.used(key)
 	if raw := r.signForeign(key, next, embedded.DevAddress(ownerKey), nil); r.truth.SendRaw(r.t.Context(), raw) == nil {
-		r.foreigns++ // else the pool holds ours, and it pays more
+		r.foreigns++ // otherwise the pool holds our transaction, which pays more
 	}
 }
 
-// rollBackSome takes back batches that are not committed, and seals others for them.
+// rollBackSome rolls back batches that are not committed, and seals others in their place.
 func (r *rig) rollBackSome(rt *rapid.T) {
 	h := r.rep.cursors().Heads()
 	if to := rapid.Uint64Range(h.Committed, h.Sealed).Draw(rt, "to"); to < h.Sealed {
@@ -206,7 +203,7 @@ func (r *rig) rollBackSome(rt *rapid.T) {
 	}
 }
 
-// halted is a while in which somebody looks for the cause of a halt: blocks come, and only cancellations go out.
+// halted halts anchoring for a few blocks, in which only cancellations go out.
 func (r *rig) halted(rt *rapid.T) {
 	if r.rep.cursors().Halted(cursor.ScopeAnchoring) {
 		return
@@ -237,7 +234,7 @@ func (r *rig) halted(rt *rapid.T) {
 	change(func(c *cursor.Cursor) error { return c.Resume(cursor.ScopeAnchoring, "test", r.rep.context()) })
 }
 
-// order is an operator who has a commit in flight retried or cancelled.
+// order retries or cancels a commit in flight, as an operator would.
 func (r *rig) order(rt *rapid.T) {
 	var nonces []uint64
 	for _, a := range r.rep.cursors().InFlight() {
@@ -254,7 +251,7 @@ func (r *rig) order(rt *rapid.T) {
 	}
 }
 
-// funds are what the submitter has.
+// funds returns the submitter's balance.
 func (r *rig) funds() *big.Int {
 	_ = r.used(r.submitter) // makes the client
 	balance, err := r.truth.Balance(r.t.Context(), embedded.DevAddress(r.submitter), layer1.Latest)
@@ -276,14 +273,15 @@ func (r *rig) spendAll() {
 	}
 }
 
-// fund gives the submitter more than its anchors may cost, if it has less and no other transaction of the owner's is on its way.
+// fund tops up the submitter's account beyond the cost of its anchors. It has no effect while another transaction of the owner
+// is pending.
 func (r *rig) fund() {
 	if enough := big.NewInt(5e18); r.funds().Cmp(enough) < 0 {
 		_ = r.truth.SendRaw(r.t.Context(), r.signPayment(ownerKey, r.used(ownerKey), embedded.DevAddress(r.submitter), enough, nil))
 	}
 }
 
-// appoint has the contract take commits from the submitter, if it does not.
+// appoint names the rig's submitter on the contract, unless the contract names it already.
 func (r *rig) appoint() {
 	if r.inspect(0).State.Submitter == embedded.DevAddress(r.submitter) {
 		return
@@ -293,9 +291,8 @@ func (r *rig) appoint() {
 	_ = r.truth.SendRaw(r.t.Context(), raw)
 }
 
-// oldContentLanded says whether rolled-back content reached L1 before the rollback
-// or before its cancellation: then reconciliation decides, and if the follower saw
-// it land, anchoring is halted.
+// oldContentLanded says whether rolled-back content reached L1 before the rollback or before its cancellation. Then
+// reconciliation decides. If the follower saw the content land, anchoring is halted.
 func (r *rig) oldContentLanded(rt *rapid.T) bool {
 	cur := r.rep.cursors()
 	if cur.Halted(cursor.ScopeAnchoring) {
@@ -318,7 +315,7 @@ func (r *rig) oldContentLanded(rt *rapid.T) bool {
 			rt.Fatalf("L1 holds a batch %d that never was ours", n)
 		}
 	}
-	if cur.Halted(cursor.ScopeAnchoring) { // a reorganization took it back: the halt's exit
+	if cur.Halted(cursor.ScopeAnchoring) { // a reorganization took the content back, so the halt may end
 		r.rep.mu.Lock()
 		err := r.rep.cur.Resume(cursor.ScopeAnchoring, "L1 holds our batches alone", r.rep.context())
 		r.rep.mu.Unlock()
@@ -371,14 +368,14 @@ func (r *rig) verifyNext(rt *rapid.T) {
 	}
 }
 
-// expected are the errors that faults bring; the next round goes on.
+// expected says whether err is one that the faults cause. The next round goes on after it.
 func expected(err error) bool {
 	var silent *layer1.TransportError
 	var answer *layer1.AnswerError // a rehearsal on a chain that was reorganized meanwhile, or a node that is indexing
 	var foreign *layer1.ForeignNonceError
 	var signer *layer1.SignerError
-	var illegal *cursor.IllegalError // the cursor refuses what a halt or an open nonce forbids
-	var account *layer1.AccountError // what another submitter left there is not given up yet
+	var illegal *cursor.IllegalError // the cursor refuses an intent during a halt, or at an open nonce
+	var account *layer1.AccountError // another submitter's anchor is not abandoned yet
 	if errors.As(err, &silent) || errors.As(err, &answer) || errors.As(err, &foreign) || errors.As(err, &signer) ||
 		errors.As(err, &illegal) || errors.As(err, &account) {
 		return true
@@ -388,7 +385,7 @@ func expected(err error) bool {
 	}, func(target error) bool { return errors.Is(err, target) })
 }
 
-// invariants that hold at each step.
+// invariants checks that no two anchors share a nonce, and that every transaction on L1 is accounted for.
 func (r *rig) invariants(rt *rapid.T) {
 	seen := map[string]bool{}
 	for _, a := range r.rep.cursors().InFlight() {
@@ -403,8 +400,8 @@ func (r *rig) invariants(rt *rapid.T) {
 	}
 }
 
-// Two leaders that both believe they lead share the account: only what is in the
-// cursor can land, and nothing lands twice.
+// Invariant 5: two replicas that both believe they lead share the account. Only transactions in the cursor can land, and none
+// lands twice.
 func TestTwoSelfBelievedLeaders(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -47,8 +47,7 @@ func node(t *testing.T, answers map[string]string) (url string, calls *atomic.In
 	return s.URL, calls
 }
 
-// A wrong chain id is named, by configuration and answer, before anything else
-// is asked of that endpoint.
+// The client sends no other request to an endpoint with a wrong chain id. The error names the configured and the stated id.
 func TestWrongChain(t *testing.T) {
 	t.Parallel()
 	url, calls := node(t, map[string]string{"eth_chainId": `"result":"0x1"`})
@@ -112,7 +111,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// An error answer is definite and does not fail over; being throttled does.
+// An error answer is definite, so the client does not fail over. It does fail over after a rate limit or an internal error.
 func TestDefiniteAnswers(t *testing.T) {
 	t.Parallel()
 	const id = `"result":"0x539"`
@@ -163,7 +162,7 @@ func TestDefiniteAnswers(t *testing.T) {
 	}
 }
 
-// An endpoint, or a signer, must not choose whom this machine asks.
+// The client follows no redirect: an endpoint or a signer must not choose which other server this machine asks.
 func TestNoRedirects(t *testing.T) {
 	var asked atomic.Int64
 	inner := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) }))
@@ -221,7 +220,7 @@ func TestMalformedAnswers(t *testing.T) {
 	}
 }
 
-// An URL may carry a provider's secret: no error repeats it.
+// A URL may carry a provider's secret, so no error repeats it.
 func TestErrorsHideEndpointSecrets(t *testing.T) {
 	cuts := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	t.Cleanup(cuts.Close)

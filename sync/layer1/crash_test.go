@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// The steps at which a transaction manager may die, and a follower.
+// The steps at which a transaction manager or a follower may die.
 var (
 	managerSteps  = []layer1.Step{layer1.StepChosen, layer1.StepSigned, layer1.StepRecorded, layer1.StepFenced, layer1.StepSent}
 	followerSteps = []layer1.Step{layer1.StepObserved, layer1.StepFound}
@@ -31,14 +31,14 @@ func with(f layer1.Failpoint) func(*layer1.TxConfig) {
 	return func(c *layer1.TxConfig) { c.Failpoint = f }
 }
 
-// advance does one round of everything that a leader does, and a block.
+// advance does one round of a leader's duties, and mines a block.
 func (r *rig) advance() {
 	r.t.Helper()
 	r.lead()
 	r.mine(1)
 }
 
-// lead does one round of everything that a leader does.
+// lead does one round of a leader's duties.
 func (r *rig) lead() {
 	r.t.Helper()
 	r.poll()
@@ -54,9 +54,8 @@ func (r *rig) lead() {
 	}
 }
 
-// finish drives a healthy leader until every batch is proven, and then checks
-// that each batch took effect once, with our content, and that no transaction of
-// the accounts was without an intent.
+// finish drives a healthy leader until every batch is proven. Then it checks that each batch took effect once, with our content
+// (invariant 5), and that every transaction of the accounts had an intent.
 func (r *rig) finish() {
 	r.t.Helper()
 	last := uint64(len(r.rep.headers))
@@ -91,11 +90,10 @@ func (r *rig) exactlyOnce() {
 	}
 }
 
-// operations are what a transaction manager does, each prepared up to the call
-// that goes through all steps.
+// operations are the calls of a transaction manager that go through all steps, each with its preparation.
 var operations = []struct {
 	name string
-	// prepare brings the rig to where act is due.
+	// prepare brings the rig to the state that act needs.
 	prepare func(r *rig)
 	act     func(r *rig) error
 }{
@@ -137,8 +135,7 @@ var operations = []struct {
 	},
 }
 
-// A crash at every step between intent and record leaves what the next
-// leader finishes, exactly once.
+// Invariant 5: after a crash of the manager at any step, the next leader finishes the work, exactly once.
 func TestCrashAtEveryStep(t *testing.T) {
 	t.Parallel()
 	for _, op := range operations {
@@ -162,7 +159,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// impatient makes a manager whose patience is over.
+// impatient makes a manager whose next Maintain replaces the oldest anchor.
 func (r *rig) impatient(edit func(*layer1.TxConfig)) {
 	r.t.Helper()
 	r.commits = r.newManager(cursor.Commit, submitterKey, func(c *layer1.TxConfig) { c.ReplaceAfter = 1; edit(c) })
@@ -175,8 +172,8 @@ func (r *rig) impatient(edit func(*layer1.TxConfig)) {
 	r.mineEmpty(1)
 }
 
-// Leadership changes at every step, and the old leader goes on as if
-// nothing had happened: the new one has done all its work meanwhile.
+// Invariant 5: leadership changes at every step. The new leader does all its work, and then the old one goes on as if it still
+// led.
 func TestLeaderChangeAtEveryStep(t *testing.T) {
 	t.Parallel()
 	for _, op := range operations {
@@ -211,7 +208,7 @@ func TestLeaderChangeAtEveryStep(t *testing.T) {
 	}
 }
 
-// A follower that dies between two records leaves what the next one finishes.
+// If a follower dies between two records, the next one finishes its work.
 func TestFollowerCrashAtEveryStep(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -252,7 +249,7 @@ func TestFollowerCrashAtEveryStep(t *testing.T) {
 	r.finish()
 }
 
-// Two leaders that both believe they lead, at every step of each other.
+// Invariant 5: two replicas believe that they lead, and one acts at every step of the other.
 func TestTwoLeadersInterleaved(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

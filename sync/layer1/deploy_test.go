@@ -8,8 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// Geth shows a receipt a moment before its block is the head: a deployment is over
-// when the contract can be read there.
+// Geth shows a receipt a moment before its block is the head. Deploy returns only when the contract can be read at the head.
 func TestDeployWaitsForTheHead(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{})

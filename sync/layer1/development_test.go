@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// issue: on L1 the deployed development verifier takes what develop proves for its program, and nothing else; on a chain
-// that is not for development it is not deployed.
+// The deployed development verifier accepts only the proofs that package develop makes for its program. It is deployed only on
+// development chains.
 func TestDevelopmentVerifier(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{})

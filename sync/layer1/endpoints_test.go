@@ -31,18 +31,18 @@ func withHash(block []byte, hash [32]byte) []byte {
 	return blockHash.ReplaceAll(block, fmt.Appendf(nil, `"hash":"0x%x"`, hash))
 }
 
-// otherHashes is another hash for every block.
+// otherHashes answers with a false hash for every block.
 func otherHashes(mark byte) quirk.Quirk {
 	return quirk.Edited("eth_getBlockByNumber", func(_ quirk.Request, block []byte) []byte { return withHash(block, [32]byte{mark}) })
 }
 
-// states is one value for every call of a method.
+// states answers every call of a method with one value.
 func states(method, value string) quirk.Quirk {
 	return quirk.Edited(method, func(quirk.Request, []byte) []byte { return []byte(`"` + value + `"`) })
 }
 
-// Optional quorum: n of m endpoints must agree on a block's hash. One
-// that lies changes nothing; where no quorum is left, nothing is recorded.
+// With a quorum, n of m endpoints must agree on a block's hash. One lying endpoint changes nothing. Without a quorum, the
+// follower records nothing.
 func TestQuorum(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -93,8 +93,8 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
-// Optional quorum. Facts are made of receipts and of the contract's state too: an endpoint that tells the
-// truth about blocks cannot invent either, nor hide them.
+// The quorum also covers receipts and the contract's state. An endpoint that tells the truth about blocks can neither invent
+// nor hide these.
 func TestQuorumOfEvidence(t *testing.T) {
 	t.Parallel()
 	for what, lie := range map[string]quirk.Quirk{
@@ -128,8 +128,7 @@ func TestQuorumOfEvidence(t *testing.T) {
 	}
 }
 
-// A quorum's finality tags are those that so many endpoints have reached; one that
-// has none does not take them back.
+// The safe and finalized blocks are those that a quorum has reached. One endpoint without these tags does not take them back.
 func TestQuorumFinality(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -167,7 +166,7 @@ func TestQuorumUnderARateLimit(t *testing.T) {
 	}
 }
 
-// tagged is this answer to whoever asks for the safe or the finalized block.
+// tagged gives this answer to every request for the safe or the finalized block.
 func tagged(answer *quirk.Answer) quirk.Quirk {
 	return quirk.Instead(func(q quirk.Request) *quirk.Answer {
 		if q.Method == "eth_getBlockByNumber" && (q.Param(0) == "finalized" || q.Param(0) == "safe") {
@@ -177,9 +176,8 @@ func tagged(answer *quirk.Answer) quirk.Quirk {
 	})
 }
 
-// Endpoints ignore or lack finality tags, by null, by errors of
-// several kinds, or by the head itself. Following goes on, and nothing is final
-// before a chain says so.
+// An endpoint without finality tags answers null, or one of several errors. The follower goes on, and records no block as final
+// before the chain says so.
 func TestFinalityTags(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]*quirk.Answer{
@@ -209,7 +207,7 @@ func TestFinalityTags(t *testing.T) {
 	}
 }
 
-// lacks is no block above one.
+// lacks answers null for every block above a number.
 func lacks(above uint64) quirk.Quirk {
 	return quirk.Edited("eth_getBlockByNumber", func(q quirk.Request, block []byte) []byte {
 		if n, err := hexutil.DecodeUint64(q.Param(0)); err == nil && n > above {
@@ -239,7 +237,7 @@ func (r *rig) stands(p *quirk.Endpoint, at uint64) {
 	}))
 }
 
-// An L1 endpoint that is behind is left for one that is not.
+// The follower switches from an endpoint that lags to one that does not.
 func TestLaggingEndpointIsLeft(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -263,8 +261,8 @@ func TestLaggingEndpointIsLeft(t *testing.T) {
 	if got := r.rep.cursors().Follow().Latest; got.Hash != r.chain.Head().Hash {
 		t.Errorf("follow point at %d, head %d", got.Number, r.chain.Head().Number)
 	}
-	// Backends of one endpoint that are not in step: the head of one, the blocks of
-	// another that is behind. It is no reorganization either.
+	// One endpoint has backends that are out of step: one serves the head, and a lagging one the blocks. That is no
+	// reorganization either.
 	behind.With(lacks(r.chain.Head().Number - 2))
 	r.mine(1)
 	r.poll()
@@ -307,8 +305,8 @@ func TestStalledEndpointIsLeft(t *testing.T) {
 	}
 }
 
-// An endpoint that takes a transaction and keeps it to itself does not stop
-// anchoring: a send goes to all of them.
+// An endpoint that accepts a transaction and does not pass it on does not stop anchoring, because the client sends to all
+// endpoints.
 func TestSendsReachEveryEndpoint(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -358,8 +356,8 @@ func TestBlobsAreSentInTurn(t *testing.T) {
 	}
 }
 
-// A gateway that sends a transaction to a node twice says that it is known: it was taken, and whoever did it again would pay
-// twice.
+// A gateway that sends a transaction to a node twice answers "already known". That is no refusal: a caller that sent a new
+// transaction would pay twice.
 func TestKnownIsNoRefusal(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -381,7 +379,7 @@ func TestKnownIsNoRefusal(t *testing.T) {
 		mend()
 	}
 	throttled := false
-	r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer { // nobody has it until it is sent again
+	r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer { // no node has it until it is sent again
 		if q.Method != "eth_sendRawTransaction" || throttled {
 			return nil
 		}
@@ -391,7 +389,7 @@ func TestKnownIsNoRefusal(t *testing.T) {
 	r.pay([20]byte{1}, big.NewInt(1))
 }
 
-// What no node takes waits for a node, not for a higher price.
+// While no node accepts a transaction, the manager does not raise its fees.
 func TestNobodyToSendTo(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -438,9 +436,8 @@ func prune(p *quirk.Endpoint, below uint64, answer *quirk.Answer) {
 	}))
 }
 
-// An L1 that has pruned what happened during an outage: neither the followed
-// blocks nor the receipts are there any more. The contract's state at depth is the
-// evidence for what landed, and nothing goes out twice.
+// L1 has pruned the blocks and receipts from the time of an outage. The contract's state at depth shows which anchors landed,
+// and none is sent twice.
 func TestPrunedHistory(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]*quirk.Answer{
@@ -472,8 +469,8 @@ func TestPrunedHistory(t *testing.T) {
 	}
 }
 
-// A commit lands, the guardian reverts it, and nobody looks before the states of that time are pruned. It had landed all the
-// same: only then does anybody see that it was taken back.
+// A commit lands, the guardian reverts it, and the states of that time are pruned before the next poll. The follower must still
+// record that the commit landed, or reconciliation would not see the revert.
 func TestRevertedWhileNobodyLooked(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -497,7 +494,7 @@ func TestRevertedWhileNobodyLooked(t *testing.T) {
 	r.noAlarms()
 }
 
-// nonces changes what an endpoint states as nonces.
+// nonces changes the nonces that an endpoint states.
 func nonces(change func(at string, n uint64) uint64) quirk.Quirk {
 	return quirk.Edited("eth_getTransactionCount", func(q quirk.Request, result []byte) []byte {
 		var n hexutil.Uint64
@@ -508,8 +505,8 @@ func nonces(change func(at string, n uint64) uint64) quirk.Quirk {
 	})
 }
 
-// An RPC that lies about nonces: too high at the head, too high everywhere, and
-// too low. No batch is lost or doubled, and all goes on by itself.
+// An endpoint lies about nonces: too high at the head, too high everywhere, or too low. No batch is lost or committed twice
+// (invariant 5), and anchoring goes on by itself.
 func TestNonceLies(t *testing.T) {
 	t.Parallel()
 	t.Run("too high at the head", func(t *testing.T) {
@@ -576,7 +573,7 @@ func TestNonceLies(t *testing.T) {
 		r.mustCommit(2, 2)
 		liar.With(nonces(func(_ string, n uint64) uint64 { return n + 3 }))
 		r.chain.DropPending()
-		r.settle("committed", committed(2)) // who believes it sends nothing again
+		r.settle("committed", committed(2)) // a manager that believed the liar would send nothing again
 		r.through(1, liar.URL, r.proxy.URL)
 		var foreign *layer1.ForeignNonceError
 		if err := r.commit(3, 3); !errors.As(err, &foreign) {
@@ -599,7 +596,7 @@ func TestNonceLies(t *testing.T) {
 	})
 }
 
-// An endpoint that keeps no logs serves all else: the next one is asked for what was committed and deposited.
+// If an endpoint keeps no logs, the client asks the next one for commits and deposits.
 func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -642,8 +639,8 @@ func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 	}
 }
 
-// A reorganization takes back a foreign use of the account that anchors already
-// stand above: the gap is filled, and what stands above lands.
+// A reorganization takes back a foreign use of the account below the anchors in flight. The manager fills the gap, and the
+// anchors land.
 func TestReorgOfAForeignUse(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -671,8 +668,8 @@ func TestReorgOfAForeignUse(t *testing.T) {
 	}
 }
 
-// The receipt may belong to any earlier attempt. An endpoint that was left on another branch has one of an
-// attempt that landed there alone: it hides nothing.
+// An endpoint on another branch has the receipt of an attempt that landed only there. The follower still finds the attempt that
+// landed on the canonical chain.
 func TestReceiptOfAnotherBranch(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -699,8 +696,8 @@ func TestReceiptOfAnotherBranch(t *testing.T) {
 	}
 }
 
-// After a long outage one poll reaches a backend that is stuck on a branch that is gone, and finds the anchor there. The block
-// is final by its number, so no reorganization takes it back: the anchor is looked for anew.
+// After a long outage, one poll reaches a backend that is stuck on an abandoned branch, and finds the anchor there. That block
+// is final by its number, so no reorganization takes it back. The follower looks for the anchor again.
 func TestFoundOnABranchThatIsGone(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -730,8 +727,8 @@ func TestFoundOnABranchThatIsGone(t *testing.T) {
 	}
 }
 
-// A foreign transaction took an anchor's nonce, its batch goes out again, lands, and is deep before anybody looks: the
-// contract's state alone does not say which of the two brought it.
+// A foreign transaction takes an anchor's nonce. The batch goes out again, lands, and is at depth before the next poll. The
+// contract's state does not show which of the two anchors committed it, so the receipt must decide.
 func TestLandedBehindALostAnchor(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -753,7 +750,8 @@ func TestLandedBehindALostAnchor(t *testing.T) {
 	r.finish()
 }
 
-// spike multiplies the base fees. Tips stay: one that rises alone is not believed.
+// spike multiplies the base fees. It leaves the tips, because the client does not believe a suggested tip far above recent
+// ones.
 func spike(p *quirk.Endpoint, times int64) {
 	for method, price := range map[string]string{
 		"eth_getBlockByNumber": `"baseFeePerGas":"(0x[0-9a-f]+)"`, "eth_blobBaseFee": `"(0x[0-9a-f]+)"`,
@@ -773,9 +771,8 @@ func spike(p *quirk.Endpoint, times int64) {
 	}
 }
 
-// Replacement with a market floor under a hard fee cap. A spike of
-// 100 times below the cap is paid at once; above it nothing new goes out, what is
-// in flight stays, and anchoring goes on when it is over.
+// Fees rise 100 times. Below the hard cap, the manager pays the market's price at once. Above the cap it sends no new anchor
+// and keeps those in flight. Anchoring goes on after the spike.
 func TestFeeSpike(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -816,8 +813,8 @@ func TestFeeSpike(t *testing.T) {
 	r.finish()
 }
 
-// A fee cap that no node lets a transaction of many batches pay would leave its nonce taken for good, by what no
-// pool has and nothing may outbid.
+// The manager keeps a large transaction's fees within the limit of nodes. Otherwise no pool would accept it, no replacement
+// could outbid it, and it would block its nonce for good.
 func TestFeesThatNodesLetPay(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -833,7 +830,7 @@ func TestFeesThatNodesLetPay(t *testing.T) {
 	r.settle("committed", committed(16))
 }
 
-// A deployment is looked at in its receipt's block, which a lagging backend of the endpoint gets later than the receipt.
+// Deploy reads the contract at the receipt's block, and waits if a lagging backend lacks that block.
 func TestDeployBehindALaggingBackend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
-// The estimate of each DA mode is within 10 % of the receipt. If the contract's own costs have changed, the
-// figures to put into package cost are those that this test logs.
+// The estimate of each DA mode is within 10 % of the receipt. If the contract's costs have changed, put the figures that this
+// test logs into package cost.
 func TestEstimatesAreWithinTenPercent(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
@@ -31,7 +31,8 @@ func TestEstimatesAreWithinTenPercent(t *testing.T) {
 			t.Errorf("%s: estimated %+v, used %d and %d", what, got, receipt.GasUsed, receipt.BlobGasUsed)
 		}
 	}
-	// Blobs come last: geth's pool for them lets an account go a moment after its block, and the other refuses it until then.
+	// Blobs come last: geth's blob pool releases an account a moment after its block, and the plain pool refuses the account
+	// until then.
 	for _, mode := range []da.ProviderID{da.ProviderArchive, da.ProviderCalldata, da.ProviderAltDA, da.ProviderBlob} {
 		for _, sizes := range [][]int{{300}, {4_000}, {90_000}, {300, 200}, {10, 2_000, 30_000, 7}} {
 			if mode == da.ProviderBlob {
@@ -88,7 +89,7 @@ func (w *wire) load(mode da.ProviderID, sizes []int) da.Cargo {
 	return cargo
 }
 
-// The chain states its own prices: whatever schedule its fork has, the next block charges what was read before it.
+// The next block charges the prices that the chain stated before it, whatever fee schedule its fork has.
 func TestFeesAreTheNextBlocks(t *testing.T) {
 	t.Parallel()
 	w := newWire(t)
@@ -108,8 +109,8 @@ func TestFeesAreTheNextBlocks(t *testing.T) {
 	}
 }
 
-// A node that keeps no history of fees still states the next block's, and nothing waits for cheaper ones; one that states
-// nonsense is refused.
+// A node without a fee history still states the next block's fees, and no commit waits for cheaper ones. The client refuses
+// malformed fees.
 func TestFeesOfSparseNodes(t *testing.T) {
 	chainID := map[string]string{"eth_chainId": `"result":"0x539"`, "eth_blobBaseFee": `"result":"0x7"`, "eth_getBlockByNumber": `"result":{"number":"0x1","hash":"0x` + zeros + `","parentHash":"0x` + zeros + `","timestamp":"0x1","baseFeePerGas":"0x5"}`}
 	for name, test := range map[string]struct {

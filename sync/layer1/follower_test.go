@@ -48,7 +48,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// "finalized" answered by an error before first finality is no failure.
+// Before the chain's first finality, an error for the tag "finalized" does not fail the poll.
 func TestFollowBeforeFinality(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{SafeDepth: 50, FinalizedDepth: 100})
@@ -117,8 +117,8 @@ func TestReorgDropsTheTransaction(t *testing.T) {
 	r.noAlarms()
 }
 
-// A reorg that goes below an anchor at depth takes the committed head back,
-// and it comes again. The new branch is shorter than the old one.
+// Invariant 2: a reorganization to a shorter branch removes an anchor at depth. The committed head moves back, and advances
+// again when the anchor lands again.
 func TestReorgBelowDepth(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -230,7 +230,7 @@ func TestFinalityWhileReading(t *testing.T) {
 	}
 }
 
-// What is wrong with one anchor does not keep the others waiting.
+// An error about one anchor does not hold up the others.
 func TestOneBadAnchor(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -275,8 +275,8 @@ func TestReceiptWithoutEffect(t *testing.T) {
 	}
 }
 
-// A commit that the guardian takes back in its own block has landed all the same: else it would be waited for, and with it
-// whatever comes next.
+// A commit that the guardian reverts in the same block has still landed. Otherwise the manager would wait for it, and all later
+// anchors with it.
 func TestTakenBackInTheSameBlock(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -296,7 +296,7 @@ func TestTakenBackInTheSameBlock(t *testing.T) {
 	}
 }
 
-// A failed anchor's failure can be reorganized away too.
+// A reorganization can take back an anchor's failure too.
 func TestReorgOfAFailure(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -326,8 +326,7 @@ func TestReorgOfAFailure(t *testing.T) {
 	r.checkContract(1)
 }
 
-// An endpoint that lags on the same chain is no reorg, and what it says of
-// finality never takes anything back.
+// An endpoint that lags on the same chain causes no reorganization, and its finality tags take nothing back.
 func TestLaggingEndpointIsNoReorg(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -355,7 +354,7 @@ func TestLaggingEndpointIsNoReorg(t *testing.T) {
 	}
 }
 
-// A reorg deeper than finality halts and alarms.
+// A reorganization below finality ends the poll with an error and an alarm.
 func TestReorgBelowFinality(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -375,7 +374,7 @@ func TestReorgBelowFinality(t *testing.T) {
 	}
 }
 
-// Without finality, a chain that shares nothing with the ring is named as such.
+// Without finality, a chain that shares no block with the ring gives ErrDeepReorg.
 func TestDeepReorg(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{SafeDepth: 500, FinalizedDepth: 500})
@@ -437,8 +436,7 @@ func TestWatchdog(t *testing.T) {
 	}
 }
 
-// An L1 that is down at start, or dies in between, is waited for; while
-// it is down nothing is recorded, and afterwards everything goes on by itself.
+// L1 is down at start, or dies later. Nothing is recorded while it is down, and anchoring goes on by itself afterwards.
 func TestOutages(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []embedded.Fault{embedded.FaultRefuse, embedded.FaultHang, embedded.FaultUnavailable} {
@@ -470,7 +468,7 @@ func TestOutages(t *testing.T) {
 	}
 }
 
-// downAtStart checks what happens on an L1 with a fault.
+// downAtStart checks that a commit, a check and a poll fail on an L1 with a fault, and that no intent is recorded.
 func (r *rig) downAtStart(fault embedded.Fault) {
 	r.t.Helper()
 	var silent *layer1.TransportError

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
-// Both sidecar versions, and the chain's fork decides.
+// The chain's fork decides the sidecar's version.
 func TestSidecarVersionIsTheForks(t *testing.T) {
 	t.Parallel()
 	answering := func(answer string) string {

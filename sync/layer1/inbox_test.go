@@ -20,7 +20,7 @@ import (
 
 const depositorKey = 7
 
-// bank lists ether on the rig's contract, a listed unit being a gwei.
+// bank lists ether on the rig's contract, with one gwei as the listed unit.
 func (r *rig) bank() *layer1.Contract {
 	c := layer1.NewContract(r.client, r.contract)
 	whileMining(r.t, r.chain, func(ctx context.Context) error {
@@ -39,8 +39,8 @@ func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
 	return index
 }
 
-// The cursor gets every deposit once, with what the contract lists; a reorganization
-// rewinds it, and what is mined again comes back under the same hash.
+// Invariant 10: the cursor gets every deposit once, with the asset that the contract lists. A reorganization removes a deposit,
+// and it returns with the same hash when it is mined again.
 func TestDepositsAreRecorded(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -88,8 +88,8 @@ func TestDepositsAreRecorded(t *testing.T) {
 	r.noAlarms()
 }
 
-// An endpoint that leaves logs out, or whose logs are of another queue, is found out by the contract's own state: nothing
-// is recorded.
+// The contract's own state shows when an endpoint leaves logs out, or returns those of another block. The follower then records
+// nothing.
 func TestLogsThatLackDeposits(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -137,7 +137,7 @@ func TestLogsThatLackDeposits(t *testing.T) {
 	}
 }
 
-// A crash between two events of one queue leaves it resumable; the refusals of the cursor name what is wrong.
+// If a leader dies between two records of deposits, the next leader records the rest.
 func TestRecordingDepositsIsResumable(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -163,8 +163,8 @@ func TestRecordingDepositsIsResumable(t *testing.T) {
 	}
 }
 
-// A reorganization that no parent hash has shown replaced a recorded deposit, or moved it to another block: its own block
-// shows it, and the queue is recorded anew.
+// A reorganization that no parent hash shows replaces a recorded deposit, or moves it to another block. The follower detects it
+// by the deposit's own block, and records the queue anew.
 func TestMissedReorgOfADeposit(t *testing.T) {
 	t.Parallel()
 	for name, replaced := range map[string]bool{"another amount": true, "another block": false} {
@@ -198,8 +198,8 @@ func TestMissedReorgOfADeposit(t *testing.T) {
 	}
 }
 
-// Every halt has an exit, and what waiting heals is no halt. A backend on another branch has not got the newest
-// deposit; only if it still lacks it at depth is the queue another one.
+// A backend on another branch lacks the newest deposit. Waiting may fix that, so the follower reports an InboxForkError only if
+// the deposit is still missing at depth.
 func TestQueueOfAnotherBranch(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -223,8 +223,8 @@ func TestQueueOfAnotherBranch(t *testing.T) {
 	r.onChain()
 }
 
-// Endpoints refuse queries of logs for their range or for the length of the answer, each by limits of its own: deposits
-// and batches are found all the same.
+// Endpoints refuse queries of logs for their range or for the length of the answer, each by its own limits. The client still
+// finds deposits and batches.
 func TestQueriesOfLogsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]*quirk.Answer{
@@ -242,7 +242,7 @@ func TestQueriesOfLogsThatAreRefused(t *testing.T) {
 			r.mustCommit(2, 2)
 			r.deposit(c, 6)
 			r.settle("committed", committed(2))
-			r.rep = newReplicated() // all is read at once by whoever follows anew
+			r.rep = newReplicated() // a new follower reads everything at once
 			r.follower = r.newFollower()
 			r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
 				var filter struct{ FromBlock, ToBlock hexutil.Uint64 }

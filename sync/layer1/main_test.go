@@ -8,9 +8,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/counterpart"
 )
 
-// TestMain serves as an external signer where that is asked for. Unless the caller says otherwise, it keeps the chaos property
-// short, because every run of it starts a chain, and runs more tests at a time than there are processors, because they wait for
-// receipts and rate limits. Tests against a program, or through a profile, run one at a time: such suites share a machine.
+// TestMain runs the test binary as an external signer if signerEnv is set. Otherwise it sets two defaults that flags may
+// override. The chaos property has few runs, because each starts a chain. More tests run at a time than there are processors,
+// because they wait for receipts and rate limits. Tests against a program, or through a profile, run one at a time, because
+// those suites share a machine.
 func TestMain(m *testing.M) {
 	if address := os.Getenv(signerEnv); address != "" {
 		serveSigner(address)

@@ -40,7 +40,7 @@ func TestProfiles(t *testing.T) {
 				r.proxy.With(q)
 			}
 			deposits := uint64(1)
-			if p.Make != "relay" { // a depositor's transaction is outbid by nobody
+			if p.Make != "relay" { // the relay never includes a deposit: no manager raises its tip
 				r.deposit(c, 6)
 				deposits++
 			}
@@ -49,7 +49,7 @@ func TestProfiles(t *testing.T) {
 			r.settle("committed", committed(1))
 			r.mustCommit(2, 2)
 			r.failover(nil)
-			r.maintain() // a new leader sends again what is on its way
+			r.maintain() // a new leader sends the anchors in flight again
 			r.settle("committed", committed(2))
 			if _, hidden := alarmed[*layer1.LeftOutError](r); hidden != (p.Make == "relay") {
 				t.Errorf("an anchor that was accepted and left out: %t, alarms %v", hidden, r.alarms)
@@ -70,7 +70,7 @@ func TestProfiles(t *testing.T) {
 	}
 }
 
-// An endpoint that takes too long for a query of logs is asked for less, and keeps what it was found to answer.
+// If a query of logs takes too long, the client asks for fewer blocks, and remembers the width that the endpoint answers.
 func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	r := newRig(t)
 	c := r.bank()
@@ -106,7 +106,7 @@ func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	}
 }
 
-// answering is an endpoint of the chain 1337 that answers everything but eth_chainId so.
+// answering starts an endpoint of chain 1337 that gives this answer to every request but eth_chainId.
 func answering(t *testing.T, status int, header http.Header, body string) (url string, asked *atomic.Int64) {
 	t.Helper()
 	asked = new(atomic.Int64)
@@ -125,7 +125,8 @@ func answering(t *testing.T, status int, header http.Header, body string) (url s
 	return s.URL, asked
 }
 
-// A node's error counts with any HTTP status; a gateway's page is no answer, and neither shows a key.
+// A node's JSON-RPC error counts as its answer under any HTTP status. A gateway's page is no answer. Neither error shows the
+// key.
 func TestErrorsUnderAnyStatus(t *testing.T) {
 	for _, status := range []int{200, 400, 403, 413, 500, 503} {
 		url, _ := answering(t, status, nil, `{"jsonrpc":"2.0","id":null,"error":{"code":-32602,"message":"no key sesame42 for this"}}`)
@@ -157,7 +158,7 @@ func TestRefusedKeyIsLeft(t *testing.T) {
 	}
 }
 
-// Every make of node answers a call at a block that it lacks, and none of the answers passes for silence or for a result.
+// Every make of node answers a call at a block that it lacks. The client takes each of these answers for an AnswerError.
 func TestCallAtAnUnknownBlock(t *testing.T) {
 	t.Parallel()
 	null, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":null}`)
@@ -169,8 +170,8 @@ func TestCallAtAnUnknownBlock(t *testing.T) {
 	}
 }
 
-// An endpoint that limits requests is left alone for as long as it says, and others are asked meanwhile. A daily quota is not
-// waited for.
+// The client leaves an endpoint with a rate limit alone for as long as the endpoint says, and asks others meanwhile. It does
+// not wait for a daily quota.
 func TestRateLimits(t *testing.T) {
 	busy, asked := answering(t, http.StatusTooManyRequests, http.Header{"Retry-After": {"60"}}, "slow down")
 	good, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
@@ -197,7 +198,8 @@ func TestRateLimits(t *testing.T) {
 	}
 }
 
-// Whoever is told that a transaction was refused may send another one: so it must be in no pool and no block.
+// After a definite refusal the caller may send another transaction. So a refusal is definite only if no pool and no block can
+// have the transaction.
 func TestDefiniteRefusals(t *testing.T) {
 	for message, want := range map[string]bool{
 		"insufficient funds for gas * price + value": true, "Upfront gas cost exceeds account balance": true,
@@ -224,7 +226,7 @@ func TestDefiniteRefusals(t *testing.T) {
 	}
 }
 
-// One endpoint's word about the tip is held against what recent blocks paid.
+// The manager compares an endpoint's suggested tip with the tips of recent blocks.
 func TestTipBeyondRecentBlocks(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -238,7 +240,7 @@ func TestTipBeyondRecentBlocks(t *testing.T) {
 	r.settle("committed", committed(1))
 }
 
-// reth counts what blobs may cost towards the ether that a transaction may cost at most.
+// reth includes the possible cost of blobs in its limit of one ether for a transaction.
 func TestBlobsCountTowardsTheMostThatNodesTake(t *testing.T) {
 	t.Parallel()
 	r := blobRig(t)
@@ -261,7 +263,8 @@ func TestBlobsCountTowardsTheMostThatNodesTake(t *testing.T) {
 
 var timestamp = regexp.MustCompile(`"timestamp":"0x[0-9a-f]+"`)
 
-// A chain that began anew, another network and a contract that is gone are named as that, and no longer when the chain is back.
+// The follower reports a chain that was reset, another network and a missing contract as an AnotherChainError. The error ends
+// when the chain is back.
 func TestAnotherChain(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

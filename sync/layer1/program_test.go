@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// Issue 5, proofs: what the contract has scheduled for a program version is read as it is, so that a configuration that says
-// otherwise is noticed before a wei is spent.
+// Program reads the adapter that the contract has scheduled for a program version. So a replica can notice a configuration that
+// differs before it spends gas.
 func TestProgramIsReadAsScheduled(t *testing.T) {
 	t.Parallel()
 	chain := startChain(t, embedded.Config{})

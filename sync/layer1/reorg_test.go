@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// onChain asserts that the cursor holds nothing that the chain does not have: the
-// follow point, the ring, and the block of every anchor and inclusion.
+// onChain asserts that every block in the cursor is canonical: the follow point, the ring, and the block of every anchor and
+// inclusion.
 func (r *rig) onChain() {
 	r.t.Helper()
 	cur := r.rep.cursors()
@@ -51,9 +51,8 @@ func (r *rig) onChain() {
 	}
 }
 
-// Reorganizations of every depth up to finality, to longer and to
-// shorter branches, with the transactions dropped or included again elsewhere: one
-// poll takes the cursor back, and everything comes again.
+// Reorganizations have every depth up to finality, lead to longer and to shorter branches, and drop the transactions or include
+// them again. One poll takes the cursor back, and every batch lands again.
 func TestReorgOfEveryDepth(t *testing.T) {
 	t.Parallel()
 	const final = 12
@@ -88,8 +87,8 @@ func TestReorgOfEveryDepth(t *testing.T) {
 	}
 }
 
-// switchBranch replaces the newest depth blocks by a branch, which was built from
-// the pool beside them if fill says so and the L1 has side branches at all.
+// switchBranch replaces the newest depth blocks by a branch. With fill, the branch takes transactions from the pool, if the L1
+// can build side branches.
 func (r *rig) switchBranch(depth uint64, length int, fill bool) error {
 	if r.chain.Kind() == counterpart.Anvil {
 		_, err := r.chain.Reorg(depth, length)
@@ -102,9 +101,8 @@ func (r *rig) switchBranch(depth uint64, length int, fill bool) error {
 	return r.chain.Adopt(tip.Hash)
 }
 
-// Issue 4: a reorganization of depth 30 is rewound within one poll, resubmission
-// begins within three blocks, and everything is consistent again at the chain's
-// own rate. The test reports what it saw.
+// One poll rewinds a reorganization of depth 30. The manager sends again within three blocks, and all batches are committed
+// again at the chain's own rate. The test logs the figures.
 func TestReorgOfDepth30(t *testing.T) {
 	t.Parallel()
 	const depth = 30
@@ -157,8 +155,7 @@ func TestReorgOfDepth30(t *testing.T) {
 	r.finish()
 }
 
-// Between the ring's end and finality: a reorganization that the ring does not
-// reach goes back to the finalized block.
+// After a reorganization that is deeper than the ring and above finality, the follower goes back to the finalized block.
 func TestReorgBeyondTheRing(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
@@ -182,8 +179,8 @@ func TestReorgBeyondTheRing(t *testing.T) {
 	}
 }
 
-// followBlindly records what a poll would after a long outage whose requests saw two branches in turn: the present head
-// with blocks that join nothing.
+// followBlindly records the present head with a ring that is not linked to the followed blocks. A poll does so after a long
+// outage, if its requests see two branches in turn.
 func (r *rig) followBlindly() {
 	r.t.Helper()
 	f := r.rep.cursors().Follow()
@@ -201,8 +198,8 @@ func (r *rig) followBlindly() {
 	}
 }
 
-// A reorganization during an outage so long that the ring begins anew shows in no
-// parent hash: an anchor's own block does.
+// If an outage is so long that the ring begins anew, no parent hash shows a reorganization during it. The follower detects it
+// by an anchor's own block.
 func TestReorgDuringALongOutage(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 150, FinalizedDepth: 150})
@@ -229,8 +226,8 @@ func TestReorgDuringALongOutage(t *testing.T) {
 	}
 }
 
-// An L1 may finalize nothing for days. What waits for that, or cannot be read back meanwhile, is not asked for again
-// at each poll: there would soon be more of it than a poll has time for.
+// L1 may finalize nothing for days. A poll does not read the block of every commit that waits for finality or cannot be read
+// back, because there would soon be too many.
 func TestPollsWithoutFinality(t *testing.T) {
 	t.Parallel()
 	for name, unreadable := range map[string]error{"committed": nil, "unreadable": errors.New("the server is gone")} {
@@ -256,7 +253,7 @@ func TestPollsWithoutFinality(t *testing.T) {
 				t.Errorf("a poll reads %d blocks while %d commits wait", got, batches)
 			}
 			r.onChain()
-			// Nor does a poll end with an endpoint that refuses to tell of old blocks; on anvil the first one is final.
+			// A poll also survives an endpoint that refuses old blocks. Anvil is left out, because its first block is final.
 			if unreadable == nil && r.chain.Kind() != counterpart.Anvil {
 				prune(r.proxy, r.rep.cursors().Ring()[0].Number, quirk.Error(-32000, "header not found"))
 				r.rep.seal(t, 1)
@@ -267,8 +264,8 @@ func TestPollsWithoutFinality(t *testing.T) {
 	}
 }
 
-// A poll whose requests reach backends on two branches records nothing: neither the new head nor that the followed blocks
-// are gone, which would take back what stands on them.
+// If a poll's requests reach backends on two branches, it records neither the new head nor a reorganization. A false
+// reorganization would take back anchors and deposits.
 func TestBackendsOnTwoBranches(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -293,7 +290,7 @@ func TestBackendsOnTwoBranches(t *testing.T) {
 	r.onChain()
 }
 
-// A backend that has the finalized block and none of the followed ones is far behind: what stands on those is not gone.
+// A backend that has the finalized block and none of the ring's blocks lags far behind. That is no reorganization.
 func TestBackendBehindTheRing(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
@@ -310,7 +307,7 @@ func TestBackendBehindTheRing(t *testing.T) {
 	r.onChain()
 }
 
-// An endpoint whose head lies below the finalized block is left, on whichever branch it is.
+// The follower leaves an endpoint whose head lies below the finalized block, on whichever branch it is.
 func TestEndpointBelowFinality(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -331,7 +328,8 @@ func TestEndpointBelowFinality(t *testing.T) {
 	r.onChain()
 }
 
-// A leader dies when all that was followed is taken back. The next one leaves an endpoint whose head is not even there.
+// A leader dies right after a reorganization has emptied the ring. The next leader leaves an endpoint whose head lies below the
+// finalized block.
 func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
@@ -359,12 +357,12 @@ func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 	r.onChain()
 }
 
-// Invariants 2 and 7: finalized never moves back, and no value is made. After a long outage nothing links the new
-// blocks to the followed ones but what an endpoint says of one of those, and a backend may be stuck on a branch that is gone:
-// what stood there alone is not final because later blocks are.
+// Invariants 2 and 7: finalized never moves back, and no value is created. After a long outage, only one backend's word links
+// the new blocks to the followed ones, and that backend may be stuck on an abandoned branch. A batch or deposit of that branch
+// must not become final with the later blocks.
 func TestStuckBackendAfterALongOutage(t *testing.T) {
 	t.Parallel()
-	for name, prepare := range map[string]func(r *rig) uint64{ // returns the first block that goes
+	for name, prepare := range map[string]func(r *rig) uint64{ // returns the first block to be reorganized away
 		"a verified batch": func(r *rig) uint64 {
 			r.rep.seal(t, 1)
 			r.mustCommit(1, 1)
@@ -408,8 +406,8 @@ func TestStuckBackendAfterALongOutage(t *testing.T) {
 	}
 }
 
-// Deeper than finality: a halt with a named exit; and an endpoint that
-// merely lied is left by it.
+// An endpoint that lies about finalized blocks causes ErrFinalityReorg. Anchoring goes on once the operator removes that
+// endpoint, as ReorgExit says.
 func TestFinalityReorgNamesItsExit(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -430,8 +428,7 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 	r.finish()
 }
 
-// Issue 4: after an L1 outage of any length anchoring resumes within two poll
-// intervals.
+// After an L1 outage of any length, anchoring resumes within two poll intervals.
 func TestResumeAfterOutage(t *testing.T) {
 	t.Parallel()
 	for _, blocks := range []int{0, 1, 63, 64, 65, 300} {
@@ -476,8 +473,7 @@ func TestResumeAfterOutage(t *testing.T) {
 	}
 }
 
-// A blob is fetched and decoded after inclusion before its batch counts
-// as committed.
+// A commit counts only after its payload was fetched and decoded.
 func TestUnreadableCommitDoesNotCount(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -510,8 +506,8 @@ func TestUnreadableCommitDoesNotCount(t *testing.T) {
 	}
 }
 
-// A DA provider that hangs delays a poll once, not once for each commit that waits to be read back: deposits and
-// reorganizations are found by the same polls.
+// A DA provider that hangs delays a poll once, not once for each commit that waits to be read back. The same polls must find
+// deposits and reorganizations.
 func TestBehindAnUnreadableCommitNothingIsRead(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -540,8 +536,8 @@ func TestBehindAnUnreadableCommitNothingIsRead(t *testing.T) {
 	}
 }
 
-// drain commits n batches one by one with so many waiting for a block at a time
-// (one is stop-and-wait) and returns how many blocks that took. wait is called for each block.
+// drain commits n batches, one in each anchor, with at most inFlight anchors pending (1 is stop-and-wait). It calls wait for
+// each block, and returns the number of blocks.
 func (r *rig) drain(n int, inFlight int, wait func()) (blocks int) {
 	r.t.Helper()
 	r.failover(func(c *layer1.TxConfig) { c.MaxInFlight = inFlight })
@@ -563,9 +559,8 @@ func (r *rig) drain(n int, inFlight int, wait func()) (blocks int) {
 	return int(r.chain.Head().Number - start)
 }
 
-// Issue 4: with archive DA, 16 commits in flight give at least 4 times
-// stop-and-wait. Blocks are the clock; with HOLDFAST_PIPELINE=1 they come by
-// themselves each second.
+// With archive DA, 16 commits in flight give at least 4 times the rate of stop-and-wait. Blocks are the clock. With
+// HOLDFAST_PIPELINE=1 the chain builds one each second.
 func TestPipelineAgainstStopAndWait(t *testing.T) {
 	t.Parallel()
 	cfg := embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}

@@ -34,19 +34,18 @@ const (
 	submitterKey
 	proverKey
 	guardianKey
-	otherKey       // of a submitter that may take the first one's place
+	otherKey       // of a second submitter
 	depth          = 2
 	safeDepth      = 3
 	finalizedDepth = 6
 	programVersion = 1
-	// patience of a request on a machine that may be busy, and of one that is
-	// meant to time out.
+	// patience is the timeout of a request on a busy machine, impatience that of a request that is meant to time out.
 	patience   = time.Minute
 	impatience = time.Second / 2
 )
 
 var (
-	genesisRoot = [32]byte{} // the empty state's: what a first commit costs depends on it
+	genesisRoot = [32]byte{} // of the empty state; the cost of the first commit depends on it
 	lineage     = [16]byte{0xaa, 1}
 )
 
@@ -62,14 +61,13 @@ func ownHTTP(t *testing.T) *http.Client {
 	return c
 }
 
-// replicated stands for the replicated state machine: it takes events in their
-// encoded form, as the Raft log would bring them.
+// replicated stands in for the replicated state machine. It encodes and decodes each event, as the Raft log would.
 type replicated struct {
 	mu      sync.Mutex
 	cur     *cursor.Cursor
 	index   uint64
-	fail    error                    // what record answers instead, if set
-	refuse  func(cursor.Event) error // the same, by event
+	fail    error                    // if set, record returns it
+	refuse  func(cursor.Event) error // if set, record returns its error for an event
 	headers []batch.Header
 	intents int
 	reorgs  int
@@ -224,13 +222,13 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 	return capable{chain, t}
 }
 
-// capable skips a test for an L1 that cannot do what the test needs.
+// capable skips a test that calls an operation that its L1 does not support.
 type capable struct {
 	counterpart.Chain
 	t *testing.T
 }
 
-// skipOn skips a test of something that these kinds of L1 do otherwise.
+// skipOn skips the test on these kinds of L1.
 func skipOn(t *testing.T, chain counterpart.Chain, because string, kinds ...counterpart.Kind) {
 	t.Helper()
 	if slices.Contains(kinds, chain.Kind()) {
@@ -275,8 +273,8 @@ func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d lay
 	return d
 }
 
-// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one waits.
-// So the number of blocks does not depend on the machine's pace, and the chain still has the states that send reads.
+// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one is pending.
+// So the number of blocks does not depend on the machine's speed, and the chain still has the states that send reads.
 func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// longChain is a scripted endpoint of a chain of many blocks in which the contract has a commit here and there, and deposits.
+// longChain is a scripted endpoint of a chain with many blocks, and with commits and deposits in some of them.
 type longChain struct {
 	t        *testing.T
 	abi      *abi.ABI
@@ -223,8 +223,8 @@ func (c *longChain) checkDeposit(r *layer1.Contract, i uint64) {
 	}
 }
 
-// On a chain of ten million blocks, behind an endpoint that gives the logs of ten at a time and takes a millisecond for each,
-// a history, a deposit and a batch of long ago are found without going through all blocks.
+// The client finds a history, a deposit and an old batch on a chain of ten million blocks without reading every block. The
+// endpoint returns the logs of ten blocks at a time, and takes a millisecond for each.
 func TestHistoryOfALongChain(t *testing.T) {
 	t.Parallel()
 	t.Run("all states", func(t *testing.T) {
@@ -247,7 +247,7 @@ func TestHistoryOfALongChain(t *testing.T) {
 	})
 }
 
-// A hint that leads past a commit costs time and changes no result, also where a reverted commit of that number was read.
+// A hint that leads past a commit costs time but changes no result, even if a reverted commit of that number was read.
 func TestWrongHints(t *testing.T) {
 	t.Parallel()
 	c := newLongChain(t, 3000, 128)
@@ -286,7 +286,7 @@ func busyChain(t *testing.T, head uint64) *longChain {
 	return c
 }
 
-// Concurrent queries of which some are refused leave no block out, in either direction.
+// A scan leaves no block out if some of its concurrent queries are refused, in either direction.
 func TestScanUnderARateLimit(t *testing.T) {
 	t.Parallel()
 	c := busyChain(t, 2000)

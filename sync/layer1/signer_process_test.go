@@ -31,9 +31,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// The test binary is an external signer, too, when signerEnv names the address to
-// listen on: one process that speaks Web3Signer's API and clef's, with the
-// development keys.
+// If signerEnv names an address, the test binary listens there as an external signer. It speaks Web3Signer's API and clef's,
+// with the development keys.
 const signerEnv = "HOLDFAST_TEST_SIGNER"
 
 func serveSigner(address string) {
@@ -162,8 +161,7 @@ func (p *signerProcess) kill() {
 	_ = p.stdin.Close()
 }
 
-// stop stops the process, and returns when it has: a signal alone does not say
-// when its threads stand.
+// stop stops the process, and waits until it has stopped: the signal alone does not say when its threads stand still.
 func (p *signerProcess) stop(t *testing.T) {
 	t.Helper()
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
@@ -194,9 +192,8 @@ func (r *rig) signWith(s layer1.Signer, timeout time.Duration) {
 	r.commits = r.newManagerWith(s, cursor.Commit, func(c *layer1.TxConfig) { c.SignTimeout = timeout })
 }
 
-// An external signer. Anchors go out through it; while its process is
-// dead or stopped nothing is recorded that cannot be sent, what is in flight is
-// kept alive, and anchoring goes on when it is back.
+// Anchors go out through an external signer. While its process is dead or stopped, the manager records no new anchor and keeps
+// those in flight alive. Anchoring goes on when the signer is back.
 func TestSignerDown(t *testing.T) {
 	t.Parallel()
 	for name, open := range external {
@@ -374,7 +371,7 @@ func TestMalformedSignatures(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			tx := layer1.BlobTransactionForTest(1337, 7, nil, nil)
 			signed, err := c.Sign(ctx, tx, 1337)
-			if err == nil { // a well-formed signature of nobody: the manager recovers the account
+			if err == nil { // well formed, but of no known key: the manager checks the account
 				if from, ferr := types.Sender(types.LatestSignerForChainID(big.NewInt(1337)), signed); ferr == nil && from == embedded.DevAddress(submitterKey) {
 					t.Errorf("%s took %.20q for the account's signature", name, body)
 				}

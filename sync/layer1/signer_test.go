@@ -26,8 +26,7 @@ func writeFile(t *testing.T, mode os.FileMode, content string) string {
 	return path
 }
 
-// A raw key file round-trips; everything that is wrong with one is an error that
-// does not repeat its content.
+// A raw key file can be written and read back. No error about a bad file repeats its content.
 func TestRawKey(t *testing.T) {
 	key := embedded.DevKey(1)
 	path := filepath.Join(t.TempDir(), "submitter.key")
@@ -70,7 +69,7 @@ func TestRawKey(t *testing.T) {
 	}
 }
 
-// An encrypted keystore opens with its passphrase alone.
+// An encrypted keystore opens only with its passphrase.
 func TestKeystore(t *testing.T) {
 	raw := embedded.DevKey(2)
 	key, err := crypto.ToECDSA(raw[:])
@@ -104,7 +103,7 @@ func TestKeystore(t *testing.T) {
 	}
 }
 
-// Never a key in a log, however a signer is printed.
+// A signer never shows its key, however it is printed or logged.
 func TestSignerNeverPrintsItsKey(t *testing.T) {
 	key := embedded.DevKey(3)
 	s, err := layer1.NewKeySigner(key)
@@ -123,7 +122,7 @@ func TestSignerNeverPrintsItsKey(t *testing.T) {
 	}
 }
 
-// What an external signer answers is decoded without a panic, to canonical parts.
+// For any answer of an external signer, the parser does not panic, and returns only canonical signatures.
 func FuzzParseSignature(f *testing.F) {
 	f.Add([]byte("0x" + strings.Repeat("11", 64) + "1b"))
 	f.Add([]byte(`"` + strings.Repeat("ff", 64) + `00"`))

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// A survey finds what each make of endpoint gives, and takes no limit of requests for a lack.
+// A survey finds the limits of each make of endpoint, and does not mistake a rate limit for a missing method.
 func TestSurvey(t *testing.T) {
 	t.Parallel()
 	chain, err := embedded.Start(t.Context(), embedded.Config{SafeDepth: 1, FinalizedDepth: 2})

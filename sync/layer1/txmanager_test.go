@@ -24,8 +24,8 @@ func committed(n uint64) func(cursor.Heads) bool {
 	return func(h cursor.Heads) bool { return h.Committed == n }
 }
 
-// Several in flight in order, bounded; commit, verification and
-// finality move the heads, each with its own account.
+// A bounded number of anchors is in flight, in order. Commits and verifications use their own accounts, and with finality they
+// move the heads.
 func TestPipeline(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -65,8 +65,7 @@ func TestPipeline(t *testing.T) {
 	r.noAlarms()
 }
 
-// The intent is recorded with the signed bytes; another replica
-// sends exactly these after a crash before the send.
+// An intent holds the signed bytes. After a crash before the send, another replica sends exactly these.
 func TestCrashBetweenIntentAndSend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -100,14 +99,13 @@ func TestCrashBetweenIntentAndSend(t *testing.T) {
 	}
 }
 
-// A crash after the send and before anything else was recorded: the next
-// leader neither sends twice nor takes another nonce.
+// Invariant 5: the leader dies right after the send. The next leader neither sends twice nor takes another nonce.
 func TestCrashAfterSend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
-	r.mine(1) // landed, and nobody looked
+	r.mine(1) // the anchor lands, and no poll has seen it
 	r.failover(nil)
 	r.maintain()
 	r.settle("committed", committed(1))
@@ -131,8 +129,8 @@ func TestNoIntentNoSend(t *testing.T) {
 	}
 }
 
-// A failed send is unknown. The node takes the transaction and never
-// answers; nothing is doubled.
+// The outcome of a failed send is unknown. If the node accepts the transaction and never answers, the batch still lands only
+// once.
 func TestSwallowedAnswer(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -165,8 +163,7 @@ func attemptFees(t *testing.T, a cursor.Attempt) (tip, fee *big.Int) {
 	return tx.GasTipCap(), tx.GasFeeCap()
 }
 
-// Replacement at the same nonce with the protocol's minimum bumps,
-// recorded before it is sent.
+// The manager replaces a late anchor at the same nonce, with at least the pools' minimum bump.
 func TestReplacement(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -220,7 +217,7 @@ func TestEarlierAttemptLands(t *testing.T) {
 	}
 }
 
-// A hard fee cap. Beyond it the anchor stays alive and alarms.
+// The manager does not replace an anchor above the hard fee cap. It keeps the anchor alive and raises an alarm.
 func TestFeeCap(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -252,11 +249,10 @@ func TestFeeCap(t *testing.T) {
 	if err := r.rep.record(t.Context(), cursor.Configured{Setting: cursor.SettingMaxFee, Value: 200}); err != nil {
 		t.Fatal(err)
 	}
-	r.mustCommit(2, 2) // an operator's cap goes over the configured one
+	r.mustCommit(2, 2) // an operator's cap overrides the configured one
 }
 
-// A receipt without status 1 is not success. The nonce is consumed, the
-// batch goes out again at the next one, and the reason is told.
+// A receipt with status 0 uses up the nonce. The cursor records the reason, and the batch goes out again at a later nonce.
 func TestStatusZero(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -307,7 +303,7 @@ func TestStatusZero(t *testing.T) {
 	}
 }
 
-// What a verifier behind the contract refuses is told by its name, and costs no intent.
+// If a verifier behind the contract refuses a proof, the error names its reason, and no intent is recorded.
 func TestVerifierRefuses(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -323,8 +319,8 @@ func TestVerifierRefuses(t *testing.T) {
 	}
 }
 
-// A verification that takes more gas than its transaction may have, as after a fork that makes proofs dearer, fails on L1
-// each time and pays for it: it is rehearsed with that gas, and not sent again.
+// A verification may need more gas than its transaction has, for example after a fork raises the price of proofs. It would fail
+// on L1 each time and pay for that. So the manager rehearses it with that gas limit, and does not send it.
 func TestTooLittleGasIsNotPaidFor(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -358,8 +354,8 @@ func TestTooLittleGasIsNotPaidFor(t *testing.T) {
 	}
 }
 
-// Pools refuse transactions above 128 KiB, and chains those with more gas than 2^24 (EIP-7825). What no node
-// would take must not be recorded: it would hold its nonce for good.
+// Pools refuse transactions above 128 KiB, and chains those with more gas than 2^24 (EIP-7825). The manager must not record one
+// of these, because it would block its nonce for good.
 func TestNothingThatNoNodeTakes(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -385,8 +381,7 @@ func TestNothingThatNoNodeTakes(t *testing.T) {
 	r.settle("proven", func(h cursor.Heads) bool { return h.Proven == n })
 }
 
-// A backlog of batches whose envelopes ride in call data goes out, as many at a time as a transaction can carry together
-// with their headers.
+// A backlog of batches with envelopes in call data goes out in transactions that are as full as possible, headers included.
 func TestManyBatchesInCalldata(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -409,7 +404,7 @@ func TestManyBatchesInCalldata(t *testing.T) {
 	}
 }
 
-// An unexpected use of our nonce is an alert, and heals.
+// A foreign use of our nonce raises an alarm, and anchoring goes on.
 func TestForeignNonce(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -433,7 +428,7 @@ func TestForeignNonce(t *testing.T) {
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
 
-	// While nothing is in flight: the next intent goes on behind, with an alarm.
+	// A foreign use while no anchor is in flight raises an alarm too. The next intent takes the nonce after it.
 	r.alarms = nil
 	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
 	r.mine(1)
@@ -453,8 +448,8 @@ func TestForeignNonce(t *testing.T) {
 	r.checkContract(2)
 }
 
-// What is in flight behind an anchor that failed fails with it, once: batches that come meanwhile must not be sent into the
-// same fate, or each pays twice from then on.
+// The anchors in flight behind a failed one fail too, once. The manager must not send new batches behind them, or each batch
+// would pay twice from then on.
 func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -506,9 +501,8 @@ func (r *rig) rollBack(to uint64) {
 	r.rep.headers = r.rep.headers[:to]
 }
 
-// After a rollback the new content goes out at the old content's
-// nonce, outbidding it and its cancellation, and the old content is never sent
-// again.
+// After a rollback, the new content takes the old content's nonce, and outbids both it and its cancellation. The old content is
+// never sent again.
 func TestRolledBackContentGivesItsNonce(t *testing.T) {
 	t.Parallel()
 	r := rolledBack(t)
@@ -535,9 +529,8 @@ func TestRolledBackContentGivesItsNonce(t *testing.T) {
 	}
 }
 
-// After a rollback while the old commit sits in the mempool, every
-// nonce from it on is cancelled at once; where the cancellation lands before new
-// content, that waits for its finality and takes a new nonce.
+// After a rollback, the manager at once cancels every commit of removed batches in the mempool. If a cancellation lands first,
+// the new content waits until the cancellation is final, and takes a new nonce.
 func TestRolledBackWhileInTheMempool(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -559,7 +552,7 @@ func TestRolledBackWhileInTheMempool(t *testing.T) {
 	if err := r.commit(2, 2); !errors.Is(err, cursor.ErrNonceOpen) {
 		t.Fatalf("new content while the cancellation may be reorganized away: %v", err)
 	}
-	if got := r.rep.cursors().Illegal(); got != 0 { // that lasts until finality, and each refused intent is an entry of the log
+	if got := r.rep.cursors().Illegal(); got != 0 { // each refused intent would be a log entry, until finality
 		t.Errorf("%d refused events", got)
 	}
 	r.mine(finalizedDepth)
@@ -569,8 +562,7 @@ func TestRolledBackWhileInTheMempool(t *testing.T) {
 	r.checkContract(4)
 }
 
-// The rollback is known, and nobody may sign or pay: the old content is
-// not sent again all the same.
+// Rolled-back content is never sent again, even if the fee cap forbids its cancellation.
 func TestStaleContentIsNeverSent(t *testing.T) {
 	t.Parallel()
 	r := rolledBack(t)
@@ -586,8 +578,7 @@ func TestStaleContentIsNeverSent(t *testing.T) {
 	}
 }
 
-// After a rollback every nonce in flight is cancelled. A cancellation that was lost on its way is sent again,
-// also while anchoring is halted and nothing else is looked after.
+// CancelStale sends a lost cancellation again. It is the only call that the manager gets while anchoring is halted.
 func TestLostCancellation(t *testing.T) {
 	t.Parallel()
 	r := rolledBack(t)
@@ -606,8 +597,8 @@ func TestLostCancellation(t *testing.T) {
 	}
 }
 
-// No fault stops anchoring for good. Rolled-back content that no cancellation may outbid, because its fees are at
-// the cap or it was replaced as often as can be, is cancelled all the same once the pool has forgotten it.
+// No cancellation can outbid rolled-back content whose fees are at the cap, or that was replaced too often. The manager cancels
+// it once the pool has forgotten it, so anchoring goes on.
 func TestForgottenContentIsCancelled(t *testing.T) {
 	t.Parallel()
 	for name, prepare := range map[string]func(r *rig){
@@ -640,7 +631,7 @@ func TestForgottenContentIsCancelled(t *testing.T) {
 	}
 }
 
-// A nonce without new content can be used up by a cancellation.
+// Cancel uses up a pending anchor's nonce, and the batch can go out again.
 func TestCancel(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -664,7 +655,7 @@ func TestCancel(t *testing.T) {
 	r.settle("committed", committed(1))
 }
 
-// The start-up check names what is wrong: role, chain, contract.
+// The start-up check names a wrong role and a missing contract.
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -684,8 +675,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// The gas limits leave room at every size of an anchor, and the figures are
-// shown with -v.
+// The gas limits leave room at every size of an anchor. -v shows the figures.
 func TestGas(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
-// issue: of each proof system, the verifier that is deployed under the published key takes the real proof for its program
-// through the adapter, and neither a changed one nor another program's.
+// For each proof system, the verifier that is deployed with the published key accepts the real proof through the adapter. It
+// refuses an altered proof, and the proof of another program.
 func TestDeployedVerifiersTakeRealProofs(t *testing.T) {
 	t.Parallel()
 	all := specimen.All(t)

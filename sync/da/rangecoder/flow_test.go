@@ -148,8 +148,9 @@ func measure(t *testing.T, name string, ts []command.Transition, size int) figur
 	return f
 }
 
-// issue: at most 1.2 times the order-0 entropy of the columns on both flows, at most 3.6 bytes per transition on the
-// generator's in batches of 20,000 and more, and at least ten times smaller than rows at 20,000 and 200,000.
+// Packed payloads take at most 1.2 times the order-0 entropy of their columns, on both flows. On the generated flow, a
+// transition takes at most 3.6 bytes in batches of 20,000 and more. Batches of 20,000 and 200,000 are at least ten times
+// smaller than rows.
 func TestSizes(t *testing.T) {
 	check := func(name string, f figures, most float64) {
 		n := float64(f.rows)

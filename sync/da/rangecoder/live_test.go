@@ -36,8 +36,7 @@ func TestLiveTwin(t *testing.T) {
 	})
 }
 
-// The coder gives back any bits under any probabilities, carries through runs of 0xFF included, and ends where its
-// input ends.
+// The decoder returns any bits under any probabilities, also after carries through runs of 0xFF. It ends where its input ends.
 func TestCoderTwin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOfN(rapid.Uint64(), 0, 200).Draw(t, "values")
@@ -69,7 +68,7 @@ func TestCoderTwin(t *testing.T) {
 	})
 }
 
-// The logistic function and its inverse belong together, and neither outcome of a bit is ever impossible.
+// The tables of the logistic function and of its inverse agree, and neither outcome of a bit has probability 0.
 func TestTables(t *testing.T) {
 	tables := newTables()
 	middle := len(tables.squash) / 2

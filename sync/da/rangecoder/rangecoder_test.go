@@ -65,7 +65,7 @@ func drawTransition(t *rapid.T) command.Transition {
 	return tr
 }
 
-// Whatever the canonical codec writes is coded row by row and comes back, whatever its fields are.
+// Every payload that fsm/batch encodes is coded row by row and decodes to the same bytes.
 func TestPayloadsComeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ts := make([]command.Transition, rapid.IntRange(0, 60).Draw(t, "rows"))
@@ -137,7 +137,7 @@ func TestManyMarketsAndShapes(t *testing.T) {
 	}
 }
 
-// Containers of other schemas and damaged ones are only coded otherwise.
+// Containers of other schemas, and damaged ones, are coded in another form and decode to the same bytes.
 func TestOtherContainersComeBack(t *testing.T) {
 	ts := generated(t, 500)
 	payload := batch.EncodePayload(nil, ts)
@@ -164,7 +164,7 @@ func TestOtherContainersComeBack(t *testing.T) {
 	})
 }
 
-// Bytes that are nothing in particular grow by one at most.
+// Arbitrary bytes decode to the same bytes, and grow by at most one byte when packed.
 func TestAnyBytesComeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := rapid.SliceOfN(rapid.Byte(), 0, 300).Draw(t, "bytes")
@@ -172,8 +172,8 @@ func TestAnyBytesComeBack(t *testing.T) {
 	})
 }
 
-// What a publisher packs depends on the payload alone. The digest pins the format: data that was published
-// must stay readable, so that a change of it takes a new form.
+// The packed bytes depend on the payload alone. The digest pins the format: published data must stay readable, so a change
+// needs a new form.
 func TestFormatIsPinned(t *testing.T) {
 	payload := batch.EncodePayload(nil, generated(t, 3000))
 	packed := rangecoder.Encode(nil, payload)
@@ -253,8 +253,8 @@ func FuzzEncode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) { roundTrip(t, b) })
 }
 
-// No bytes make the decoder panic or give another number of bytes than was asked for. What it gives is packed and
-// comes back like any payload.
+// For any input, the decoder does not panic, and returns the declared number of bytes or an error. Its output survives a round
+// trip like any payload.
 func FuzzDecode(f *testing.F) {
 	ts := generated(f, 300)
 	for _, n := range []int{0, 1, 30, 300} {

@@ -17,7 +17,7 @@ import (
 
 var lineage = [16]byte{7}
 
-// world is a chain with the contract, and managers whose intents go nowhere.
+// world is a chain with the contract, and with managers whose intents are not recorded.
 type world struct {
 	t        *testing.T
 	chain    *embedded.Chain
@@ -149,8 +149,7 @@ func (w *world) reader(edit func(*anchor.Config)) *anchor.Reader {
 	return r
 }
 
-// A batch is seen at each level only once it is there, with the header's own
-// hash and root.
+// The reader returns a batch at a level only once it has reached that level, with the header's hash and root.
 func TestLevels(t *testing.T) {
 	w := newWorld(t)
 	r := w.reader(nil)
@@ -196,8 +195,8 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-// The contract stores a root of its newest batch alone: that of an older one is read from the commit's event, under
-// the header hash that the contract does store.
+// The contract stores only the root of its newest batch. The reader takes an older root from the commit's event, and checks the
+// event against the stored header hash.
 func TestOlderBatch(t *testing.T) {
 	w := newWorld(t)
 	first := w.header
@@ -227,7 +226,7 @@ func TestOlderBatch(t *testing.T) {
 	}
 }
 
-// A reorg takes the anchor back: the reader tells what the chain holds now.
+// After a reorganization takes an anchor back, the reader reports the state of the new branch.
 func TestReorg(t *testing.T) {
 	w := newWorld(t)
 	r := w.reader(nil)
@@ -240,7 +239,7 @@ func TestReorg(t *testing.T) {
 	}
 }
 
-// Wrong chain, wrong address, dead endpoint: each is told apart.
+// A wrong chain, a wrong address and a dead endpoint give different errors.
 func TestWrongConfiguration(t *testing.T) {
 	w := newWorld(t)
 	var wrong *layer1.WrongChainError

@@ -104,7 +104,7 @@ func canonical(tb testing.TB, raw []byte) string {
 	return strings.ReplaceAll(string(out), " ", "")
 }
 
-// The calls and events that fsm/FORMATS.md has people ask L1 for are the contract's.
+// The contract has the calls and events that fsm/FORMATS.md names.
 func TestFormatsPageNamesTheContractsCalls(t *testing.T) {
 	page, err := os.ReadFile("../../../fsm/FORMATS.md")
 	if err != nil {

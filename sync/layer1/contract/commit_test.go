@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// A batch is taken only on its predecessor; what is stored and emitted is the contract's own hash of the
-// header; the journal that proofs are checked against is the guest's, byte for byte.
+// Invariant 3: the contract takes a batch only on top of its predecessor. It stores and emits the hash that it computes from
+// the header. The journal that it checks proofs against equals the guest's, byte for byte.
 func TestCommitAndVerify(t *testing.T) {
 	w := newWorld(t, 0)
 	hs := w.tip.run(3, 1)
@@ -62,8 +62,8 @@ func TestCommitAndVerify(t *testing.T) {
 	w.refuse("verify without its header", w.prover, w.packVerify(hs[1]), &contract.HoldfastNotNext{Expected: 3, Given: 2})
 }
 
-// One transaction carries several batches and their envelopes over several blobs. What package da lays out
-// the contract takes, in a transaction that really carries the blobs; and the same without them it does not.
+// The contract accepts several batches in several blobs, as package da lays them out. It refuses the same call if the
+// transaction does not carry the blobs.
 func TestBlobTransaction(t *testing.T) {
 	w := newWorld(t, 0)
 	var envelopes []da.Envelope
@@ -96,7 +96,7 @@ func TestBlobTransaction(t *testing.T) {
 	}
 }
 
-// The same for call data: the envelopes lie behind the call's arguments.
+// The contract accepts envelopes in call data, behind the call's arguments.
 func TestCalldataTransaction(t *testing.T) {
 	w := newWorld(t, 0)
 	var envelopes []da.Envelope
@@ -128,8 +128,8 @@ func packRefs(refs []cursor.Ref) []contract.DaRef {
 	return out
 }
 
-// Revert takes back only unverified batches, emits what it cleared, and clears all that recommitting needs
-// cleared: other batches with other withdrawals and other deposits fit where the old ones stood.
+// A revert takes back only unverified batches, and emits an event for each. Afterwards the contract accepts other batches, with
+// other withdrawals and deposits, at the same numbers.
 func TestRevertAndRecommit(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -168,7 +168,7 @@ func TestRevertAndRecommit(t *testing.T) {
 	w.commit(fresh)
 	w.verify(w.headers...)
 	w.claim(w.owner, fresh, ws, 0)
-	// The first batch goes as well, and with it everything.
+	// The first batch can be reverted too, which empties the chain of batches.
 	w = newWorld(t, 0)
 	w.commit(w.tip.run(2, 1)...)
 	w.do(w.guardian, w.binding.PackRevertBatches(1, nil))
@@ -179,8 +179,8 @@ func TestRevertAndRecommit(t *testing.T) {
 	w.commit(w.tip.run(1, 2)...)
 }
 
-// After a take-over what the old lineage had pending reverts, even once the new one has taken the same
-// epoch's counter; the new one begins to count anew; and a lineage never comes back.
+// After a take-over, the contract refuses pending transactions of the old lineage, even once the new lineage has the same epoch
+// counter. The new lineage counts epochs anew, and the old one never returns.
 func TestTakeOver(t *testing.T) {
 	w := newWorld(t, 0)
 	w.commit(w.tip.run(2, 1)...)
@@ -202,7 +202,7 @@ func TestTakeOver(t *testing.T) {
 	w.refuse("on what was last before", w.guardian, w.binding.PackTakeOver([16]byte{8}, 2, h.ParentHash), &contract.HoldfastNumberMismatch{Expected: 3, Given: 2})
 	w.do(w.guardian, w.binding.PackTakeOver([16]byte{8}, 3, w.tip.hash))
 	w.refuse("back to one that only a take-over named", w.guardian, w.binding.PackTakeOver(fresh, 3, w.tip.hash), &contract.HoldfastLineageReused{Lineage: fresh})
-	// Before the first commit a lineage may be named too; the first commit then must be of it.
+	// The guardian may name a lineage before the first commit. That commit must then have this lineage.
 	w = newWorld(t, 0)
 	w.do(w.guardian, w.binding.PackTakeOver(fresh, 0, [32]byte{}))
 	w.refuse("a first commit of another lineage", w.submitter, w.packCommit(w.tip.run(1, 1)...), &contract.HoldfastLineageMismatch{Registered: fresh, Given: lineage})
@@ -222,7 +222,7 @@ func TestEpoch(t *testing.T) {
 	w.refuse("an older epoch", w.submitter, w.binding.PackCommitBatches(7, packed(h), archived(h)), &contract.HoldfastEpochTooOld{Last: 8, Given: 7})
 }
 
-// Header hash, journal, rolling hash and withdrawals root are one thing in Go and on the chain.
+// Go and the contract compute the same header hash, journal, rolling hash and withdrawals root.
 func TestVectors(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// What the calls cost, against what they may cost. "make gas" prints the table; the README holds it.
+// Each call stays within its gas goal. "make gas" prints the table, and README.md has a copy.
 func TestGas(t *testing.T) {
 	w := newWorld(t, 0)
 	g := &gasTable{t: t}

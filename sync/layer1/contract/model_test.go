@@ -10,9 +10,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// Property: whatever is tried in whatever order, numbers and roots form one chain, what is verified stays, and the
-// contract takes a call exactly if a model of a page takes it. One chain serves all runs, so that every run goes on
-// where the last one ended.
+// Invariants 3 and 5: for any sequence of calls, numbers and roots form one chain, and verified batches stay. The contract
+// accepts a call exactly if the model does. One chain serves all runs, so each run goes on where the last one ended.
 func TestNumberAndRootSequence(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -31,7 +30,7 @@ func TestNumberAndRootSequence(t *testing.T) {
 	}
 }
 
-// model is what the contract promises, said once more.
+// model restates the contract's rules.
 type model struct {
 	w                 *world
 	lineage           [16]byte
@@ -90,7 +89,7 @@ func (m *model) commit(rt *rapid.T) {
 		}))
 	}
 	if len(m.batches) == 0 && m.lineage == lineage && broken == 0 && hs[0].Lineage != m.lineage {
-		return // it would register another lineage, which is right and not the subject
+		return // it would register another lineage, which is allowed and not tested here
 	}
 	r := m.w.transact(m.w.submitter, &m.w.address, m.w.binding.PackCommitBatches(epoch, packed(hs...), archived(hs...)), sent{})
 	if m.send(rt, "commit", r, fits) {

@@ -40,8 +40,7 @@ func keyWords(tb testing.TB, k proof.Key) []*big.Int {
 	return out
 }
 
-// adapter puts a specimen's verifier and our adapter over a pairing check, and returns how a journal and a proof are
-// asked about.
+// adapter deploys a specimen's verifier over the pairing check at core, and our adapter over that. It returns the adapter.
 func (w *world) adapter(s specimen.Specimen, core common.Address) common.Address {
 	w.t.Helper()
 	versions, err := s.Key.OnChain()
@@ -81,8 +80,8 @@ func (w *world) ask(adapter common.Address, journal, p []byte) (bool, uint64) {
 	return true, gas
 }
 
-// issue: on L1, through our adapters, a verifier with each real key takes the real proof and refuses what package proof
-// refuses: the same changes are tried on both.
+// Through our adapters, a verifier with each real key accepts the real proof. It refuses the same altered proofs as package
+// proof does.
 func TestRealProofsThroughAdapters(t *testing.T) {
 	w := newWorld(t, 0)
 	keys, err := proof.NewRegistry(chainID, append(specimen.Keys(t), develop.Key())...)
@@ -96,7 +95,7 @@ func TestRealProofsThroughAdapters(t *testing.T) {
 	}
 }
 
-// issue: the same with the contracts that gnark exports from the real keys, which HOLDFAST_EXPORTED names (package comment
+// The same holds for the contracts that gnark exports from the real keys. HOLDFAST_EXPORTED names them (see the package comment
 // of jepsen/peers/gnark).
 func TestExportedVerifiers(t *testing.T) {
 	file := os.Getenv("HOLDFAST_EXPORTED")
@@ -176,8 +175,8 @@ func tryProofs(t *testing.T, w *world, keys *proof.Registry, s specimen.Specimen
 	refuse("points at infinity", s.Statement.Public, append(bytes.Clone(s.Proof[:len(s.Proof)-256]), make([]byte, 256)...))
 }
 
-// issue: prove, verify in Go, verifyBatches: with the development key on the contract, each batch's own proof and no
-// other verifies it; what it proves is rebuilt from the stored commitment.
+// With the development key on the contract, only a batch's own proof verifies it. The contract rebuilds the proven statement
+// from the stored header hash.
 func TestDevelopmentProofsVerifyBatches(t *testing.T) {
 	w := newWorld(t, 0)
 	program := develop.Program([32]byte{0xfe, 1})
@@ -227,7 +226,8 @@ func TestDevelopmentProofsVerifyBatches(t *testing.T) {
 	t.Logf("two batches: %d gas", receipt.GasUsed)
 }
 
-// The verifier of development proofs works on development chains alone, asks at every call, and says what it refuses.
+// The verifier of development proofs works only on development chains. It checks the chain id at every call, and names the
+// reason of a refusal.
 func TestDevelopmentVerifierElsewhere(t *testing.T) {
 	binding := contract.NewDevelopmentVerifier()
 	code := append(common.FromHex(contract.DevelopmentVerifierMetaData.Bin), binding.PackConstructor(keyWords(t, develop.Key()), develop.Selector())...)
@@ -266,12 +266,13 @@ func TestDevelopmentVerifierElsewhere(t *testing.T) {
 	}
 }
 
-// dear is a precompile after a fork that has made it dearer.
+// dear is a precompile after a fork that has tripled its price.
 type dear struct{ vm.PrecompiledContract }
 
 func (d dear) RequiredGas(input []byte) uint64 { return 3 * d.PrecompiledContract.RequiredGas(input) }
 
-// A fork that prices the precompiles anew does not end a program version: its verifier cannot be replaced.
+// Proofs still verify after a fork raises the price of the precompiles. They must, because a program version's verifier cannot
+// be replaced.
 func TestProofsOutliveARepricing(t *testing.T) {
 	binding := contract.NewDevelopmentVerifier()
 	s := proof.Statement{Program: [32]byte{1}, Public: []byte("public")}

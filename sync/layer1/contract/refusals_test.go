@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// Every refusal of the contract answers with its own error, with its data, and there is no error without a case here.
+// Every refusal of the contract has its own error, with data. Every error of the contract has a case here.
 func TestRefusals(t *testing.T) {
 	w := newWorld(t, 100)
 	w.listTokens()
@@ -89,8 +89,8 @@ func refuseCommits(w *world) {
 	w.refuse("a provider that is none", w.submitter, b.PackCommitBatches(epoch, packed(next), refs), &contract.HoldfastProviderUnsupported{Number: 3, Provider: 5})
 }
 
-// Versioned hashes are read by blobhash. A reference that does not match the blobs of its transaction, or
-// blobs that no reference names, are refused.
+// The contract reads versioned hashes by blobhash. It refuses a reference that does not match the transaction's blobs, and
+// blobs that no reference names.
 func refuseBlobs(w *world) {
 	hs := w.tip.run(2, 1)
 	hashes := []common.Hash{{1, 1}, {1, 2}, {1, 3}, {1, 4}, {1, 5}, {1, 6}, {1, 7}}
@@ -250,7 +250,7 @@ func refuseFunds(w *world) {
 	}
 	token.send(w.owner, "setMode", modeStandard)
 
-	// All that a book can hold is funded and claimed: nothing more is owed that was not deposited.
+	// The total funding is limited to the most that a book can hold, even after claims have lowered the holdings.
 	silent := w.tokens[assetSilent]
 	most := new(big.Int).Sub(half, big.NewInt(1))
 	w.fund(assetSilent, 0, most.Uint64()-1)
@@ -305,7 +305,7 @@ func refuseClaims(w *world) {
 	w.refuse("twice", w.owner, w.packClaim(h, ws, 0), &contract.HoldfastAlreadyClaimed{Index: 300})
 }
 
-// A token's code and a recipient's run while value moves; they find the contract locked.
+// The code of a token or a recipient runs while value moves, and finds the contract locked.
 func refuseReentry(w *world) {
 	b := w.binding
 	me := addr(w.stranger)
@@ -385,7 +385,7 @@ func refusePaused(w *world) {
 	w.commit(next...)
 }
 
-// The constructor refuses accounts that nobody holds.
+// The constructor refuses the zero address.
 func TestConstructorRefusesZero(t *testing.T) {
 	w := newWorld(t, 0)
 	good := []common.Address{addr(w.owner), addr(w.submitter), addr(w.prover), addr(w.guardian), w.verifier}

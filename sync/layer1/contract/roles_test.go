@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// The roles move as the owner says; ownership moves in two steps and an offer can be taken back.
+// The owner sets the roles. Ownership moves in two steps, and the owner can withdraw an offer.
 func TestRoles(t *testing.T) {
 	w := newWorld(t, 0)
 	b := w.binding
@@ -32,7 +32,7 @@ func TestRoles(t *testing.T) {
 	w.refuse("an offer taken twice", w.stranger, b.PackAcceptOwnership(), &contract.HoldfastNotPendingOwner{Caller: addr(w.stranger)})
 }
 
-// What administration does it says: every event of the contract is emitted by something, with what it names.
+// Every event of the contract is emitted by some call, with the right arguments.
 func TestEvents(t *testing.T) {
 	w := newWorld(t, 50)
 	b := w.binding
@@ -113,8 +113,8 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// A program version takes effect after the delay, not before, and ends at once when it is retired: nothing of it is
-// committed or verified any more, and its batches can be reverted.
+// A program version takes effect only after the delay, and ends at once when it is retired. Then the contract commits and
+// verifies no batch of that version, and its batches can be reverted.
 func TestPrograms(t *testing.T) {
 	w := newWorld(t, 1000)
 	receipt := w.do(w.owner, w.binding.PackScheduleProgram(8, w.verifier))
@@ -141,7 +141,7 @@ func TestPrograms(t *testing.T) {
 	w.verify(again)
 }
 
-// A pause holds claims back for seven days and no longer: the guardian cannot keep what is verified from its owners.
+// A pause holds claims back for at most seven days, so the guardian cannot withhold verified withdrawals.
 func TestPauseDoesNotKeepFunds(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()

@@ -162,9 +162,9 @@ func (w *world) claim(key *ecdsa.PrivateKey, h batch.Header, ws []batch.Withdraw
 	return w.do(key, w.packClaim(h, ws, i))
 }
 
-// Property: value is conserved. Whatever is deposited, funded and claimed, by whomever, in ether and two tokens of which one
-// is no standard one: of each, the contract holds what came in less what it paid, a withdrawal is paid once and to its
-// account, never more is paid than was deposited and funded, and what was funded stands in nobody's queue.
+// Invariant 7: value is conserved under any deposits, funding and claims, in ether, a standard token and a non-standard one.
+// For each asset, the contract holds the amount that came in less the amount that it paid, and never pays more than came in. It
+// pays a withdrawal once, to the withdrawal's account. Funding adds no entry to the queue.
 func TestValueConserved(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -187,7 +187,7 @@ func TestValueConserved(t *testing.T) {
 	}
 }
 
-// bank is what the contract owes and has.
+// bank models the contract's debts and holdings.
 type bank struct {
 	w       *world
 	held    map[uint32]uint64
@@ -235,7 +235,7 @@ func (b *bank) deposit(rt *rapid.T) {
 	}
 }
 
-// fund adds to what is held, whoever pays; sent twice, or with dust, it is refused.
+// fund adds to the holdings, from any account. The contract refuses a repeated call, and an amount with dust.
 func (b *bank) fund(rt *rapid.T) {
 	asset, n, amount, dust := drawAmount(rt)
 	before := rapid.Uint64Range(b.funded[asset]-min(b.funded[asset], 1), b.funded[asset]).Draw(rt, "before")
@@ -336,8 +336,8 @@ func (w *world) balance(asset uint32, account common.Address) *big.Int {
 	return n
 }
 
-// Rule: the balances of a book that the history began with are paid out of what was funded, to the last unit and no
-// further, with deposits closed too; what was funded shows in the listings and in its events.
+// Funding pays for the balances of the book that the history began with, to the last unit and no further, also while deposits
+// are closed. The listings and the events show the funded amounts.
 func TestBooksBalancesAreFunded(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -373,7 +373,7 @@ func TestBooksBalancesAreFunded(t *testing.T) {
 	}
 }
 
-// fund has the stranger fund an asset, and wants the event of it.
+// fund has the stranger fund an asset, and checks the event.
 func (w *world) fund(asset uint32, before, n uint64) *types.Receipt {
 	w.t.Helper()
 	data, with := w.packFund(asset, wei(asset, n), before)
@@ -385,7 +385,7 @@ func (w *world) fund(asset uint32, before, n uint64) *types.Receipt {
 	return r
 }
 
-// A token that begins to misbehave after deposits: claims that cannot be paid are not spent, and pay once they can be.
+// If a token begins to misbehave after deposits, a failed claim stays claimable, and is paid once the token works again.
 func TestClaimSurvivesItsToken(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -406,8 +406,8 @@ func TestClaimSurvivesItsToken(t *testing.T) {
 	}
 }
 
-// What is verified stays owed: it is paid whatever became of its program, its lineage and its token's deposits since, and
-// several withdrawals in one transaction.
+// The contract pays verified withdrawals even after their program is retired, their lineage replaced or their token's deposits
+// closed. One transaction may claim several.
 func TestVerifiedIsPaidWhateverComes(t *testing.T) {
 	w := newWorld(t, 0)
 	w.listTokens()
@@ -446,7 +446,7 @@ func TestClaimToAnotherRecipient(t *testing.T) {
 	}
 }
 
-// FuzzClaimProof: the contract takes a withdrawal with a proof exactly if package batch does.
+// The contract accepts a withdrawal's proof exactly if package batch does.
 func FuzzClaimProof(f *testing.F) {
 	w := newWorld(f, 0)
 	w.listTokens()

@@ -23,7 +23,7 @@ var (
 	programKey   = [32]byte{0x42}
 )
 
-// The execution-only adapter works on development chains alone and takes no proof; it asks at every call.
+// The execution-only adapter works only on development chains, and takes no proof. It checks the chain id at every call.
 func TestExecutionOnlyVerifier(t *testing.T) {
 	adapter := contract.NewExecutionOnlyVerifier()
 	where := common.Address{0x77}
@@ -53,7 +53,7 @@ func TestExecutionOnlyVerifier(t *testing.T) {
 	}
 }
 
-// proofOf makes what TestVerifier takes for a proof: a hash over all that a real one binds.
+// proofOf makes a proof that TestVerifier accepts: a hash over all values that a real proof binds.
 func proofOf(tb testing.TB, selector [4]byte, system string, types []string, bound ...any) []byte {
 	tb.Helper()
 	var args abi.Arguments
@@ -93,8 +93,8 @@ func (w *world) adapters(verifier common.Address) map[string]struct {
 	}
 }
 
-// What a proof is checked against is rebuilt from the committed header, for this chain and this contract:
-// the adapter gives SP1 the journal and RISC Zero its SHA-256, with the program key, and takes one selector alone.
+// The contract rebuilds a proof's journal from the committed header, for this chain and this contract. The adapter passes the
+// journal to SP1, or its SHA-256 to RISC Zero, with the program key. It accepts only one selector.
 func TestProofAdapters(t *testing.T) {
 	w := newWorld(t, 0)
 	verifier := w.fixture("TestVerifier").address
@@ -128,7 +128,7 @@ func TestProofAdapters(t *testing.T) {
 	}
 }
 
-// An adapter stands over a contract, and never over receipts that prove nothing.
+// An adapter's constructor refuses a verifier without code, and the selector of receipts that prove nothing.
 func TestAdapterConstruction(t *testing.T) {
 	w := newWorld(t, 0)
 	verifier := w.fixture("TestVerifier").address
@@ -161,7 +161,7 @@ func TestAdapterConstruction(t *testing.T) {
 			t.Errorf("%s: %s", name, text(got))
 		}
 	}
-	// Its refusal of a selector has a name.
+	// The adapter refuses another selector with a named error.
 	a := w.adapters(verifier)["SP1"]
 	_, err := w.backend.Client().CallContract(t.Context(), ethereum.CallMsg{To: &a.address, Data: sp1.PackVerify(nil, []byte{1, 2, 3, 4, 5})}, nil)
 	if got := decodeRevert(t, sp1.UnpackError, err); text(got) != text(&contract.SP1AdapterSelectorMismatch{Expected: selectorSP1, Given: [4]byte{1, 2, 3, 4}}) {

@@ -52,11 +52,11 @@ type world struct {
 	verifier common.Address
 	owner, submitter, prover, guardian,
 	stranger *ecdsa.PrivateKey
-	epoch   uint64      // that commit commits under
+	epoch   uint64      // the epoch that world.commit uses
 	created common.Hash // the transaction that created the contract
 	tip     tip
 
-	headers []batch.Header // that commit committed, by number
+	headers []batch.Header // the headers that world.commit has committed, by number
 	tokens  map[uint32]*fixture
 	refused map[string]bool // names of the custom errors that refuse saw
 }
@@ -123,8 +123,8 @@ func (w *world) create(code []byte) ([]byte, error) {
 	return w.backend.Client().CallContract(context.Background(), ethereum.CallMsg{From: addr(w.owner), Data: code}, nil)
 }
 
-// later moves the chain's clock. The backend refuses while its pool still lists what
-// the last block took; another block settles it.
+// later moves the chain's clock. The backend refuses that while its pool still lists the last block's transactions, so later
+// mines another block then.
 func (w *world) later(d time.Duration) {
 	w.t.Helper()
 	err := w.backend.AdjustTime(d)
@@ -137,7 +137,7 @@ func (w *world) later(d time.Duration) {
 	}
 }
 
-// sent is what goes with a call besides its data.
+// sent holds the parts of a transaction besides its call data.
 type sent struct {
 	value   *big.Int
 	sidecar *types.BlobTxSidecar
@@ -283,7 +283,7 @@ func (w *world) now() uint64 {
 	return head.Time
 }
 
-// tip is where the next header goes on.
+// tip is the end of a chain of batches: the next header follows it.
 type tip struct {
 	number  uint64
 	hash    tree.Hash
@@ -363,7 +363,7 @@ func (w *world) verify(hs ...batch.Header) *types.Receipt {
 	return w.do(w.prover, w.packVerify(hs...))
 }
 
-// journal is what the guest writes for a header on this chain and for this contract.
+// journal returns the guest's journal for a header, on this chain and for this contract.
 func (w *world) journal(h batch.Header) []byte {
 	j := guest.Journal{
 		HeaderHash: h.Hash(), PreRoot: h.PreRoot, PostRoot: h.PostRoot, PayloadKind: uint8(h.PayloadKind), PayloadHash: h.PayloadHash,
@@ -402,7 +402,7 @@ func (w *world) anyEvent(l *types.Log) any {
 	return nil
 }
 
-// sealedBlob is a blob with what a sidecar needs of it. Making one takes most of a second.
+// sealedBlob is a blob with its commitment and proofs. Making one takes most of a second.
 type sealedBlob struct {
 	blob       kzg4844.Blob
 	commitment kzg4844.Commitment

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
-// A balance lasts as long as the pace of the last day says, and what was sent to the account is no negative cost.
+// The last day's spending determines how long a balance lasts. Money that arrives is not counted as negative spending.
 func TestPurse(t *testing.T) {
 	const hour = 60 * 60 * 1000
 	var p cost.Purse

@@ -17,7 +17,7 @@ func wei(ns ...int64) []*big.Int {
 	return out
 }
 
-// A policy that waits for cheaper blobs up to a limit of lag.
+// Decide waits for cheaper blobs, up to a limit of lag.
 func TestDecide(t *testing.T) {
 	e := cost.Estimate{Gas: 100_000, BlobGas: 2 << 17}
 	limits := cost.Limits{Batches: 100, AgeMs: 600_000, Patience: 250}
@@ -54,7 +54,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// No lag beyond the limit, and neither more lag nor cheaper blobs make anybody wait.
+// At the limit of lag the decision is to send. More lag or cheaper blobs never turn sending into waiting.
 func TestDecideIsMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fee := rapid.Int64Range(0, 10_000)

@@ -134,8 +134,8 @@ func must(t *testing.T) func(embedded.Block, error) embedded.Block {
 	}
 }
 
-// chain.go: blocks come when they are asked for, with what waits in the pool; the
-// marks trail them; a reorganization leaves the transactions to the pool.
+// Mine builds blocks from the pool's transactions, and the safe and finalized blocks trail the head. A reorganization returns
+// transactions to the pool.
 func TestChainDoesAsItIsTold(t *testing.T) {
 	chain := start(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth})
 	must(t)(chain.Mine(10))
@@ -149,7 +149,7 @@ func TestChainDoesAsItIsTold(t *testing.T) {
 		t.Fatalf("mined %+v, head %+v", full, chain.Head())
 	}
 	must(t)(chain.Mine(2))
-	tip := must(t)(chain.Reorg(3, 2)) // shorter than what it replaces
+	tip := must(t)(chain.Reorg(3, 2)) // shorter than the branch that it replaces
 	if tip.Number != 12 || tip.Transactions != 0 || chain.Head().Hash != tip.Hash {
 		t.Fatalf("after the reorganization: %+v, head %+v", tip, chain.Head())
 	}
@@ -181,7 +181,7 @@ func TestChainDoesAsItIsTold(t *testing.T) {
 	}
 }
 
-// chain.go: a branch is built beside the chain and adopted when that is asked for.
+// Fork builds a branch beside the chain, and Adopt makes it canonical.
 func TestSideBranches(t *testing.T) {
 	chain := start(t, embedded.Config{SafeDepth: 40, FinalizedDepth: 50})
 	head := must(t)(chain.Mine(45))
@@ -203,7 +203,7 @@ func TestSideBranches(t *testing.T) {
 	}
 }
 
-// doc.go: every chain has the faults of package embedded, on each of its two ways.
+// Every chain has the faults of package embedded, for JSON-RPC and for the Beacon API.
 func TestFaults(t *testing.T) {
 	chain := start(t, embedded.Config{})
 	must(t)(chain.Mine(1))
@@ -237,7 +237,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// chain.go: blocks come by themselves where the configuration says so.
+// With an interval in the configuration, the chain builds blocks by itself.
 func TestInterval(t *testing.T) {
 	chain := start(t, embedded.Config{Interval: 20 * time.Millisecond})
 	for began := time.Now(); number(t, chain, "latest") < 3; {
@@ -247,7 +247,7 @@ func TestInterval(t *testing.T) {
 	}
 }
 
-// chain.go: a kind or a program that is not there is named.
+// The error names an unknown kind of L1, or a missing program.
 func TestWhatIsNotThere(t *testing.T) {
 	t.Setenv(counterpart.KindEnv, "nonsense")
 	if _, err := counterpart.Chosen(); err == nil || !strings.Contains(err.Error(), "nonsense") {

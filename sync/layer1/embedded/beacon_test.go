@@ -75,8 +75,7 @@ func reader(t *testing.T, c *embedded.Chain, hash da.BlobHasher) *da.Beacon {
 	return b
 }
 
-// The embedded L1 serves the Beacon API for its own blobs: those of the canonical block of a slot, through
-// reorganizations and restarts, until they expire.
+// The Beacon API serves the blobs of a slot's canonical block until they expire, also after reorganizations and restarts.
 func TestBeaconServesOwnBlobs(t *testing.T) {
 	dir := t.TempDir()
 	cfg := embedded.Config{DataDir: dir, BlobRetention: 6}
@@ -132,7 +131,7 @@ func TestBeaconServesOwnBlobs(t *testing.T) {
 	}
 }
 
-// A beacon node that is down says nothing about blobs, and JSON-RPC goes on.
+// While the Beacon API is down, blobs do not count as absent, and JSON-RPC goes on.
 func TestBeaconFaultIsItsOwn(t *testing.T) {
 	c := start(t, embedded.Config{})
 	c.SetBeaconFault(embedded.FaultUnavailable)

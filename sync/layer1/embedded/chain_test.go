@@ -155,8 +155,7 @@ func TestLoopAndStall(t *testing.T) {
 	grown(at)
 }
 
-// Each fault of the endpoint shows as its kind of failure, and heals.
-// What is dropped stays so, also when a node that tracks what it was sent first looks after it (10 s after its start).
+// A dropped transaction stays dropped, also after the node's tracker of local transactions has run (10 s after its start).
 func TestDropPendingHolds(t *testing.T) {
 	t.Parallel()
 	c := start(t, embedded.Config{})
@@ -228,7 +227,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// Config, AllStates: the state of every block is kept where that is asked for, and of the newest ones otherwise.
+// With Config.AllStates the chain keeps the state of every block, otherwise only the newest states.
 func TestStatesOfOldBlocks(t *testing.T) {
 	const body = `{"jsonrpc":"2.0","id":1,"method":"eth_getBalance","params":["0x0000000000000000000000000000000000000001","0x1"]}`
 	for _, all := range []bool{false, true} {

@@ -35,7 +35,7 @@ func start(t *testing.T) *quirk.Endpoint {
 	return e
 }
 
-// What a plain node lacks is refused, so that the suites behind an endpoint prove something.
+// An endpoint refuses the methods that a plain node lacks. So the suites behind it show that Holdfast needs none of them.
 func TestPlainMethodsAlone(t *testing.T) {
 	e := start(t)
 	others := []string{
@@ -52,7 +52,7 @@ func TestPlainMethodsAlone(t *testing.T) {
 	}
 }
 
-// Quirks lie over each other, and each ends alone.
+// Quirks stack, and each can be removed alone.
 func TestQuirks(t *testing.T) {
 	e := start(t)
 	expect := func(want string) {
