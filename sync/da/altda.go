@@ -123,7 +123,7 @@ func (p *AltDA) put(ctx context.Context, e Envelope) (cursor.Ref, error) {
 			return nil
 		}
 		var err error
-		if key, err = io.ReadAll(&limited{body, maxAltCommitment}); err == nil && (len(key) == 0 || key[0] != altGeneric) {
+		if key, err = io.ReadAll(&limitedReader{body, maxAltCommitment}); err == nil && (len(key) == 0 || key[0] != altGeneric) {
 			err = fmt.Errorf("%w: alt-DA commitment %x is not generic", ErrMalformed, key)
 		}
 		return err
@@ -153,7 +153,7 @@ func (p *AltDA) Fetch(ctx context.Context, ref cursor.Ref, header batch.Header) 
 	var encoded bytes.Buffer
 	err = p.web.do(ctx, request{method: http.MethodGet, path: "/get/" + object}, func(_ string, body io.Reader) error {
 		encoded.Reset()
-		_, cerr := io.Copy(&encoded, &limited{body, int64(size)})
+		_, cerr := io.Copy(&encoded, &limitedReader{body, int64(size)})
 		return cerr
 	})
 	var status *StatusError

@@ -120,16 +120,16 @@ func (b *Beacon) ask(ctx context.Context, e *beaconEndpoint, at cursor.BlockRef,
 			newer.query.Add("versioned_hashes", fmt.Sprintf("0x%x", h))
 		}
 	}
-	var wanted *collection
+	var wanted *blobCollector
 	err = e.web.do(ctx, newer, func(contentType string, body io.Reader) error {
-		wanted = newCollection(b.hash, hashes)
+		wanted = newBlobCollector(b.hash, hashes)
 		return decodeBlobs(contentType, body, wanted.take)
 	})
 	if status, ok := errors.AsType[*StatusError](err); ok && status.unknown() {
 		err = e.web.do(ctx, request{
 			method: http.MethodGet, path: "/eth/v1/beacon/blob_sidecars/" + id, accept: "application/json",
 		}, func(_ string, body io.Reader) error {
-			wanted = newCollection(b.hash, hashes)
+			wanted = newBlobCollector(b.hash, hashes)
 			return decodeSidecars(body, wanted.take)
 		})
 		if older, ok := errors.AsType[*StatusError](err); ok && older.unknown() && (status.absent() || older.absent()) {
@@ -181,21 +181,21 @@ func (b *Beacon) slot(ctx context.Context, e *beaconEndpoint, at cursor.BlockRef
 	return clock.slot(at.TimeMs)
 }
 
-// collection picks the wanted blobs out of an answer.
-type collection struct {
+// blobCollector picks the wanted blobs out of an answer.
+type blobCollector struct {
 	hash   BlobHasher
 	hashes [][32]byte
 	found  []Blob
 	have   []bool
 }
 
-func newCollection(hash BlobHasher, hashes [][32]byte) *collection {
-	return &collection{hash: hash, hashes: hashes, found: make([]Blob, len(hashes)), have: make([]bool, len(hashes))}
+func newBlobCollector(hash BlobHasher, hashes [][32]byte) *blobCollector {
+	return &blobCollector{hash: hash, hashes: hashes, found: make([]Blob, len(hashes)), have: make([]bool, len(hashes))}
 }
 
-// take is a seen: it keeps a blob if it is wanted. It ignores blobs with another commitment or another hash, because they belong
-// to other rollups.
-func (c *collection) take(b *Blob, commitment []byte) {
+// take is a blobVisitor: it keeps a blob if it is wanted. It ignores blobs with another commitment or another hash, because they
+// belong to other rollups.
+func (c *blobCollector) take(b *Blob, commitment []byte) {
 	if !slices.Contains(c.have, false) || commitment != nil && !slices.Contains(c.hashes, versionedHash(commitment)) {
 		return
 	}
@@ -210,7 +210,7 @@ func (c *collection) take(b *Blob, commitment []byte) {
 	}
 }
 
-func (c *collection) blobs(host string, slot uint64) ([]Blob, error) {
+func (c *blobCollector) blobs(host string, slot uint64) ([]Blob, error) {
 	if i := slices.Index(c.have, false); i >= 0 {
 		return nil, fmt.Errorf("%w: %s gives no blob %x in slot %d", ErrAbsent, host, c.hashes[i], slot)
 	}

@@ -25,13 +25,13 @@ const (
 	maxSmallAnswer = 1 << 20
 )
 
-// limited reads at most left bytes. If there are more, it fails with ErrTooLarge, where io.LimitReader would report io.EOF.
-type limited struct {
+// limitedReader reads at most left bytes. If there are more, it fails with ErrTooLarge, where io.LimitReader would report io.EOF.
+type limitedReader struct {
 	r    io.Reader
 	left int64
 }
 
-func (l *limited) Read(p []byte) (int, error) {
+func (l *limitedReader) Read(p []byte) (int, error) {
 	if l.left <= 0 {
 		var one [1]byte
 		if n, err := l.r.Read(one[:]); n == 0 {
@@ -44,18 +44,18 @@ func (l *limited) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// seen is called with each blob of an answer, which is overwritten afterwards. commitment is the KZG commitment that the answer
+// blobVisitor is called with each blob of an answer, which is overwritten afterwards. commitment is the KZG commitment that the answer
 // states for the blob, nil if it states none.
-type seen func(b *Blob, commitment []byte)
+type blobVisitor func(b *Blob, commitment []byte)
 
 // decodeBlobs reads an answer of /eth/v1/beacon/blobs, as raw SSZ or JSON.
-func decodeBlobs(contentType string, body io.Reader, each seen) error {
+func decodeBlobs(contentType string, body io.Reader, each blobVisitor) error {
 	media, _, err := mime.ParseMediaType(contentType)
 	if err != nil && contentType != "" {
 		return fmt.Errorf("%w: content type %q", ErrMalformed, contentType)
 	}
 	if media == "application/octet-stream" {
-		return decodeBlobsSSZ(&limited{body, maxBlobsPerAnswer * BlobSize}, each)
+		return decodeBlobsSSZ(&limitedReader{body, maxBlobsPerAnswer * BlobSize}, each)
 	}
 	var b Blob
 	return decodeData(body, func(d *json.Decoder) error {
@@ -72,7 +72,7 @@ func decodeBlobs(contentType string, body io.Reader, each seen) error {
 }
 
 // decodeBlobsSSZ reads a list of blobs, which lie one behind the other.
-func decodeBlobsSSZ(body io.Reader, each seen) error {
+func decodeBlobsSSZ(body io.Reader, each blobVisitor) error {
 	var b Blob
 	for {
 		_, err := io.ReadFull(body, b[:])
@@ -89,7 +89,7 @@ func decodeBlobsSSZ(body io.Reader, each seen) error {
 }
 
 // decodeSidecars reads an answer of /eth/v1/beacon/blob_sidecars in JSON.
-func decodeSidecars(body io.Reader, each seen) error {
+func decodeSidecars(body io.Reader, each blobVisitor) error {
 	var b Blob
 	return decodeData(body, func(d *json.Decoder) error {
 		var sidecar struct {
@@ -110,7 +110,7 @@ func decodeSidecars(body io.Reader, each seen) error {
 
 // decodeData reads the object of a Beacon API answer and calls element for each entry of its list "data".
 func decodeData(body io.Reader, element func(*json.Decoder) error) error {
-	d := json.NewDecoder(&limited{body, maxBlobsAnswer})
+	d := json.NewDecoder(&limitedReader{body, maxBlobsAnswer})
 	if err := token(d, json.Delim('{')); err != nil {
 		return err
 	}
@@ -236,7 +236,7 @@ func decodeSpec(body io.Reader) (int64, error) {
 }
 
 func decodeSmall(body io.Reader, into any) error {
-	b, err := io.ReadAll(&limited{body, maxSmallAnswer})
+	b, err := io.ReadAll(&limitedReader{body, maxSmallAnswer})
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// poor is an account without funds.
-func poor(t *testing.T) layer1.Signer {
+// unfundedSigner is an account without funds.
+func unfundedSigner(t *testing.T) layer1.Signer {
 	t.Helper()
 	s, err := layer1.NewKeySigner([32]byte{31: 1})
 	if err != nil {
@@ -45,7 +45,7 @@ func (r *rig) pay(to [20]byte, wei *big.Int) {
 func TestNoFunds(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.submitBy(poor(t))
+	r.submitBy(unfundedSigner(t))
 	r.rep.seal(t, 2)
 	r.mustCommit(1, 1)
 	r.mustCommit(2, 2)
@@ -61,7 +61,7 @@ func TestNoFunds(t *testing.T) {
 	if !errors.Is(errors.Join(r.alarms...), layer1.ErrNoFunds) {
 		t.Error("no alarm names the want of funds")
 	}
-	r.pay(poor(t).Address(), new(big.Int).Mul(decodeRaw(t, first.Attempts[0].RawTx).Cost(), big.NewInt(5)))
+	r.pay(unfundedSigner(t).Address(), new(big.Int).Mul(decodeRaw(t, first.Attempts[0].RawTx).Cost(), big.NewInt(5)))
 	r.finish()
 }
 
@@ -72,7 +72,7 @@ func TestSubmitterReplaced(t *testing.T) {
 	for name, rolledBack := range map[string]bool{"as they are": false, "rolled back": true} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.submitBy(poor(t))
+			r.submitBy(unfundedSigner(t))
 			r.rep.seal(t, 2)
 			r.mustCommit(1, 1)
 			r.mustCommit(2, 2)
@@ -127,7 +127,7 @@ func TestRefusalsOfAnotherAccount(t *testing.T) {
 func TestGivenUpAnchorsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, embedded.Config{SafeDepth: 100, FinalizedDepth: 100})
-	r.submitBy(poor(t))
+	r.submitBy(unfundedSigner(t))
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.submitBy(signer(t, submitterKey))
@@ -147,7 +147,7 @@ func TestFirstNonceLie(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
-	r.proxy.With(nonces(func(at string, n uint64) uint64 {
+	r.proxy.With(editNonces(func(at string, n uint64) uint64 {
 		if at == "latest" {
 			return n + 1000
 		}

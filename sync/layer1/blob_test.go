@@ -297,7 +297,7 @@ func TestBlobFeeSpike(t *testing.T) {
 	r.mustCommitBlobs(1, 1)
 	r.mustCommitBlobs(2, 2)
 	r.maintain()
-	r.proxy.With(states("eth_blobBaseFee", "0x3b9aca00"))
+	r.proxy.With(fixedResult("eth_blobBaseFee", "0x3b9aca00"))
 	r.mineEmpty(3)
 	r.maintain()
 	for nonce := range uint64(2) {

@@ -76,8 +76,8 @@ func (c content) transaction(chainID *big.Int, nonce uint64, f fees) *types.Tran
 	})
 }
 
-// samePool refuses blob content while plain anchors of the account are pending, and the reverse.
-func (m *TxManager) samePool(pending []cursor.Anchor, blobs bool) error {
+// checkSamePool refuses blob content while plain anchors of the account are pending, and the reverse.
+func (m *TxManager) checkSamePool(pending []cursor.Anchor, blobs bool) error {
 	for _, a := range pending {
 		if a.Account != m.signer.Address() {
 			continue
@@ -126,9 +126,9 @@ func (m *TxManager) withSidecar(ctx context.Context, a cursor.Anchor, cancel boo
 	return tx.WithBlobTxSidecar(side), nil
 }
 
-// nothing returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor has
+// noopContent returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor has
 // blobs, because pools let only another blob transaction replace one.
-func (m *TxManager) nothing(like cursor.Anchor) (content, error) {
+func (m *TxManager) noopContent(like cursor.Anchor) (content, error) {
 	c := content{to: m.signer.Address(), gas: gasCancel}
 	tx, err := decodeAttempt(newest(like))
 	if err != nil || !contentOf(tx).blobs() {

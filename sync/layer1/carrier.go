@@ -39,27 +39,27 @@ func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier
 }
 
 // transactionOf reads the transaction of a commit, and the canonical block that holds it.
-func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (mined, Block, error) {
+func (c *Contract) transactionOf(ctx context.Context, event CommitEvent) (minedTx, Block, error) {
 	tx, err := c.client.transaction(ctx, event.TxHash)
 	if err != nil {
-		return mined{}, Block{}, err
+		return minedTx{}, Block{}, err
 	}
 	block, err := c.client.canonical(ctx, event.Block, tx.block)
 	if err != nil {
-		return mined{}, Block{}, fmt.Errorf("transaction %x: %w", event.TxHash, err)
+		return minedTx{}, Block{}, fmt.Errorf("transaction %x: %w", event.TxHash, err)
 	}
 	return tx, block, nil
 }
 
-// mined has the fields of a mined transaction that are read.
-type mined struct {
+// minedTx has the fields of a mined transaction that are read.
+type minedTx struct {
 	block [32]byte // hash of its block
 	from  [20]byte
 	input []byte
 	blobs [][32]byte // versioned hashes
 }
 
-func (c *Client) transaction(ctx context.Context, hash [32]byte) (mined, error) {
+func (c *Client) transaction(ctx context.Context, hash [32]byte) (minedTx, error) {
 	var raw *struct {
 		Hash      common.Hash    `json:"hash"`
 		From      common.Address `json:"from"`
@@ -67,18 +67,18 @@ func (c *Client) transaction(ctx context.Context, hash [32]byte) (mined, error) 
 		Input     *hexutil.Bytes `json:"input"`
 		Blobs     []common.Hash  `json:"blobVersionedHashes"`
 	}
-	if err := c.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(hash)); err != nil {
-		return mined{}, fmt.Errorf("read transaction %x: %w", hash, err)
+	if err := c.router.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(hash)); err != nil {
+		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, err)
 	}
 	switch {
 	case raw == nil || raw.BlockHash == nil:
-		return mined{}, fmt.Errorf("read transaction %x: %w", hash, ErrNotFound)
+		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, ErrNotFound)
 	case raw.Input == nil || raw.Hash != hash:
-		return mined{}, fmt.Errorf("read transaction %x: %w", hash, errMalformedAnswer)
+		return minedTx{}, fmt.Errorf("read transaction %x: %w", hash, errMalformedAnswer)
 	case len(raw.Blobs) > da.MaxBlobs:
-		return mined{}, errors.Join(fmt.Errorf("read transaction %x: %d blobs", hash, len(raw.Blobs)), errMalformedAnswer)
+		return minedTx{}, errors.Join(fmt.Errorf("read transaction %x: %d blobs", hash, len(raw.Blobs)), errMalformedAnswer)
 	}
-	tx := mined{block: *raw.BlockHash, from: raw.From, input: *raw.Input}
+	tx := minedTx{block: *raw.BlockHash, from: raw.From, input: *raw.Input}
 	for _, h := range raw.Blobs {
 		tx.blobs = append(tx.blobs, h)
 	}

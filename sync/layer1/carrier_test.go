@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// wire makes batches, and sends their commits and verifications straight to the chain, without a manager or a proxy.
-type wire struct {
+// rawSender makes batches, and sends their commits and verifications straight to the chain, without a manager or a proxy.
+type rawSender struct {
 	t        *testing.T
 	chain    counterpart.Chain
 	client   *layer1.Client
@@ -36,18 +36,18 @@ type wire struct {
 	last     []byte    // transaction that was sent last, signed, without blobs
 }
 
-func newWire(t *testing.T) *wire {
+func newRawSender(t *testing.T) *rawSender {
 	t.Helper()
 	chain := startChain(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth})
 	client := newClient(t, chain.ChainID(), chain.URL())
-	return &wire{
+	return &rawSender{
 		t: t, chain: chain, client: client, contract: layer1.NewContract(client, deploy(t, chain, client).Contract),
 		binding: contract.NewHoldfast(),
 	}
 }
 
 // seal makes the next batch with a payload of size bytes that no codec shrinks much.
-func (w *wire) seal(size int) da.Envelope {
+func (w *rawSender) seal(size int) da.Envelope {
 	w.t.Helper()
 	payload := make([]byte, 0, size+32)
 	for sum := sha256.Sum256([]byte{byte(len(w.headers))}); len(payload) < size; sum = sha256.Sum256(sum[:]) {
@@ -75,7 +75,7 @@ func (w *wire) seal(size int) da.Envelope {
 }
 
 // commitData is the call data that commits the newest batches, one for each of the cargo's references.
-func (w *wire) commitData(cargo da.Cargo) []byte {
+func (w *rawSender) commitData(cargo da.Cargo) []byte {
 	w.t.Helper()
 	var headers [][]byte
 	var refs []contract.DaRef
@@ -87,14 +87,14 @@ func (w *wire) commitData(cargo da.Cargo) []byte {
 }
 
 // send sends call data, with blobs if there are any, from the submitter (0) or the prover (1), and mines a block.
-func (w *wire) send(role int, data []byte, blobs []da.Blob) *types.Receipt {
+func (w *rawSender) send(role int, data []byte, blobs []da.Blob) *types.Receipt {
 	w.t.Helper()
 	receipt, _ := w.sendRaw(role, data, blobs)
 	return receipt
 }
 
 // sendRaw is send, and also returns the signed transaction without its blobs, as an intent holds it.
-func (w *wire) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, []byte) {
+func (w *rawSender) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, []byte) {
 	w.t.Helper()
 	secret := embedded.DevKey(submitterKey + role)
 	key, err := crypto.ToECDSA(secret[:])
@@ -139,7 +139,7 @@ func (w *wire) sendRaw(role int, data []byte, blobs []da.Blob) (*types.Receipt, 
 }
 
 // receipt of a mined transaction, which must have succeeded.
-func (w *wire) receipt(hash common.Hash) *types.Receipt {
+func (w *rawSender) receipt(hash common.Hash) *types.Receipt {
 	w.t.Helper()
 	node, err := rpc.DialOptions(w.t.Context(), w.chain.URL(), rpc.WithHTTPClient(ownHTTP(w.t)))
 	if err != nil {
@@ -160,7 +160,7 @@ func (w *wire) receipt(hash common.Hash) *types.Receipt {
 // chain, decoded and checked.
 func TestCarriedEnvelopesComeBack(t *testing.T) {
 	t.Parallel()
-	w := newWire(t)
+	w := newRawSender(t)
 	beacon, err := da.NewBeacon(da.BeaconConfig{
 		Endpoints: []string{w.chain.BeaconURL()}, SlotIsBlock: w.chain.Kind().SlotIsBlock(), Web: da.WebOptions{Timeout: patience},
 	}, prover.Hash)

@@ -121,7 +121,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 		r.failover(nil)
 	case "crash":
 		step := rapid.SampledFrom(managerSteps).Draw(rt, "at")
-		r.failover(with(once(step, func() error { return errCrash })))
+		r.failover(withFailpoint(once(step, func() error { return errCrash })))
 		r.commitNext(rt)
 		r.upkeep(rt)
 		r.verifyNext(rt)
@@ -131,7 +131,7 @@ func (r *rig) chaosStep(rt *rapid.T) {
 	case "lie":
 		by := rapid.Uint64Range(0, 3).Draw(rt, "by")
 		r.proxy.Mend()
-		r.proxy.With(nonces(func(at string, n uint64) uint64 {
+		r.proxy.With(editNonces(func(at string, n uint64) uint64 {
 			if by == 0 {
 				return 0
 			}
@@ -189,7 +189,7 @@ func (down) Sign(context.Context, *types.Transaction, uint64) (*types.Transactio
 // the chain waits for.
 func (r *rig) foreignUses(key int) {
 	next := r.used(key)
-	if raw := r.signForeign(key, next, embedded.DevAddress(ownerKey), nil); r.truth.SendRaw(r.t.Context(), raw) == nil {
+	if raw := r.signForeign(key, next, embedded.DevAddress(ownerKey), nil); r.direct.SendRaw(r.t.Context(), raw) == nil {
 		r.foreigns++ // otherwise the pool holds our transaction, which pays more
 	}
 }
@@ -254,7 +254,7 @@ func (r *rig) order(rt *rapid.T) {
 // funds returns the submitter's balance.
 func (r *rig) funds() *big.Int {
 	_ = r.used(r.submitter) // makes the client
-	balance, err := r.truth.Balance(r.t.Context(), embedded.DevAddress(r.submitter), layer1.Latest)
+	balance, err := r.direct.Balance(r.t.Context(), embedded.DevAddress(r.submitter), layer1.Latest)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -268,7 +268,7 @@ func (r *rig) spendAll() {
 		return
 	}
 	raw := r.signPayment(r.submitter, r.used(r.submitter), embedded.DevAddress(ownerKey), balance.Sub(balance, fee), nil)
-	if r.truth.SendRaw(r.t.Context(), raw) == nil {
+	if r.direct.SendRaw(r.t.Context(), raw) == nil {
 		r.foreigns++
 	}
 }
@@ -277,7 +277,7 @@ func (r *rig) spendAll() {
 // is pending.
 func (r *rig) fund() {
 	if enough := big.NewInt(5e18); r.funds().Cmp(enough) < 0 {
-		_ = r.truth.SendRaw(r.t.Context(), r.signPayment(ownerKey, r.used(ownerKey), embedded.DevAddress(r.submitter), enough, nil))
+		_ = r.direct.SendRaw(r.t.Context(), r.signPayment(ownerKey, r.used(ownerKey), embedded.DevAddress(r.submitter), enough, nil))
 	}
 }
 
@@ -288,7 +288,7 @@ func (r *rig) appoint() {
 	}
 	order := contract.NewHoldfast().PackSetRoles(embedded.DevAddress(r.submitter), embedded.DevAddress(proverKey), embedded.DevAddress(guardianKey))
 	raw := r.signPayment(ownerKey, r.used(ownerKey), r.contract, nil, order)
-	_ = r.truth.SendRaw(r.t.Context(), raw)
+	_ = r.direct.SendRaw(r.t.Context(), raw)
 }
 
 // oldContentLanded says whether rolled-back content reached L1 before the rollback or before its cancellation. Then

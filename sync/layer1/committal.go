@@ -62,10 +62,10 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 	if !seen.Verified() {
 		return VerifyEvent{}, fmt.Errorf("verification of batch %d: L1 is at %d", seen.Number, seen.State.LastVerified)
 	}
-	m := marking{of: func(state contract.InspectOutput) mark {
+	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(state.State.LastVerified, seen.Number)}
 	}}
-	log, err := backwards(ctx, c, seen, "verification", m, func(logs []types.Log) (types.Log, bool, error) {
+	log, err := searchBackwards(ctx, c, seen, "verification", m, func(logs []types.Log) (types.Log, bool, error) {
 		for i := range slices.Backward(logs) {
 			e, err := c.binding.UnpackBatchVerifiedEvent(&logs[i])
 			if errors.Is(err, bind.ErrEventSignatureMismatch) {

@@ -90,7 +90,7 @@ func read[T any](ctx context.Context, c *Contract, at Tag, data []byte, unpack f
 		return r, fmt.Errorf("contract %x: %w: %w", c.address, ErrNoContract, err) // another contract, which does not know the call
 	}
 	if err != nil {
-		return r, c.reason(err)
+		return r, c.decodeRevert(err)
 	}
 	if len(out) == 0 {
 		return r, fmt.Errorf("contract %x: %w", c.address, ErrNoContract)
@@ -111,10 +111,10 @@ func readAt[T any](ctx context.Context, c *Contract, block Block, data []byte, u
 	return r, err
 }
 
-var errMoved = errors.New("L1: the chain was reorganized while it was read")
+var errReorged = errors.New("L1: the chain was reorganized while it was read")
 
-// reason decodes the custom error of the contract, or of a verifier behind it, if err carries one.
-func (c *Contract) reason(err error) error {
+// decodeRevert decodes the custom error of the contract, or of a verifier behind it, if err carries one.
+func (c *Contract) decodeRevert(err error) error {
 	var a *AnswerError
 	if !errors.As(err, &a) || len(a.Data) < 4 {
 		return err

@@ -27,7 +27,7 @@ func once(step layer1.Step, do func() error) layer1.Failpoint {
 	}
 }
 
-func with(f layer1.Failpoint) func(*layer1.TxConfig) {
+func withFailpoint(f layer1.Failpoint) func(*layer1.TxConfig) {
 	return func(c *layer1.TxConfig) { c.Failpoint = f }
 }
 
@@ -144,10 +144,10 @@ func TestCrashAtEveryStep(t *testing.T) {
 			for _, step := range managerSteps {
 				r.rep.seal(t, 2)
 				op.prepare(r)
-				crash := with(once(step, func() error { return errCrash }))
+				crash := withFailpoint(once(step, func() error { return errCrash }))
 				r.failover(crash)
 				if op.name == "replacement" {
-					r.impatient(crash)
+					r.makeLate(crash)
 				}
 				if err := op.act(r); !errors.Is(err, errCrash) {
 					t.Fatalf("%s: %v, want the crash", step, err)
@@ -159,8 +159,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 	}
 }
 
-// impatient makes a manager whose next Maintain replaces the oldest anchor.
-func (r *rig) impatient(edit func(*layer1.TxConfig)) {
+// makeLate makes a manager whose next Maintain replaces the oldest anchor.
+func (r *rig) makeLate(edit func(*layer1.TxConfig)) {
 	r.t.Helper()
 	r.commits = r.newManager(cursor.Commit, submitterKey, func(c *layer1.TxConfig) { c.ReplaceAfter = 1; edit(c) })
 	f := r.fence
@@ -182,7 +182,7 @@ func TestLeaderChangeAtEveryStep(t *testing.T) {
 			for _, step := range managerSteps {
 				r.rep.seal(t, 2)
 				op.prepare(r)
-				takeover := with(once(step, func() error {
+				takeover := withFailpoint(once(step, func() error {
 					commits, verifies := r.commits, r.verifies
 					r.rep.mu.Lock()
 					r.rep.newEpoch(0)
@@ -195,7 +195,7 @@ func TestLeaderChangeAtEveryStep(t *testing.T) {
 				}))
 				r.failover(takeover)
 				if op.name == "replacement" {
-					r.impatient(takeover)
+					r.makeLate(takeover)
 				}
 				var illegal *cursor.IllegalError
 				if err := op.act(r); err != nil && !errors.As(err, &illegal) {
@@ -257,7 +257,7 @@ func TestTwoLeadersInterleaved(t *testing.T) {
 		r.rep.seal(t, 2)
 		other := r.newManager(cursor.Commit, submitterKey, nil)
 		first, _ := r.rep.cursors().NextAnchor(cursor.Commit)
-		r.failover(with(once(step, func() error {
+		r.failover(withFailpoint(once(step, func() error {
 			err := other.Maintain(context.WithoutCancel(t.Context()))
 			mine := r.commits
 			r.commits = other

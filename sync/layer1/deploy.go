@@ -7,20 +7,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/big"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
-)
-
-const (
-	deployPoll  = 100 * time.Millisecond
-	resendAfter = 2 * time.Second
 )
 
 // DeployParams are the arguments of the contract's constructor.
@@ -152,89 +145,4 @@ func EstimateDeploy(ctx context.Context, client *Client, from [20]byte, p Deploy
 		return fail(err)
 	}
 	return o, cost.Estimate{Gas: total + gas}, cost.Prices{BaseFee: base, Tip: tip}, nil
-}
-
-// Transact sends one transaction of the signer's account, waits until it is mined, and returns its receipt. to is nil for the
-// creation of a contract, and a nil value is zero. The transaction has no intent. After a crash, or a [SentError], it may still
-// take effect, so look for it before you send another one. Any other error means that it has no effect.
-func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, value *big.Int, data []byte) (Receipt, error) {
-	from := signer.Address()
-	nonce, err := client.Nonce(ctx, from, "pending")
-	if err != nil {
-		return Receipt{}, err
-	}
-	gas, err := client.estimateGas(ctx, from, (*common.Address)(to), value, data)
-	if err != nil {
-		return Receipt{}, err
-	}
-	baseFee, tip, _, err := client.market(ctx)
-	if err != nil {
-		return Receipt{}, err
-	}
-	tx, err := signer.Sign(ctx, types.NewTx(&types.DynamicFeeTx{
-		ChainID: new(big.Int).SetUint64(client.ChainID()), Nonce: nonce, Gas: gas + gas/5,
-		GasTipCap: tip, GasFeeCap: minBig(feeCap(baseFee, tip), mostFee(gas+gas/5, nil)), To: (*common.Address)(to), Value: value, Data: data,
-	}), client.ChainID())
-	if err != nil {
-		return Receipt{}, err
-	}
-	raw, err := tx.MarshalBinary()
-	if err != nil {
-		return Receipt{}, fmt.Errorf("encode transaction: %w", err)
-	}
-	if err = client.SendRaw(ctx, raw); refused(err) {
-		return Receipt{}, err
-	}
-	var receipt Receipt
-	var last error
-	tried, taken := time.Now(), err == nil
-	err = poll(ctx, func() bool {
-		if !taken && time.Since(tried) > resendAfter { // the same transaction again: it can be mined only once
-			taken, tried = client.SendRaw(ctx, raw) == nil, time.Now()
-		}
-		// Whatever the error, the transaction may still be mined: a node that has
-		// just started answers that it is indexing.
-		receipt, last = client.Receipt(ctx, tx.Hash())
-		var head Block
-		if last == nil {
-			// A node may show a receipt a moment before its block is the head. The
-			// caller's next read must see that block.
-			head, last = client.Block(ctx, Latest)
-		}
-		return last == nil && head.Number >= receipt.Block
-	})
-	if err != nil {
-		return Receipt{}, &SentError{TxHash: tx.Hash(), Err: fmt.Errorf("%w: %w", err, last)}
-	}
-	if !receipt.Success {
-		return Receipt{}, &StatusError{TxHash: tx.Hash(), Block: receipt.Block}
-	}
-	return receipt, nil
-}
-
-// refused says whether no node has the transaction. After any other error it may still be mined, so a new transaction in its place
-// could make the sender pay twice.
-func refused(err error) bool {
-	answer, ok := errors.AsType[*AnswerError](err)
-	return ok && answer.rejects() && !answer.Unsure
-}
-
-// feeCap is twice the base fee, and the tip. The base fee needs six full blocks to double.
-func feeCap(baseFee, tip *big.Int) *big.Int {
-	c := new(big.Int).Lsh(baseFee, 1)
-	return c.Add(c, tip)
-}
-
-// poll calls done until it is true, or the context ends.
-func poll(ctx context.Context, done func() bool) error {
-	ticker := time.NewTicker(deployPoll)
-	defer ticker.Stop()
-	for !done() {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-ticker.C:
-		}
-	}
-	return nil
 }

@@ -3,19 +3,70 @@ package layer1
 // Each endpoint has secrets in its URL, which no error or log message repeats, and may state how long it wants no requests.
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/ethereum/go-ethereum/rpc"
 )
 
-// longestRest bounds how long the client leaves an endpoint alone, because its operator may raise the limits earlier.
-const longestRest = 10 * time.Minute
+// maxRetryAfter bounds how long the client leaves an endpoint alone, because its operator may raise the limits earlier.
+const maxRetryAfter = 10 * time.Minute
 
 // shortestSecret is the length from which a part of a URL may be a key.
 const shortestSecret = 4
+
+// maxAnswerBytes bounds the answer to one request.
+const maxAnswerBytes = 16 << 20
+
+// endpoint is one JSON-RPC URL, with the facts that the router has learned about it.
+type endpoint struct {
+	name    string // host alone: paths and user info may be secrets
+	secrets []string
+	rpc     *rpc.Client
+	span    span        // how many blocks one query of logs covers
+	suspect atomic.Bool // the client has switched away because of its answers
+	known   atomic.Bool // it has stated the expected chain id since its last transport failure
+
+	mu      sync.Mutex // guards retryAt
+	retryAt time.Time  // the endpoint wants no requests before this time
+}
+
+// classify returns an [*AnswerError] for a node's answer, which may come with any HTTP status, and another error for silence.
+func (e *endpoint) classify(method string, err error) error {
+	if err == nil {
+		return nil
+	}
+	var answer *AnswerError
+	status, failed := errors.AsType[rpc.HTTPError](err)
+	if answered, ok := errors.AsType[rpc.Error](err); ok {
+		answer = &AnswerError{Code: answered.ErrorCode(), Message: answered.Error()}
+		if withData, ok := errors.AsType[rpc.DataError](err); ok {
+			answer.Data = revertData(withData.ErrorData())
+		}
+	} else if failed {
+		answer = answerIn(status)
+	}
+	if answer != nil {
+		answer.Endpoint, answer.Method, answer.Message = e.name, method, e.redact(answer.Message)
+		return answer
+	}
+	e.known.Store(false)
+	if failed {
+		err = httpError(status.StatusCode)
+		if status.StatusCode == http.StatusTooManyRequests || status.StatusCode == http.StatusPaymentRequired {
+			return &AnswerError{Endpoint: e.name, Method: method, Code: status.StatusCode, Status: status.StatusCode, Message: err.Error()}
+		}
+	}
+	return fmt.Errorf("endpoint %s: %w", e.name, withoutURL(err))
+}
 
 // secretsOf returns the parts of an endpoint's URL that may be keys. Providers repeat them in their answers.
 func secretsOf(u *url.URL) []string {
@@ -46,16 +97,38 @@ func (e *endpoint) redact(text string) string {
 	return text
 }
 
-// polite notes an endpoint's Retry-After, so that the client sends it nothing before that.
-type polite struct {
+// hardened returns a copy of client that reads answers up to a limit and follows no redirects: a server must not choose which
+// other server this machine asks.
+func hardened(client *http.Client) *http.Client {
+	c := *client
+	c.Transport = sizeLimitTransport{cmp.Or(c.Transport, http.DefaultTransport)}
+	if c.CheckRedirect == nil {
+		c.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
+	return &c
+}
+
+// sizeLimitTransport ends the reading of an answer after maxAnswerBytes with an error.
+type sizeLimitTransport struct{ next http.RoundTripper }
+
+func (b sizeLimitTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := b.next.RoundTrip(r)
+	if err == nil {
+		resp.Body = http.MaxBytesReader(nil, resp.Body, maxAnswerBytes)
+	}
+	return resp, err
+}
+
+// retryAfterTransport notes an endpoint's Retry-After, so that the client sends it nothing before that.
+type retryAfterTransport struct {
 	next http.RoundTripper
 	of   *endpoint
 }
 
-func (p polite) RoundTrip(r *http.Request) (*http.Response, error) {
+func (p retryAfterTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := p.next.RoundTrip(r)
 	if err == nil && (resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode == http.StatusServiceUnavailable) {
-		p.of.rest(retryAfter(resp.Header.Get("Retry-After"), time.Now()))
+		p.of.setRetryAfter(retryAfter(resp.Header.Get("Retry-After"), time.Now()))
 	}
 	return resp, err
 }
@@ -71,19 +144,19 @@ func retryAfter(header string, now time.Time) time.Duration {
 	return 0
 }
 
-func (e *endpoint) rest(after time.Duration) {
+func (e *endpoint) setRetryAfter(after time.Duration) {
 	if after > 0 {
 		e.mu.Lock()
-		e.rests = time.Now().Add(min(after, longestRest))
+		e.retryAt = time.Now().Add(min(after, maxRetryAfter))
 		e.mu.Unlock()
 	}
 }
 
-// rested returns a [*RestingError] while the endpoint wants no requests.
-func (e *endpoint) rested() error {
+// checkRetryAfter returns a [*RestingError] while the endpoint wants no requests.
+func (e *endpoint) checkRetryAfter() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if left := time.Until(e.rests); left > 0 {
+	if left := time.Until(e.retryAt); left > 0 {
 		return &RestingError{Endpoint: e.name, For: left}
 	}
 	return nil

@@ -1,16 +1,12 @@
 package layer1_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math/big"
 	"net/http"
 	"regexp"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -21,7 +17,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
@@ -36,138 +31,13 @@ func otherHashes(mark byte) quirk.Quirk {
 	return quirk.Edited("eth_getBlockByNumber", func(_ quirk.Request, block []byte) []byte { return withHash(block, [32]byte{mark}) })
 }
 
-// states answers every call of a method with one value.
-func states(method, value string) quirk.Quirk {
+// fixedResult answers every call of a method with one value.
+func fixedResult(method, value string) quirk.Quirk {
 	return quirk.Edited(method, func(quirk.Request, []byte) []byte { return []byte(`"` + value + `"`) })
 }
 
-// With a quorum, n of m endpoints must agree on a block's hash. One lying endpoint changes nothing. Without a quorum, the
-// follower records nothing.
-func TestQuorum(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	var ps [3]*quirk.Endpoint
-	var urls []string
-	for i := range ps {
-		ps[i] = quirk.Before(t, r.chain.URL())
-		urls = append(urls, ps[i].URL)
-	}
-	r.through(2, urls...)
-	r.rep.seal(t, 3)
-	ps[0].With(otherHashes(1)) // the preferred one
-	r.mustCommit(1, 1)
-	r.settle("committed", committed(1))
-	r.noAlarms()
-	if got := r.rep.cursors().Follow().Latest; got.Hash != r.chain.Head().Hash || r.rep.reorgs != 0 {
-		t.Fatalf("recorded %x, %d reorganizations", got.Hash, r.rep.reorgs)
-	}
-	before := r.rep.index
-	ps[1].With(otherHashes(2)) // three opinions
-	r.mine(1)
-	var none *layer1.QuorumError
-	if err := r.follower.Poll(t.Context()); !errors.As(err, &none) || !none.Split || none.Need != 2 || len(none.Stated) != 3 {
-		t.Errorf("poll: %v", err)
-	}
-	if _, ok := alarmed[*layer1.QuorumError](r); !ok {
-		t.Errorf("alarms: %v", r.alarms)
-	}
-	ps[0].Mend()
-	ps[1].Mend()
-	r.poll()
-	for _, p := range ps[1:] { // silence of two of three
-		p.With(quirk.Instead(func(quirk.Request) *quirk.Answer { return quirk.Error(-32005, "limit exceeded") }))
-	}
-	r.mine(1)
-	if err := r.follower.Poll(t.Context()); !errors.As(err, &none) || none.Split {
-		t.Errorf("poll: %v", err)
-	}
-	if r.rep.index != before+1 {
-		t.Errorf("%d records without a quorum", r.rep.index-before-1)
-	}
-	ps[2].Mend()
-	r.mustCommit(2, 3)
-	r.settle("committed", committed(3))
-	r.checkContract(3)
-	if _, err := layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: 1337, Quorum: 4}); err == nil {
-		t.Error("a quorum of four among three endpoints")
-	}
-}
-
-// The quorum also covers receipts and the contract's state. An endpoint that tells the truth about blocks can neither invent
-// nor hide these.
-func TestQuorumOfEvidence(t *testing.T) {
-	t.Parallel()
-	for what, lie := range map[string]quirk.Quirk{
-		"a failure": quirk.Edited("eth_getTransactionReceipt", func(_ quirk.Request, receipt []byte) []byte {
-			return bytes.Replace(receipt, []byte(`"status":"0x1"`), []byte(`"status":"0x0"`), 1)
-		}),
-		"no receipt": quirk.Edited("eth_getTransactionReceipt", func(quirk.Request, []byte) []byte { return []byte("null") }),
-		"an empty contract": quirk.Edited("eth_call", func(_ quirk.Request, result []byte) []byte {
-			if len(result) < len(`"0x"`)+64 {
-				return result
-			}
-			return []byte(`"0x` + strings.Repeat("0", len(result)-len(`"0x"`)) + `"`)
-		}),
-	} {
-		t.Run(what, func(t *testing.T) {
-			r := newRig(t)
-			liar := quirk.Before(t, r.chain.URL())
-			r.through(2, liar.URL, r.proxy.URL, quirk.Before(t, r.chain.URL()).URL)
-			r.rep.seal(t, 2)
-			r.mustCommit(1, 1)
-			liar.With(lie)
-			r.settle("committed", committed(1))
-			r.mustCommit(2, 2)
-			r.settle("committed", committed(2))
-			r.checkContract(2)
-			r.noAlarms()
-			if used := r.used(submitterKey); used != 2 {
-				t.Errorf("%d transactions for 2 batches", used)
-			}
-		})
-	}
-}
-
-// The safe and finalized blocks are those that a quorum has reached. One endpoint without these tags does not take them back.
-func TestQuorumFinality(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	silent := quirk.Before(t, r.chain.URL())
-	silent.With(tagged(quirk.Result("null")))
-	r.through(2, silent.URL, r.proxy.URL, quirk.Before(t, r.chain.URL()).URL)
-	r.mine(10)
-	r.poll()
-	if f, head := r.rep.cursors().Follow(), r.chain.Head().Number; f.Finalized.Number != head-finalizedDepth || f.Safe.Number != head-safeDepth {
-		t.Errorf("follow point %+v at %d", f, head)
-	}
-	r.through(3, silent.URL, r.proxy.URL, quirk.Before(t, r.chain.URL()).URL)
-	if _, err := r.client.Block(t.Context(), layer1.Finalized); !errors.Is(err, layer1.ErrNoFinality) {
-		t.Errorf("finality that one of three does not have: %v", err)
-	}
-}
-
-// A quorum waits for an endpoint that limits the rate. Otherwise a poll, which has many requests, might never end.
-func TestQuorumUnderARateLimit(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	limited := quirk.Before(t, r.chain.URL())
-	var asked atomic.Int64
-	limited.With(quirk.Instead(func(quirk.Request) *quirk.Answer {
-		if asked.Add(1)%4 == 0 {
-			return quirk.Error(429, "too many requests").With(http.StatusTooManyRequests)
-		}
-		return nil
-	}))
-	r.through(2, limited.URL, r.proxy.URL)
-	r.mine(10)
-	r.poll()
-	if f, head := r.rep.cursors().Follow(), r.chain.Head().Number; f.Finalized.Number != head-finalizedDepth {
-		t.Errorf("follow point %+v at %d", f, head)
-	}
-}
-
-// tagged gives this answer to every request for the safe or the finalized block.
-func tagged(answer *quirk.Answer) quirk.Quirk {
+// finalityAnswer gives this answer to every request for the safe or the finalized block.
+func finalityAnswer(answer *quirk.Answer) quirk.Quirk {
 	return quirk.Instead(func(q quirk.Request) *quirk.Answer {
 		if q.Method == "eth_getBlockByNumber" && (q.Param(0) == "finalized" || q.Param(0) == "safe") {
 			return answer
@@ -188,7 +58,7 @@ func TestFinalityTags(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			r.proxy.With(tagged(answer))
+			r.proxy.With(finalityAnswer(answer))
 			r.mine(10)
 			r.poll()
 			if f := r.rep.cursors().Follow(); f.Latest.Hash != r.chain.Head().Hash || f.Finalized != (cursor.BlockRef{}) {
@@ -207,8 +77,8 @@ func TestFinalityTags(t *testing.T) {
 	}
 }
 
-// lacks answers null for every block above a number.
-func lacks(above uint64) quirk.Quirk {
+// noBlocksAbove answers null for every block above a number.
+func noBlocksAbove(above uint64) quirk.Quirk {
 	return quirk.Edited("eth_getBlockByNumber", func(q quirk.Request, block []byte) []byte {
 		if n, err := hexutil.DecodeUint64(q.Param(0)); err == nil && n > above {
 			return []byte("null")
@@ -217,8 +87,8 @@ func lacks(above uint64) quirk.Quirk {
 	})
 }
 
-// stands makes an endpoint name an old block as the latest.
-func (r *rig) stands(p *quirk.Endpoint, at uint64) {
+// pinHead makes an endpoint name an old block as the latest.
+func (r *rig) pinHead(p *quirk.Endpoint, at uint64) {
 	r.t.Helper()
 	b, err := r.chain.BlockAt(at)
 	if err != nil {
@@ -250,8 +120,8 @@ func TestLaggingEndpointIsLeft(t *testing.T) {
 	}
 	tip := r.rep.cursors().Follow().Latest
 	replay := quirk.Before(t, r.chain.URL())
-	r.stands(replay, old.Number)
-	r.through(0, replay.URL, behind.URL)
+	r.pinHead(replay, old.Number)
+	r.useEndpoints(0, replay.URL, behind.URL)
 	r.mine(2)
 	r.poll() // sees the lag and leaves
 	if got := r.rep.cursors().Follow().Latest; got != tip || r.rep.reorgs != 0 {
@@ -263,7 +133,7 @@ func TestLaggingEndpointIsLeft(t *testing.T) {
 	}
 	// One endpoint has backends that are out of step: one serves the head, and a lagging one the blocks. That is no
 	// reorganization either.
-	behind.With(lacks(r.chain.Head().Number - 2))
+	behind.With(noBlocksAbove(r.chain.Head().Number - 2))
 	r.mine(1)
 	r.poll()
 	if r.rep.reorgs != 0 {
@@ -280,10 +150,10 @@ func TestStalledEndpointIsLeft(t *testing.T) {
 	r.poll()
 	head := r.rep.cursors().Follow().Latest
 	still := quirk.Before(t, good.URL())
-	r.stands(still, head.Number)
+	r.pinHead(still, head.Number)
 	also := quirk.Before(t, good.URL()) // stands at the same head
-	r.stands(also, head.Number)
-	r.through(0, still.URL, also.URL, r.proxy.URL)
+	r.pinHead(also, head.Number)
+	r.useEndpoints(0, still.URL, also.URL, r.proxy.URL)
 	r.poll()
 	r.mine(3)
 	r.poll()
@@ -318,7 +188,7 @@ func TestSendsReachEveryEndpoint(t *testing.T) {
 		}
 		return quirk.Result(fmt.Sprintf(`"0x%x"`, [32]byte{1}))
 	}))
-	r.through(0, keeper.URL, r.proxy.URL)
+	r.useEndpoints(0, keeper.URL, r.proxy.URL)
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
 	r.noAlarms()
@@ -494,113 +364,11 @@ func TestRevertedWhileNobodyLooked(t *testing.T) {
 	r.noAlarms()
 }
 
-// nonces changes the nonces that an endpoint states.
-func nonces(change func(at string, n uint64) uint64) quirk.Quirk {
-	return quirk.Edited("eth_getTransactionCount", func(q quirk.Request, result []byte) []byte {
-		var n hexutil.Uint64
-		if json.Unmarshal(result, &n) != nil {
-			return result
-		}
-		return fmt.Appendf(nil, `"%s"`, hexutil.EncodeUint64(change(q.Param(1), uint64(n))))
-	})
-}
-
-// An endpoint lies about nonces: too high at the head, too high everywhere, or too low. No batch is lost or committed twice
-// (invariant 5), and anchoring goes on by itself.
-func TestNonceLies(t *testing.T) {
-	t.Parallel()
-	t.Run("too high at the head", func(t *testing.T) {
-		r := newRig(t)
-		r.rep.seal(t, 2)
-		r.mustCommit(1, 1)
-		r.proxy.With(nonces(func(at string, n uint64) uint64 {
-			if at == "latest" {
-				return n + 3
-			}
-			return n
-		}))
-		var foreign *layer1.ForeignNonceError
-		if err := r.commit(2, 2); !errors.As(err, &foreign) || foreign.Nonce != 1 || foreign.Confirmed != 3 {
-			t.Errorf("commit: %v", err)
-		}
-		if r.rep.intents != 1 {
-			t.Error("an intent above a gap that an endpoint invented")
-		}
-		r.proxy.Mend()
-		r.finish()
-	})
-	t.Run("too high everywhere", func(t *testing.T) {
-		r := newRig(t)
-		r.rep.seal(t, 2)
-		r.mustCommit(1, 1)
-		r.proxy.With(nonces(func(_ string, n uint64) uint64 { return n + 3 }))
-		r.mineEmpty(depth + 1)
-		r.poll() // believes that nonce 0 is lost
-		if a := r.anchorAt(0); a.Status != cursor.StatusFailed || a.TxHash != (cursor.Hash{}) {
-			t.Fatalf("nonce 0 has status %s", a.Status)
-		}
-		r.mustCommit(1, 1) // behind the nonces that are said to be used
-		if a := r.anchorAt(3); a.First != 1 {
-			t.Fatalf("in flight: %s", describe(r.rep.cursors()))
-		}
-		r.proxy.Mend()
-		r.finish() // nonce 0 lands after all, 1 and 2 are filled, 3 reverts
-		if got := r.counters.Cancelled.Load(); got != 2 {
-			t.Errorf("%d nonces filled, want 2", got)
-		}
-	})
-	t.Run("taken for lost and forgotten by the pool", func(t *testing.T) {
-		r := newRig(t)
-		r.rep.seal(t, 2)
-		r.mustCommit(1, 1)
-		r.proxy.With(nonces(func(_ string, n uint64) uint64 { return n + 2 }))
-		r.mineEmpty(finalizedDepth + depth + 1)
-		r.poll()
-		if a := r.anchorAt(0); a.Status != cursor.StatusFailed {
-			t.Fatalf("nonce 0 has status %s", a.Status)
-		}
-		r.mustCommit(1, 1)
-		r.chain.DropPending()
-		r.proxy.Mend()
-		r.finish() // nonce 0 is sent again
-	})
-	t.Run("one endpoint of two", func(t *testing.T) {
-		r := newRig(t)
-		liar := quirk.Before(t, r.chain.URL())
-		r.rep.seal(t, 3)
-		r.through(1, liar.URL, r.proxy.URL)
-		r.mustCommit(1, 1)
-		r.mustCommit(2, 2)
-		liar.With(nonces(func(_ string, n uint64) uint64 { return n + 3 }))
-		r.chain.DropPending()
-		r.settle("committed", committed(2)) // a manager that believed the liar would send nothing again
-		r.through(1, liar.URL, r.proxy.URL)
-		var foreign *layer1.ForeignNonceError
-		if err := r.commit(3, 3); !errors.As(err, &foreign) {
-			t.Errorf("commit: %v", err)
-		}
-		r.mustCommit(3, 3)
-		r.finish()
-	})
-	t.Run("too low", func(t *testing.T) {
-		r := newRig(t)
-		r.rep.seal(t, 3)
-		r.mustCommit(1, 1)
-		r.proxy.With(nonces(func(string, uint64) uint64 { return 0 }))
-		r.mine(1)
-		r.mustCommit(2, 2)
-		r.mustCommit(3, 3)
-		r.settle("committed although the endpoint denies it", committed(3))
-		r.proxy.Mend()
-		r.finish()
-	})
-}
-
 // If an endpoint keeps no logs, the client asks the next one for commits and deposits.
 func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	index := r.deposit(r.bank(), 1)
+	index := r.deposit(r.listEther(), 1)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.settle("committed", committed(1))
@@ -627,7 +395,7 @@ func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 				}
 				return nil
 			}))
-			r.through(1, mute.URL, r.proxy.URL)
+			r.useEndpoints(1, mute.URL, r.proxy.URL)
 			c := layer1.NewContract(r.client, r.contract)
 			if err := try(c); err == nil {
 				t.Errorf("%s, %s: no error", read, what)
@@ -639,42 +407,13 @@ func TestEndpointWithoutLogsIsLeft(t *testing.T) {
 	}
 }
 
-// A reorganization takes back a foreign use of the account below the anchors in flight. The manager fills the gap, and the
-// anchors land.
-func TestReorgOfAForeignUse(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 2)
-	r.mustCommit(1, 1)
-	r.settle("committed", committed(1))
-	r.settle("final", func(cursor.Heads) bool { return r.rep.cursors().Follow().Finalized.Number > r.anchorBlock(1) })
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1 + depth)
-	r.poll()
-	r.mustCommit(2, 2) // behind the foreign use
-	if a := r.anchorAt(2); a.First != 2 {
-		t.Fatalf("in flight: %s", describe(r.rep.cursors()))
-	}
-	if _, err := r.chain.Reorg(1+depth, 2+depth); err != nil {
-		t.Fatal(err)
-	}
-	r.chain.DropPending()
-	r.finish()
-	if got := r.counters.Cancelled.Load(); got != 1 {
-		t.Errorf("%d fillers, want 1", got)
-	}
-	if r.nonce(submitterKey) != 3 {
-		t.Errorf("next nonce %d, want 3", r.nonce(submitterKey))
-	}
-}
-
 // An endpoint on another branch has the receipt of an attempt that landed only there. The follower still finds the attempt that
 // landed on the canonical chain.
 func TestReceiptOfAnotherBranch(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	left := quirk.Before(t, r.chain.URL())
-	r.through(0, r.proxy.URL, left.URL)
+	r.useEndpoints(0, r.proxy.URL, left.URL)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.maintain()
@@ -725,109 +464,6 @@ func TestFoundOnABranchThatIsGone(t *testing.T) {
 	if r.nonce(submitterKey) != 1 {
 		t.Errorf("%d transactions for one batch", r.nonce(submitterKey))
 	}
-}
-
-// A foreign transaction takes an anchor's nonce. The batch goes out again, lands, and is at depth before the next poll. The
-// contract's state does not show which of the two anchors committed it, so the receipt must decide.
-func TestLandedBehindALostAnchor(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 1)
-	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
-		t.Fatal(err)
-	}
-	r.setFence(nil)
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1 + depth)
-	r.poll()
-	r.mustCommit(1, 1)
-	r.mine(1 + depth)
-	r.poll()
-	if a := r.anchorAt(1); a.Status == cursor.StatusPending || r.anchorAt(0).Status != cursor.StatusFailed {
-		t.Errorf("in flight: %s", describe(r.rep.cursors()))
-	}
-	r.finish()
-}
-
-// spike multiplies the base fees. It leaves the tips, because the client does not believe a suggested tip far above recent
-// ones.
-func spike(p *quirk.Endpoint, times int64) {
-	for method, price := range map[string]string{
-		"eth_getBlockByNumber": `"baseFeePerGas":"(0x[0-9a-f]+)"`, "eth_blobBaseFee": `"(0x[0-9a-f]+)"`,
-	} {
-		expr := regexp.MustCompile(price)
-		p.With(quirk.Edited(method, func(_ quirk.Request, result []byte) []byte {
-			at := expr.FindSubmatchIndex(result)
-			if at == nil {
-				return result
-			}
-			v, err := hexutil.DecodeBig(string(result[at[2]:at[3]]))
-			if err != nil {
-				return result
-			}
-			return slices.Concat(result[:at[2]], []byte(hexutil.EncodeBig(v.Mul(v, big.NewInt(times)))), result[at[3]:])
-		}))
-	}
-}
-
-// Fees rise 100 times. Below the hard cap, the manager pays the market's price at once. Above the cap it sends no new anchor
-// and keeps those in flight. Anchoring goes on after the spike.
-func TestFeeSpike(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 3)
-	r.mustCommit(1, 1)
-	before, err := r.client.Block(t.Context(), layer1.Latest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = new(big.Int).Mul(before.BaseFee, big.NewInt(20)) })
-	r.maintain()
-	spike(r.proxy, 100)
-	r.mineEmpty(3)
-	r.maintain()
-	if err = r.commit(2, 2); !errors.Is(err, layer1.ErrFeeCap) || r.rep.intents != 1 {
-		t.Errorf("commit above the cap: %v, %d intents", err, r.rep.intents)
-	}
-	if len(r.anchorAt(0).Attempts) != 1 || len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
-		t.Errorf("replaced above the cap: %s, alarms %v", describe(r.rep.cursors()), r.alarms)
-	}
-	r.failover(nil) // a cap above the spike
-	r.maintain()
-	r.mineEmpty(3)
-	r.maintain()
-	a := r.anchorAt(0)
-	if len(a.Attempts) != 2 {
-		t.Fatalf("not replaced: %s", describe(r.rep.cursors()))
-	}
-	market, err := r.client.Block(t.Context(), layer1.Latest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if tip, fee := attemptFees(t, a.Attempts[1]); fee.Cmp(market.BaseFee) <= 0 || tip.Cmp(fee) > 0 {
-		t.Errorf("bid %s with a tip of %s on a base fee of %s", fee, tip, market.BaseFee)
-	}
-	r.proxy.Mend()
-	r.failover(nil)
-	r.finish()
-}
-
-// The manager keeps a large transaction's fees within the limit of nodes. Otherwise no pool would accept it, no replacement
-// could outbid it, and it would block its nonce for good.
-func TestFeesThatNodesLetPay(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 16)
-	market, err := r.client.Block(t.Context(), layer1.Latest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	spike(r.proxy, 250e9/market.BaseFee.Int64()) // gwei, half of the hard cap
-	r.mustCommit(1, 16)
-	r.noAlarms()
-	r.proxy.Mend()
-	r.settle("committed", committed(16))
 }
 
 // Deploy reads the contract at the receipt's block, and waits if a lagging backend lacks that block.

@@ -159,5 +159,5 @@ func is[E error](err error) bool {
 // answered reports whether err is a definite answer of a node. A refusal for the rate of requests is not definite.
 func answered(err error) bool {
 	var a *AnswerError
-	return errors.As(err, &a) && !a.limited()
+	return errors.As(err, &a) && !a.rateLimited()
 }

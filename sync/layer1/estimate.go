@@ -77,7 +77,7 @@ func (c *Client) Fees(ctx context.Context, blocks int) (Fees, error) {
 	if err != nil {
 		return Fees{}, err
 	}
-	err = c.call(ctx, &raw, "eth_feeHistory", hexutil.Uint64(blocks), string(Latest), []int{})
+	err = c.router.call(ctx, &raw, "eth_feeHistory", hexutil.Uint64(blocks), string(Latest), []int{})
 	switch {
 	case answered(err): // a node may lack the method; the latest block's base fee is the nearest to the next one's
 		raw.Base = []*hexutil.Big{(*hexutil.Big)(latest)}

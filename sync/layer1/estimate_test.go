@@ -16,7 +16,7 @@ import (
 // test logs into package cost.
 func TestEstimatesAreWithinTenPercent(t *testing.T) {
 	t.Parallel()
-	w := newWire(t)
+	w := newRawSender(t)
 	check := func(what string, role int, kind cursor.Kind, first uint64, batches int, data []byte, blobs []da.Blob) {
 		t.Helper()
 		receipt, raw := w.sendRaw(role, data, blobs)
@@ -64,7 +64,7 @@ func TestEstimatesAreWithinTenPercent(t *testing.T) {
 }
 
 // load seals batches of these sizes and makes their cargo.
-func (w *wire) load(mode da.ProviderID, sizes []int) da.Cargo {
+func (w *rawSender) load(mode da.ProviderID, sizes []int) da.Cargo {
 	w.t.Helper()
 	var envelopes []da.Envelope
 	for _, size := range sizes {
@@ -92,7 +92,7 @@ func (w *wire) load(mode da.ProviderID, sizes []int) da.Cargo {
 // The next block charges the prices that the chain stated before it, whatever fee schedule its fork has.
 func TestFeesAreTheNextBlocks(t *testing.T) {
 	t.Parallel()
-	w := newWire(t)
+	w := newRawSender(t)
 	for range 2 {
 		cargo := w.load(da.ProviderBlob, []int{100})
 		fees, err := w.client.Fees(t.Context(), 3)

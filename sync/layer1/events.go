@@ -51,9 +51,9 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	if seen.HeaderHash == ([32]byte{}) {
 		return CommitEvent{}, fmt.Errorf("commit of batch %d: L1 is at %d", seen.Number, seen.State.LastCommitted)
 	}
-	m := marking{of: func(state contract.InspectOutput) mark { return mark{hash: state.HeaderHash} }}
-	m.blind = func(ctx context.Context, q query, scan scanning) (bool, error) { return c.nearSeal(ctx, seen, q, scan) }
-	return backwards(ctx, c, seen, "commit", m, func(logs []types.Log) (CommitEvent, bool, error) {
+	m := markReader{of: func(state contract.InspectOutput) mark { return mark{hash: state.HeaderHash} }}
+	m.withoutState = func(ctx context.Context, q query, scan scanFunc) (bool, error) { return c.nearSeal(ctx, seen, q, scan) }
+	return searchBackwards(ctx, c, seen, "commit", m, func(logs []types.Log) (CommitEvent, bool, error) {
 		events, err := c.commitsIn(logs)
 		for _, e := range slices.Backward(events) {
 			if e.HeaderHash == seen.HeaderHash {
@@ -64,9 +64,9 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	})
 }
 
-// backwards searches for an event of an inspected batch from its block down to the contract's first.
-func backwards[E any](
-	ctx context.Context, c *Contract, seen Inspection, what string, m marking, match func([]types.Log) (E, bool, error),
+// searchBackwards searches for an event of an inspected batch from its block down to the contract's first.
+func searchBackwards[E any](
+	ctx context.Context, c *Contract, seen Inspection, what string, m markReader, match func([]types.Log) (E, bool, error),
 ) (event E, err error) {
 	created, err := c.createdBlock(ctx, seen.Block)
 	if err != nil {
@@ -81,7 +81,7 @@ func backwards[E any](
 		return found, merr
 	})
 	if err == nil && !found {
-		c.client.turn() // the endpoint's logs lack an event that its state implies
+		c.client.router.rotate() // the endpoint's logs lack an event that its state implies
 		err = fmt.Errorf("batch %d, header %x: %w", seen.Number, seen.HeaderHash, ErrNoEvent)
 	}
 	if err != nil {

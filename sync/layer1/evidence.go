@@ -17,21 +17,21 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// anchors looks for evidence about every anchor in flight. An error about one anchor
+// trackAnchors looks for evidence about every anchor in flight. An error about one anchor
 // does not hold up the others, unless the chain does not answer or was reorganized.
-func (f *Follower) anchors(ctx context.Context) error {
+func (f *Follower) trackAnchors(ctx context.Context) error {
 	var errs []error
 	cur := f.cursors()
 	latest := cur.Follow().Latest
 	nonces := accountNonces{} // next nonce at the follow point
-	f.unread, f.turned = 0, false
+	f.unreadable, f.rotated = 0, false
 	for _, a := range cur.InFlight() {
-		err := f.anchor(ctx, a, latest, nonces)
+		err := f.trackAnchor(ctx, a, latest, nonces)
 		if err == nil {
 			continue
 		}
 		errs = append(errs, fmt.Errorf("anchor of batches %d to %d at nonce %d: %w", a.First, a.Last, a.Nonce, err))
-		if is[*TransportError](err) || errors.Is(err, errMoved) || ctx.Err() != nil {
+		if is[*TransportError](err) || errors.Is(err, errReorged) || ctx.Err() != nil {
 			break
 		}
 	}
@@ -48,7 +48,7 @@ type accountNonce struct {
 
 type accountNonces map[cursor.Account]*accountNonce
 
-func (f *Follower) anchor(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, nonces accountNonces) error {
+func (f *Follower) trackAnchor(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, nonces accountNonces) error {
 	switch a.Status {
 	case cursor.StatusPending:
 		n := nonces[a.Account]
@@ -61,22 +61,22 @@ func (f *Follower) anchor(ctx context.Context, a cursor.Anchor, latest cursor.Bl
 			nonces[a.Account] = n
 		}
 		if a.Nonce < n.next {
-			return f.consumed(ctx, a, latest, true)
+			return f.findReceipt(ctx, a, latest, true)
 		}
 		if n.looked {
 			return nil
 		}
 		n.looked = true
-		err := f.consumed(ctx, a, latest, false)
+		err := f.findReceipt(ctx, a, latest, false)
 		if now, ok := f.find(a); ok && now.Status != cursor.StatusPending {
 			n.looked = false // it had landed: look at the next one too
 		}
 		return err
 	case cursor.StatusIncluded:
-		return f.deepen(ctx, a, latest)
+		return f.recordAtDepth(ctx, a, latest)
 	case cursor.StatusFailed:
 		if a.TxHash == (cursor.Hash{}) {
-			return f.recovered(ctx, a, latest)
+			return f.recheckLost(ctx, a, latest)
 		}
 	case cursor.StatusAtDepth:
 	}
@@ -93,10 +93,10 @@ func (f *Follower) find(a cursor.Anchor) (cursor.Anchor, bool) {
 	return cursor.Anchor{}, false
 }
 
-// orphaned checks whether a block below the ring that holds an anchor or a deposit is still canonical. Nothing else shows a
-// reorganization of such old blocks, which a long outage can hide. If the block is not canonical, orphaned takes back everything
-// above the finalized block, and returns errMoved.
-func (f *Follower) orphaned(ctx context.Context, block cursor.BlockRef) error {
+// checkBuried checks whether a block below the ring that holds an anchor or a deposit is still canonical. Nothing else shows a
+// reorganization of such old blocks, which a long outage can hide. If the block is not canonical, checkBuried takes back
+// everything above the finalized block, and returns errReorged.
+func (f *Follower) checkBuried(ctx context.Context, block cursor.BlockRef) error {
 	cur := f.cursors()
 	final := cur.Follow().Finalized
 	if _, ringed := cur.Block(block.Number); ringed || block.Number <= final.Number {
@@ -113,13 +113,13 @@ func (f *Follower) orphaned(ctx context.Context, block cursor.BlockRef) error {
 	case final == (cursor.BlockRef{}):
 		return fmt.Errorf("block %d, which something recorded stands in, is not canonical: %w", block.Number, ErrDeepReorg)
 	}
-	return errors.Join(errMoved, f.takeBack(ctx, final, b))
+	return errors.Join(errReorged, f.recordReorg(ctx, final, b))
 }
 
-// consumed finds out which transaction used a pending anchor's nonce, by the receipts
+// findReceipt finds out which transaction used a pending anchor's nonce, by the receipts
 // of all its attempts. known says that the nonce is used: only then does the lack of a
 // receipt mean that a transaction without an intent used it.
-func (f *Follower) consumed(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, known bool) error {
+func (f *Follower) findReceipt(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef, known bool) error {
 	for _, attempt := range a.Attempts {
 		r, err := f.client.Receipt(ctx, attempt.TxHash)
 		if errors.Is(err, ErrNotFound) {
@@ -128,7 +128,7 @@ func (f *Follower) consumed(ctx context.Context, a cursor.Anchor, latest cursor.
 		if err != nil {
 			return err
 		}
-		block, ok, err := f.observed(ctx, r.Block, r.Hash, latest)
+		block, ok, err := f.canonicalRef(ctx, r.Block, r.Hash, latest)
 		if err != nil {
 			return err
 		}
@@ -136,19 +136,19 @@ func (f *Follower) consumed(ctx context.Context, a cursor.Anchor, latest cursor.
 			continue // the receipt is of another branch; another attempt may have landed on this one
 		}
 		if !r.Success {
-			return f.failed(ctx, a, attempt, block, latest)
+			return f.recordFailed(ctx, a, attempt, block, latest)
 		}
-		return f.included(ctx, a, attempt, block, latest)
+		return f.recordIncluded(ctx, a, attempt, block, latest)
 	}
 	if !known {
 		return nil
 	}
-	return f.foreign(ctx, a, latest)
+	return f.usedWithoutReceipt(ctx, a, latest)
 }
 
-// observed turns a receipt's block into a reference, if it is canonical and not
+// canonicalRef turns a receipt's block into a reference, if it is canonical and not
 // above the follow point.
-func (f *Follower) observed(ctx context.Context, number uint64, hash [32]byte, latest cursor.BlockRef) (cursor.BlockRef, bool, error) {
+func (f *Follower) canonicalRef(ctx context.Context, number uint64, hash [32]byte, latest cursor.BlockRef) (cursor.BlockRef, bool, error) {
 	if number > latest.Number {
 		return cursor.BlockRef{}, false, nil
 	}
@@ -159,14 +159,14 @@ func (f *Follower) observed(ctx context.Context, number uint64, hash [32]byte, l
 	return b.Ref(), b.Hash == hash, nil
 }
 
-func (f *Follower) included(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
+func (f *Follower) recordIncluded(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
 	if !attempt.Cancel && !attempt.Stale {
-		agrees, err := f.agrees(ctx, a, block)
+		agrees, err := f.contractHolds(ctx, a, block)
 		if err != nil && (answered(err) || errors.Is(err, ErrNoContract)) { // the node does not keep the state of that block
-			agrees, err = f.agrees(ctx, a, latest)
+			agrees, err = f.contractHolds(ctx, a, latest)
 		}
 		if err == nil && !agrees && a.Kind == cursor.Commit { // the guardian may have reverted it: for reconciliation
-			agrees, err = f.emitted(ctx, a, block)
+			agrees, err = f.commitEmitted(ctx, a, block)
 		}
 		if err != nil {
 			return err
@@ -188,9 +188,9 @@ func (f *Follower) included(ctx context.Context, a cursor.Anchor, attempt cursor
 	return nil
 }
 
-// agrees says whether the contract's state at a block has the anchor's last batch as
+// contractHolds says whether the contract's state at a block has the anchor's last batch as
 // committed, or as verified. It is false for a filler.
-func (f *Follower) agrees(ctx context.Context, a cursor.Anchor, at cursor.BlockRef) (bool, error) {
+func (f *Follower) contractHolds(ctx context.Context, a cursor.Anchor, at cursor.BlockRef) (bool, error) {
 	if a.First == 0 {
 		return false, nil
 	}
@@ -204,17 +204,17 @@ func (f *Follower) agrees(ctx context.Context, a cursor.Anchor, at cursor.BlockR
 	return a.Kind == cursor.Commit && seen.Committed() || a.Kind == cursor.Verify && seen.Verified(), nil
 }
 
-// emitted says whether a block has the contract's event of an anchor's commit.
-func (f *Follower) emitted(ctx context.Context, a cursor.Anchor, at cursor.BlockRef) (bool, error) {
+// commitEmitted says whether a block has the contract's event of an anchor's commit.
+func (f *Follower) commitEmitted(ctx context.Context, a cursor.Anchor, at cursor.BlockRef) (bool, error) {
 	events, err := f.contract.Commits(ctx, at.Number, at.Number)
 	return slices.ContainsFunc(events, func(e CommitEvent) bool {
 		return e.Number == a.Last && e.HeaderHash == a.HeaderHashes[len(a.HeaderHashes)-1]
 	}), err
 }
 
-// failed records a status-0 receipt once its block is at depth: the nonce counts as
+// recordFailed records a status-0 receipt once its block is at depth: the nonce counts as
 // used then, and the batches can be anchored again.
-func (f *Follower) failed(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
+func (f *Follower) recordFailed(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
 	if latest.Number < block.Number+f.cfg.Depth {
 		return nil
 	}
@@ -242,18 +242,18 @@ func (f *Follower) whyFailed(ctx context.Context, attempt cursor.Attempt, accoun
 	}
 	from := common.Address(account)
 	_, err := f.client.callWith(ctx, callArgs{From: &from, To: tx.To(), Data: tx.Data(), BlobHashes: tx.BlobHashes()}, AtNumber(block.Number-1))
-	if revert, ok := errors.AsType[*RevertError](f.contract.reason(err)); ok {
+	if revert, ok := errors.AsType[*RevertError](f.contract.decodeRevert(err)); ok {
 		return unknown + ": " + revert.Error()
 	}
 	return unknown
 }
 
-// foreign handles a nonce that is used although none of the anchor's attempts has a
+// usedWithoutReceipt handles a nonce that is used although none of the anchor's attempts has a
 // receipt. It acts only when every endpoint that answers states so at depth. If the
 // contract holds the batches, the anchor landed and no endpoint keeps the receipt.
 // Otherwise a transaction without an intent used the nonce, and the batches can be
 // anchored again.
-func (f *Follower) foreign(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
+func (f *Follower) usedWithoutReceipt(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
 	if latest.Number < f.cfg.Depth {
 		return nil
 	}
@@ -263,22 +263,22 @@ func (f *Follower) foreign(ctx context.Context, a cursor.Anchor, latest cursor.B
 		return err
 	}
 	if confirmed <= a.Nonce {
-		if !f.turned { // if this endpoint alone states the use, it must not keep the manager from sending the anchor
-			f.client.turn()
+		if !f.rotated { // if this endpoint alone states the use, it must not keep the manager from sending the anchor
+			f.client.router.rotate()
 		}
-		f.turned = true
+		f.rotated = true
 		return nil
 	}
 	block, err := f.client.Block(ctx, AtNumber(deep))
 	if err != nil {
 		return err
 	}
-	agrees, err := f.agrees(ctx, a, block.Ref())
+	agrees, err := f.contractHolds(ctx, a, block.Ref())
 	if err != nil {
 		return err
 	}
-	if agrees && !a.Stale && !f.elsewhere(a) {
-		return f.unreceipted(ctx, a, block.Ref())
+	if agrees && !a.Stale && !f.anchoredElsewhere(a) {
+		return f.recordWithoutReceipt(ctx, a, block.Ref())
 	}
 	f.cfg.Counters.ForeignNonce.Add(1)
 	f.alarm(&ForeignNonceError{Account: a.Account, Nonce: a.Nonce, Confirmed: confirmed})
@@ -288,33 +288,33 @@ func (f *Follower) foreign(ctx context.Context, a cursor.Anchor, latest cursor.B
 	})
 }
 
-// recovered looks again at an anchor that was recorded as lost: a receipt may turn
+// recheckLost looks again at an anchor that was recorded as lost: a receipt may turn
 // up, or the contract may hold its batches although no other anchor committed them.
-func (f *Follower) recovered(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
+func (f *Follower) recheckLost(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
 	if superseded(f.cursors(), a) {
 		return nil // another anchor has its batches on L1
 	}
-	if err := f.consumed(ctx, a, latest, false); err != nil {
+	if err := f.findReceipt(ctx, a, latest, false); err != nil {
 		return err
 	}
 	now, ok := f.find(a)
-	if !ok || now.Status != cursor.StatusFailed || a.Stale || latest.Number < f.cfg.Depth || f.elsewhere(a) {
+	if !ok || now.Status != cursor.StatusFailed || a.Stale || latest.Number < f.cfg.Depth || f.anchoredElsewhere(a) {
 		return nil
 	}
 	block, err := f.client.Block(ctx, AtNumber(latest.Number-f.cfg.Depth))
 	if err != nil {
 		return err
 	}
-	agrees, err := f.agrees(ctx, a, block.Ref())
+	agrees, err := f.contractHolds(ctx, a, block.Ref())
 	if err != nil || !agrees {
 		return err
 	}
-	return f.unreceipted(ctx, a, block.Ref())
+	return f.recordWithoutReceipt(ctx, a, block.Ref())
 }
 
-// elsewhere says whether another anchor brought this one's batches to L1, or may have. A pending one may: its receipt will show
+// anchoredElsewhere says whether another anchor brought this one's batches to L1, or may have. A pending one may: its receipt will show
 // it.
-func (f *Follower) elsewhere(a cursor.Anchor) bool {
+func (f *Follower) anchoredElsewhere(a cursor.Anchor) bool {
 	cur := f.cursors()
 	return superseded(cur, a) || slices.ContainsFunc(cur.Anchors(a.Kind), func(x *cursor.Anchor) bool {
 		return x.Status == cursor.StatusPending && (x.Nonce != a.Nonce || x.Account != a.Account) &&
@@ -335,10 +335,10 @@ func superseded(cur *cursor.Cursor, a cursor.Anchor) bool {
 	return in != nil && (in.Nonce != a.Nonce || in.Account != a.Account)
 }
 
-// unreceipted records an anchor that landed and whose receipt no endpoint keeps:
+// recordWithoutReceipt records an anchor that landed and whose receipt no endpoint keeps:
 // the contract's state at depth is the evidence. All attempts carry the same content,
 // and it is unknown which one landed, so the newest is recorded.
-func (f *Follower) unreceipted(ctx context.Context, a cursor.Anchor, block cursor.BlockRef) error {
+func (f *Follower) recordWithoutReceipt(ctx context.Context, a cursor.Anchor, block cursor.BlockRef) error {
 	for _, at := range slices.Backward(a.Attempts) {
 		if !at.Cancel && !at.Stale {
 			f.log.Warn("L1 holds an anchor's batches but no receipt", "first", a.First, "last", a.Last, "nonce", a.Nonce)
@@ -349,24 +349,24 @@ func (f *Follower) unreceipted(ctx context.Context, a cursor.Anchor, block curso
 	return nil
 }
 
-// deepen records that an included anchor is at depth, if its block is still canonical.
-func (f *Follower) deepen(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
+// recordAtDepth records that an included anchor is at depth, if its block is still canonical.
+func (f *Follower) recordAtDepth(ctx context.Context, a cursor.Anchor, latest cursor.BlockRef) error {
 	if latest.Number < a.Block.Number+f.cfg.Depth {
 		return nil
 	}
-	if a.Kind == cursor.Commit && f.unread != 0 && a.First > f.unread {
-		return nil // it cannot count before the unread one, and a DA provider that hangs would hold up the poll for each commit
+	if a.Kind == cursor.Commit && f.unreadable != 0 && a.First > f.unreadable {
+		return nil // it cannot count before the unreadable one, and a DA provider that hangs would delay the poll for each commit
 	}
-	block, canonical, err := f.observed(ctx, a.Block.Number, a.Block.Hash, latest)
+	block, canonical, err := f.canonicalRef(ctx, a.Block.Number, a.Block.Hash, latest)
 	if err != nil {
 		return err
 	}
 	if !canonical {
-		return f.misplaced(ctx, a, block, latest)
+		return f.recheckMisplaced(ctx, a, block, latest)
 	}
 	if a.Kind == cursor.Commit && f.cfg.Readable != nil {
 		if err = f.cfg.Readable(ctx, a); err != nil {
-			f.unread = a.First
+			f.unreadable = a.First
 			f.alarm(fmt.Errorf("batches %d to %d do not count as committed: %w", a.First, a.Last, err))
 			return nil
 		}
@@ -377,9 +377,10 @@ func (f *Follower) deepen(ctx context.Context, a cursor.Anchor, latest cursor.Bl
 	return f.record(ctx, cursor.AtDepth{Kind: a.Kind, Account: a.Account, Nonce: a.Nonce})
 }
 
-// misplaced looks again for an anchor whose recorded block is not canonical. If the ring has that number, the next poll detects
-// the reorganization by parent hashes. Otherwise misplaced records the anchor as failed, and then looks for it by its receipts.
-func (f *Follower) misplaced(ctx context.Context, a cursor.Anchor, instead, latest cursor.BlockRef) error {
+// recheckMisplaced looks again for an anchor whose recorded block is not canonical. If the ring has that number, the next poll
+// detects the reorganization by parent hashes. Otherwise the follower records the anchor as failed, and then looks for it by its
+// receipts.
+func (f *Follower) recheckMisplaced(ctx context.Context, a cursor.Anchor, instead, latest cursor.BlockRef) error {
 	if _, ringed := f.cursors().Block(instead.Number); ringed {
 		return nil // the next poll sees the reorganization
 	}
@@ -389,5 +390,5 @@ func (f *Follower) misplaced(ctx context.Context, a cursor.Anchor, instead, late
 	if err != nil {
 		return err
 	}
-	return f.recovered(ctx, a, latest)
+	return f.recheckLost(ctx, a, latest)
 }

@@ -15,10 +15,10 @@ func BlobTransactionForTest(chainID, nonce uint64, hashes []common.Hash, data []
 }
 
 // SetTimeoutForTest changes the timeout of requests. No request may be under way.
-func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.timeout = timeout }
+func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.router.timeout = timeout }
 
 // ParseSignature is parseSignature.
 var ParseSignature = parseSignature
 
-// Refused is refused.
-var Refused = refused
+// Refused is definitelyRefused.
+var Refused = definitelyRefused

@@ -36,10 +36,10 @@ type fees struct {
 	blob     *big.Int // nil for a plain transaction
 }
 
-// mostFee is the highest fee cap with which nodes accept a transaction of so much gas. By default geth, Besu and reth refuse a
+// nodeFeeLimit is the highest fee cap with which nodes accept a transaction of so much gas. By default geth, Besu and reth refuse a
 // transaction that could cost more than one ether. reth includes the possible cost of the blobs: blobs is that cost in wei, nil
 // for none.
-func mostFee(gas uint64, blobs *big.Int) *big.Int {
+func nodeFeeLimit(gas uint64, blobs *big.Int) *big.Int {
 	most := big.NewInt(params.Ether)
 	if blobs != nil {
 		most.Sub(most, blobs)
@@ -47,11 +47,11 @@ func mostFee(gas uint64, blobs *big.Int) *big.Int {
 	return most.Div(most, new(big.Int).SetUint64(gas))
 }
 
-// leastDoubted is the tip up to which the client accepts a suggestion without a check, because a wrong one costs little. usualTip
+// trustedTip is the tip up to which the client accepts a suggestion without a check, because a wrong one costs little. usualTip
 // is the least that recent blocks are taken to have paid: blocks without transactions show no tip.
 var (
-	leastDoubted = big.NewInt(5 * params.GWei) //nolint:gochecknoglobals // a constant
-	usualTip     = big.NewInt(params.GWei)     //nolint:gochecknoglobals // a constant
+	trustedTip = big.NewInt(5 * params.GWei) //nolint:gochecknoglobals // a constant
+	usualTip   = big.NewInt(params.GWei)     //nolint:gochecknoglobals // a constant
 )
 
 // The client compares a suggested tip with the tips of tipBlocks recent blocks, in each with that at tipPercentile. Nodes suggest
@@ -77,7 +77,7 @@ func (c *Client) paidTip(ctx context.Context) (*big.Int, error) {
 	var history struct {
 		Reward [][]*hexutil.Big `json:"reward"`
 	}
-	err := c.call(ctx, &history, "eth_feeHistory", hexutil.Uint64(tipBlocks), string(Latest), []int{tipPercentile})
+	err := c.router.call(ctx, &history, "eth_feeHistory", hexutil.Uint64(tipBlocks), string(Latest), []int{tipPercentile})
 	if answered(err) {
 		return nil, nil //nolint:nilnil // documented
 	}
@@ -126,7 +126,7 @@ func (m *TxManager) fees(ctx context.Context, outbid []cursor.Attempt, c content
 		}
 		blobs = new(big.Int).Mul(out.blob, big.NewInt(int64(len(c.hashes))*params.BlobTxBlobGasPerBlob))
 	}
-	limit := minBig(m.MaxFeePerGas(), mostFee(c.gas, blobs))
+	limit := minBig(m.MaxFeePerGas(), nodeFeeLimit(c.gas, blobs))
 	if baseFee.Cmp(limit) >= 0 || least.fee.Cmp(limit) > 0 {
 		return fees{}, fmt.Errorf("base fee %s, smallest replacement %s, cap %s wei for each of %d gas: %w", baseFee, least.fee, limit, c.gas, ErrFeeCap)
 	}
@@ -206,4 +206,10 @@ func minBig(a, b *big.Int) *big.Int {
 		return a
 	}
 	return b
+}
+
+// feeCap is twice the base fee, and the tip. The base fee needs six full blocks to double.
+func feeCap(baseFee, tip *big.Int) *big.Int {
+	c := new(big.Int).Lsh(baseFee, 1)
+	return c.Add(c, tip)
 }

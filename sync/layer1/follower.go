@@ -106,9 +106,9 @@ type Follower struct {
 	log      *slog.Logger
 
 	// Poll alone uses these three.
-	inboxRead cursor.BlockRef // block up to which the cursor has the whole L1 queue
-	unread    uint64          // lowest batch whose commit this poll could not read back; 0 for none
-	turned    bool            // this poll left an endpoint because of its nonces
+	inboxRead  cursor.BlockRef // block up to which the cursor has the whole L1 queue
+	unreadable uint64          // lowest batch whose commit this poll could not read back; 0 for none
+	rotated    bool            // this poll left an endpoint because of its nonces
 
 	mu      sync.Mutex // guards the fields below
 	status  FollowerStatus
@@ -140,24 +140,24 @@ func (f *Follower) Status() FollowerStatus {
 	return f.status
 }
 
-// Poll looks at the chain once and records what is new. After an error the caller polls
+// Poll looks at the chain once and records the changes. After an error the caller polls
 // again: an L1 that cannot be read, or that serves a wrong chain, may come back. A retry
 // cannot fix a reorganization below finality or beyond the ring.
 func (f *Follower) Poll(ctx context.Context) error {
 	head, err := f.client.Block(ctx, Latest)
-	f.watch(head, err)
+	f.watchProgress(head, err)
 	if err != nil {
 		if split, ok := errors.AsType[*QuorumError](err); ok && split.Split {
 			f.alarm(split)
 		}
-		return f.named(ctx, head, err)
+		return f.asAnotherChain(ctx, head, err)
 	}
 	if err := f.follow(ctx, head); err != nil {
-		err = f.named(ctx, head, err)
+		err = f.asAnotherChain(ctx, head, err)
 		if wait, ok := errors.AsType[*waitError](err); ok {
 			f.log.Debug("L1 poll ends early", "reason", wait.reason)
 			if wait.lags {
-				f.client.turn()
+				f.client.router.rotate()
 			}
 			return nil
 		}
@@ -167,10 +167,10 @@ func (f *Follower) Poll(ctx context.Context) error {
 		return err
 	}
 	// One block is enough: if the newest one below the ring that holds an anchor or a deposit is canonical, so are all below it.
-	if err := f.orphaned(ctx, f.cursors().Buried()); err != nil {
+	if err := f.checkBuried(ctx, f.cursors().Buried()); err != nil {
 		return err
 	}
-	return f.named(ctx, head, errors.Join(f.inbox(ctx), f.anchors(ctx)))
+	return f.asAnotherChain(ctx, head, errors.Join(f.recordDeposits(ctx), f.trackAnchors(ctx)))
 }
 
 // waitError ends a poll early without a failure: the next poll goes on.
@@ -181,9 +181,9 @@ type waitError struct {
 
 func (e *waitError) Error() string { return e.reason }
 
-// watch is the watchdog on progress. While the head stands still, it alarms once per limit, and turns to the next endpoint
+// watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit, and turns to the next endpoint
 // each time.
-func (f *Follower) watch(head Block, err error) {
+func (f *Follower) watchProgress(head Block, err error) {
 	now := f.cfg.Now()
 	f.mu.Lock()
 	s := &f.status
@@ -203,7 +203,7 @@ func (f *Follower) watch(head Block, err error) {
 	f.mu.Unlock()
 	if alarm {
 		f.alarm(&StalledError{Block: block, For: still})
-		f.client.turn()
+		f.client.router.rotate()
 	}
 }
 
@@ -224,26 +224,26 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 	if err != nil {
 		return err
 	}
-	ring, err := f.newBlocks(ctx, ancestor, head) // before takeBack: a poll that saw two branches must take nothing back
+	ring, err := f.newBlocks(ctx, ancestor, head) // before recordReorg: a poll that saw two branches records nothing
 	if err != nil {
 		return err
 	}
 	if len(ring) > 0 && ring[0].Number > ancestor.Number+1 && ancestor == cur.Follow().Latest {
-		if ancestor, err = f.unlinked(ctx, cur, head); err != nil {
+		if ancestor, err = f.ancestorAcrossGap(ctx, cur, head); err != nil {
 			return err
 		}
 	}
 	if ancestor != cur.Follow().Latest {
-		if err = f.takeBack(ctx, ancestor, head); err != nil {
+		if err = f.recordReorg(ctx, ancestor, head); err != nil {
 			return err
 		}
 		cur = f.cursors()
 	}
-	safe, err := f.mark(ctx, Safe, cur.Follow().Safe, head)
+	safe, err := f.finalityBlock(ctx, Safe, cur.Follow().Safe, head)
 	if err != nil {
 		return err
 	}
-	finalized, err := f.mark(ctx, Finalized, cur.Follow().Finalized, head)
+	finalized, err := f.finalityBlock(ctx, Finalized, cur.Follow().Finalized, head)
 	if err != nil {
 		return err
 	}
@@ -261,9 +261,9 @@ func (f *Follower) follow(ctx context.Context, head Block) error {
 	return f.cfg.Failpoint.at(StepObserved)
 }
 
-// takeBack records that every block above ancestor is gone. The cursor then takes
+// recordReorg records that every block above ancestor is gone. The cursor then takes
 // back all that it recorded by these blocks: their anchors are pending again.
-func (f *Follower) takeBack(ctx context.Context, ancestor cursor.BlockRef, head Block) error {
+func (f *Follower) recordReorg(ctx context.Context, ancestor cursor.BlockRef, head Block) error {
 	tip := f.cursors().Follow().Latest
 	f.log.Warn("L1 reorganization", "ancestor", ancestor.Number, "taken_back", tip.Number-ancestor.Number, "head", head.Number)
 	if err := f.record(ctx, cursor.L1Reorg{Ancestor: ancestor, Head: head.Ref()}); err != nil {
@@ -279,7 +279,7 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 		return nil
 	}
 	if head.Number < final.Number {
-		if another := f.reset(ctx, cur, head); another != nil {
+		if another := f.chainWasReset(ctx, cur, head); another != nil {
 			return another
 		}
 		return &waitError{fmt.Sprintf("the endpoint's head %d lies below the finalized block %d", head.Number, final.Number), true}
@@ -328,7 +328,7 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 	if head.Number < newest.Number {
 		seen, ok := cur.Block(head.Number)
 		if !ok && head.Number < oldest.Number && final == (cursor.BlockRef{}) {
-			if another := f.reset(ctx, cur, head); another != nil {
+			if another := f.chainWasReset(ctx, cur, head); another != nil {
 				return cursor.BlockRef{}, another
 			}
 		}
@@ -369,11 +369,11 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 	return cursor.BlockRef{}, fmt.Errorf("none of blocks %d to %d is canonical: %w", oldest.Number, newest.Number, ErrDeepReorg)
 }
 
-// unlinked returns the ancestor where no parent hash links the new blocks to the followed ones. There only one backend's word
-// says that the followed blocks are canonical, and that backend may be stuck on an abandoned branch. So unlinked reads the
-// contract at the new head. Along one chain the contract never loses verified batches or deposits: if some are missing, the
+// ancestorAcrossGap returns the ancestor when no parent hash links the new blocks to the followed ones. Then only one backend's
+// word says that the followed blocks are canonical, and that backend may be stuck on an abandoned branch. So the follower reads
+// the contract at the new head. Along one chain the contract never loses verified batches or deposits: if some are missing, the
 // followed blocks are not canonical.
-func (f *Follower) unlinked(ctx context.Context, cur *cursor.Cursor, head Block) (cursor.BlockRef, error) {
+func (f *Follower) ancestorAcrossGap(ctx context.Context, cur *cursor.Cursor, head Block) (cursor.BlockRef, error) {
 	follow, in, proven := cur.Follow(), cur.Inbox(), cur.Heads().Proven
 	if follow.Latest == (cursor.BlockRef{}) || in.To == 0 && proven == 0 {
 		return follow.Latest, nil
@@ -433,9 +433,9 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 	return refs, nil
 }
 
-// mark reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has passed it
+// finalityBlock reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has passed it
 // since head was read: on a chain that finalizes faster than a poll reads, every poll finds it so.
-func (f *Follower) mark(ctx context.Context, tag Tag, was cursor.BlockRef, head Block) (cursor.BlockRef, error) {
+func (f *Follower) finalityBlock(ctx context.Context, tag Tag, was cursor.BlockRef, head Block) (cursor.BlockRef, error) {
 	b, err := f.client.Block(ctx, tag)
 	switch {
 	case errors.Is(err, ErrNoFinality):

@@ -282,7 +282,7 @@ func TestTakenBackInTheSameBlock(t *testing.T) {
 	r := newRig(t)
 	skipOn(t, r.chain, "anvil orders a block's transactions by their fee caps", counterpart.Anvil)
 	r.rep.seal(t, 1)
-	r.proxy.With(states("eth_maxPriorityFeePerGas", "0x12a05f200")) // 5 gwei: more than the guardian pays, so the commit comes first
+	r.proxy.With(fixedResult("eth_maxPriorityFeePerGas", "0x12a05f200")) // 5 gwei: more than the guardian pays, so the commit comes first
 	r.mustCommit(1, 1)
 	r.foreignTx(guardianKey, r.contract, contract.NewHoldfast().PackRevertBatches(1, nil))
 	r.mine(1)
@@ -391,8 +391,7 @@ func TestDeepReorg(t *testing.T) {
 	}
 }
 
-// A watchdog alarms when the head stands still, once per stall, and
-// an outage counts as standing still.
+// The watchdog raises an alarm when the head stands still, at most once per StallAfter. An outage counts as standing still.
 func TestWatchdog(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

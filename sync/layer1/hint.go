@@ -53,7 +53,7 @@ func (c *Contract) earliest(ctx context.Context, number uint64, hash [32]byte, f
 
 // nearSeal looks for the commit of an inspected batch in the blocks of q: first from its hint upwards, then below the hint. The
 // best hint is the block in which a history found the commit.
-func (c *Contract) nearSeal(ctx context.Context, seen Inspection, q query, scan scanning) (done bool, err error) {
+func (c *Contract) nearSeal(ctx context.Context, seen Inspection, q query, scan scanFunc) (done bool, err error) {
 	var first uint64
 	var ok bool
 	if blocks := c.blocks.Load(); blocks != nil && seen.Number-1 < uint64(len(*blocks)) {
@@ -70,15 +70,15 @@ func (c *Contract) nearSeal(ctx context.Context, seen Inspection, q query, scan 
 	return scan(q)
 }
 
-// leap reads the blocks of q for a history, but skips those before the seal of the next batch that the history lacks.
-func (w *walk) leap(ctx context.Context, q query, scan scanning) (done bool, err error) {
+// scanByHints reads the blocks of q for a history, but skips those before the seal of the next batch that the history lacks.
+func (w *historyScan) scanByHints(ctx context.Context, q query, scan scanFunc) (done bool, err error) {
 	for stride := uint64(firstStride); !q.empty() && err == nil; stride = min(2*stride, longestStride) {
 		if next := w.resume(ctx, q); next > q.from {
 			q.from, stride, w.skipped = next, firstStride, true
 		}
 		if !q.empty() {
 			var part query
-			part, q = q.cut(stride * w.contract.client.logSpan())
+			part, q = q.cut(stride * w.contract.client.router.logSpan())
 			_, err = scan(part)
 		}
 	}
@@ -86,7 +86,7 @@ func (w *walk) leap(ctx context.Context, q query, scan scanning) (done bool, err
 }
 
 // resume returns the first block of q that may have a commit that the history lacks.
-func (w *walk) resume(ctx context.Context, q query) uint64 {
+func (w *historyScan) resume(ctx context.Context, q query) uint64 {
 	c := w.contract
 	if c.sealed == nil || w.awaited.number != 0 {
 		return q.from

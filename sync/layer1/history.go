@@ -43,10 +43,10 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 		return History{}, err
 	}
 	q := query{from: created, to: seen.Block.Number}
-	w := walk{contract: c, commits: h.Commits}
+	w := historyScan{contract: c, commits: h.Commits}
 	err = w.read(ctx, q, seen.State.LastHash)
 	if errors.Is(err, ErrNoEvent) && w.skipped { // a hint may be wrong
-		w = walk{contract: c.Hinted(nil), commits: h.Commits}
+		w = historyScan{contract: c.Hinted(nil), commits: h.Commits}
 		err = w.read(ctx, q, seen.State.LastHash)
 	}
 	if err != nil {
@@ -60,8 +60,8 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 	return h, nil
 }
 
-// walk collects the commits of a history in the chain's order.
-type walk struct {
+// historyScan collects the commits of a history in the chain's order.
+type historyScan struct {
 	contract *Contract
 	commits  []CommitEvent // of batch i+1 at i
 	newest   uint64        // number of the batch whose commit was read last
@@ -70,8 +70,8 @@ type walk struct {
 }
 
 // read fills in the commits from the blocks of q. last is the header hash of the last batch.
-func (w *walk) read(ctx context.Context, q query, last [32]byte) error {
-	m := marking{blind: w.leap, of: func(s contract.InspectOutput) mark { return mark{s.State.LastCommitted, s.State.LastHash} }}
+func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
+	m := markReader{withoutState: w.scanByHints, of: func(s contract.InspectOutput) mark { return mark{s.State.LastCommitted, s.State.LastHash} }}
 	err := w.contract.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		events, failed := w.contract.commitsIn(logs)
 		for _, e := range events {
@@ -114,7 +114,7 @@ func (c *Contract) Headers(ctx context.Context, txHash [32]byte) ([]batch.Header
 }
 
 // headersIn returns the headers in a commit transaction; errOtherCall if the transaction is no commit.
-func headersIn(tx mined) ([]batch.Header, error) {
+func headersIn(tx minedTx) ([]batch.Header, error) {
 	raw, err := listArgument("commitBatches", 1, tx.input)
 	if err != nil {
 		return nil, err

@@ -91,7 +91,7 @@ func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64)
 	found := make([]cursor.Deposit, end-first)
 	missing := end - first
 	topic := depositTopic()
-	m := marking{of: func(state contract.InspectOutput) mark {
+	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(max(state.State.InboxLength, first), end)}
 	}}
 	q := query{from: floor, to: head, newestFirst: true, topics: []*common.Hash{&topic}}
@@ -109,7 +109,7 @@ func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64)
 		return nil, fmt.Errorf("read deposits of blocks %d to %d: %w", floor, head, err)
 	}
 	if missing > 0 {
-		c.client.turn()
+		c.client.router.rotate()
 		return nil, fmt.Errorf("deposits %d to %d in blocks %d to %d, %d missing: %w", first, end-1, floor, head, missing, ErrInboxLogs)
 	}
 	return found, nil
@@ -145,8 +145,8 @@ func (c *Contract) depositsIn(logs []types.Log) ([]depositLog, error) {
 	return out, nil
 }
 
-// inbox records the deposits that the contract has queued up to the follow point.
-func (f *Follower) inbox(ctx context.Context) error {
+// recordDeposits records the deposits that the contract has queued up to the follow point.
+func (f *Follower) recordDeposits(ctx context.Context) error {
 	cur := f.cursors()
 	head, in := cur.Follow().Latest, cur.Inbox()
 	if f.inboxRead == head {
@@ -159,12 +159,12 @@ func (f *Follower) inbox(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = f.still(ctx, head); err != nil {
+	if err = f.checkCanonical(ctx, head); err != nil {
 		return err
 	}
 	if held.Length < in.To || held.Hash != in.ToHash {
 		if last, waits := cur.Deposit(in.To - 1); waits && head.Number < last.Block.Number+f.cfg.Depth { // perhaps another branch's backend
-			return fmt.Errorf("deposit %d at L1 block %d: %w", last.Index, head.Number, errMoved)
+			return fmt.Errorf("deposit %d at L1 block %d: %w", last.Index, head.Number, errReorged)
 		}
 		return &InboxForkError{Length: min(held.Length, in.To), Recorded: in.ToHash, Held: held.Hash}
 	}
@@ -220,7 +220,7 @@ func (f *Follower) newDeposits(ctx context.Context, cur *cursor.Cursor, first, e
 			blocks[d.Block.Number] = block
 		}
 		if block.Hash != d.Block.Hash {
-			return nil, fmt.Errorf("deposit %d: block %d: %w", d.Index, block.Number, errMoved)
+			return nil, fmt.Errorf("deposit %d: block %d: %w", d.Index, block.Number, errReorged)
 		}
 		d.Block = block
 		asset, known := assets[d.Token]
@@ -232,7 +232,7 @@ func (f *Follower) newDeposits(ctx context.Context, cur *cursor.Cursor, first, e
 		}
 		d.Asset = asset
 	}
-	return deposits, f.still(ctx, head)
+	return deposits, f.checkCanonical(ctx, head)
 }
 
 // inboxFloor returns a block at or below that of the queue's next entry.
@@ -245,8 +245,8 @@ func (f *Follower) inboxFloor(ctx context.Context, cur *cursor.Cursor, next uint
 	return f.contract.createdBlock(ctx, Block{Number: head.Number})
 }
 
-// still checks that the block of this number still is the observed one, so that reads by number were reads of that block.
-func (f *Follower) still(ctx context.Context, block cursor.BlockRef) error {
+// checkCanonical checks that the observed block is still canonical, so that reads by its number were reads of that block.
+func (f *Follower) checkCanonical(ctx context.Context, block cursor.BlockRef) error {
 	_, err := f.client.canonical(ctx, block.Number, block.Hash)
 	return err
 }

@@ -20,8 +20,8 @@ import (
 
 const depositorKey = 7
 
-// bank lists ether on the rig's contract, with one gwei as the listed unit.
-func (r *rig) bank() *layer1.Contract {
+// listEther lists ether on the rig's contract, with one gwei as the listed unit.
+func (r *rig) listEther() *layer1.Contract {
 	c := layer1.NewContract(r.client, r.contract)
 	whileMining(r.t, r.chain, func(ctx context.Context) error {
 		_, err := c.Send(ctx, signer(r.t, ownerKey), c.ListTokenOrder(1, [20]byte{}, 9))
@@ -44,7 +44,7 @@ func (r *rig) deposit(c *layer1.Contract, gwei int64) (index uint64) {
 func TestDepositsAreRecorded(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	c := r.bank()
+	c := r.listEther()
 	if n, known, err := r.client.TokenDecimals(t.Context(), [20]byte{}, layer1.Latest); n != 18 || !known || err != nil {
 		t.Errorf("decimals of ether: %d %v %v", n, known, err)
 	}
@@ -93,7 +93,7 @@ func TestDepositsAreRecorded(t *testing.T) {
 func TestLogsThatLackDeposits(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	c := r.bank()
+	c := r.listEther()
 	r.deposit(c, 5)
 	r.deposit(c, 6)
 	logs := func(edit func([]map[string]any) []map[string]any) {
@@ -141,7 +141,7 @@ func TestLogsThatLackDeposits(t *testing.T) {
 func TestRecordingDepositsIsResumable(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	c := r.bank()
+	c := r.listEther()
 	r.deposit(c, 5)
 	r.poll()
 	r.deposit(c, 6)
@@ -171,7 +171,7 @@ func TestMissedReorgOfADeposit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRigOn(t, embedded.Config{SafeDepth: 150, FinalizedDepth: 150})
 			r.mine(150)
-			c := r.bank()
+			c := r.listEther()
 			r.deposit(c, 5)
 			r.poll()
 			was, _ := r.rep.cursors().Deposit(0)
@@ -203,7 +203,7 @@ func TestMissedReorgOfADeposit(t *testing.T) {
 func TestQueueOfAnotherBranch(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	c := r.bank()
+	c := r.listEther()
 	r.deposit(c, 5)
 	r.poll()
 	word := regexp.MustCompile(`^"0x[0-9a-f]{64}"$`)
@@ -234,7 +234,7 @@ func TestQueriesOfLogsThatAreRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
-			c := r.bank()
+			c := r.listEther()
 			r.deposit(c, 5)
 			r.rep.seal(t, 2)
 			r.mustCommit(1, 1)

@@ -72,15 +72,15 @@ func (s *span) refuse(width uint64) {
 
 // someLogs asks the endpoints in turn for the first blocks of a query, as many as an endpoint answers for at once. It returns
 // the logs and the number of these blocks.
-func (c *Client) someLogs(ctx context.Context, address common.Address, q query) ([]types.Log, uint64, error) {
+func (r *router) someLogs(ctx context.Context, address common.Address, q query) ([]types.Log, uint64, error) {
 	failed := &TransportError{Method: "eth_getLogs"}
-	first := int(c.preferred.Load())
-	for i := range c.endpoints {
-		index := (first + i) % len(c.endpoints)
-		logs, width, err := c.logsOf(ctx, c.endpoints[index], address, q)
+	first := int(r.preferred.Load())
+	for i := range r.endpoints {
+		index := (first + i) % len(r.endpoints)
+		logs, width, err := r.logsOf(ctx, r.endpoints[index], address, q)
 		if err == nil {
 			if index != first {
-				c.prefer(index)
+				r.prefer(index)
 			}
 			return logs, width, nil
 		}
@@ -93,7 +93,7 @@ func (c *Client) someLogs(ctx context.Context, address common.Address, q query) 
 }
 
 // logsOf asks one endpoint for logs, and halves the number of blocks for as long as the query is too much for it.
-func (c *Client) logsOf(ctx context.Context, e *endpoint, address common.Address, q query) ([]types.Log, uint64, error) {
+func (r *router) logsOf(ctx context.Context, e *endpoint, address common.Address, q query) ([]types.Log, uint64, error) {
 	for {
 		width := min(e.span.width(), q.to-q.from+1)
 		filter := struct {
@@ -107,23 +107,23 @@ func (c *Client) logsOf(ctx context.Context, e *endpoint, address common.Address
 		}
 		var logs []types.Log
 		began := time.Now()
-		err := c.askOrWait(ctx, e, &logs, "eth_getLogs", filter)
+		err := r.askOrWait(ctx, e, &logs, "eth_getLogs", filter)
 		if err == nil {
-			e.span.answered(width, time.Since(began) < c.timeout/4)
+			e.span.answered(width, time.Since(began) < r.timeout/4)
 			return slices.DeleteFunc(logs, func(l types.Log) bool { return l.Removed || l.Address != address }), width, nil
 		}
-		if ctx.Err() != nil || width == 1 || !c.tooMuch(ctx, e, err) {
+		if ctx.Err() != nil || width == 1 || !r.queryTooLarge(ctx, e, err) {
 			return nil, 0, err
 		}
 		e.span.refuse(width)
 	}
 }
 
-// tooMuch says whether an endpoint may answer a smaller query than the one that ended with err. After a time-out, a cut
+// queryTooLarge says whether an endpoint may answer a smaller query than the one that ended with err. After a time-out, a cut
 // connection or a gateway's error it may, if it still answers a cheap request.
-func (c *Client) tooMuch(ctx context.Context, e *endpoint, err error) bool {
+func (r *router) queryTooLarge(ctx context.Context, e *endpoint, err error) bool {
 	if answer, ok := errors.AsType[*AnswerError](err); ok {
-		return !answer.limited() && answer.Code != codeNoMethod
+		return !answer.rateLimited() && answer.Code != codeNoMethod
 	}
 	if is[*http.MaxBytesError](err) {
 		return true
@@ -131,7 +131,10 @@ func (c *Client) tooMuch(ctx context.Context, e *endpoint, err error) bool {
 	if unsent(err) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	return c.identify(ctx, e) == nil
+	return r.identify(ctx, e) == nil
 }
+
+// logSpan is how many blocks the next query of logs to the preferred endpoint would cover.
+func (r *router) logSpan() uint64 { return r.endpoints[r.preferred.Load()].span.width() }

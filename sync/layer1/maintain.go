@@ -2,8 +2,6 @@ package layer1
 
 // The manager finds the anchors in flight in the cursor alone. It never sends
 // rolled-back content again: new content takes the nonce, or a cancellation does.
-// It fills gaps in the nonces below the anchors in flight, because the chain mines
-// nothing above a gap.
 
 import (
 	"cmp"
@@ -25,20 +23,20 @@ import (
 // rollback removed, and closes gaps in the nonces. Call it at every poll interval, and
 // first of all after a failover.
 func (m *TxManager) Maintain(ctx context.Context) error {
-	if len(m.unsettled(m.cursors())) == 0 {
+	if len(m.sendable(m.cursors())) == 0 {
 		return nil
 	}
 	head, err := m.client.Block(ctx, Latest)
 	if err != nil {
 		return err
 	}
-	if err = m.disown(ctx); err != nil {
+	if err = m.abandonOtherAccounts(ctx); err != nil {
 		return err
 	}
 	if err = m.CancelStale(ctx); err != nil {
 		return err
 	}
-	open, err := m.unconfirmed(ctx, m.unsettled(m.cursors()))
+	open, err := m.unconfirmed(ctx, m.sendable(m.cursors()))
 	if err != nil {
 		return err
 	}
@@ -48,7 +46,7 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 	maps.DeleteFunc(m.accepted, func(nonce uint64, _ [32]byte) bool {
 		return !slices.ContainsFunc(open, func(a cursor.Anchor) bool { return a.Nonce == nonce })
 	})
-	late := m.late(open, head.Number)
+	late := m.oldestIsLate(open, head.Number)
 	var blobFee *big.Int // the market's; read when the first late blob transaction needs it
 	for i, a := range open {
 		if stale(a) {
@@ -64,7 +62,7 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 			}
 		}
 		// When the oldest anchor is late, all others that pay less than the market are replaced with it.
-		if late && (i == 0 || leftBehind(last, head.BaseFee, blobFee)) {
+		if late && (i == 0 || belowMarket(last, head.BaseFee, blobFee)) {
 			err = m.replace(ctx, a, last)
 		} else {
 			err = m.resend(ctx, a)
@@ -76,15 +74,15 @@ func (m *TxManager) Maintain(ctx context.Context) error {
 	return nil
 }
 
-// leftBehind says whether a transaction's fee cap for gas or for blobs is below the market's price.
-func leftBehind(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
+// belowMarket says whether a transaction's fee cap for gas or for blobs is below the market's price.
+func belowMarket(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
 	return tx.GasFeeCap().Cmp(baseFee) < 0 || contentOf(tx).blobs() && tx.BlobGasFeeCap().Cmp(blobFee) < 0
 }
 
-// unseen says whether no node accepted an anchor although it pays the market's price. Then a higher fee does not help, and the
+// neverAccepted says whether no node accepted an anchor although it pays the market's price. Then a higher fee does not help, and the
 // fee would rise for as long as no node can be reached. A private relay differs: it accepts transactions and shows none. If it
 // does not get an accepted one into a block, the fee is too low for it, whatever the market's price.
-func (m *TxManager) unseen(ctx context.Context, a cursor.Anchor, last *types.Transaction) (bool, error) {
+func (m *TxManager) neverAccepted(ctx context.Context, a cursor.Anchor, last *types.Transaction) (bool, error) {
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
 		return false, err
 	}
@@ -98,7 +96,7 @@ func (m *TxManager) unseen(ctx context.Context, a cursor.Anchor, last *types.Tra
 			return false, err
 		}
 	}
-	if last.GasTipCap().Cmp(tip) < 0 || leftBehind(last, baseFee, blobFee) {
+	if last.GasTipCap().Cmp(tip) < 0 || belowMarket(last, baseFee, blobFee) {
 		return false, nil
 	}
 	if m.accepted[a.Nonce] == [32]byte(last.Hash()) {
@@ -147,7 +145,7 @@ func cancelled(a cursor.Anchor) bool { return newest(a).Cancel }
 // that the node does not have. It sends no batches, so it may be called while
 // anchoring is halted.
 func (m *TxManager) CancelStale(ctx context.Context) error {
-	old := slices.DeleteFunc(m.unsettled(m.cursors()), func(a cursor.Anchor) bool { return !stale(a) && !cancelled(a) })
+	old := slices.DeleteFunc(m.sendable(m.cursors()), func(a cursor.Anchor) bool { return !stale(a) && !cancelled(a) })
 	if slices.ContainsFunc(old, lost) {
 		var err error
 		if old, err = m.unconfirmed(ctx, old); err != nil {
@@ -177,10 +175,10 @@ func lost(a cursor.Anchor) bool {
 	return a.Status == cursor.StatusFailed && a.TxHash == cursor.Hash{}
 }
 
-// disown gives up anchors in flight of another account that has lost the role on the contract: the contract refuses them, and this
+// abandonOtherAccounts gives up anchors in flight of another account that has lost the role on the contract: the contract refuses them, and this
 // signer cannot replace them, so their batches must not wait for them. This happens after the contract's owner has named another
 // account and the configuration has followed.
-func (m *TxManager) disown(ctx context.Context) error {
+func (m *TxManager) abandonOtherAccounts(ctx context.Context) error {
 	others := slices.DeleteFunc(m.pending(m.cursors()), func(a cursor.Anchor) bool { return a.Account == m.signer.Address() })
 	latest := m.cursors().Follow().Latest.Number
 	if len(others) == 0 || latest < m.cfg.Depth {
@@ -209,11 +207,11 @@ func (m *TxManager) disown(ctx context.Context) error {
 	return nil
 }
 
-// unsettled returns this kind's anchors that may have to be sent: the pending ones,
+// sendable returns this kind's anchors that may have to be sent: the pending ones,
 // and the lost ones of this signer's account. The chain may wait for the nonce of a
 // lost one again, after a reorganization or after an endpoint has lied about it.
-func (m *TxManager) unsettled(cur *cursor.Cursor) []cursor.Anchor {
-	return m.those(cur, func(a *cursor.Anchor) bool {
+func (m *TxManager) sendable(cur *cursor.Cursor) []cursor.Anchor {
+	return m.anchorsWhere(cur, func(a *cursor.Anchor) bool {
 		return a.Status == cursor.StatusPending || lost(*a) && a.Account == m.signer.Address()
 	})
 }
@@ -239,9 +237,9 @@ func (m *TxManager) unconfirmed(ctx context.Context, pending []cursor.Anchor) ([
 	return open, nil
 }
 
-// late reports whether the oldest anchor's newest attempt has waited for
+// oldestIsLate reports whether the oldest anchor's newest attempt has waited for
 // ReplaceAfter L1 blocks. While the chain stands still, no anchor becomes late.
-func (m *TxManager) late(open []cursor.Anchor, head uint64) bool {
+func (m *TxManager) oldestIsLate(open []cursor.Anchor, head uint64) bool {
 	if len(open) == 0 {
 		return false
 	}
@@ -265,14 +263,14 @@ func (m *TxManager) resend(ctx context.Context, a cursor.Anchor) error {
 // replace sends the same content at the same nonce with higher fees. If that is
 // not possible, or of no use, it sends the newest attempt again.
 func (m *TxManager) replace(ctx context.Context, a cursor.Anchor, last *types.Transaction) error {
-	unseen, err := m.unseen(ctx, a, last)
+	unseen, err := m.neverAccepted(ctx, a, last)
 	if err != nil {
 		return err
 	}
 	if unseen {
-		err = m.payable(ctx, last)
+		err = m.checkFunds(ctx, last)
 	} else {
-		err = m.substitute(ctx, a, contentOf(last), cancelled(a))
+		err = m.sendReplacement(ctx, a, contentOf(last), cancelled(a))
 	}
 	if cannotReplace(err) {
 		m.alarm(err)
@@ -292,7 +290,7 @@ func cannotReplace(err error) bool {
 // Retry replaces a pending anchor by the same content with higher fees, without waiting until it is late. It refuses an anchor
 // that is cancelled or whose content was rolled back.
 func (m *TxManager) Retry(ctx context.Context, nonce uint64) error {
-	a, err := m.own(nonce)
+	a, err := m.pendingAt(nonce)
 	if err != nil {
 		return fmt.Errorf("retry nonce %d: %w", nonce, err)
 	}
@@ -303,11 +301,11 @@ func (m *TxManager) Retry(ctx context.Context, nonce uint64) error {
 	if err != nil {
 		return err
 	}
-	return m.substitute(ctx, a, contentOf(last), false)
+	return m.sendReplacement(ctx, a, contentOf(last), false)
 }
 
-// own finds a pending anchor of this manager's account.
-func (m *TxManager) own(nonce uint64) (cursor.Anchor, error) {
+// pendingAt finds a pending anchor of this manager's account.
+func (m *TxManager) pendingAt(nonce uint64) (cursor.Anchor, error) {
 	pending := m.pending(m.cursors())
 	i := slices.IndexFunc(pending, func(a cursor.Anchor) bool { return a.Nonce == nonce && a.Account == m.signer.Address() })
 	if i < 0 {
@@ -318,7 +316,7 @@ func (m *TxManager) own(nonce uint64) (cursor.Anchor, error) {
 
 // Cancel replaces a pending anchor by a transaction that only uses its nonce.
 func (m *TxManager) Cancel(ctx context.Context, nonce uint64) error {
-	a, err := m.own(nonce)
+	a, err := m.pendingAt(nonce)
 	if err != nil {
 		return fmt.Errorf("cancel nonce %d: %w", nonce, err)
 	}
@@ -326,15 +324,15 @@ func (m *TxManager) Cancel(ctx context.Context, nonce uint64) error {
 }
 
 func (m *TxManager) cancel(ctx context.Context, a cursor.Anchor) error {
-	c, err := m.nothing(a)
+	c, err := m.noopContent(a)
 	if err != nil {
 		return err
 	}
-	return m.substitute(ctx, a, c, true)
+	return m.sendReplacement(ctx, a, c, true)
 }
 
-// substitute signs, records and sends another transaction at an anchor's nonce.
-func (m *TxManager) substitute(ctx context.Context, a cursor.Anchor, c content, cancel bool) error {
+// sendReplacement signs, records and sends another transaction at an anchor's nonce.
+func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c content, cancel bool) error {
 	most := maxReplacements
 	if cancel {
 		most += maxCancellations
@@ -347,13 +345,13 @@ func (m *TxManager) substitute(ctx context.Context, a cursor.Anchor, c content, 
 	}
 	f, err := m.fees(ctx, a.Attempts, c)
 	if cancel && errors.Is(err, ErrFeeCap) {
-		f, err = m.unopposed(ctx, a, c, err)
+		f, err = m.feesIfForgotten(ctx, a, c, err)
 	}
 	if err != nil {
 		return err
 	}
 	tx := c.transaction(m.chainID(), a.Nonce, f)
-	if err = m.payable(ctx, tx); err != nil {
+	if err = m.checkFunds(ctx, tx); err != nil {
 		return err
 	}
 	if err = m.cfg.Failpoint.at(StepChosen); err != nil {
@@ -387,18 +385,18 @@ func (m *TxManager) substitute(ctx context.Context, a cursor.Anchor, c content, 
 	return m.send(ctx, a, attempt, nil)
 }
 
-// unopposed returns the fees of a cancellation that cannot outbid an anchor's attempts under the cap. If the node has forgotten
-// the attempts, the market's price is enough. Otherwise unopposed returns capped, the error of the attempt to outbid them.
-func (m *TxManager) unopposed(ctx context.Context, a cursor.Anchor, c content, capped error) (fees, error) {
+// feesIfForgotten returns the fees of a cancellation that cannot outbid an anchor's attempts under the cap. If the node has forgotten
+// the attempts, the market's price is enough. Otherwise it returns capped, the error of the attempt to outbid them.
+func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c content, capped error) (fees, error) {
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
 		return fees{}, cmp.Or(err, capped)
 	}
 	return m.fees(ctx, nil, c)
 }
 
-// payable refuses a replacement that the account cannot pay for. No pool accepts it, and a higher fee does not help an account
+// checkFunds refuses a replacement that the account cannot pay for. No pool accepts it, and a higher fee does not help an account
 // without funds: the fee would only rise further until the account is funded.
-func (m *TxManager) payable(ctx context.Context, tx *types.Transaction) error {
+func (m *TxManager) checkFunds(ctx context.Context, tx *types.Transaction) error {
 	balance, err := m.client.Balance(ctx, m.signer.Address(), Latest)
 	if err != nil {
 		return err
@@ -407,78 +405,6 @@ func (m *TxManager) payable(ctx context.Context, tx *types.Transaction) error {
 		return fmt.Errorf("account %x has %s wei, a replacement at nonce %d takes %s: %w", m.signer.Address(), balance, tx.Nonce(), cost, ErrNoFunds)
 	}
 	return nil
-}
-
-// closeGap fills the nonces below the anchors in flight that the chain still waits
-// for and that no anchor has. Such a gap appears when a reorganization takes back a
-// foreign use of the account, or after an endpoint invented one. An endpoint that
-// lags can show a gap that does not exist, so closeGap waits for ReplaceAfter blocks
-// first.
-func (m *TxManager) closeGap(ctx context.Context, open []cursor.Anchor, head uint64) error {
-	account := m.signer.Address()
-	i := slices.IndexFunc(open, func(a cursor.Anchor) bool { return a.Account == account })
-	if i < 0 {
-		m.gap.seen = false
-		return nil
-	}
-	lowest := open[i].Nonce
-	_, confirmed, err := m.client.NonceRange(ctx, account, Latest)
-	if err != nil {
-		return err
-	}
-	if confirmed >= lowest || m.held(confirmed) {
-		m.gap.seen = false
-		return nil
-	}
-	if !m.gap.seen || m.gap.nonce != confirmed || head < m.gap.block {
-		m.gap.seen, m.gap.nonce, m.gap.block = true, confirmed, head
-	}
-	if head-m.gap.block < m.cfg.ReplaceAfter {
-		return nil
-	}
-	for n := confirmed; n < min(lowest, confirmed+uint64(m.cfg.MaxInFlight)) && !m.held(n); n++ {
-		err = m.fill(ctx, n, open[i])
-		if cannotReplace(err) {
-			m.alarm(fmt.Errorf("the gap at nonce %d is not closed: %w", n, err))
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("close the gap at nonce %d: %w", n, err)
-		}
-	}
-	return nil
-}
-
-// held says whether the cursor has an anchor of this signer's account at a nonce.
-func (m *TxManager) held(nonce uint64) bool {
-	return slices.ContainsFunc(m.cursors().Anchors(m.cfg.Kind), func(a *cursor.Anchor) bool {
-		return a.Account == m.signer.Address() && a.Nonce == nonce
-	})
-}
-
-// fill sends a transaction that only uses a nonce. It is of the same type, blob or
-// plain, as the anchor above the gap, because pools do not take both types from one
-// account.
-func (m *TxManager) fill(ctx context.Context, nonce uint64, above cursor.Anchor) error {
-	c, err := m.nothing(above)
-	if err != nil {
-		return err
-	}
-	f, err := m.fees(ctx, nil, c)
-	if err != nil {
-		return err
-	}
-	attempt := cursor.Attempt{Cancel: true}
-	if attempt.TxHash, attempt.RawTx, err = m.sign(ctx, c.transaction(m.chainID(), nonce, f)); err != nil {
-		return err
-	}
-	ev := cursor.Filler{Kind: m.cfg.Kind, Account: m.signer.Address(), Nonce: nonce, TxHash: attempt.TxHash, RawTx: attempt.RawTx}
-	if err = m.record(ctx, ev); err != nil {
-		return fmt.Errorf("record filler: %w", err)
-	}
-	m.cfg.Counters.Cancelled.Add(1)
-	m.log.Warn("L1 nonce filled, because no anchor has it", "nonce", nonce)
-	return m.send(ctx, cursor.Anchor{Kind: m.cfg.Kind, Account: ev.Account, Nonce: nonce}, attempt, nil)
 }
 
 func (m *TxManager) chainID() *big.Int { return new(big.Int).SetUint64(m.client.ChainID()) }

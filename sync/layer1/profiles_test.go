@@ -34,7 +34,7 @@ func TestProfiles(t *testing.T) {
 		t.Run(p.Make, func(t *testing.T) {
 			t.Parallel() // most of their time they wait for an endpoint's rate limit
 			r := newRig(t)
-			c := r.bank()
+			c := r.listEther()
 			r.deposit(c, 5)
 			for _, q := range p.Quirks() {
 				r.proxy.With(q)
@@ -73,7 +73,7 @@ func TestProfiles(t *testing.T) {
 // If a query of logs takes too long, the client asks for fewer blocks, and remembers the width that the endpoint answers.
 func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	r := newRig(t)
-	c := r.bank()
+	c := r.listEther()
 	r.deposit(c, 5)
 	r.mine(30)
 	late := make(chan uint64, 1024) // the widths of the queries that were too much
@@ -106,8 +106,8 @@ func TestQueriesOfLogsThatTakeTooLong(t *testing.T) {
 	}
 }
 
-// answering starts an endpoint of chain 1337 that gives this answer to every request but eth_chainId.
-func answering(t *testing.T, status int, header http.Header, body string) (url string, asked *atomic.Int64) {
+// fixedEndpoint starts an endpoint of chain 1337 that gives this answer to every request but eth_chainId.
+func fixedEndpoint(t *testing.T, status int, header http.Header, body string) (url string, asked *atomic.Int64) {
 	t.Helper()
 	asked = new(atomic.Int64)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -129,7 +129,7 @@ func answering(t *testing.T, status int, header http.Header, body string) (url s
 // key.
 func TestErrorsUnderAnyStatus(t *testing.T) {
 	for _, status := range []int{200, 400, 403, 413, 500, 503} {
-		url, _ := answering(t, status, nil, `{"jsonrpc":"2.0","id":null,"error":{"code":-32602,"message":"no key sesame42 for this"}}`)
+		url, _ := fixedEndpoint(t, status, nil, `{"jsonrpc":"2.0","id":null,"error":{"code":-32602,"message":"no key sesame42 for this"}}`)
 		_, err := newClient(t, 1337, url+"/v3/sesame42").Nonce(t.Context(), [20]byte{}, layer1.Latest)
 		var answer *layer1.AnswerError
 		if !errors.As(err, &answer) || answer.Code != -32602 || strings.Contains(err.Error(), "sesame42") {
@@ -137,7 +137,7 @@ func TestErrorsUnderAnyStatus(t *testing.T) {
 		}
 	}
 	for _, status := range []int{400, 404, 500, 502} {
-		url, _ := answering(t, status, nil, "<html>sesame42</html>")
+		url, _ := fixedEndpoint(t, status, nil, "<html>sesame42</html>")
 		_, err := newClient(t, 1337, url+"/v3/sesame42").Nonce(t.Context(), [20]byte{}, layer1.Latest)
 		var answer *layer1.AnswerError
 		var silent *layer1.TransportError
@@ -149,9 +149,9 @@ func TestErrorsUnderAnyStatus(t *testing.T) {
 
 // A revoked key or a broken backend sends the client to the next endpoint, although the refusal is a JSON-RPC error.
 func TestRefusedKeyIsLeft(t *testing.T) {
-	good, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
+	good, _ := fixedEndpoint(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
 	for _, status := range []int{401, 403, 500, 502, 503} {
-		bad, _ := answering(t, status, nil, `{"jsonrpc":"2.0","id":1,"error":{"code":-32600,"message":"not for you"}}`)
+		bad, _ := fixedEndpoint(t, status, nil, `{"jsonrpc":"2.0","id":1,"error":{"code":-32600,"message":"not for you"}}`)
 		if n, err := newClient(t, 1337, bad, good).Nonce(t.Context(), [20]byte{}, layer1.Latest); err != nil || n != 7 {
 			t.Errorf("status %d: nonce %d: %v", status, n, err)
 		}
@@ -161,7 +161,7 @@ func TestRefusedKeyIsLeft(t *testing.T) {
 // Every make of node answers a call at a block that it lacks. The client takes each of these answers for an AnswerError.
 func TestCallAtAnUnknownBlock(t *testing.T) {
 	t.Parallel()
-	null, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":null}`)
+	null, _ := fixedEndpoint(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":null}`)
 	for _, url := range []string{startChain(t, embedded.Config{}).URL(), null} {
 		_, err := newClient(t, 1337, url).Call(t.Context(), [20]byte{1}, nil, layer1.AtNumber(1000))
 		if _, ok := errors.AsType[*layer1.AnswerError](err); !ok {
@@ -173,8 +173,8 @@ func TestCallAtAnUnknownBlock(t *testing.T) {
 // The client leaves an endpoint with a rate limit alone for as long as the endpoint says, and asks others meanwhile. It does
 // not wait for a daily quota.
 func TestRateLimits(t *testing.T) {
-	busy, asked := answering(t, http.StatusTooManyRequests, http.Header{"Retry-After": {"60"}}, "slow down")
-	good, _ := answering(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
+	busy, asked := fixedEndpoint(t, http.StatusTooManyRequests, http.Header{"Retry-After": {"60"}}, "slow down")
+	good, _ := fixedEndpoint(t, http.StatusOK, nil, `{"jsonrpc":"2.0","id":1,"result":"0x7"}`)
 	c := newClient(t, 1337, busy, good)
 	for range 3 {
 		if n, err := c.Nonce(t.Context(), [20]byte{}, layer1.Latest); err != nil || n != 7 {
@@ -190,7 +190,7 @@ func TestRateLimits(t *testing.T) {
 	for _, body := range []string{
 		`{"error":{"code":402,"message":"Payment Required"}}`, `{"error":{"code":-32003,"message":"daily request limit reached"}}`,
 	} {
-		spent, calls := answering(t, http.StatusPaymentRequired, nil, body)
+		spent, calls := fixedEndpoint(t, http.StatusPaymentRequired, nil, body)
 		began := time.Now()
 		if _, err := newClient(t, 1337, spent).Nonce(t.Context(), [20]byte{}, layer1.Latest); err == nil || calls.Load() != 1 {
 			t.Errorf("%s: %v after %d requests in %s", body, err, calls.Load(), time.Since(began))
@@ -215,11 +215,11 @@ func TestDefiniteRefusals(t *testing.T) {
 		"Invalid params: Attempted to replace a pooled transaction with an underpriced transaction": true,
 		"Invalid params: Nonce already used":                                                        false,
 	} {
-		refuses, _ := answering(t, 200, nil, fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"error":{"code":-32000,"message":%q}}`, message))
+		refuses, _ := fixedEndpoint(t, 200, nil, fmt.Sprintf(`{"jsonrpc":"2.0","id":1,"error":{"code":-32000,"message":%q}}`, message))
 		if err := newClient(t, 1337, refuses).SendRaw(t.Context(), []byte{1}); layer1.Refused(err) != want {
 			t.Errorf("%s is definite: %t", message, !want)
 		}
-		page, _ := answering(t, 502, nil, "")
+		page, _ := fixedEndpoint(t, 502, nil, "")
 		if err := newClient(t, 1337, refuses, page).SendRaw(t.Context(), []byte{1}); layer1.Refused(err) {
 			t.Errorf("%s: definite, though another endpoint may have taken it", message)
 		}
@@ -231,7 +231,7 @@ func TestTipBeyondRecentBlocks(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
-	r.proxy.With(states("eth_maxPriorityFeePerGas", "0x2c3ce1ec00")) // 190 gwei
+	r.proxy.With(fixedResult("eth_maxPriorityFeePerGas", "0x2c3ce1ec00")) // 190 gwei
 	r.mustCommit(1, 1)
 	tip, _ := attemptFees(t, r.anchorAt(0).Attempts[0])
 	if e, ok := alarmed[*layer1.TipError](r); !ok || tip.Cmp(e.Paid) != 0 || tip.Cmp(big.NewInt(10e9)) > 0 {
@@ -296,7 +296,7 @@ func TestAnotherChain(t *testing.T) {
 		}
 	}
 	r.client = old
-	mend := r.proxy.With(states("eth_call", "0x"))
+	mend := r.proxy.With(fixedResult("eth_call", "0x"))
 	var another *layer1.AnotherChainError
 	r.mine(1)
 	if err := r.newFollower().Poll(t.Context()); !errors.As(err, &another) || !strings.Contains(another.What, "no contract") {

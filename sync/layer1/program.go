@@ -61,14 +61,14 @@ func (c *Contract) Adapter(ctx context.Context, at [20]byte) (Program, error) {
 		{AdapterSP1, sp1.PackProgramVKey(), sp1.PackSelector()},
 		{AdapterRiscZero, risc0.PackImageId(), risc0.PackSelector()},
 	} {
-		key, has, err := c.word(ctx, at, as.key)
+		key, has, err := c.callWord(ctx, at, as.key)
 		if err != nil {
 			return p, err
 		}
 		if !has {
 			continue
 		}
-		selector, has, err := c.word(ctx, at, as.selector)
+		selector, has, err := c.callWord(ctx, at, as.selector)
 		if err != nil || !has {
 			return p, errors.Join(err, fmt.Errorf("adapter %x has no selector", at))
 		}
@@ -78,8 +78,8 @@ func (c *Contract) Adapter(ctx context.Context, at [20]byte) (Program, error) {
 	return p, nil
 }
 
-// word asks a contract for 32 bytes; has is false if the contract reverts or answers with another length.
-func (c *Contract) word(ctx context.Context, at [20]byte, call []byte) (word [32]byte, has bool, err error) {
+// callWord asks a contract for 32 bytes; has is false if the contract reverts or answers with another length.
+func (c *Contract) callWord(ctx context.Context, at [20]byte, call []byte) (word [32]byte, has bool, err error) {
 	out, err := c.client.Call(ctx, at, call, Latest)
 	if a, ok := errors.AsType[*AnswerError](err); ok && strings.Contains(a.Message, "revert") {
 		return word, false, nil

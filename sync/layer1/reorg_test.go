@@ -296,7 +296,7 @@ func TestBackendBehindTheRing(t *testing.T) {
 	r := newRigOn(t, embedded.Config{SafeDepth: 80, FinalizedDepth: 90})
 	r.mine(100)
 	r.poll() // the ring holds 64 blocks, finality is below it
-	r.proxy.With(lacks(r.rep.cursors().Ring()[0].Number - 1))
+	r.proxy.With(noBlocksAbove(r.rep.cursors().Ring()[0].Number - 1))
 	r.mine(1)
 	r.poll()
 	if r.rep.reorgs != 0 {
@@ -314,14 +314,14 @@ func TestEndpointBelowFinality(t *testing.T) {
 	r.mine(10)
 	r.poll()
 	astray := quirk.Before(t, r.chain.URL())
-	r.stands(astray, r.rep.cursors().Follow().Finalized.Number-1)
+	r.pinHead(astray, r.rep.cursors().Follow().Finalized.Number-1)
 	astray.With(quirk.Edited("eth_getBlockByNumber", func(q quirk.Request, block []byte) []byte {
 		if q.Param(0) != "latest" {
 			return block
 		}
 		return withHash(block, [32]byte{7})
 	}))
-	r.through(0, astray.URL, r.proxy.URL)
+	r.useEndpoints(0, astray.URL, r.proxy.URL)
 	r.mine(1)
 	r.poll()
 	r.poll()
@@ -350,8 +350,8 @@ func TestEndpointBehindWhatALeaderTookBack(t *testing.T) {
 		t.Fatalf("poll: %v, a ring of %d blocks", err, len(r.rep.cursors().Ring()))
 	}
 	behind := quirk.Before(t, r.chain.URL())
-	r.stands(behind, r.rep.cursors().Follow().Finalized.Number-1)
-	r.through(0, behind.URL, r.proxy.URL)
+	r.pinHead(behind, r.rep.cursors().Follow().Finalized.Number-1)
+	r.useEndpoints(0, behind.URL, r.proxy.URL)
 	r.poll()
 	r.poll()
 	r.onChain()
@@ -374,7 +374,7 @@ func TestStuckBackendAfterALongOutage(t *testing.T) {
 			return r.anchorAt(0).Block.Number
 		},
 		"a deposit": func(r *rig) uint64 {
-			r.deposit(r.bank(), 5)
+			r.deposit(r.listEther(), 5)
 			r.poll()
 			d, _ := r.rep.cursors().Deposit(0)
 			return d.Block.Number
@@ -415,14 +415,14 @@ func TestFinalityReorgNamesItsExit(t *testing.T) {
 	r.poll()
 	liar := quirk.Before(t, r.chain.URL())
 	liar.With(otherHashes(7))
-	r.through(0, liar.URL)
+	r.useEndpoints(0, liar.URL)
 	if err := r.follower.Poll(t.Context()); !errors.Is(err, layer1.ErrFinalityReorg) {
 		t.Fatalf("poll: %v", err)
 	}
 	if layer1.ReorgExit == "" {
 		t.Error("no exit")
 	}
-	r.through(0, r.proxy.URL) // the exit: the endpoint is taken out
+	r.useEndpoints(0, r.proxy.URL) // the exit: the endpoint is taken out
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
 	r.finish()

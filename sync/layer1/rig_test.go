@@ -167,7 +167,7 @@ type rig struct {
 	chain     counterpart.Chain
 	proxy     *quirk.Endpoint // everything goes through it
 	client    *layer1.Client
-	truth     *layer1.Client // past the proxy
+	direct    *layer1.Client // past the proxy
 	contract  [20]byte
 	rep       *replicated
 	follower  *layer1.Follower
@@ -219,11 +219,11 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 			t.Error(err)
 		}
 	})
-	return capable{chain, t}
+	return skippingChain{chain, t}
 }
 
-// capable skips a test that calls an operation that its L1 does not support.
-type capable struct {
+// skippingChain skips a test that calls an operation that its L1 does not support.
+type skippingChain struct {
 	counterpart.Chain
 	t *testing.T
 }
@@ -236,7 +236,7 @@ func skipOn(t *testing.T, chain counterpart.Chain, because string, kinds ...coun
 	}
 }
 
-func (c capable) or(err error) error {
+func (c skippingChain) or(err error) error {
 	c.t.Helper()
 	if errors.Is(err, counterpart.ErrCannot) {
 		c.t.Skip(err)
@@ -244,18 +244,18 @@ func (c capable) or(err error) error {
 	return err
 }
 
-func (c capable) Fork(parent uint64, length int, fill bool) (embedded.Block, error) {
+func (c skippingChain) Fork(parent uint64, length int, fill bool) (embedded.Block, error) {
 	c.t.Helper()
 	b, err := c.Chain.Fork(parent, length, fill)
 	return b, c.or(err)
 }
 
-func (c capable) Adopt(tip [32]byte) error {
+func (c skippingChain) Adopt(tip [32]byte) error {
 	c.t.Helper()
 	return c.or(c.Chain.Adopt(tip))
 }
 
-func (c capable) Reorg(depth uint64, length int) (embedded.Block, error) {
+func (c skippingChain) Reorg(depth uint64, length int) (embedded.Block, error) {
 	c.t.Helper()
 	b, err := c.Chain.Reorg(depth, length)
 	return b, c.or(err)
@@ -386,8 +386,8 @@ func (r *rig) newFollowerWith(edit func(*layer1.FollowerConfig)) *layer1.Followe
 	return f
 }
 
-// through lets follower and managers use these endpoints from now on.
-func (r *rig) through(quorum int, endpoints ...string) {
+// useEndpoints lets follower and managers use these endpoints from now on.
+func (r *rig) useEndpoints(quorum int, endpoints ...string) {
 	r.t.Helper()
 	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: r.chain.ChainID(), Quorum: quorum, Timeout: patience})
 	if err != nil {
@@ -653,10 +653,10 @@ func (r *rig) signPayment(key int, nonce uint64, to [20]byte, wei *big.Int, data
 // says.
 func (r *rig) used(key int) uint64 {
 	r.t.Helper()
-	if r.truth == nil {
-		r.truth = newClient(r.t, r.chain.ChainID(), r.chain.URL())
+	if r.direct == nil {
+		r.direct = newClient(r.t, r.chain.ChainID(), r.chain.URL())
 	}
-	n, err := r.truth.Nonce(r.t.Context(), embedded.DevAddress(key), layer1.Latest)
+	n, err := r.direct.Nonce(r.t.Context(), embedded.DevAddress(key), layer1.Latest)
 	if err != nil {
 		r.t.Fatal(err)
 	}

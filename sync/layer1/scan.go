@@ -56,12 +56,12 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 		pages := c.round(ctx, q, lanes)
 		if err := pages[0].err; err != nil && lanes == 1 {
 			if answered(err) {
-				c.client.turn() // the endpoint refuses even a single block
+				c.client.router.rotate() // the endpoint refuses even a single block
 			}
 			return err
 		}
-		next := min(lanes+1, maxLanes, widestSpan/c.client.logSpan())
-		if time.Since(began) > c.client.timeout/4 {
+		next := min(lanes+1, maxLanes, widestSpan/c.client.router.logSpan())
+		if time.Since(began) > c.client.router.timeout/4 {
 			next = lanes / 2
 		}
 		for _, p := range pages {
@@ -83,16 +83,16 @@ func (c *Contract) scan(ctx context.Context, q query, visit visitor) error {
 // Only a single lane waits for a rate limit: several give way at once, because anchoring needs the endpoint too.
 func (c *Contract) round(ctx context.Context, q query, lanes uint64) []page {
 	ask := func(q query) (p page) {
-		p.logs, p.blocks, p.err = c.client.someLogs(ctx, c.address, q)
+		p.logs, p.blocks, p.err = c.client.router.someLogs(ctx, c.address, q)
 		return p
 	}
 	if lanes == 1 {
 		var p page
-		p.err = c.client.paced(ctx, func() error { p = ask(q); return p.err })
+		p.err = c.client.router.withBackoff(ctx, func() error { p = ask(q); return p.err })
 		return []page{p}
 	}
 	read := make([][]page, lanes)
-	width := c.client.logSpan()
+	width := c.client.router.logSpan()
 	var all sync.WaitGroup
 	for i := 0; i < len(read) && !q.empty(); i++ {
 		var own query

@@ -19,16 +19,16 @@ type mark struct {
 	hash   [32]byte
 }
 
-// marking takes the mark out of the contract's state, which is read by an inspection of one batch.
-type marking struct {
+// markReader takes the mark out of the contract's state, which is read by an inspection of one batch.
+type markReader struct {
 	batch uint64
 	of    func(contract.InspectOutput) mark
-	// blind reads the blocks whose states no endpoint keeps; nil scans them all.
-	blind func(context.Context, query, scanning) (done bool, err error)
+	// withoutState reads the blocks whose states no endpoint keeps; nil scans them all.
+	withoutState func(context.Context, query, scanFunc) (done bool, err error)
 }
 
-// scanning passes the logs of a query to the visitor of a search.
-type scanning func(query) (done bool, err error)
+// scanFunc passes the logs of a query to the visitor of a search.
+type scanFunc func(query) (done bool, err error)
 
 // dense is the number of queries for each event up to which reading all logs costs less than further halving.
 const dense = 8
@@ -36,13 +36,13 @@ const dense = 8
 // search is one walk through the blocks of a query.
 type search struct {
 	contract *Contract
-	marking
+	markReader
 	visit visitor
 }
 
 // search passes the logs of a query to visit, like scan, but may leave out blocks in which the mark does not change.
-func (c *Contract) search(ctx context.Context, q query, m marking, visit visitor) error {
-	if q.empty() || q.to-q.from < c.client.logSpan() {
+func (c *Contract) search(ctx context.Context, q query, m markReader, visit visitor) error {
+	if q.empty() || q.to-q.from < c.client.router.logSpan() {
 		return c.scan(ctx, q, visit)
 	}
 	s := search{c, m, visit}
@@ -54,14 +54,14 @@ func (c *Contract) search(ctx context.Context, q query, m marking, visit visitor
 	if err != nil {
 		return err
 	}
-	blind, seen := q, q
-	blind.to, seen.from = oldest, oldest+1
+	withoutState, seen := q, q
+	withoutState.to, seen.from = oldest, oldest+1
 	older := func() (bool, error) {
 		scan := func(q query) (bool, error) { return s.scan(ctx, q) }
-		if m.blind == nil || blind.to-blind.from < c.client.logSpan() {
-			return scan(blind)
+		if m.withoutState == nil || withoutState.to-withoutState.from < c.client.router.logSpan() {
+			return scan(withoutState)
 		}
-		return m.blind(ctx, blind, scan)
+		return m.withoutState(ctx, withoutState, scan)
 	}
 	_, err = inOrder(q, older, func() (bool, error) { return s.part(ctx, seen, before, after) })
 	return err
@@ -115,7 +115,7 @@ func (s *search) part(ctx context.Context, q query, before, after *mark) (done b
 		return false, nil
 	}
 	events := after.number - min(before.number, after.number)
-	if queries := (q.to - q.from) / s.contract.client.logSpan(); queries == 0 || events > 1 && queries/dense < events {
+	if queries := (q.to - q.from) / s.contract.client.router.logSpan(); queries == 0 || events > 1 && queries/dense < events {
 		return s.scan(ctx, q)
 	}
 	low, high := q, q
@@ -140,6 +140,3 @@ func inOrder(q query, older, newer func() (bool, error)) (done bool, err error) 
 	}
 	return newer()
 }
-
-// logSpan is how many blocks the next query of logs to the preferred endpoint would cover.
-func (c *Client) logSpan() uint64 { return c.endpoints[c.preferred.Load()].span.width() }

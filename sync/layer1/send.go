@@ -53,8 +53,8 @@ func (m *TxManager) sign(ctx context.Context, unsigned *types.Transaction) (hash
 	return signed.Hash(), raw, nil
 }
 
-// probe asks the signer for a signature that nobody can use.
-func (m *TxManager) probe(ctx context.Context) error {
+// probeSigner asks the signer for a signature that nobody can use.
+func (m *TxManager) probeSigner(ctx context.Context) error {
 	c := content{to: m.signer.Address()}
 	_, _, err := m.sign(ctx, c.transaction(m.chainID(), unsendable, fees{tip: new(big.Int), fee: new(big.Int)}))
 	return err
@@ -92,8 +92,8 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 	case err == nil:
 		m.accepted[a.Nonce] = attempt.TxHash
 		m.log.Debug("L1 anchor sent", "kind", m.cfg.Kind.String(), "nonce", a.Nonce)
-	case errors.As(err, &answer) && harmless(answer.Message):
-		if known(answer.Message) {
+	case errors.As(err, &answer) && knownOrNonceUsed(answer.Message):
+		if alreadyKnown(answer.Message) {
 			m.accepted[a.Nonce] = attempt.TxHash
 		}
 		m.log.Debug("L1 anchor is known to the node", "nonce", a.Nonce, "answer", answer.Message)

@@ -59,7 +59,7 @@ func (c *ExternalSigner) host() (string, error) {
 	return u.Host, nil
 }
 
-func (c *ExternalSigner) http() *http.Client { return strict(cmp.Or(c.HTTP, &http.Client{})) }
+func (c *ExternalSigner) http() *http.Client { return hardened(cmp.Or(c.HTTP, &http.Client{})) }
 
 // Web3Signer signs through Web3Signer's eth1 API: it lists public keys, and signs
 // the Keccak hash of the bytes it is given. It may be used concurrently.

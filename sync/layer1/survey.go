@@ -43,19 +43,19 @@ const (
 
 // Survey examines every endpoint, all at once. Its queries of logs are for the contract's address.
 func (c *Client) Survey(ctx context.Context, contract [20]byte) []Survey {
-	out := make([]Survey, len(c.endpoints))
+	out := make([]Survey, len(c.router.endpoints))
 	var all sync.WaitGroup
-	for i, e := range c.endpoints {
-		all.Go(func() { out[i] = c.survey(ctx, e, contract) })
+	for i, e := range c.router.endpoints {
+		all.Go(func() { out[i] = c.router.survey(ctx, e, contract) })
 	}
 	all.Wait()
 	return out
 }
 
-func (c *Client) survey(ctx context.Context, e *endpoint, contract [20]byte) Survey {
+func (r *router) survey(ctx context.Context, e *endpoint, contract [20]byte) Survey {
 	s := Survey{Endpoint: e.name}
 	ask := func(result any, method string, args ...any) error { // waits for rate limits: they must not pass for a missing method
-		return c.paced(ctx, func() error { return c.ask(ctx, e, result, method, args...) })
+		return r.withBackoff(ctx, func() error { return r.ask(ctx, e, result, method, args...) })
 	}
 	if s.Latest, s.Err = readBlock(Latest, ask); s.Err != nil {
 		return s
@@ -75,14 +75,14 @@ func (c *Client) survey(ctx context.Context, e *endpoint, contract [20]byte) Sur
 	var rest sync.WaitGroup
 	rest.Go(func() { s.BlobFees = ask(new(hexutil.Big), "eth_blobBaseFee") == nil })
 	rest.Go(func() { s.States = depthOfStates(s.Latest.Number, ask) })
-	rest.Go(func() { s.LogBlocks, s.LogTime = c.surveyLogs(ctx, e, contract, s.Latest.Number) })
+	rest.Go(func() { s.LogBlocks, s.LogTime = r.surveyLogs(ctx, e, contract, s.Latest.Number) })
 	rest.Wait()
 	return s
 }
 
 // depthOfStates asks for ever older states until one is refused. It does so by a call: for a state that ethrex does not keep,
 // ethrex refuses a call, but answers eth_getBalance with the balance in another state.
-func depthOfStates(latest uint64, ask asking) (known uint64) {
+func depthOfStates(latest uint64, ask requester) (known uint64) {
 	for depth := uint64(firstDepth); ; depth *= depthSteps {
 		at := latest - min(depth, latest)
 		if err := ask(new(hexutil.Bytes), "eth_call", callArgs{To: new(common.Address)}, string(AtNumber(at))); err != nil {
@@ -97,13 +97,13 @@ func depthOfStates(latest uint64, ask asking) (known uint64) {
 
 // surveyLogs repeats queries of logs until the endpoint's span stops growing. The span grows by the same rules as while the
 // client follows the chain.
-func (c *Client) surveyLogs(ctx context.Context, e *endpoint, contract [20]byte, latest uint64) (widest uint64, took time.Duration) {
+func (r *router) surveyLogs(ctx context.Context, e *endpoint, contract [20]byte, latest uint64) (widest uint64, took time.Duration) {
 	for began := time.Now(); time.Since(began) < logSurveyLimit && min(e.span.width(), latest+1) > widest; {
 		var width uint64
 		var start time.Time
-		err := c.paced(ctx, func() (err error) {
+		err := r.withBackoff(ctx, func() (err error) {
 			start = time.Now()
-			_, width, err = c.logsOf(ctx, e, contract, query{to: latest, newestFirst: true})
+			_, width, err = r.logsOf(ctx, e, contract, query{to: latest, newestFirst: true})
 			return err
 		})
 		if err != nil || width <= widest {

@@ -133,12 +133,12 @@ type TxManager struct {
 		block uint64
 	}
 	// gap is the lowest nonce that the chain waits for and no anchor has, with the
-	// block at which it was first seen. foreign is the chain's next nonce at the
-	// last foreign use that was counted.
+	// block at which it was first seen.
 	gap struct {
 		seen         bool
 		nonce, block uint64
 	}
+	// foreign is the chain's next nonce at the last foreign use that was counted.
 	foreign uint64
 	// accepted has, by nonce, the hash of the newest transaction that an endpoint accepted. A new leader begins without it,
 	// and learns it when Maintain sends again the transactions that the node does not show.
@@ -208,7 +208,7 @@ func (m *TxManager) Check(ctx context.Context) error {
 	if balance.Sign() == 0 {
 		return fmt.Errorf("account %x: %w", role, ErrNoFunds)
 	}
-	return m.probe(ctx)
+	return m.probeSigner(ctx)
 }
 
 // role is the account from which the contract takes this kind of anchors.
@@ -299,10 +299,10 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	if m.draining(cur, pending) {
 		return fmt.Errorf("the contract refused the anchor before: %w", ErrPipelineFull)
 	}
-	if err := m.samePool(pending, c.blobs()); err != nil {
+	if err := m.checkSamePool(pending, c.blobs()); err != nil {
 		return err
 	}
-	nonce, outbid, err := m.nonce(ctx, cur)
+	nonce, outbid, err := m.chooseNonce(ctx, cur)
 	if err != nil {
 		return err
 	}
@@ -353,58 +353,9 @@ func (m *TxManager) rehearse(ctx context.Context, c content) error {
 	from := common.Address(m.signer.Address())
 	_, err := m.client.callWith(ctx, callArgs{From: &from, To: &c.to, Gas: hexutil.Uint64(c.gas), Data: c.data, BlobHashes: c.hashes}, Latest)
 	if err != nil {
-		return fmt.Errorf("rehearse with %d gas: %w", c.gas, m.contract.reason(err))
+		return fmt.Errorf("rehearse with %d gas: %w", c.gas, m.contract.decodeRevert(err))
 	}
 	return nil
-}
-
-// nonce chooses the nonce of a new intent, and returns the attempts that it has to
-// outbid. If rolled-back content is pending, the new content takes its nonce.
-func (m *TxManager) nonce(ctx context.Context, cur *cursor.Cursor) (nonce uint64, outbid []cursor.Attempt, err error) {
-	if a, ok := cur.Outdated(m.cfg.Kind); ok && a.Status == cursor.StatusPending {
-		if a.Account != m.signer.Address() {
-			return 0, nil, &AccountError{Nonce: a.Nonce, Have: m.signer.Address(), Want: a.Account}
-		}
-		return a.Nonce, a.Attempts, nil
-	}
-	confirmed, err := m.client.Nonce(ctx, m.signer.Address(), Latest)
-	if err != nil {
-		return 0, nil, err
-	}
-	next, known := cur.NextNonce(m.cfg.Kind, m.signer.Address())
-	if confirmed > next {
-		if err = m.foreignUse(ctx, next, confirmed, known); err != nil {
-			return 0, nil, err
-		}
-	}
-	return max(next, confirmed), nil, nil
-}
-
-// foreignUse handles a next nonce of the chain above every nonce that the cursor
-// knows for the account. Either another program spends from the account, or the account
-// was used before, or the endpoint invents the nonce. An intent above an unused nonce
-// would never be mined. So the manager believes the use only at depth, and only if
-// every endpoint that answers states it.
-func (m *TxManager) foreignUse(ctx context.Context, next, confirmed uint64, known bool) error {
-	foreign := &ForeignNonceError{Account: m.signer.Address(), Nonce: next, Confirmed: confirmed}
-	if known && m.foreign != confirmed {
-		m.foreign = confirmed
-		m.cfg.Counters.ForeignNonce.Add(1)
-		m.alarm(foreign)
-	}
-	head, err := m.client.Block(ctx, Latest)
-	if err != nil {
-		return err
-	}
-	deep, _, err := m.client.NonceRange(ctx, m.signer.Address(), AtNumber(head.Number-min(head.Number, m.cfg.Depth)))
-	if err != nil {
-		return err
-	}
-	if deep < confirmed && (!known || deep <= next) {
-		m.client.turn() // another endpoint may state another nonce
-		return foreign
-	}
-	return nil // the intent takes the next nonce after the foreign use
 }
 
 // AccountError is an anchor that another account sent: only that account can
@@ -420,11 +371,11 @@ func (e *AccountError) Error() string {
 
 // pending returns this kind's anchors that are in no known block, lowest nonce first.
 func (m *TxManager) pending(cur *cursor.Cursor) []cursor.Anchor {
-	return m.those(cur, func(a *cursor.Anchor) bool { return a.Status == cursor.StatusPending })
+	return m.anchorsWhere(cur, func(a *cursor.Anchor) bool { return a.Status == cursor.StatusPending })
 }
 
-// those returns the anchors of this kind for which want is true.
-func (m *TxManager) those(cur *cursor.Cursor, want func(*cursor.Anchor) bool) (out []cursor.Anchor) {
+// anchorsWhere returns the anchors of this kind for which want is true.
+func (m *TxManager) anchorsWhere(cur *cursor.Cursor, want func(*cursor.Anchor) bool) (out []cursor.Anchor) {
 	for _, a := range cur.Anchors(m.cfg.Kind) {
 		if want(a) {
 			out = append(out, *a)

@@ -154,15 +154,6 @@ func TestSwallowedAnswer(t *testing.T) {
 	r.noAlarms()
 }
 
-func attemptFees(t *testing.T, a cursor.Attempt) (tip, fee *big.Int) {
-	t.Helper()
-	var tx types.Transaction
-	if err := tx.UnmarshalBinary(a.RawTx); err != nil {
-		t.Fatal(err)
-	}
-	return tx.GasTipCap(), tx.GasFeeCap()
-}
-
 // The manager replaces a late anchor at the same nonce, with at least the pools' minimum bump.
 func TestReplacement(t *testing.T) {
 	t.Parallel()
@@ -215,41 +206,6 @@ func TestEarlierAttemptLands(t *testing.T) {
 	if got := r.anchorAt(0).TxHash; got != a.Attempts[0].TxHash {
 		t.Errorf("landed %x, want the first attempt", got)
 	}
-}
-
-// The manager does not replace an anchor above the hard fee cap. It keeps the anchor alive and raises an alarm.
-func TestFeeCap(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 1)
-	r.mustCommit(1, 1)
-	_, fee := attemptFees(t, r.anchorAt(0).Attempts[0])
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
-	r.maintain()
-	r.mineEmpty(3)
-	r.maintain()
-	if len(r.anchorAt(0).Attempts) != 1 {
-		t.Error("replaced above the cap")
-	}
-	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
-		t.Errorf("alarms: %v, want the fee cap", r.alarms)
-	}
-	r.chain.DropPending()
-	r.maintain()
-	r.settle("committed", committed(1))
-
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
-	r.rep.seal(t, 1)
-	if err := r.commit(2, 2); !errors.Is(err, layer1.ErrFeeCap) {
-		t.Errorf("commit on a market above the cap: %v", err)
-	}
-	if r.rep.intents != 1 {
-		t.Error("an intent was recorded for what cannot be sent")
-	}
-	if err := r.rep.record(t.Context(), cursor.Configured{Setting: cursor.SettingMaxFee, Value: 200}); err != nil {
-		t.Fatal(err)
-	}
-	r.mustCommit(2, 2) // an operator's cap overrides the configured one
 }
 
 // A receipt with status 0 uses up the nonce. The cursor records the reason, and the batch goes out again at a later nonce.
@@ -404,50 +360,6 @@ func TestManyBatchesInCalldata(t *testing.T) {
 	}
 }
 
-// A foreign use of our nonce raises an alarm, and anchoring goes on.
-func TestForeignNonce(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 2)
-	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
-		t.Fatal(err)
-	}
-	r.setFence(nil)
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1)
-	r.poll()
-	if _, ok := alarmed[*layer1.ForeignNonceError](r); ok {
-		t.Error("alarm before the foreign transaction is deep")
-	}
-	r.mine(depth)
-	r.poll()
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 0 || e.Account != embedded.DevAddress(submitterKey) {
-		t.Fatalf("alarms: %v", r.alarms)
-	}
-	r.mustCommit(1, 1)
-	r.settle("committed", committed(1))
-
-	// A foreign use while no anchor is in flight raises an alarm too. The next intent takes the nonce after it.
-	r.alarms = nil
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1)
-	var foreign *layer1.ForeignNonceError
-	if err := r.commit(2, 2); !errors.As(err, &foreign) {
-		t.Errorf("commit above a foreign use that is not deep: %v", err)
-	}
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 2 || e.Confirmed != 3 {
-		t.Errorf("alarms: %v", r.alarms)
-	}
-	r.mine(depth)
-	r.mustCommit(2, 2)
-	if got := r.counters.ForeignNonce.Load(); got != 2 {
-		t.Errorf("counted %d foreign uses, want 2", got)
-	}
-	r.settle("committed", committed(2))
-	r.checkContract(2)
-}
-
 // The anchors in flight behind a failed one fail too, once. The manager must not send new batches behind them, or each batch
 // would pay twice from then on.
 func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
@@ -476,159 +388,6 @@ func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
 		t.Errorf("%d anchors failed at first, and %d of 10 later batches: %s", reverted, again, describe(r.rep.cursors()))
 	}
 	r.finish()
-}
-
-// rolledBack is a rig with batches 1 and 2 in flight, of which a rollback removed
-// the second.
-func rolledBack(t *testing.T) *rig {
-	t.Helper()
-	r := newRig(t)
-	r.rep.seal(t, 2)
-	r.mustCommit(1, 1)
-	r.mustCommit(2, 2)
-	r.rollBack(1)
-	return r
-}
-
-func (r *rig) rollBack(to uint64) {
-	r.t.Helper()
-	r.rep.mu.Lock()
-	_, err := r.rep.cur.RollbackTo(to, to, "test", nil, r.rep.context())
-	r.rep.mu.Unlock()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	r.rep.headers = r.rep.headers[:to]
-}
-
-// After a rollback, the new content takes the old content's nonce, and outbids both it and its cancellation. The old content is
-// never sent again.
-func TestRolledBackContentGivesItsNonce(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	old := r.anchorAt(1).Attempts[0]
-	r.chain.DropPending()
-	r.maintain() // sends batch 1 again, and a cancellation in place of batch 2
-	r.rep.seal(t, 1)
-	r.mustCommit(2, 2)
-	a := r.anchorAt(1)
-	if len(a.Attempts) != 3 || a.Attempts[0].TxHash != old.TxHash || !a.Attempts[1].Cancel || a.HeaderHashes[0] != r.rep.headers[1].Hash() {
-		t.Fatalf("new content is not at nonce 1: %s", describe(r.rep.cursors()))
-	}
-	for i := 1; i < 3; i++ {
-		_, fee0 := attemptFees(t, a.Attempts[i-1])
-		_, fee1 := attemptFees(t, a.Attempts[i])
-		if fee1.Cmp(fee0) <= 0 {
-			t.Errorf("attempt %d bids %s, the one before %s", i, fee1, fee0)
-		}
-	}
-	r.settle("committed", committed(2))
-	r.checkContract(2)
-	if r.nonce(submitterKey) != 2 {
-		t.Errorf("%d transactions for two batches", r.nonce(submitterKey))
-	}
-}
-
-// After a rollback, the manager at once cancels every commit of removed batches in the mempool. If a cancellation lands first,
-// the new content waits until the cancellation is final, and takes a new nonce.
-func TestRolledBackWhileInTheMempool(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 4)
-	for n := uint64(1); n <= 4; n++ {
-		r.mustCommit(n, n)
-	}
-	r.rollBack(1)
-	r.maintain()
-	r.mine(1)
-	r.poll()
-	if r.nonce(submitterKey) != 4 || r.inspect(1).State.LastCommitted != 1 {
-		t.Fatalf("contract at batch %d after %d transactions", r.inspect(1).State.LastCommitted, r.nonce(submitterKey))
-	}
-	if got := r.counters.Cancelled.Load(); got != 3 {
-		t.Errorf("%d cancellations, want 3", got)
-	}
-	r.rep.seal(t, 3)
-	if err := r.commit(2, 2); !errors.Is(err, cursor.ErrNonceOpen) {
-		t.Fatalf("new content while the cancellation may be reorganized away: %v", err)
-	}
-	if got := r.rep.cursors().Illegal(); got != 0 { // each refused intent would be a log entry, until finality
-		t.Errorf("%d refused events", got)
-	}
-	r.mine(finalizedDepth)
-	r.poll()
-	r.mustCommit(2, 4)
-	r.settle("committed", committed(4))
-	r.checkContract(4)
-}
-
-// Rolled-back content is never sent again, even if the fee cap forbids its cancellation.
-func TestStaleContentIsNeverSent(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
-	r.chain.DropPending()
-	r.maintain()
-	r.mine(1)
-	if r.nonce(submitterKey) != 1 {
-		t.Fatal("stale content was sent again")
-	}
-	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
-		t.Errorf("alarms: %v", r.alarms)
-	}
-}
-
-// CancelStale sends a lost cancellation again. It is the only call that the manager gets while anchoring is halted.
-func TestLostCancellation(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	r.setFence(func() error { r.chain.SetFault(embedded.FaultUnavailable); return nil })
-	if err := r.commits.CancelStale(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	r.setFence(nil)
-	r.chain.SetFault(embedded.FaultNone)
-	if err := r.commits.CancelStale(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	r.mine(1)
-	if got := r.inspect(0).State.LastCommitted; got != 1 {
-		t.Errorf("the contract holds %d batches: the old content has landed", got)
-	}
-}
-
-// No cancellation can outbid rolled-back content whose fees are at the cap, or that was replaced too often. The manager cancels
-// it once the pool has forgotten it, so anchoring goes on.
-func TestForgottenContentIsCancelled(t *testing.T) {
-	t.Parallel()
-	for name, prepare := range map[string]func(r *rig){
-		"fees at the cap": func(r *rig) {
-			_, fee := attemptFees(r.t, r.anchorAt(0).Attempts[0])
-			r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
-		},
-		"replaced too often": func(r *rig) {
-			for len(r.alarms) == 0 {
-				r.maintain()
-				r.mineEmpty(3)
-			}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newRig(t)
-			r.rep.seal(t, 1)
-			r.mustCommit(1, 1)
-			prepare(r)
-			r.rollBack(0)
-			r.chain.DropPending()
-			r.rep.seal(t, 1)
-			r.maintain()
-			if a := r.anchorAt(0); !a.Attempts[len(a.Attempts)-1].Cancel {
-				t.Fatalf("not cancelled: %s, alarms %v", describe(r.rep.cursors()), r.alarms)
-			}
-			r.mine(1 + finalizedDepth)
-			r.finish()
-		})
-	}
 }
 
 // Cancel uses up a pending anchor's nonce, and the batch can go out again.

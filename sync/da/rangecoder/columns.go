@@ -11,13 +11,13 @@ import (
 // columnLimit is above every column id that a directory of 64 bits can name.
 const columnLimit = 64
 
-// cursor goes through one column: it reads values to encode, or writes decoded ones.
-type cursor struct {
+// columnCursor goes through one column: it reads values to encode, or writes decoded ones.
+type columnCursor struct {
 	b []byte // rest of the column
 }
 
 // take reads a varint of minimal length.
-func (c *cursor) take() (uint64, bool) {
+func (c *columnCursor) take() (uint64, bool) {
 	if len(c.b) > 0 && c.b[0] < 0x80 {
 		v := uint64(c.b[0])
 		c.b = c.b[1:]
@@ -32,7 +32,7 @@ func (c *cursor) take() (uint64, bool) {
 }
 
 // put writes a varint if the column has room for it.
-func (c *cursor) put(v uint64) bool {
+func (c *columnCursor) put(v uint64) bool {
 	if n := (bits.Len64(v|1) + 6) / 7; n > len(c.b) {
 		return false
 	}
@@ -54,7 +54,7 @@ func (d *directory) parse(b []byte) ([]byte, bool) {
 		return nil, false
 	}
 	d.version, d.schema = b[0], b[1]
-	c := cursor{b: b[2:]}
+	c := columnCursor{b: b[2:]}
 	var ok bool
 	if d.rows, ok = c.take(); !ok {
 		return nil, false
@@ -95,7 +95,7 @@ func (d *directory) cut(b []byte, columns *[columnLimit][]byte) {
 // code codes the directory itself. It returns false if a decoded directory and its columns do not fill size bytes exactly.
 func (d *directory) code(s *stream, size int) bool {
 	m := newModel(8)
-	number := func(v uint64, what uint64) uint64 { return s.number(v, m, what, alone) }
+	number := func(v uint64, what uint64) uint64 { return s.number(v, m, what, noContext) }
 	d.version = byte(number(uint64(d.version), 0))
 	d.schema = byte(number(uint64(d.schema), 1))
 	d.rows = number(d.rows, 2)

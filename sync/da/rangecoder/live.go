@@ -22,7 +22,7 @@ func (l *live) has(row uint64) bool {
 }
 
 // mark sets the row's bit if set is true. It does not update the tree, so has sees the row, and ranks do not count it.
-func (l *live) mark(row int, set bool) { l.words[row/64] |= truth(set) << (row % 64) }
+func (l *live) mark(row int, set bool) { l.words[row/64] |= boolBit(set) << (row % 64) }
 
 func (l *live) add(row int) {
 	l.words[row/64] |= 1 << (row % 64)

@@ -50,20 +50,20 @@ func combine(a, b uint64) uint64 { return (a^b*spread)*spread ^ a>>29 }
 
 func (m *model) group(context uint64) *group { return &m.groups[context*spread>>m.shift] }
 
-// alone is passed as the second context of values that have only one.
-const alone = 0
+// noContext is passed as the second context of values that have only one.
+const noContext = 0
 
 // bits codes the lowest n bits of v, at most groupBits, behind a leading one.
 func (s *stream) bits(v uint64, n int, m *model, mixer int, a, b uint64) uint64 {
-	if b == alone {
+	if b == noContext {
 		return s.plain(v, n, m.group(a))
 	}
 	return s.chunk(v, n, &m.mixers[mixer], m.group(a), m.group(b))
 }
 
 func under(context, what uint64) uint64 {
-	if context == alone {
-		return alone
+	if context == noContext {
+		return noContext
 	}
 	return combine(context, what)
 }
@@ -115,14 +115,14 @@ func (s *stream) number(v uint64, m *model, a, b uint64) uint64 {
 
 // fresh codes a value that is not expected to come again: the bits behind its first chunk are coded as random.
 func (s *stream) fresh(v uint64, m *model, a uint64) uint64 {
-	got := s.length(v, m, a, alone)
+	got := s.length(v, m, a, noContext)
 	if got == 0 {
 		return 0
 	}
 	left := got - 1
 	n := min(left, groupBits)
 	left -= n
-	first := s.bits(v>>left, n, m, 1, combine(a, uint64(got)), alone)
+	first := s.bits(v>>left, n, m, 1, combine(a, uint64(got)), noContext)
 	return s.random(v, first, left)
 }
 
@@ -144,7 +144,7 @@ func (s *stream) tail(v, prefix uint64, left int, m *model) uint64 {
 	last := &m.tails[combine(prefix, uint64(left))>>m.shift]
 	if last.value>>left == prefix {
 		context := combine(tailContext, uint64(last.again))
-		if s.symbol(truth(v == last.value), 1, m, context, combine(context, prefix)) != 0 {
+		if s.symbol(boolBit(v == last.value), 1, m, context, combine(context, prefix)) != 0 {
 			last.again = min(last.again+1, 3)
 			return last.value
 		}

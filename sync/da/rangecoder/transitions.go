@@ -47,11 +47,11 @@ func transitions(s *stream, d *directory, b []byte) bool {
 	}
 	w.open(d, n, columns[batch.ColumnMarkets])
 	if d.size[batch.ColumnOrder] > 0 {
-		w.value(batch.ColumnOrder, 1<<32, alone) // the base
+		w.value(batch.ColumnOrder, 1<<32, noContext) // the base
 		if !s.decoding {
 			w.firstAge = w.findFirstAge(n)
 		}
-		w.firstAge = w.number(w.firstAge, w.older, 1, alone)
+		w.firstAge = w.number(w.firstAge, w.older, 1, noContext)
 	}
 	w.rows(n)
 	for id := range w.cursors {

@@ -32,7 +32,7 @@ type shape struct {
 // walk codes the rows of a payload of transitions, one after another: value by value from their columns or into them.
 type walk struct {
 	*stream
-	cursors [columnLimit]cursor
+	cursors [columnLimit]columnCursor
 	models  [batch.ColumnTakerFee + 1]*model
 	follows *model // whether an account is the one that came after its predecessor the last time
 	older   *model // distances of orders that are from other batches or not live
@@ -79,7 +79,7 @@ func (w *walk) value(id batch.ColumnID, a, b uint64) {
 
 // readShapes reads the dictionary of shapes from its column.
 func (w *walk) readShapes(b []byte) bool {
-	c := cursor{b: b}
+	c := columnCursor{b: b}
 	for len(c.b) > 0 {
 		kind, ok := c.take()
 		presence, also := c.take()
@@ -199,9 +199,9 @@ func (w *walk) market() uint64 {
 			w.failed = true
 			return 0
 		}
-		v = w.symbol(v, w.marketBits, m, 0, alone)
+		v = w.symbol(v, w.marketBits, m, 0, noContext)
 	} else {
-		v = w.number(v, m, 0, alone)
+		v = w.number(v, m, 0, noContext)
 	}
 	w.put(batch.ColumnMarket, v)
 	if v >= uint64(len(w.markets)-1) {
@@ -216,12 +216,12 @@ func (w *walk) market() uint64 {
 func (w *walk) accountNumber() uint64 {
 	v := w.next(batch.ColumnAccount)
 	expected := uint64(w.follower[w.account])
-	hit := w.symbol(truth(v+1 == expected), 1, w.follows, w.hits&0xf, 1<<8|min(expected, 1))
+	hit := w.symbol(boolBit(v+1 == expected), 1, w.follows, w.hits&0xf, 1<<8|min(expected, 1))
 	w.hits = w.hits<<1 | hit
 	if hit != 0 {
 		v = expected - 1
 	} else {
-		v = w.number(v, w.models[batch.ColumnAccount], 0, alone)
+		v = w.number(v, w.models[batch.ColumnAccount], 0, noContext)
 	}
 	w.put(batch.ColumnAccount, v)
 	if v >= uint64(len(w.follower)) {
@@ -240,7 +240,7 @@ func (w *walk) accountNumber() uint64 {
 func (w *walk) newAccount() {
 	id := w.newest + unzigzag(w.next(batch.ColumnNewAccount))
 	m := w.models[batch.ColumnNewAccount]
-	if w.symbol(truth(id == w.newest+1), 1, m, 1, alone) != 0 {
+	if w.symbol(boolBit(id == w.newest+1), 1, m, 1, noContext) != 0 {
 		id = w.newest + 1
 	} else {
 		id = w.fresh(id, m, 2)
@@ -261,7 +261,7 @@ func (w *walk) order(i int, shape uint64, sh *shape) {
 	w.lastRank = rank
 	switch {
 	case rank == 0:
-		distance = w.number(distance, w.older, 0, alone)
+		distance = w.number(distance, w.older, 0, noContext)
 	case rank > uint64(w.live.size):
 		w.failed = true
 		return
@@ -308,13 +308,13 @@ func (w *walk) size() {
 	m := w.models[batch.ColumnSize]
 	if w.decimal {
 		zeros, digits := decimalZeros(v)
-		zeros = w.symbol(zeros, 5, m, 1, alone)
-		v = w.number(digits, m, 2+zeros, alone)
+		zeros = w.symbol(zeros, 5, m, 1, noContext)
+		v = w.number(digits, m, 2+zeros, noContext)
 		for range zeros {
 			v *= 10
 		}
 	} else {
-		v = w.number(v, m, 0, alone)
+		v = w.number(v, m, 0, noContext)
 	}
 	w.put(batch.ColumnSize, v)
 }
@@ -337,12 +337,12 @@ func (w *walk) rare(has uint64) {
 			return
 		}
 		if id != batch.ColumnAddress {
-			w.value(id, 0, alone)
+			w.value(id, 0, noContext)
 		}
 	}
 }
 
-func truth(b bool) uint64 {
+func boolBit(b bool) uint64 {
 	if b {
 		return 1
 	}

@@ -266,10 +266,12 @@ func TestDevelopmentVerifierElsewhere(t *testing.T) {
 	}
 }
 
-// dear is a precompile after a fork that has tripled its price.
-type dear struct{ vm.PrecompiledContract }
+// repriced is a precompile after a fork that has tripled its price.
+type repriced struct{ vm.PrecompiledContract }
 
-func (d dear) RequiredGas(input []byte) uint64 { return 3 * d.PrecompiledContract.RequiredGas(input) }
+func (d repriced) RequiredGas(input []byte) uint64 {
+	return 3 * d.PrecompiledContract.RequiredGas(input)
+}
 
 // Proofs still verify after a fork raises the price of the precompiles. They must, because a program version's verifier cannot
 // be replaced.
@@ -290,7 +292,7 @@ func TestProofsOutliveARepricing(t *testing.T) {
 	evm := runtime.NewEnv(cfg)
 	precompiles := vm.ActivePrecompiledContracts(chain.Rules(cfg.BlockNumber, true, cfg.Time))
 	for i := byte(6); i <= 8; i++ {
-		precompiles[common.Address{19: i}] = dear{precompiles[common.Address{19: i}]}
+		precompiles[common.Address{19: i}] = repriced{precompiles[common.Address{19: i}]}
 	}
 	evm.SetPrecompiles(precompiles)
 	if _, _, err = evm.StaticCall(cfg.Origin, at, binding.PackVerifyProof(s.Program, s.Public, p), vm.NewGasBudget(cfg.GasLimit, 0)); err != nil {

@@ -57,7 +57,7 @@ func Decide(e Estimate, next Prices, recent []*big.Int, lag Lag, limits Limits) 
 	share := limits.Patience + (1000-limits.Patience)*used/1000
 	sorted := slices.SortedFunc(slices.Values(recent), (*big.Int).Cmp)
 	accept := sorted[share*uint64(len(sorted)-1)/1000]
-	if rest := worthless(e, next); rest.Cmp(accept) > 0 {
+	if rest := negligibleBlobFee(e, next); rest.Cmp(accept) > 0 {
 		accept = rest
 	}
 	return Decision{Send: next.BlobFee.Cmp(accept) <= 0, Accept: accept}
@@ -81,8 +81,8 @@ func (l Limits) used(lag Lag) uint64 {
 	return max(part(lag.Batches, l.Batches), part(uint64(max(lag.AgeMs, 0)), uint64(max(l.AgeMs, 0))))
 }
 
-// worthless returns the highest blob fee at which a wait for cheaper blobs is not worth it, by smallPart.
-func worthless(e Estimate, p Prices) *big.Int {
+// negligibleBlobFee returns the highest blob fee at which a wait for cheaper blobs is not worth it, by smallPart.
+func negligibleBlobFee(e Estimate, p Prices) *big.Int {
 	rest := Estimate{Gas: e.Gas}.Wei(p)
 	return rest.Div(rest, new(big.Int).Mul(new(big.Int).SetUint64(e.BlobGas), big.NewInt(smallPart)))
 }

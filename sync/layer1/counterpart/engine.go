@@ -45,7 +45,7 @@ type consensus struct {
 	head  embedded.Block // guarded by driver.mu
 	final common.Hash    // the finalized block; guarded by driver.mu
 
-	shelf sync.Mutex // guards bodies; nothing is called out while it is held
+	bodiesMu sync.Mutex // guards bodies; nothing is called out while it is held
 	// bodies has every block that was built, canonical or not.
 	bodies map[[32]byte]body
 }
@@ -187,8 +187,8 @@ func (c *consensus) Fork(parent uint64, length int, fill bool) (embedded.Block, 
 }
 
 func (c *consensus) fork(parent uint64, length int, fill bool) (embedded.Block, error) {
-	c.curtain.Lock()
-	defer c.curtain.Unlock()
+	c.clientsMu.Lock()
+	defer c.clientsMu.Unlock()
 	back, final := c.head, c.final
 	tip, err := c.BlockAt(parent)
 	if err != nil {
@@ -302,8 +302,8 @@ func (c *consensus) build(fill bool) (embedded.Block, error) {
 		return embedded.Block{}, fmt.Errorf("counterpart: %s calls its own block %s", c.kind, status.Status)
 	}
 	b := embedded.Block{Number: payload.Number, Hash: payload.BlockHash, TimeMs: int64(payload.Timestamp) * 1000, Transactions: len(payload.Transactions)}
-	c.shelf.Lock()
-	defer c.shelf.Unlock()
+	c.bodiesMu.Lock()
+	defer c.bodiesMu.Unlock()
 	c.bodies[b.Hash] = body{b, payload.ParentHash, payload.Transactions, packed}
 	return b, nil
 }
@@ -360,7 +360,7 @@ func (c *consensus) forkchoice(head embedded.Block, safe, finalized common.Hash)
 func (c *consensus) PackedBlobs(_ uint64, hash [32]byte) []byte { return c.body(hash).packed }
 
 func (c *consensus) body(hash [32]byte) body {
-	c.shelf.Lock()
-	defer c.shelf.Unlock()
+	c.bodiesMu.Lock()
+	defer c.bodiesMu.Unlock()
 	return c.bodies[hash]
 }

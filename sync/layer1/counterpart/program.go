@@ -153,10 +153,10 @@ type driver struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
-	// curtain holds back the requests of clients while the node's head is not the chain's. It is taken after mu.
-	curtain sync.RWMutex
+	// clientsMu holds back the requests of clients while the node's head is not the chain's. It is taken after mu.
+	clientsMu sync.RWMutex
 
-	pace    sync.Mutex // guards stalled; the loop holds it while it mines, so it is taken before mu
+	stallMu sync.Mutex // guards stalled; the loop holds it while it mines, so it is taken before mu
 	stalled bool
 
 	mu     sync.Mutex // guards the chain's shape and the fields below
@@ -174,8 +174,8 @@ func (d *driver) serve(target string, beacon http.Handler) error {
 	forward.ErrorLog = log.New(io.Discard, "", 0)
 	forward.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
 	whole := readFirst(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		d.curtain.RLock()
-		defer d.curtain.RUnlock()
+		d.clientsMu.RLock()
+		defer d.clientsMu.RUnlock()
 		forward.ServeHTTP(w, r)
 	}))
 	if beacon == nil {
@@ -227,11 +227,11 @@ func (d *driver) loop(mine func(int) (embedded.Block, error)) {
 			case <-ticker.C:
 			}
 			var err error
-			d.pace.Lock()
+			d.stallMu.Lock()
 			if !d.stalled {
 				_, err = mine(1)
 			}
-			d.pace.Unlock()
+			d.stallMu.Unlock()
 			if err != nil && ctx.Err() == nil {
 				d.cfg.Logger.Error("counterpart failed to build a block", "error", err)
 			}
@@ -265,8 +265,8 @@ func (d *driver) sendAgain(raw hexutil.Bytes) error {
 
 // Stall stops (true) or resumes (false) the blocks that come at intervals.
 func (d *driver) Stall(on bool) {
-	d.pace.Lock()
-	defer d.pace.Unlock()
+	d.stallMu.Lock()
+	defer d.stallMu.Unlock()
 	d.stalled = on
 }
 

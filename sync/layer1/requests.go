@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -35,12 +36,12 @@ func (b Block) Ref() cursor.BlockRef {
 // With a quorum, Block returns a block that a quorum of endpoints agrees on, or a
 // [*QuorumError].
 func (c *Client) Block(ctx context.Context, at Tag) (Block, error) {
-	if c.quorum > 1 {
-		return revoted(ctx, c, func() (Block, error) { return c.agreedBlock(ctx, at) })
+	if c.router.quorum > 1 {
+		return retryVote(ctx, c.router, func() (Block, error) { return c.router.agreedBlock(ctx, at) })
 	}
-	b, err := readBlock(at, c.anybody(ctx))
-	if pruned(err) && at != Latest && len(c.endpoints) > 1 { // another endpoint may still have the block
-		for _, v := range c.voteOn(ctx, at) {
+	b, err := readBlock(at, c.router.anyEndpoint(ctx))
+	if pruned(err) && at != Latest && len(c.router.endpoints) > 1 { // another endpoint may still have the block
+		for _, v := range c.router.voteOn(ctx, at) {
 			if v.err == nil {
 				return v.block, nil
 			}
@@ -49,17 +50,17 @@ func (c *Client) Block(ctx context.Context, at Tag) (Block, error) {
 	return b, err
 }
 
-// canonical reads the block of a number again. The error is errMoved if it no longer has this hash.
+// canonical reads the block of a number again. The error is errReorged if it no longer has this hash.
 func (c *Client) canonical(ctx context.Context, number uint64, hash [32]byte) (Block, error) {
 	b, err := c.Block(ctx, AtNumber(number))
 	if err == nil && b.Hash != hash {
-		return Block{}, fmt.Errorf("block %d: %w", number, errMoved)
+		return Block{}, fmt.Errorf("block %d: %w", number, errReorged)
 	}
 	return b, err
 }
 
 // readBlock asks for a block by means of ask.
-func readBlock(at Tag, ask asking) (Block, error) {
+func readBlock(at Tag, ask requester) (Block, error) {
 	var raw *struct {
 		Number     *hexutil.Uint64 `json:"number"`
 		Hash       *common.Hash    `json:"hash"`
@@ -106,17 +107,17 @@ type Receipt struct {
 // Receipt reads a transaction's receipt. The error is ErrNotFound if no endpoint has the receipt, or, with a quorum, if too few
 // have it.
 func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
-	if c.quorum > 1 {
-		return agreed(ctx, c, Latest, func(e *endpoint) (Receipt, error) {
-			return readReceipt(tx, c.only(ctx, e))
+	if c.router.quorum > 1 {
+		return agreed(ctx, c.router, Latest, func(e *endpoint) (Receipt, error) {
+			return readReceipt(tx, c.router.oneEndpoint(ctx, e))
 		}, func(r Receipt) string { return fmt.Sprintf("%x in block %d %x, %t", tx, r.Block, r.Hash, r.Success) })
 	}
-	r, err := readReceipt(tx, c.anybody(ctx))
-	if !errors.Is(err, ErrNotFound) || len(c.endpoints) == 1 {
+	r, err := readReceipt(tx, c.router.anyEndpoint(ctx))
+	if !errors.Is(err, ErrNotFound) || len(c.router.endpoints) == 1 {
 		return r, err
 	}
-	for _, e := range c.endpoints {
-		other, oerr := readReceipt(tx, c.only(ctx, e))
+	for _, e := range c.router.endpoints {
+		other, oerr := readReceipt(tx, c.router.oneEndpoint(ctx, e))
 		if oerr == nil {
 			return other, nil
 		}
@@ -124,7 +125,7 @@ func (c *Client) Receipt(ctx context.Context, tx [32]byte) (Receipt, error) {
 	return r, err
 }
 
-func readReceipt(tx [32]byte, ask asking) (Receipt, error) {
+func readReceipt(tx [32]byte, ask requester) (Receipt, error) {
 	var raw *struct {
 		Status      *hexutil.Uint64 `json:"status"`
 		BlockNumber *hexutil.Uint64 `json:"blockNumber"`
@@ -153,10 +154,10 @@ func readReceipt(tx [32]byte, ask asking) (Receipt, error) {
 
 // Nonce is the account's next nonce as of a block.
 func (c *Client) Nonce(ctx context.Context, account [20]byte, at Tag) (uint64, error) {
-	return readNonce(account, at, c.anybody(ctx))
+	return readNonce(account, at, c.router.anyEndpoint(ctx))
 }
 
-func readNonce(account [20]byte, at Tag, ask asking) (uint64, error) {
+func readNonce(account [20]byte, at Tag, ask requester) (uint64, error) {
 	var n hexutil.Uint64
 	if err := ask(&n, "eth_getTransactionCount", common.Address(account), string(at)); err != nil {
 		return 0, fmt.Errorf("read nonce of %x: %w", account, err)
@@ -167,7 +168,7 @@ func readNonce(account [20]byte, at Tag, ask asking) (uint64, error) {
 // Balance of an account in wei.
 func (c *Client) Balance(ctx context.Context, account [20]byte, at Tag) (*big.Int, error) {
 	var b hexutil.Big
-	if err := c.call(ctx, &b, "eth_getBalance", common.Address(account), string(at)); err != nil {
+	if err := c.router.call(ctx, &b, "eth_getBalance", common.Address(account), string(at)); err != nil {
 		return nil, fmt.Errorf("read balance of %x: %w", account, err)
 	}
 	return b.ToInt(), nil
@@ -178,7 +179,7 @@ func (c *Client) Known(ctx context.Context, tx [32]byte) (bool, error) {
 	var raw *struct {
 		Hash common.Hash `json:"hash"`
 	}
-	if err := c.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(tx)); err != nil {
+	if err := c.router.call(ctx, &raw, "eth_getTransactionByHash", common.Hash(tx)); err != nil {
 		return false, fmt.Errorf("look up transaction %x: %w", tx, err)
 	}
 	return raw != nil, nil
@@ -188,7 +189,7 @@ func (c *Client) Known(ctx context.Context, tx [32]byte) (bool, error) {
 // it. An *AnswerError is the refusal of one endpoint. After a *TransportError an
 // endpoint may have accepted the transaction.
 func (c *Client) SendRaw(ctx context.Context, raw []byte) error {
-	if err := c.paced(ctx, func() error { return c.broadcast(ctx, raw) }); err != nil {
+	if err := c.router.withBackoff(ctx, func() error { return c.router.broadcast(ctx, raw) }); err != nil {
 		return fmt.Errorf("send transaction: %w", err)
 	}
 	return nil
@@ -211,11 +212,11 @@ type callArgs struct {
 func (c *Client) Call(ctx context.Context, to [20]byte, data []byte, at Tag) ([]byte, error) {
 	address := common.Address(to)
 	args := callArgs{To: &address, Data: data}
-	if c.quorum <= 1 || at == Latest || at == Safe || at == Finalized {
+	if c.router.quorum <= 1 || at == Latest || at == Safe || at == Finalized {
 		return c.callWith(ctx, args, at)
 	}
-	out, err := agreed(ctx, c, at, func(e *endpoint) (out hexutil.Bytes, err error) {
-		err = c.only(ctx, e)(&out, "eth_call", args, string(at))
+	out, err := agreed(ctx, c.router, at, func(e *endpoint) (out hexutil.Bytes, err error) {
+		err = c.router.oneEndpoint(ctx, e)(&out, "eth_call", args, string(at))
 		return out, err
 	}, hexutil.Bytes.String)
 	if err != nil {
@@ -226,7 +227,7 @@ func (c *Client) Call(ctx context.Context, to [20]byte, data []byte, at Tag) ([]
 
 func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) ([]byte, error) {
 	var out hexutil.Bytes
-	if err := c.call(ctx, &out, "eth_call", args, string(at)); err != nil {
+	if err := c.router.call(ctx, &out, "eth_call", args, string(at)); err != nil {
 		return nil, fmt.Errorf("call %x: %w", *args.To, err)
 	}
 	return out, nil
@@ -236,14 +237,14 @@ func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) ([]byte, e
 func (c *Client) estimateGas(ctx context.Context, from [20]byte, to *common.Address, value *big.Int, data []byte) (uint64, error) {
 	sender := common.Address(from)
 	var gas hexutil.Uint64
-	if err := c.call(ctx, &gas, "eth_estimateGas", callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data}); err != nil {
+	if err := c.router.call(ctx, &gas, "eth_estimateGas", callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data}); err != nil {
 		return 0, fmt.Errorf("estimate gas: %w", err)
 	}
 	return uint64(gas), nil
 }
 
 // market returns the base fee of the latest block and a tip that gets a transaction into the next ones, both in wei per gas. If
-// the endpoint suggests a tip above leastDoubted and above twice the tip that recent blocks paid, market returns the paid one, and
+// the endpoint suggests a tip above trustedTip and above twice the tip that recent blocks paid, market returns the paid one, and
 // doubt names both.
 func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipError, err error) {
 	b, err := c.Block(ctx, Latest)
@@ -251,7 +252,7 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 		return nil, nil, nil, err
 	}
 	var suggested hexutil.Big
-	err = c.call(ctx, &suggested, "eth_maxPriorityFeePerGas")
+	err = c.router.call(ctx, &suggested, "eth_maxPriorityFeePerGas")
 	switch {
 	case answered(err): // a node may lack the method
 		return b.BaseFee, big.NewInt(params.GWei), nil, nil
@@ -259,7 +260,7 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 		return nil, nil, nil, fmt.Errorf("read the market's tip: %w", err)
 	}
 	tip = suggested.ToInt()
-	if tip.Cmp(leastDoubted) <= 0 {
+	if tip.Cmp(trustedTip) <= 0 {
 		return b.BaseFee, tip, nil, nil
 	}
 	paid, err := c.paidTip(ctx)
@@ -268,7 +269,7 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 	}
 	if paid != nil && tip.Cmp(new(big.Int).Lsh(paid, 1)) > 0 {
 		doubt = &TipError{Suggested: tip, Paid: paid}
-		c.log.Warn("L1 endpoint suggests a tip that is not believed", "suggested_wei", tip.String(), "paid_wei", paid.String())
+		c.router.log.Warn("L1 endpoint suggests a tip that is not believed", "suggested_wei", tip.String(), "paid_wei", paid.String())
 		tip = paid
 	}
 	return b.BaseFee, tip, doubt, nil
@@ -277,8 +278,28 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 // BlobBaseFee returns the price of a unit of blob gas in the next block, in wei.
 func (c *Client) BlobBaseFee(ctx context.Context) (*big.Int, error) {
 	var fee hexutil.Big
-	if err := c.call(ctx, &fee, "eth_blobBaseFee"); err != nil {
+	if err := c.router.call(ctx, &fee, "eth_blobBaseFee"); err != nil {
 		return nil, fmt.Errorf("read the blob base fee: %w", err)
 	}
 	return fee.ToInt(), nil
+}
+
+// NonceRange returns the lowest and the highest next nonce that the endpoints
+// state for an account. So a caller can detect a use of a nonce that a single
+// endpoint invents or hides.
+func (c *Client) NonceRange(ctx context.Context, account [20]byte, at Tag) (least, most uint64, err error) {
+	failed := &TransportError{Method: "eth_getTransactionCount"}
+	var stated []uint64
+	for _, e := range c.router.endpoints {
+		n, err := readNonce(account, at, c.router.oneEndpoint(ctx, e))
+		if err != nil {
+			failed.Causes = append(failed.Causes, err)
+			continue
+		}
+		stated = append(stated, n)
+	}
+	if len(stated) == 0 {
+		return 0, 0, fmt.Errorf("read nonce of %x: %w", account, failed)
+	}
+	return slices.Min(stated), slices.Max(stated), nil
 }

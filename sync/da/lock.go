@@ -29,7 +29,7 @@ const (
 // does nothing.
 func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 	if a.dir == "" {
-		return nothing, nil
+		return noRelease, nil
 	}
 	waiting, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
@@ -43,7 +43,7 @@ func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 	case waiting.Err() != nil:
 		return nil, fmt.Errorf("%w: objects have been removed from it for %v", ErrInUse, a.timeout)
 	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return nothing, nil
+		return noRelease, nil
 	}
 	return nil, fmt.Errorf("da: hold the archive: %w", err)
 }
@@ -52,7 +52,7 @@ func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 // For an archive that cannot be held it does nothing.
 func (a *Archive) HoldAlone() (release func() error, err error) {
 	if a.dir == "" {
-		return nothing, nil
+		return noRelease, nil
 	}
 	lock := a.lock()
 	held, err := lock.TryLock()
@@ -60,7 +60,7 @@ func (a *Archive) HoldAlone() (release func() error, err error) {
 	case held:
 		return lock.Unlock, nil
 	case errors.Is(err, errors.ErrUnsupported):
-		return nothing, nil
+		return noRelease, nil
 	case err != nil:
 		return nil, fmt.Errorf("da: hold the archive: %w", err)
 	}
@@ -72,4 +72,4 @@ func (a *Archive) lock() *flock.Flock {
 	return flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o644))
 }
 
-func nothing() error { return nil }
+func noRelease() error { return nil }

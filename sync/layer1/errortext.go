@@ -26,8 +26,8 @@ const (
 	codeReverted      = 3 // of geth, and of nodes that copy its codes
 )
 
-// plain keeps the letters and digits of a text, in lower case, for comparison.
-func plain(text string) string {
+// normalize keeps the letters and digits of a text, in lower case, for comparison.
+func normalize(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
 			return unicode.ToLower(r)
@@ -36,13 +36,13 @@ func plain(text string) string {
 	}, text)
 }
 
-func says(message string, words ...string) bool {
-	message = plain(message)
+func containsAny(message string, words ...string) bool {
+	message = normalize(message)
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(message, w) })
 }
 
-// limited says whether the endpoint refuses the request for a rate limit or a quota.
-func (e *AnswerError) limited() bool {
+// rateLimited says whether the endpoint refuses the request for a rate limit or a quota.
+func (e *AnswerError) rateLimited() bool {
 	if e.Code == codeReverted { // the text is a contract's
 		return false
 	}
@@ -50,40 +50,40 @@ func (e *AnswerError) limited() bool {
 		e.Code == http.StatusTooManyRequests || e.Code == http.StatusPaymentRequired {
 		return true
 	}
-	if says(e.Message, "ratelimit", "toomanyrequests", "requestlimit", "requestrate", "requestcount", "quota", "creditlimit",
+	if containsAny(e.Message, "ratelimit", "toomanyrequests", "requestlimit", "requestrate", "requestcount", "quota", "creditlimit",
 		"throttl", "computeunits", "throughput", "persecond", "dailylimit") {
 		return true
 	}
-	return e.Code == codeLimitExceeded && !says(e.Message, "range", "result", "block", "gas", "log", "size")
+	return e.Code == codeLimitExceeded && !containsAny(e.Message, "range", "result", "block", "gas", "log", "size")
 }
 
-// outOfOrder says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same request.
+// unhealthy says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same request.
 // An internal error with data is a revert: some nodes report reverts under that code.
-func (e *AnswerError) outOfOrder() bool {
-	return e.limited() || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden || len(e.Data) == 0 &&
+func (e *AnswerError) unhealthy() bool {
+	return e.rateLimited() || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden || len(e.Data) == 0 &&
 		(e.Code == codeUnavailable || e.Code == codeInternal || e.Status >= http.StatusInternalServerError)
 }
 
-// harmless says whether a node refused a transaction only because it has it, or because its nonce is used.
-func harmless(message string) bool { return known(message) || consumed(message) }
+// knownOrNonceUsed says whether a node refused a transaction only because it has it, or because its nonce is used.
+func knownOrNonceUsed(message string) bool { return alreadyKnown(message) || nonceUsed(message) }
 
-// known says whether a node refused a transaction because it has it already.
-func known(message string) bool {
-	return says(message, "alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
+// alreadyKnown says whether a node refused a transaction because it has it already.
+func alreadyKnown(message string) bool {
+	return containsAny(message, "alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
 }
 
-// consumed says whether a node refused a transaction because the chain has used its nonce, perhaps by this transaction.
-func consumed(message string) bool {
-	return says(message, "noncetoolow", "nonceistoolow", "nonceforaccounttoolow", "oldnonce", "noncealreadyused")
+// nonceUsed says whether a node refused a transaction because the chain has used its nonce, perhaps by this transaction.
+func nonceUsed(message string) bool {
+	return containsAny(message, "noncetoolow", "nonceistoolow", "nonceforaccounttoolow", "oldnonce", "noncealreadyused")
 }
 
 // rejects says whether the refusal means that no pool can have the transaction. Any other refusal may come from a gateway
 // that passed the transaction on before.
 func (e *AnswerError) rejects() bool {
-	if harmless(e.Message) || e.outOfOrder() {
+	if knownOrNonceUsed(e.Message) || e.unhealthy() {
 		return false
 	}
-	return e.Code == codeNoMethod || says(e.Message,
+	return e.Code == codeNoMethod || containsAny(e.Message,
 		"insufficientfunds", "enoughbalance", "exceedsaccountbalance", "exceedsbalance", "insufficientcumulativebalance",
 		"underpriced", "feetoolow", "feecap", "gaspricebelow", "lessthanblockbasefee", "belowtheconfiguredminimum",
 		"intrinsicgas", "gaslimit", "outofgas", "exceedstheconfiguredcap", "txfee",
@@ -95,15 +95,15 @@ func (e *AnswerError) rejects() bool {
 // unsent says whether the request that ended with err never left this machine.
 func unsent(err error) bool {
 	var op *net.OpError
-	return is[*unaskedError](err) || errors.As(err, &op) && op.Op == "dial"
+	return is[*notSentError](err) || errors.As(err, &op) && op.Op == "dial"
 }
 
-// unaskedError is an endpoint that the client did not send the request to, because the endpoint has not stated the expected
+// notSentError is an endpoint that the client did not send the request to, because the endpoint has not stated the expected
 // chain id, or wants no requests for a while.
-type unaskedError struct{ err error }
+type notSentError struct{ err error }
 
-func (e *unaskedError) Error() string { return e.err.Error() }
-func (e *unaskedError) Unwrap() error { return e.err }
+func (e *notSentError) Error() string { return e.err.Error() }
+func (e *notSentError) Unwrap() error { return e.err }
 
 // httpError is an HTTP status without a JSON-RPC answer. It comes from a gateway, and the node behind it may have executed the
 // request. The error leaves out the body, which may be a page, or hold the URL with its key.

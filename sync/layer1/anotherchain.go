@@ -7,20 +7,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// reset returns an [*AnotherChainError] if the chain began anew. Along one chain the time rises with the block number, so a head
+// chainWasReset returns an [*AnotherChainError] if the chain began anew. Along one chain the time rises with the block number, so a head
 // that is lower and yet later than a followed block belongs to another chain. The result is nil if the endpoint may only lag.
-func (f *Follower) reset(ctx context.Context, cur *cursor.Cursor, head Block) error {
+func (f *Follower) chainWasReset(ctx context.Context, cur *cursor.Cursor, head Block) error {
 	followed := cur.Follow().Latest
 	later := func(b Block) bool { return b.Number < followed.Number && b.TimeMs > followed.TimeMs }
 	if !later(head) {
 		return nil
 	}
-	for _, v := range f.client.voteOn(ctx, Latest) {
+	for _, v := range f.client.router.voteOn(ctx, Latest) {
 		if v.err == nil && !later(v.block) {
 			return nil // this endpoint serves the followed chain, or lags on it
 		}
@@ -28,12 +27,12 @@ func (f *Follower) reset(ctx context.Context, cur *cursor.Cursor, head Block) er
 	return &AnotherChainError{Head: head.Number, Followed: followed.Number, What: "its newest block is later all the same: it was reset"}
 }
 
-// named returns an [*AnotherChainError] in place of an error that ended a poll, if the error comes from another chain: each
+// asAnotherChain returns an [*AnotherChainError] in place of an error that ended a poll, if the error comes from another chain: each
 // endpoint states another chain id, or the contract is gone although the cursor has committed batches or deposits of it.
-func (f *Follower) named(ctx context.Context, head Block, err error) error {
+func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) error {
 	cur := f.cursors()
 	followed := cur.Follow().Latest.Number
-	if wrong, ok := errors.AsType[*WrongChainError](err); ok && f.client.allWrong(err) && followed > 0 {
+	if wrong, ok := errors.AsType[*WrongChainError](err); ok && f.client.router.allOnWrongChain(err) && followed > 0 {
 		return &AnotherChainError{Followed: followed, What: fmt.Sprintf("its id is %d, not %d", wrong.Got, wrong.Want), Err: err}
 	}
 	contradicted := errors.Is(err, ErrFinalityReorg) || errors.Is(err, ErrDeepReorg) || errors.Is(err, ErrNoContract)
@@ -44,11 +43,4 @@ func (f *Follower) named(ctx context.Context, head Block, err error) error {
 		return err
 	}
 	return &AnotherChainError{Head: head.Number, Followed: followed, What: fmt.Sprintf("has no contract at %x", f.cfg.Contract), Err: err}
-}
-
-// allWrong says whether every endpoint that was asked states another chain id.
-func (c *Client) allWrong(err error) bool {
-	silent, ok := errors.AsType[*TransportError](err)
-	other := func(cause error) bool { return !is[*WrongChainError](cause) }
-	return ok && len(silent.Causes) == len(c.endpoints) && !slices.ContainsFunc(silent.Causes, other)
 }

@@ -80,8 +80,8 @@ func newWeb(rawURL string, o WebOptions) (*web, error) {
 // host names the server in errors and logs.
 func (w *web) host() string { return w.base.Host }
 
-// plain says whether the URL has no part that may be an access key.
-func (w *web) plain() bool {
+// hasNoSecrets says whether the URL has no part that may be an access key.
+func (w *web) hasNoSecrets() bool {
 	return w.base.User == nil && strings.Trim(w.base.Path, "/") == "" && w.base.RawQuery == ""
 }
 
@@ -163,7 +163,7 @@ func (w *web) once(ctx context.Context, r request, consume func(string, io.Reade
 	defer func() { err = errors.Join(err, resp.Body.Close()) }()
 	if resp.StatusCode != http.StatusOK {
 		status := &StatusError{Host: w.host(), Status: resp.StatusCode}
-		if w.plain() { // many servers repeat an unknown URL in their answer
+		if w.hasNoSecrets() { // many servers repeat an unknown URL in their answer
 			begin, _ := io.ReadAll(io.LimitReader(resp.Body, 256)) // the text only helps, so a read error does not matter
 			status.Message = string(begin)
 		}

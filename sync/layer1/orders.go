@@ -105,7 +105,7 @@ func (c *Contract) Estimate(ctx context.Context, from [20]byte, o Order) (cost.E
 	to := common.Address(c.address)
 	gas, err := c.client.estimateGas(ctx, from, &to, o.Value, o.Data)
 	if err != nil {
-		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, c.reason(err))
+		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, c.decodeRevert(err))
 	}
 	base, tip, _, err := c.client.market(ctx)
 	if err != nil {
