@@ -7,6 +7,7 @@
 //	err = follower.Poll(ctx) // records what is new on L1
 //
 // The package's example runs this on an L1 in the process (package embedded). Package anchor is the small reader for clients.
+// README.md lists the files, and the faults with their tests.
 //
 // # Duties of the caller
 //
@@ -25,16 +26,29 @@
 //
 // # How an anchor survives a crash
 //
-// The manager signs a transaction and records it as an intent. Then it confirms its leadership, and sends. The leader may die at
-// any point:
+// The manager signs a transaction and records it in the cursor, with its bytes, as an intent. Then it confirms its leadership (the
+// fence), and sends. It reads the anchors in flight from the cursor alone, so every replica can go on from there. The leader may die
+// at any point:
 //
 //   - Before the intent is recorded, nothing was sent.
-//   - Between intent and send, the next leader sends the recorded bytes at the recorded nonce.
+//   - Between intent and send, the next leader sends the recorded bytes at the recorded nonce. It builds blobs again from the
+//     payloads, and they must match the transaction's hashes.
 //   - After the send, the next leader looks for the receipt of every recorded attempt. It sends an attempt again only if the node
 //     does not know it.
 //   - While a fee is raised, the replacement is recorded before it is sent. Either attempt may land, and both are looked for.
 //
-// A receipt alone does not count: its block must be canonical, and the contract's own state must agree.
+// A replacement keeps nonce and content, and raises the fees. The manager cancels rolled-back content at once, and new content
+// takes its nonce. It fills gaps in the nonces below the anchors in flight.
+//
+// # How the follower reads the chain
+//
+// The follower polls blocks by number, and each new block must name its predecessor. After a reorganization the follow point goes
+// back to the newest common block of the ring, or else to the finalized block, and never below that.
+//
+// Only the chain decides the outcome of a send. A receipt counts only with status 1, in a canonical, observed block, and if the
+// contract's own state agrees. If no endpoint keeps the receipt, the contract's state at depth is the evidence. The nonces that an
+// endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that answers
+// states it. With a quorum, a block, a receipt or the contract's state counts only if that many endpoints state it.
 //
 // # Why not simply send again
 //

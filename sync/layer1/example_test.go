@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// A follower turns what L1 shows into events, and the caller commits each of them through Raft.
+// A follower turns the blocks and logs of L1 into events, and the caller commits each of them through Raft.
 func Example() {
 	ctx := context.Background()
 	check := func(err error) {
@@ -31,7 +31,7 @@ func Example() {
 	})
 	check(err)
 
-	replicas := newReplicated() // stands for the cluster: record applies an event, cursors gives the cursor after it
+	replicas := newReplicated() // stands in for the cluster: record applies an event, cursors returns the cursor
 	follower, err := layer1.NewFollower(layer1.FollowerConfig{Contract: deployed.Contract, Depth: 2}, client, replicas.cursors, replicas.record)
 	check(err)
 	check(follower.Poll(ctx))

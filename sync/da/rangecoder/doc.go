@@ -1,19 +1,30 @@
 // Package rangecoder packs payloads (fsm/batch) by adaptive binary range coding. It predicts each bit of each value by how often
-// that bit was set before in the same context. The better the prediction, the fewer bits the value costs. The package is pure: no
-// clock, no goroutines, no floats, no state between calls. Its output is a function of the payload alone, on every machine.
+// that bit was set before in the same context: the better the prediction, the fewer bits the value costs.
+//
+//	payload := batch.EncodePayload(nil, orders)
+//	packed := rangecoder.Encode(nil, payload)
+//	back, err := rangecoder.Decode(packed, len(payload))
+//
+// The package's example runs this.
+//
+// # Duties of the caller
+//
+//   - Keep the payload's size beside the packed bytes. [Decode] returns exactly that many bytes and has then used the whole input,
+//     or it returns an error that wraps [ErrMalformed].
+//   - Before Decode, compare a size from an untrusted source with a limit. Decode takes that much memory, at most 32 MiB more for
+//     its models, and time in proportion.
+//   - Compare the result with the payload hash, and never the packed bytes: damaged input may decode to another payload, and
+//     several inputs to the same one.
+//
+// # How it packs
 //
 // Any bytes can be packed. A payload of transitions is coded row by row, with models that know the meaning of the columns. Other
 // containers of fsm/batch are coded column by column as bytes, and all other input as bytes. The payload hash covers the unpacked
 // payload, so it does not depend on this package.
 //
-// # Duties of callers
-//
-// Keep the payload's size beside the packed bytes. Before Decode, compare a size from an untrusted source with a limit: Decode
-// takes that much memory, and at most 32 MiB more for its models, and time in proportion. It returns exactly that many bytes and
-// has then used the whole input, or it returns an error that wraps ErrMalformed. Compare the result with the payload hash, and never
-// the packed bytes: damaged input may decode to another payload, and several inputs to the same one. Functions may be called
-// concurrently. The models of each payload start empty, so that each batch can be unpacked alone. That costs about 150 bytes for
-// each column of wide values.
+// The package is pure: no clock, no goroutines, no floats, no state between calls. Its output is a function of the payload alone,
+// on every machine, and its functions may be called concurrently. The models of each payload start empty, so that each batch can be
+// unpacked alone. That costs about 150 bytes for each column of wide values.
 //
 // # Format
 //
@@ -47,7 +58,7 @@
 // The dictionaries and addresses are coded as bytes, in the contexts of the last byte and of the last two. Rare columns are
 // values without a context.
 //
-// # What sizes are compared with
+// # The entropy that tests compare sizes with
 //
 // The order-0 entropy of a payload is the sum over its columns. For each column it is the entropy of the frequencies of the
 // column's symbols in this payload, times their number. A symbol is one varint of the column, or one byte in the columns of

@@ -1,14 +1,17 @@
-// Package contract holds the L1 contract of Holdfast: its Solidity sources, the
-// compiler's artifacts and the Go bindings made from them.
+// Package contract holds the L1 contract of Holdfast: its Solidity sources, the compiler's artifacts and the Go bindings made from
+// them. The bindings pack and unpack, and send nothing: package layer1 talks to a chain.
 //
-// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins
-// compiles them to Holdfast.json (ABI, creation and runtime code, settings), and
-// abigen makes bindings.go from that. All are committed, so a build needs only Go.
-// "make generate" makes the latter two anew (it needs Node), and CI checks that
-// this changes nothing. "make gas" prints the gas of the calls.
+//	holdfast := contract.NewHoldfast()
+//	answer, _, err := runtime.Call(address, holdfast.PackInspect(0), evm)
+//	seen, err := holdfast.UnpackInspect(answer) // seen.State.LastCommitted is the newest batch
 //
-// The bindings pack and unpack; they send nothing. Package layer1 talks to a
-// chain. README.md has the design, its trade-offs and the gas table.
+// The package's example runs this on a bare EVM. README.md has the design, its trade-offs and the gas table.
+//
+// # After a change of the sources
+//
+// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins compiles them to Holdfast.json (ABI, creation and
+// runtime code, settings), and abigen makes bindings.go from that. All are committed, so a build needs only Go. Run "make generate"
+// to make the latter two anew (it needs Node); CI checks that this changes nothing. "make gas" prints the gas of the calls.
 //
 // # What the contract promises
 //

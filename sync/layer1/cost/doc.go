@@ -1,6 +1,17 @@
 // Package cost estimates the cost of a transaction before it is sent, and decides whether to wait for cheaper blobs. It is pure:
 // prices and lag come in as arguments, and the same arguments give the same answer.
 //
+//	estimate := cost.Commit(make([]byte, 640), 1, 1, false) // call data, batches, blobs, not the first commit
+//	fmt.Println(cost.Ether(estimate.Wei(next)), "ether")
+//	cost.Decide(estimate, next, recent, lag, limits).Send // false while a wait may pay
+//
+// The package's example runs this.
+//
+// # Duties of the caller
+//
+// Pass the prices that a node states for the next block (eth_feeHistory, eth_blobBaseFee), in wei per gas. This package does not
+// compute them, because the rules for the blob base fee differ from fork to fork.
+//
 // # Gas
 //
 // A transaction pays a base of 21,000 gas, its call data, and the execution of the contract's code. Call data costs 4 gas per
@@ -8,11 +19,6 @@
 // (EIP-7623). That floor decides the cost of a commit with envelopes in its call data. Each blob costs 131,072 blob gas
 // (EIP-4844), at a price of its own. A linear model with measured figures estimates the execution. A test compares it with
 // receipts for every DA mode, and a metric does so for every anchor (PerMille).
-//
-// # Prices
-//
-// The prices are those that a node states for the next block (eth_feeHistory, eth_blobBaseFee). They are not computed here,
-// because the rules for the blob base fee differ from fork to fork. All prices are in wei per gas.
 //
 // # Waiting
 //

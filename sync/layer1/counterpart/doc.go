@@ -2,6 +2,15 @@
 // over the Engine API, and anvil. It is for tests and development; the holdfast binary
 // does not import it.
 //
+//	.ci/l1-programs # puts geth and anvil into bin/
+//	HOLDFAST_L1=geth HOLDFAST_GETH=$PWD/bin/geth go test -count 1 ./sync/layer1
+//	HOLDFAST_L1=anvil HOLDFAST_ANVIL=$PWD/bin/anvil go run ./sync/layer1/counterpart/devchain
+//
+// A test calls [Start] with the kind that [Chosen] reads from the environment, and must
+// close the chain. The methods of a [Chain] may be called concurrently.
+//
+// # How the nodes are driven
+//
 // Each L1 is a process of its own, with a data directory of its own, on reserved ports of
 // the loopback interface. It ends with Close, or with the process that started it.
 // Before each stands a front that serves JSON-RPC and the Beacon API on one URL. The
@@ -16,8 +25,8 @@
 // node rewinds below its finalized block: that is [ErrCannot]. Engine API:
 // https://github.com/ethereum/execution-apis/tree/main/src/engine.
 //
-// Geth's pool follows a new head in the background. Mine, Reorg and Adopt return when its pool of plain transactions has. To
-// see that, each block has one withdrawal, to an account that nothing else uses.
+// Geth's pool follows a new head in the background. Mine, Reorg and Adopt wait until its pool of plain transactions has reached
+// that head. To show when it has, each block has one withdrawal, to an account that nothing else uses.
 //
 // Ethrex publishes libraries and no program as crates, so the directory ethrex has a
 // small one over them. Ethrex forgets the transactions of an abandoned branch. This
@@ -29,6 +38,4 @@
 // this package sends them again. It cannot do so for blob transactions, because their
 // blobs are gone. Anvil's tags safe and finalized are N and 2N blocks behind the head,
 // and its slots are block numbers.
-//
-// The methods of a Chain may be called concurrently.
 package counterpart

@@ -1,20 +1,25 @@
-// Package embedded runs an Ethereum L1 inside the process: go-ethereum with a
-// real JSON-RPC endpoint over HTTP on the loopback interface.
+// Package embedded runs an Ethereum L1 inside the process, for devnets, drills and tests: go-ethereum with a real JSON-RPC endpoint
+// over HTTP on the loopback interface. Unlike a public L1, it offers blocks on demand, side branches, reorganizations of any depth,
+// a chain that stands still, and an endpoint that refuses, hangs or swallows answers.
 //
-// Devnets, drills and tests use it as their L1. So, unlike a public L1, it offers
-// blocks on demand, side branches, reorgs to any depth, a chain that stands still,
-// and an endpoint that refuses, hangs or swallows answers.
+//	chain, err := embedded.Start(ctx, embedded.Config{}) // clients ask chain.URL()
+//	old, err := chain.Mine(3)
+//	head, err := chain.Reorg(2, 3) // three empty blocks replace the newest two
 //
-// Beside JSON-RPC it serves the part of the Beacon API by which a reader gets the
-// blobs of its own blocks: genesis, specification (slots of one second) and
-// /eth/v1/beacon/blobs/{slot}, for Config.BlobRetention blocks.
+// The package's example runs this.
 //
-// Only this package may build blocks on its chain. A block's timestamp is at least
-// its parent's + 1 s, so with an interval below one second the chain's clock runs
-// ahead of the wall clock. The tags safe and finalized trail the head by fixed
-// numbers of blocks. Until the chain is long enough, the endpoint answers them with
-// an error, as a real node does before the first finality.
+// # Duties of the caller
 //
-// The caller must Close the chain. All methods may be called concurrently.
-// The development keys are public knowledge and never worth anything.
+//   - Close the chain. All methods may be called concurrently.
+//   - Build blocks only through this package.
+//   - Use the development keys only on development chains: they are public.
+//
+// # How the chain behaves
+//
+// A block's timestamp is at least its parent's + 1 s, so with an interval below one second the chain's clock runs ahead of the wall
+// clock. The tags safe and finalized trail the head by fixed numbers of blocks. Until the chain is long enough, the endpoint answers
+// them with an error, as a real node does before the first finality.
+//
+// Beside JSON-RPC it serves the part of the Beacon API by which a reader gets the blobs of its own blocks: genesis, specification
+// (slots of one second) and /eth/v1/beacon/blobs/{slot}, for Config.BlobRetention blocks.
 package embedded

@@ -1,5 +1,7 @@
 // Devchain serves a development chain on the L1 that HOLDFAST_L1 names, until it is interrupted: JSON-RPC and the Beacon API on
 // one loopback port, a block every second, safe and finalized blocks, and funded accounts, whose keys it prints.
+//
+//	go run ./sync/layer1/counterpart/devchain -port 8545
 package main
 
 import (
