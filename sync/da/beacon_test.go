@@ -86,12 +86,14 @@ func serve(t *testing.T, h http.Handler) string {
 	return s.URL
 }
 
-func beacon(t *testing.T, config da.BeaconConfig) *da.Beacon {
+// beacon makes a reader. Tests that only need to tell blobs apart pass quickHash, because the setup of KZG takes seconds to
+// load.
+func beacon(t *testing.T, hash da.BlobHasher, config da.BeaconConfig) *da.Beacon {
 	t.Helper()
 	if config.Web.Timeout == 0 {
 		config.Web.Timeout = 20 * time.Second
 	}
-	b, err := da.NewBeacon(config, kzg.NewProver().Hash)
+	b, err := da.NewBeacon(config, hash)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,17 +105,16 @@ func recordedBlock(slot int64) cursor.BlockRef {
 }
 
 // sszBlobs are the two recorded blobs and their versioned hashes, computed from their content.
-func sszBlobs(t *testing.T) ([]da.Blob, [][32]byte) {
+func sszBlobs(t *testing.T, hash da.BlobHasher) ([]da.Blob, [][32]byte) {
 	t.Helper()
 	raw := fixture(t, "b29.ssz")
 	if len(raw) != 2*da.BlobSize {
 		t.Fatalf("%d bytes", len(raw))
 	}
 	blobs := []da.Blob{da.Blob(raw[:da.BlobSize]), da.Blob(raw[da.BlobSize:])}
-	prover := kzg.NewProver()
 	var hashes [][32]byte
 	for i := range blobs {
-		h, err := prover.Hash(&blobs[i])
+		h, err := hash(&blobs[i])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,9 +126,9 @@ func sszBlobs(t *testing.T) ([]da.Blob, [][32]byte) {
 // The reader gets blobs through the standard Beacon API and checks them against their versioned hashes. The answers were
 // recorded from a real node: raw SSZ, a slot without blobs, an unknown slot. A block of another chain is an error.
 func TestBeaconReadsRecordedAnswers(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, kzg.NewProver().Hash)
 	var asked atomic.Int64
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, recorded(t, &asked))}})
+	b := beacon(t, kzg.NewProver().Hash, da.BeaconConfig{Endpoints: []string{serve(t, recorded(t, &asked))}})
 	got, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes)
 	if err != nil || len(got) != 2 || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("both: %d blobs, %v", len(got), err)
@@ -161,7 +162,7 @@ func TestBeaconReadsRecordedAnswers(t *testing.T) {
 // The reader gets blobs from a client that serves only sidecars (Deneb to Electra), in JSON. It refuses a sidecar with a false
 // commitment.
 func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, kzg.NewProver().Hash)
 	lying := atomic.Bool{}
 	mux := http.NewServeMux()
 	for _, path := range []string{"/eth/v1/beacon/genesis", "/eth/v1/config/spec"} {
@@ -188,7 +189,7 @@ func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(map[string]any{"version": "deneb", "data": sidecars, "finalized": true}) //nolint:errcheck,errchkjson // the client notices
 	})
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, mux)}})
+	b := beacon(t, kzg.NewProver().Hash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}})
 	got, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes)
 	if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("sidecars: %v", err)
@@ -202,7 +203,7 @@ func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 // Anvil uses block numbers as slots, serves blobs in JSON, and answers 410 for sidecars. If a request names several hashes,
 // anvil returns only the last one's blob.
 func TestBeaconReadsAnvil(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, quickHash)
 	mux := http.NewServeMux()
 	mux.HandleFunc("/eth/v1/beacon/blobs/7", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
@@ -219,7 +220,7 @@ func TestBeaconReadsAnvil(t *testing.T) {
 	mux.HandleFunc("/eth/v1/beacon/blob_sidecars/", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "deprecated", http.StatusGone)
 	})
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: true})
+	b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: true})
 	got, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 7}, hashes)
 	if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("blobs: %v", err)
@@ -243,7 +244,7 @@ func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 		{"Lodestar", "Custody group count of 4 is not sufficient to serve blobs", http.StatusServiceUnavailable, false},
 	} {
 		url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.says, c.status) }))
-		b := beacon(t, da.BeaconConfig{Endpoints: []string{url}, SlotIsBlock: true})
+		b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{url}, SlotIsBlock: true})
 		_, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 9}, [][32]byte{{1}})
 		var status *da.StatusError
 		if errors.Is(err, da.ErrAbsent) != c.absent || !errors.As(err, &status) || !strings.Contains(err.Error(), c.says) {
@@ -254,7 +255,7 @@ func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 
 // The reader fails over to the next endpoint. While an endpoint is down, a blob does not count as absent.
 func TestBeaconAsksTheNextEndpoint(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, quickHash)
 	down := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "secret", http.StatusServiceUnavailable)
 	}))
@@ -268,23 +269,24 @@ func TestBeaconAsksTheNextEndpoint(t *testing.T) {
 		recorded(t, new(atomic.Int64))(w, r)
 	}))
 	at := recordedBlock(recordedBlobSlot)
-	got, err := beacon(t, da.BeaconConfig{Endpoints: []string{down, pruned, good}}).Blobs(t.Context(), at, hashes)
+	got, err := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{down, pruned, good}}).Blobs(t.Context(), at, hashes)
 	if err != nil || got[0] != blobs[0] {
 		t.Fatalf("the third has it: %v", err)
 	}
-	_, err = beacon(t, da.BeaconConfig{Endpoints: []string{down, pruned}}).Blobs(t.Context(), at, hashes)
+	_, err = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{down, pruned}}).Blobs(t.Context(), at, hashes)
 	var failed *da.FetchError
 	if !errors.As(err, &failed) || len(failed.Attempts) != 2 || errors.Is(err, da.ErrAbsent) {
 		t.Fatalf("one down, one without it: %v", err)
 	}
-	if _, err = beacon(t, da.BeaconConfig{Endpoints: []string{pruned}}).Blobs(t.Context(), at, hashes); !errors.Is(err, da.ErrAbsent) {
+	_, err = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{pruned}}).Blobs(t.Context(), at, hashes)
+	if !errors.Is(err, da.ErrAbsent) {
 		t.Fatalf("expired: %v", err)
 	}
 }
 
 // The reader retries after an overload, and stops when its context ends.
 func TestBeaconRetriesOverload(t *testing.T) {
-	_, hashes := sszBlobs(t)
+	_, hashes := sszBlobs(t, quickHash)
 	var asked, overloaded atomic.Int64
 	handler := recorded(t, &asked)
 	url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -295,7 +297,8 @@ func TestBeaconRetriesOverload(t *testing.T) {
 		handler(w, r)
 	}))
 	web := da.WebOptions{Retries: 1, Pause: time.Millisecond}
-	if _, err := beacon(t, da.BeaconConfig{Endpoints: []string{url}, Web: web}).Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes); err != nil {
+	b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{url}, Web: web})
+	if _, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -303,7 +306,8 @@ func TestBeaconRetriesOverload(t *testing.T) {
 		cancel()
 		<-r.Context().Done()
 	}))
-	if _, err := beacon(t, da.BeaconConfig{Endpoints: []string{hung, url}, Web: web}).Blobs(ctx, recordedBlock(1), hashes); !errors.Is(err, context.Canceled) {
+	b = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{hung, url}, Web: web})
+	if _, err := b.Blobs(ctx, recordedBlock(1), hashes); !errors.Is(err, context.Canceled) {
 		t.Fatalf("cancelled: %v", err)
 	}
 }

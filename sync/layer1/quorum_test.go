@@ -49,9 +49,11 @@ func TestQuorum(t *testing.T) {
 		p.With(quirk.Instead(func(quirk.Request) *quirk.Answer { return quirk.Error(-32005, "limit exceeded") }))
 	}
 	r.mine(1)
-	if err := r.follower.Poll(t.Context()); !errors.As(err, &none) || none.Split {
-		t.Errorf("poll: %v", err)
-	}
+	r.impatiently(func() { // the timeout also bounds the client's wait for the rate limits
+		if err := r.follower.Poll(t.Context()); !errors.As(err, &none) || none.Split {
+			t.Errorf("poll: %v", err)
+		}
+	})
 	if r.rep.index != before+1 {
 		t.Errorf("%d records without a quorum", r.rep.index-before-1)
 	}

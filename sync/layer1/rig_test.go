@@ -178,7 +178,7 @@ type rig struct {
 	foreigns  int         // transactions that were sent behind the managers' backs
 	submitter int         // key of the account that commits
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	alarms []error
 	fence  func() error // nil: leadership is confirmed
 	now    time.Time
@@ -261,13 +261,17 @@ func (c skippingChain) Reorg(depth uint64, length int) (embedded.Block, error) {
 	return b, c.or(err)
 }
 
+func deployParams() layer1.DeployParams {
+	return layer1.DeployParams{
+		Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
+		Guardian: embedded.DevAddress(guardianKey), GenesisRoot: genesisRoot, ProgramVersion: programVersion,
+	}
+}
+
 func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d layer1.Deployment) {
 	t.Helper()
 	whileMining(t, chain, func(ctx context.Context) (err error) {
-		d, err = layer1.Deploy(ctx, client, signer(t, ownerKey), layer1.DeployParams{
-			Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
-			Guardian: embedded.DevAddress(guardianKey), GenesisRoot: genesisRoot, ProgramVersion: programVersion,
-		})
+		d, err = layer1.Deploy(ctx, client, signer(t, ownerKey), deployParams())
 		return err
 	})
 	return d
@@ -318,12 +322,43 @@ func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	chain := startChain(t, cfg)
 	plain := quirk.Before(t, chain.URL())
 	client := newClient(t, chain.ChainID(), plain.URL)
-	r := &rig{t: t, chain: chain, proxy: plain, client: client, contract: deploy(t, chain, client).Contract}
+	r := &rig{t: t, chain: chain, proxy: plain, client: client}
+	r.deploy()
 	r.mine(finalizedDepth) // the contract exists in every block that a follower or a manager looks back to
 	r.indexed()
 	profile(t, plain)
 	r.reset()
 	return r
+}
+
+// deploy deploys the rig's contract. The proxy mines a pending transaction before it passes on the request for its receipt, so
+// Deploy does not have to wait for its next poll.
+func (r *rig) deploy() {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	defer cancel()
+	direct, owner := newClient(r.t, r.chain.ChainID(), r.chain.URL()), embedded.DevAddress(ownerKey)
+	mend := r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if q.Method != "eth_getTransactionReceipt" {
+			return nil
+		}
+		pending, perr := direct.Nonce(ctx, owner, "pending")
+		mined, merr := direct.Nonce(ctx, owner, layer1.Latest)
+		err := errors.Join(perr, merr)
+		if err == nil && pending > mined {
+			_, err = r.chain.Mine(1)
+		}
+		if err != nil {
+			r.t.Error(err)
+		}
+		return nil
+	}))
+	defer mend()
+	d, err := layer1.Deploy(ctx, r.client, signer(r.t, ownerKey), deployParams())
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.contract = d.Contract
 }
 
 // indexed waits until the node can say that it lacks a transaction. go-ethereum builds its index of transactions in the
@@ -434,7 +469,7 @@ func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*layer
 	return m
 }
 
-// impatiently runs f, whose requests must all fail, with a short timeout.
+// impatiently runs f with a short timeout. f must expect the same outcome if any of its requests times out.
 func (r *rig) impatiently(f func()) {
 	r.client.SetTimeoutForTest(impatience)
 	defer r.client.SetTimeoutForTest(patience)
