@@ -25,7 +25,8 @@ const (
 	maxSmallAnswer = 1 << 20
 )
 
-// limitedReader reads at most left bytes. If there are more, it fails with ErrTooLarge, where io.LimitReader would report io.EOF.
+// limitedReader reads at most left bytes. If there are more, it fails with ErrTooLarge, where io.LimitReader would report
+// io.EOF.
 type limitedReader struct {
 	r    io.Reader
 	left int64
@@ -44,8 +45,8 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// blobVisitor is called with each blob of an answer, which is overwritten afterwards. commitment is the KZG commitment that the answer
-// states for the blob, nil if it states none.
+// blobVisitor is called with each blob of an answer, which is overwritten afterwards. commitment is the KZG commitment that the
+// answer states for the blob, nil if it states none.
 type blobVisitor func(b *Blob, commitment []byte)
 
 // decodeBlobs reads an answer of /eth/v1/beacon/blobs, as raw SSZ or JSON.

@@ -1,6 +1,7 @@
 package da
 
-// Invariants of this file: no function here writes or moves a batch, and only RemoveBatches removes one. Get returns a whole object or an error.
+// Invariants of this file: no function here writes or moves a batch, and only RemoveBatches removes one. Get returns a whole
+// object or an error.
 
 import (
 	"context"

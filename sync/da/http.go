@@ -110,8 +110,8 @@ type request struct {
 }
 
 // do sends a request and passes an answer with status 200 to consume, which must bound how much it reads. If consume fails
-// because the connection broke, do retries, and consume gets the next answer from its beginning. ErrMalformed and ErrTooLarge end
-// the retries.
+// because the connection broke, do retries, and consume gets the next answer from its beginning. ErrMalformed and ErrTooLarge
+// end the retries.
 func (w *web) do(ctx context.Context, r request, consume func(contentType string, body io.Reader) error) error {
 	pause := w.options.Pause
 	for attempt := 0; ; attempt++ {

@@ -1,7 +1,7 @@
 package da
 
-// Invariant of this file: while any process holds the archive shared, no process holds it alone. The operating system releases the
-// lock of a process that ends.
+// Invariant of this file: while any process holds the archive shared, no process holds it alone. The operating system releases
+// the lock of a process that ends.
 
 import (
 	"context"
@@ -24,9 +24,9 @@ const (
 )
 
 // Hold keeps other processes from removing objects until release is called. Writers and readers of objects that belong together
-// call it. While another process removes objects, Hold waits, at most for the archive's timeout; then the error is ErrInUse. Only
-// an archive on a file system can be held. For an object store, and for a file system without locks or without write access, Hold
-// does nothing.
+// call it. While another process removes objects, Hold waits, at most for the archive's timeout; then the error is ErrInUse.
+// Only an archive on a file system can be held. For an object store, and for a file system without locks or without write
+// access, Hold does nothing.
 func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 	if a.dir == "" {
 		return noRelease, nil
@@ -48,8 +48,8 @@ func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
 	return nil, fmt.Errorf("da: hold the archive: %w", err)
 }
 
-// HoldAlone locks the archive for a process that removes objects. It does not wait: the error is ErrInUse if the archive is held.
-// For an archive that cannot be held it does nothing.
+// HoldAlone locks the archive for a process that removes objects. It does not wait: the error is ErrInUse if the archive is
+// held. For an archive that cannot be held it does nothing.
 func (a *Archive) HoldAlone() (release func() error, err error) {
 	if a.dir == "" {
 		return noRelease, nil

@@ -90,8 +90,8 @@ func (p *Blobs) ID() ProviderID { return ProviderBlob }
 // Name implements Fetcher.
 func (p *Blobs) Name() string { return ProviderBlob.String() }
 
-// Fetch implements Fetcher. It looks up the transaction on the canonical chain each time, because a reorganization may have moved
-// it.
+// Fetch implements Fetcher. It looks up the transaction on the canonical chain each time, because a reorganization may have
+// moved it.
 func (p *Blobs) Fetch(ctx context.Context, ref cursor.Ref, header batch.Header) ([]byte, error) {
 	span, err := SpanOf(ref)
 	if err != nil {

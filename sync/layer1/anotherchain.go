@@ -1,7 +1,8 @@
 package layer1
 
 // A chain that was reset, or another network behind the same URL, must not pass for an endpoint that lags or for a
-// reorganization, because waiting does not end it. The follower reports another chain only if no endpoint serves the followed one.
+// reorganization, because waiting does not end it. The follower reports another chain only if no endpoint serves the followed
+// one.
 
 import (
 	"context"
@@ -11,8 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// chainWasReset returns an [*AnotherChainError] if the chain began anew. Along one chain the time rises with the block number, so a head
-// that is lower and yet later than a followed block belongs to another chain. The result is nil if the endpoint may only lag.
+// chainWasReset returns an [*AnotherChainError] if the chain began anew. Along one chain the time rises with the block number,
+// so a head that is lower and yet later than a followed block belongs to another chain. The result is nil if the endpoint may
+// only lag.
 func (f *Follower) chainWasReset(ctx context.Context, cur *cursor.Cursor, head Block) error {
 	followed := cur.Follow().Latest
 	later := func(b Block) bool { return b.Number < followed.Number && b.TimeMs > followed.TimeMs }
@@ -27,8 +29,8 @@ func (f *Follower) chainWasReset(ctx context.Context, cur *cursor.Cursor, head B
 	return &AnotherChainError{Head: head.Number, Followed: followed.Number, What: "its newest block is later all the same: it was reset"}
 }
 
-// asAnotherChain returns an [*AnotherChainError] in place of an error that ended a poll, if the error comes from another chain: each
-// endpoint states another chain id, or the contract is gone although the cursor has committed batches or deposits of it.
+// asAnotherChain returns an [*AnotherChainError] in place of an error that ended a poll, if the error comes from another chain:
+// each endpoint states another chain id, or the contract is gone although the cursor has committed batches or deposits of it.
 func (f *Follower) asAnotherChain(ctx context.Context, head Block, err error) error {
 	cur := f.cursors()
 	followed := cur.Follow().Latest.Number

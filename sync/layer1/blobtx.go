@@ -126,8 +126,8 @@ func (m *TxManager) withSidecar(ctx context.Context, a cursor.Anchor, cancel boo
 	return tx.WithBlobTxSidecar(side), nil
 }
 
-// noopContent returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor has
-// blobs, because pools let only another blob transaction replace one.
+// noopContent returns content that only uses a nonce, for the same pool as an anchor. It carries one empty blob if the anchor
+// has blobs, because pools let only another blob transaction replace one.
 func (m *TxManager) noopContent(like cursor.Anchor) (content, error) {
 	c := content{to: m.signer.Address(), gas: gasCancel}
 	tx, err := decodeAttempt(newest(like))

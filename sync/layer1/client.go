@@ -76,8 +76,9 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		u, _ := webURL(raw) // Validate has accepted it
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute}
+		client := hardened(&http.Client{Transport: retryAfterTransport{transport, e}})
 		var err error
-		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(hardened(&http.Client{Transport: retryAfterTransport{transport, e}})))
+		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(client))
 		if err != nil {
 			return nil, fmt.Errorf("L1 client: endpoint %s: %w", u.Host, withoutURL(err))
 		}

@@ -4,7 +4,7 @@
 //	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: 1337})
 //	deployed, err := layer1.Deploy(ctx, client, signer, params)
 //	follower, err := layer1.NewFollower(layer1.FollowerConfig{Contract: deployed.Contract, Depth: 2}, client, cursors, record)
-//	err = follower.Poll(ctx) // records what is new on L1
+//	err = follower.Poll(ctx) // records new blocks, deposits and receipts
 //
 // The package's example runs this on an L1 in the process (package embedded). Package anchor is the small reader for clients.
 // README.md lists the files, and the faults with their tests.
@@ -26,9 +26,9 @@
 //
 // # How an anchor survives a crash
 //
-// The manager signs a transaction and records it in the cursor, with its bytes, as an intent. Then it confirms its leadership (the
-// fence), and sends. It reads the anchors in flight from the cursor alone, so every replica can go on from there. The leader may die
-// at any point:
+// The manager signs a transaction and records it in the cursor, with its bytes, as an intent. Then it confirms its leadership
+// (the fence), and sends. It reads the anchors in flight from the cursor alone, so every replica can go on from there. The
+// leader may die at any point:
 //
 //   - Before the intent is recorded, nothing was sent.
 //   - Between intent and send, the next leader sends the recorded bytes at the recorded nonce. It builds blobs again from the
@@ -42,13 +42,13 @@
 //
 // # How the follower reads the chain
 //
-// The follower polls blocks by number, and each new block must name its predecessor. After a reorganization the follow point goes
-// back to the newest common block of the ring, or else to the finalized block, and never below that.
+// The follower polls blocks by number, and each new block must name its predecessor. After a reorganization the follow point
+// goes back to the newest common block of the ring, or else to the finalized block, and never below that.
 //
 // Only the chain decides the outcome of a send. A receipt counts only with status 1, in a canonical, observed block, and if the
-// contract's own state agrees. If no endpoint keeps the receipt, the contract's state at depth is the evidence. The nonces that an
-// endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that answers
-// states it. With a quorum, a block, a receipt or the contract's state counts only if that many endpoints state it.
+// contract's own state agrees. If no endpoint keeps the receipt, the contract's state at depth is the evidence. The nonces that
+// an endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that
+// answers states it. With a quorum, a block, a receipt or the contract's state counts only if that many endpoints state it.
 //
 // # Why not simply send again
 //

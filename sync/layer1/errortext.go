@@ -57,8 +57,8 @@ func (e *AnswerError) rateLimited() bool {
 	return e.Code == codeLimitExceeded && !containsAny(e.Message, "range", "result", "block", "gas", "log", "size")
 }
 
-// unhealthy says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same request.
-// An internal error with data is a revert: some nodes report reverts under that code.
+// unhealthy says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same
+// request. An internal error with data is a revert: some nodes report reverts under that code.
 func (e *AnswerError) unhealthy() bool {
 	return e.rateLimited() || e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden || len(e.Data) == 0 &&
 		(e.Code == codeUnavailable || e.Code == codeInternal || e.Status >= http.StatusInternalServerError)
@@ -69,7 +69,8 @@ func knownOrNonceUsed(message string) bool { return alreadyKnown(message) || non
 
 // alreadyKnown says whether a node refused a transaction because it has it already.
 func alreadyKnown(message string) bool {
-	return containsAny(message, "alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
+	return containsAny(message,
+		"alreadyknown", "alreadyimported", "knowntransaction", "alreadyexists", "alreadyinmempool", "samehash")
 }
 
 // nonceUsed says whether a node refused a transaction because the chain has used its nonce, perhaps by this transaction.

@@ -148,7 +148,9 @@ func (f *Follower) findReceipt(ctx context.Context, a cursor.Anchor, latest curs
 
 // canonicalRef turns a receipt's block into a reference, if it is canonical and not
 // above the follow point.
-func (f *Follower) canonicalRef(ctx context.Context, number uint64, hash [32]byte, latest cursor.BlockRef) (cursor.BlockRef, bool, error) {
+func (f *Follower) canonicalRef(
+	ctx context.Context, number uint64, hash [32]byte, latest cursor.BlockRef,
+) (cursor.BlockRef, bool, error) {
 	if number > latest.Number {
 		return cursor.BlockRef{}, false, nil
 	}
@@ -159,7 +161,9 @@ func (f *Follower) canonicalRef(ctx context.Context, number uint64, hash [32]byt
 	return b.Ref(), b.Hash == hash, nil
 }
 
-func (f *Follower) recordIncluded(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
+func (f *Follower) recordIncluded(
+	ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef,
+) error {
 	if !attempt.Cancel && !attempt.Stale {
 		agrees, err := f.contractHolds(ctx, a, block)
 		if err != nil && (answered(err) || errors.Is(err, ErrNoContract)) { // the node does not keep the state of that block
@@ -214,7 +218,9 @@ func (f *Follower) commitEmitted(ctx context.Context, a cursor.Anchor, at cursor
 
 // recordFailed records a status-0 receipt once its block is at depth: the nonce counts as
 // used then, and the batches can be anchored again.
-func (f *Follower) recordFailed(ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef) error {
+func (f *Follower) recordFailed(
+	ctx context.Context, a cursor.Anchor, attempt cursor.Attempt, block, latest cursor.BlockRef,
+) error {
 	if latest.Number < block.Number+f.cfg.Depth {
 		return nil
 	}
@@ -312,8 +318,8 @@ func (f *Follower) recheckLost(ctx context.Context, a cursor.Anchor, latest curs
 	return f.recordWithoutReceipt(ctx, a, block.Ref())
 }
 
-// anchoredElsewhere says whether another anchor brought this one's batches to L1, or may have. A pending one may: its receipt will show
-// it.
+// anchoredElsewhere says whether another anchor brought this one's batches to L1, or may have. A pending one may: its receipt
+// will show it.
 func (f *Follower) anchoredElsewhere(a cursor.Anchor) bool {
 	cur := f.cursors()
 	return superseded(cur, a) || slices.ContainsFunc(cur.Anchors(a.Kind), func(x *cursor.Anchor) bool {

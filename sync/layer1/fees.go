@@ -36,9 +36,9 @@ type fees struct {
 	blob     *big.Int // nil for a plain transaction
 }
 
-// nodeFeeLimit is the highest fee cap with which nodes accept a transaction of so much gas. By default geth, Besu and reth refuse a
-// transaction that could cost more than one ether. reth includes the possible cost of the blobs: blobs is that cost in wei, nil
-// for none.
+// nodeFeeLimit is the highest fee cap with which nodes accept a transaction of so much gas. By default geth, Besu and reth
+// refuse a transaction that could cost more than one ether. reth includes the possible cost of the blobs: blobs is that cost in
+// wei, nil for none.
 func nodeFeeLimit(gas uint64, blobs *big.Int) *big.Int {
 	most := big.NewInt(params.Ether)
 	if blobs != nil {

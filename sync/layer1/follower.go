@@ -181,8 +181,8 @@ type waitError struct {
 
 func (e *waitError) Error() string { return e.reason }
 
-// watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit, and turns to the next endpoint
-// each time.
+// watchProgress is the watchdog on progress. While the head stands still, it alarms once per limit, and turns to the next
+// endpoint each time.
 func (f *Follower) watchProgress(head Block, err error) {
 	now := f.cfg.Now()
 	f.mu.Lock()
@@ -433,8 +433,8 @@ func (f *Follower) newBlocks(ctx context.Context, ancestor cursor.BlockRef, head
 	return refs, nil
 }
 
-// finalityBlock reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has passed it
-// since head was read: on a chain that finalizes faster than a poll reads, every poll finds it so.
+// finalityBlock reads the block of a finality tag. It returns the former one if the tag moved back, and head if the tag has
+// passed it since head was read: on a chain that finalizes faster than a poll reads, every poll finds it so.
 func (f *Follower) finalityBlock(ctx context.Context, tag Tag, was cursor.BlockRef, head Block) (cursor.BlockRef, error) {
 	b, err := f.client.Block(ctx, tag)
 	switch {

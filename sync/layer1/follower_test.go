@@ -282,7 +282,8 @@ func TestTakenBackInTheSameBlock(t *testing.T) {
 	r := newRig(t)
 	skipOn(t, r.chain, "anvil orders a block's transactions by their fee caps", counterpart.Anvil)
 	r.rep.seal(t, 1)
-	r.proxy.With(fixedResult("eth_maxPriorityFeePerGas", "0x12a05f200")) // 5 gwei: more than the guardian pays, so the commit comes first
+	// A tip of 5 gwei is more than the guardian pays, so the commit comes first.
+	r.proxy.With(fixedResult("eth_maxPriorityFeePerGas", "0x12a05f200"))
 	r.mustCommit(1, 1)
 	r.foreignTx(guardianKey, r.contract, contract.NewHoldfast().PackRevertBatches(1, nil))
 	r.mine(1)

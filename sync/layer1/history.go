@@ -71,7 +71,9 @@ type historyScan struct {
 
 // read fills in the commits from the blocks of q. last is the header hash of the last batch.
 func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
-	m := markReader{withoutState: w.scanByHints, of: func(s contract.InspectOutput) mark { return mark{s.State.LastCommitted, s.State.LastHash} }}
+	m := markReader{withoutState: w.scanByHints, of: func(s contract.InspectOutput) mark {
+		return mark{s.State.LastCommitted, s.State.LastHash}
+	}}
 	err := w.contract.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		events, failed := w.contract.commitsIn(logs)
 		for _, e := range events {

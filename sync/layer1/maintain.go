@@ -79,9 +79,9 @@ func belowMarket(tx *types.Transaction, baseFee, blobFee *big.Int) bool {
 	return tx.GasFeeCap().Cmp(baseFee) < 0 || contentOf(tx).blobs() && tx.BlobGasFeeCap().Cmp(blobFee) < 0
 }
 
-// neverAccepted says whether no node accepted an anchor although it pays the market's price. Then a higher fee does not help, and the
-// fee would rise for as long as no node can be reached. A private relay differs: it accepts transactions and shows none. If it
-// does not get an accepted one into a block, the fee is too low for it, whatever the market's price.
+// neverAccepted says whether no node accepted an anchor although it pays the market's price. Then a higher fee does not help,
+// and the fee would rise for as long as no node can be reached. A private relay differs: it accepts transactions and shows
+// none. If it does not get an accepted one into a block, the fee is too low for it, whatever the market's price.
 func (m *TxManager) neverAccepted(ctx context.Context, a cursor.Anchor, last *types.Transaction) (bool, error) {
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
 		return false, err
@@ -175,9 +175,9 @@ func lost(a cursor.Anchor) bool {
 	return a.Status == cursor.StatusFailed && a.TxHash == cursor.Hash{}
 }
 
-// abandonOtherAccounts gives up anchors in flight of another account that has lost the role on the contract: the contract refuses them, and this
-// signer cannot replace them, so their batches must not wait for them. This happens after the contract's owner has named another
-// account and the configuration has followed.
+// abandonOtherAccounts gives up anchors in flight of another account that has lost the role on the contract: the contract
+// refuses them, and this signer cannot replace them, so their batches must not wait for them. This happens after the contract's
+// owner has named another account and the configuration has followed.
 func (m *TxManager) abandonOtherAccounts(ctx context.Context) error {
 	others := slices.DeleteFunc(m.pending(m.cursors()), func(a cursor.Anchor) bool { return a.Account == m.signer.Address() })
 	latest := m.cursors().Follow().Latest.Number
@@ -385,8 +385,8 @@ func (m *TxManager) sendReplacement(ctx context.Context, a cursor.Anchor, c cont
 	return m.send(ctx, a, attempt, nil)
 }
 
-// feesIfForgotten returns the fees of a cancellation that cannot outbid an anchor's attempts under the cap. If the node has forgotten
-// the attempts, the market's price is enough. Otherwise it returns capped, the error of the attempt to outbid them.
+// feesIfForgotten returns the fees of a cancellation that cannot outbid an anchor's attempts under the cap. If the node has
+// forgotten the attempts, the market's price is enough. Otherwise it returns capped, the error of the attempt to outbid them.
 func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c content, capped error) (fees, error) {
 	if gone, err := m.forgotten(ctx, a); err != nil || !gone {
 		return fees{}, cmp.Or(err, capped)
@@ -394,8 +394,8 @@ func (m *TxManager) feesIfForgotten(ctx context.Context, a cursor.Anchor, c cont
 	return m.fees(ctx, nil, c)
 }
 
-// checkFunds refuses a replacement that the account cannot pay for. No pool accepts it, and a higher fee does not help an account
-// without funds: the fee would only rise further until the account is funded.
+// checkFunds refuses a replacement that the account cannot pay for. No pool accepts it, and a higher fee does not help an
+// account without funds: the fee would only rise further until the account is funded.
 func (m *TxManager) checkFunds(ctx context.Context, tx *types.Transaction) error {
 	balance, err := m.client.Balance(ctx, m.signer.Address(), Latest)
 	if err != nil {

@@ -1,7 +1,7 @@
 package layer1
 
-// A new intent takes the account's next nonce, or the nonce of rolled-back content. The chain mines nothing above an unused nonce,
-// so the manager leaves no gap, and fills the gaps that appear below the anchors in flight.
+// A new intent takes the account's next nonce, or the nonce of rolled-back content. The chain mines nothing above an unused
+// nonce, so the manager leaves no gap, and fills the gaps that appear below the anchors in flight.
 
 import (
 	"context"

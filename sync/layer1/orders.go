@@ -47,8 +47,8 @@ func (c *Contract) TakeOverOrder(lineage [16]byte, last uint64, hash [32]byte) O
 	return Order{Name: "take over", Data: c.binding.PackTakeOver(lineage, last, hash)}
 }
 
-// RevertOrder takes back the unverified batches from a number on. parent is the header of the batch before that number, or nil for
-// batch 1. For the guardian.
+// RevertOrder takes back the unverified batches from a number on. parent is the header of the batch before that number, or nil
+// for batch 1. For the guardian.
 func (c *Contract) RevertOrder(from uint64, parent *batch.Header) Order {
 	var packed []byte
 	if parent != nil {

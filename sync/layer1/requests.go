@@ -237,7 +237,8 @@ func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) ([]byte, e
 func (c *Client) estimateGas(ctx context.Context, from [20]byte, to *common.Address, value *big.Int, data []byte) (uint64, error) {
 	sender := common.Address(from)
 	var gas hexutil.Uint64
-	if err := c.router.call(ctx, &gas, "eth_estimateGas", callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data}); err != nil {
+	args := callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data}
+	if err := c.router.call(ctx, &gas, "eth_estimateGas", args); err != nil {
 		return 0, fmt.Errorf("estimate gas: %w", err)
 	}
 	return uint64(gas), nil

@@ -1,8 +1,8 @@
 package layer1
 
 // A request ends in exactly one of three ways: a node answered (result), a node answered with an error (*AnswerError: definite),
-// or no endpoint answered (*TransportError: unknown). The router sends an endpoint no other request before the endpoint has stated
-// the expected chain id.
+// or no endpoint answered (*TransportError: unknown). The router sends an endpoint no other request before the endpoint has
+// stated the expected chain id.
 
 import (
 	"context"
@@ -18,8 +18,8 @@ import (
 	"github.com/ethereum/go-ethereum/common/hexutil"
 )
 
-// firstPause is the pause before the client repeats a request that every endpoint refused for a rate limit. Each further pause is
-// twice as long.
+// firstPause is the pause before the client repeats a request that every endpoint refused for a rate limit. Each further pause
+// is twice as long.
 const firstPause = 250 * time.Millisecond
 
 // router chooses the endpoints that get a request: the preferred one with failover, one alone, or all of them for a quorum or a
@@ -39,8 +39,8 @@ func (r *router) call(ctx context.Context, result any, method string, args ...an
 	return r.withBackoff(ctx, func() error { return r.failover(ctx, result, method, args...) })
 }
 
-// withBackoff repeats a request that the endpoints refuse only for their rate limits. It repeats a request once after HTTP status 503,
-// because a gateway may lack its node for a moment.
+// withBackoff repeats a request that the endpoints refuse only for their rate limits. It repeats a request once after HTTP
+// status 503, because a gateway may lack its node for a moment.
 func (r *router) withBackoff(ctx context.Context, request func() error) error {
 	next, unavailable := firstPause, false
 	for waited := time.Duration(0); ; next *= 2 {

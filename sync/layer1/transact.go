@@ -37,7 +37,8 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 	}
 	tx, err := signer.Sign(ctx, types.NewTx(&types.DynamicFeeTx{
 		ChainID: new(big.Int).SetUint64(client.ChainID()), Nonce: nonce, Gas: gas + gas/5,
-		GasTipCap: tip, GasFeeCap: minBig(feeCap(baseFee, tip), nodeFeeLimit(gas+gas/5, nil)), To: (*common.Address)(to), Value: value, Data: data,
+		GasTipCap: tip, GasFeeCap: minBig(feeCap(baseFee, tip), nodeFeeLimit(gas+gas/5, nil)),
+		To: (*common.Address)(to), Value: value, Data: data,
 	}), client.ChainID())
 	if err != nil {
 		return Receipt{}, err
@@ -76,8 +77,8 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 	return receipt, nil
 }
 
-// definitelyRefused says whether no node has the transaction. After any other error it may still be mined, so a new transaction in its place
-// could make the sender pay twice.
+// definitelyRefused says whether no node has the transaction. After any other error it may still be mined, so a new transaction
+// in its place could make the sender pay twice.
 func definitelyRefused(err error) bool {
 	answer, ok := errors.AsType[*AnswerError](err)
 	return ok && answer.rejects() && !answer.Unsure

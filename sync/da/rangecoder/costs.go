@@ -17,8 +17,8 @@ type meter struct {
 // positionBits says that positions are in 1/65536 of a bit.
 const positionBits = 16
 
-// position returns how much was coded so far. It interpolates the logarithm of width linearly between powers of two, so it is off
-// by a tenth of a bit at most.
+// position returns how much was coded so far. It interpolates the logarithm of width linearly between powers of two, so it is
+// off by a tenth of a bit at most.
 func (c *coder) position() uint64 {
 	n := bits.Len32(c.width)
 	fraction := uint64(c.width) << (32 - n) >> (31 - positionBits) & (1<<positionBits - 1)

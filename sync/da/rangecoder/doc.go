@@ -9,10 +9,10 @@
 //
 // # Duties of the caller
 //
-//   - Keep the payload's size beside the packed bytes. [Decode] returns exactly that many bytes and has then used the whole input,
-//     or it returns an error that wraps [ErrMalformed].
-//   - Before Decode, compare a size from an untrusted source with a limit. Decode takes that much memory, at most 32 MiB more for
-//     its models, and time in proportion.
+//   - Keep the payload's size beside the packed bytes. [Decode] returns exactly that many bytes and has then used the whole
+//     input, or it returns an error that wraps [ErrMalformed].
+//   - Before Decode, compare a size from an untrusted source with a limit. Decode takes that much memory, at most 32 MiB more
+//     for its models, and time in proportion.
 //   - Compare the result with the payload hash, and never the packed bytes: damaged input may decode to another payload, and
 //     several inputs to the same one.
 //
@@ -22,9 +22,9 @@
 // containers of fsm/batch are coded column by column as bytes, and all other input as bytes. The payload hash covers the unpacked
 // payload, so it does not depend on this package.
 //
-// The package is pure: no clock, no goroutines, no floats, no state between calls. Its output is a function of the payload alone,
-// on every machine, and its functions may be called concurrently. The models of each payload start empty, so that each batch can be
-// unpacked alone. That costs about 150 bytes for each column of wide values.
+// The package is pure: no clock, no goroutines, no floats, no state between calls. Its output is a function of the payload
+// alone, on every machine, and its functions may be called concurrently. The models of each payload start empty, so that each
+// batch can be unpacked alone. That costs about 150 bytes for each column of wide values.
 //
 // # Format
 //

@@ -1,5 +1,5 @@
-// Package contract holds the L1 contract of Holdfast: its Solidity sources, the compiler's artifacts and the Go bindings made from
-// them. The bindings pack and unpack, and send nothing: package layer1 talks to a chain.
+// Package contract holds the L1 contract of Holdfast: its Solidity sources, the compiler's artifacts and the Go bindings made
+// from them. The bindings pack and unpack, and send nothing: package layer1 talks to a chain.
 //
 //	holdfast := contract.NewHoldfast()
 //	answer, _, err := runtime.Call(address, holdfast.PackInspect(0), evm)
@@ -9,9 +9,10 @@
 //
 // # After a change of the sources
 //
-// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins compiles them to Holdfast.json (ABI, creation and
-// runtime code, settings), and abigen makes bindings.go from that. All are committed, so a build needs only Go. Run "make generate"
-// to make the latter two anew (it needs Node); CI checks that this changes nothing. "make gas" prints the gas of the calls.
+// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins compiles them to Holdfast.json (ABI, creation
+// and runtime code, settings), and abigen makes bindings.go from that. All are committed, so a build needs only Go. Run "make
+// generate" to make the latter two anew (it needs Node); CI checks that this changes nothing. "make gas" prints the gas of the
+// calls.
 //
 // # What the contract promises
 //

@@ -1,6 +1,6 @@
-// Package embedded runs an Ethereum L1 inside the process, for devnets, drills and tests: go-ethereum with a real JSON-RPC endpoint
-// over HTTP on the loopback interface. Unlike a public L1, it offers blocks on demand, side branches, reorganizations of any depth,
-// a chain that stands still, and an endpoint that refuses, hangs or swallows answers.
+// Package embedded runs an Ethereum L1 inside the process, for devnets, drills and tests: go-ethereum with a real JSON-RPC
+// endpoint over HTTP on the loopback interface. Unlike a public L1, it offers blocks on demand, side branches, reorganizations
+// of any depth, a chain that stands still, and an endpoint that refuses, hangs or swallows answers.
 //
 //	chain, err := embedded.Start(ctx, embedded.Config{}) // clients ask chain.URL()
 //	old, err := chain.Mine(3)
@@ -16,10 +16,10 @@
 //
 // # How the chain behaves
 //
-// A block's timestamp is at least its parent's + 1 s, so with an interval below one second the chain's clock runs ahead of the wall
-// clock. The tags safe and finalized trail the head by fixed numbers of blocks. Until the chain is long enough, the endpoint answers
-// them with an error, as a real node does before the first finality.
+// A block's timestamp is at least its parent's + 1 s, so with an interval below one second the chain's clock runs ahead of the
+// wall clock. The tags safe and finalized trail the head by fixed numbers of blocks. Until the chain is long enough, the
+// endpoint answers them with an error, as a real node does before the first finality.
 //
-// Beside JSON-RPC it serves the part of the Beacon API by which a reader gets the blobs of its own blocks: genesis, specification
-// (slots of one second) and /eth/v1/beacon/blobs/{slot}, for Config.BlobRetention blocks.
+// Beside JSON-RPC it serves the part of the Beacon API by which a reader gets the blobs of its own blocks: genesis,
+// specification (slots of one second) and /eth/v1/beacon/blobs/{slot}, for Config.BlobRetention blocks.
 package embedded

@@ -10,10 +10,10 @@
 // # Duties of the caller
 //
 //   - Call [Warm] in a goroutine of its own at start. The first use of the library reads its trusted setup, which takes seconds.
-//     After that a commitment costs tens of milliseconds of one core, a blob proof as much, and the cell proofs of one blob several
-//     times that.
-//   - Ask for the sidecar that the chain's fork needs: version 0 with one proof per blob before Osaka, and version 1 with 128 cell
-//     proofs per blob from Osaka on.
-//   - Share one [Prover]; it may be used concurrently. It caches the commitments and proofs of the blobs that it saw last, because
-//     a transaction is made, sent again and replaced with the same blobs.
+//     After that a commitment costs tens of milliseconds of one core, a blob proof as much, and the cell proofs of one blob
+//     several times that.
+//   - Ask for the sidecar that the chain's fork needs: version 0 with one proof per blob before Osaka, and version 1 with 128
+//     cell proofs per blob from Osaka on.
+//   - Share one [Prover]; it may be used concurrently. It caches the commitments and proofs of the blobs that it saw last,
+//     because a transaction is made, sent again and replaced with the same blobs.
 package kzg

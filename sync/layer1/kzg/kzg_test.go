@@ -12,8 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
-// Both sidecar versions; the library's own verification accepts what was made, and what a cargo calls a
-// blob is what the chain will call it.
+// The library's own verification accepts the sidecars of both versions, and they have the same versioned hashes as the cargo.
 func TestSidecarsOfBothVersionsVerify(t *testing.T) {
 	envelope, err := da.Pack(da.CodecRaw, make([]byte, da.BlobCapacity+100))
 	if err != nil {
