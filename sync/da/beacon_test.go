@@ -20,14 +20,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
-// What the recorded chain says of itself.
+// Facts about the chain whose answers were recorded.
 const (
 	recordedGenesisMs = 1_795_396_569_000
 	recordedSlotMs    = 3_000
 	recordedBlobSlot  = 29
 )
 
-// fixture is a recorded answer, or skips; in CI it must be there.
+// fixture returns a recorded answer. If the file is missing, it skips the test, or fails it in CI.
 func fixture(t *testing.T, name string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(sharedBeacon(), name))
@@ -48,7 +48,7 @@ func sharedBeacon() string {
 	return filepath.Join(shared, "fixtures", "beacon")
 }
 
-// recorded answers as the recorded beacon node did, and with 404 what nobody recorded.
+// recorded answers as the recorded beacon node did. Any other request gets status 404.
 func recorded(t *testing.T, asked *atomic.Int64) http.HandlerFunc {
 	t.Helper()
 	ssz := fixture(t, "b29.ssz")
@@ -86,12 +86,14 @@ func serve(t *testing.T, h http.Handler) string {
 	return s.URL
 }
 
-func beacon(t *testing.T, config da.BeaconConfig) *da.Beacon {
+// beacon makes a reader. Tests that only need to tell blobs apart pass quickHash, because the setup of KZG takes seconds to
+// load.
+func beacon(t *testing.T, hash da.BlobHasher, config da.BeaconConfig) *da.Beacon {
 	t.Helper()
 	if config.Web.Timeout == 0 {
 		config.Web.Timeout = 20 * time.Second
 	}
-	b, err := da.NewBeacon(config, kzg.NewProver().Hash)
+	b, err := da.NewBeacon(config, hash)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,17 +105,16 @@ func recordedBlock(slot int64) cursor.BlockRef {
 }
 
 // sszBlobs are the two recorded blobs and their versioned hashes, computed from their content.
-func sszBlobs(t *testing.T) ([]da.Blob, [][32]byte) {
+func sszBlobs(t *testing.T, hash da.BlobHasher) ([]da.Blob, [][32]byte) {
 	t.Helper()
 	raw := fixture(t, "b29.ssz")
 	if len(raw) != 2*da.BlobSize {
 		t.Fatalf("%d bytes", len(raw))
 	}
 	blobs := []da.Blob{da.Blob(raw[:da.BlobSize]), da.Blob(raw[da.BlobSize:])}
-	prover := kzg.NewProver()
 	var hashes [][32]byte
 	for i := range blobs {
-		h, err := prover.Hash(&blobs[i])
+		h, err := hash(&blobs[i])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,12 +123,12 @@ func sszBlobs(t *testing.T) ([]da.Blob, [][32]byte) {
 	return blobs, hashes
 }
 
-// Blobs read back through the standard Beacon API, checked against versioned hashes; recorded answers of a
-// real node: raw SSZ, a slot without blobs, an unknown slot, another chain.
+// The reader gets blobs through the standard Beacon API and checks them against their versioned hashes. The answers were
+// recorded from a real node: raw SSZ, a slot without blobs, an unknown slot. A block of another chain is an error.
 func TestBeaconReadsRecordedAnswers(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, kzg.NewProver().Hash)
 	var asked atomic.Int64
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, recorded(t, &asked))}})
+	b := beacon(t, kzg.NewProver().Hash, da.BeaconConfig{Endpoints: []string{serve(t, recorded(t, &asked))}})
 	got, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes)
 	if err != nil || len(got) != 2 || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("both: %d blobs, %v", len(got), err)
@@ -158,9 +159,10 @@ func TestBeaconReadsRecordedAnswers(t *testing.T) {
 	}
 }
 
-// A client that serves sidecars alone (Deneb to Electra), in JSON; a sidecar that lies about its commitment is not taken.
+// The reader gets blobs from a client that serves only sidecars (Deneb to Electra), in JSON. It refuses a sidecar with a false
+// commitment.
 func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, kzg.NewProver().Hash)
 	lying := atomic.Bool{}
 	mux := http.NewServeMux()
 	for _, path := range []string{"/eth/v1/beacon/genesis", "/eth/v1/config/spec"} {
@@ -187,7 +189,7 @@ func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(map[string]any{"version": "deneb", "data": sidecars, "finalized": true}) //nolint:errcheck,errchkjson // the client notices
 	})
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, mux)}})
+	b := beacon(t, kzg.NewProver().Hash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}})
 	got, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes)
 	if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("sidecars: %v", err)
@@ -198,10 +200,10 @@ func TestBeaconReadsTheOlderEndpoint(t *testing.T) {
 	}
 }
 
-// facts: anvil calls the block number the slot, serves blobs in JSON, and answers 410 for sidecars. Of several hashes that
-// it is asked for it gives the last one's blob.
+// Anvil uses block numbers as slots, serves blobs in JSON, and answers 410 for sidecars. If a request names several hashes,
+// anvil returns only the last one's blob.
 func TestBeaconReadsAnvil(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, quickHash)
 	mux := http.NewServeMux()
 	mux.HandleFunc("/eth/v1/beacon/blobs/7", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
@@ -218,7 +220,7 @@ func TestBeaconReadsAnvil(t *testing.T) {
 	mux.HandleFunc("/eth/v1/beacon/blob_sidecars/", func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "deprecated", http.StatusGone)
 	})
-	b := beacon(t, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: true})
+	b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{serve(t, mux)}, SlotIsBlock: true})
 	got, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 7}, hashes)
 	if err != nil || got[0] != blobs[0] || got[1] != blobs[1] {
 		t.Fatalf("blobs: %v", err)
@@ -228,8 +230,8 @@ func TestBeaconReadsAnvil(t *testing.T) {
 	}
 }
 
-// Consensus clients that do not keep the data columns of a block, or keep them no more, do not have its blobs, in whatever
-// way they say so; and why is in the error, because it names the option that helps. Who is out of order says nothing.
+// If a consensus client lacks the data columns of a block, the blobs count as absent, however the client words it. The error
+// quotes the client, because its message names the option that helps. After status 503 the blobs do not count as absent.
 func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 	for _, c := range []struct {
 		client, says string
@@ -242,7 +244,7 @@ func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 		{"Lodestar", "Custody group count of 4 is not sufficient to serve blobs", http.StatusServiceUnavailable, false},
 	} {
 		url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.says, c.status) }))
-		b := beacon(t, da.BeaconConfig{Endpoints: []string{url}, SlotIsBlock: true})
+		b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{url}, SlotIsBlock: true})
 		_, err := b.Blobs(t.Context(), cursor.BlockRef{Number: 9}, [][32]byte{{1}})
 		var status *da.StatusError
 		if errors.Is(err, da.ErrAbsent) != c.absent || !errors.As(err, &status) || !strings.Contains(err.Error(), c.says) {
@@ -251,9 +253,9 @@ func TestBeaconClientsWithoutTheBlobs(t *testing.T) {
 	}
 }
 
-// Failover; who could not be asked may have it.
+// The reader fails over to the next endpoint. While an endpoint is down, a blob does not count as absent.
 func TestBeaconAsksTheNextEndpoint(t *testing.T) {
-	blobs, hashes := sszBlobs(t)
+	blobs, hashes := sszBlobs(t, quickHash)
 	down := serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "secret", http.StatusServiceUnavailable)
 	}))
@@ -267,23 +269,24 @@ func TestBeaconAsksTheNextEndpoint(t *testing.T) {
 		recorded(t, new(atomic.Int64))(w, r)
 	}))
 	at := recordedBlock(recordedBlobSlot)
-	got, err := beacon(t, da.BeaconConfig{Endpoints: []string{down, pruned, good}}).Blobs(t.Context(), at, hashes)
+	got, err := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{down, pruned, good}}).Blobs(t.Context(), at, hashes)
 	if err != nil || got[0] != blobs[0] {
 		t.Fatalf("the third has it: %v", err)
 	}
-	_, err = beacon(t, da.BeaconConfig{Endpoints: []string{down, pruned}}).Blobs(t.Context(), at, hashes)
+	_, err = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{down, pruned}}).Blobs(t.Context(), at, hashes)
 	var failed *da.FetchError
 	if !errors.As(err, &failed) || len(failed.Attempts) != 2 || errors.Is(err, da.ErrAbsent) {
 		t.Fatalf("one down, one without it: %v", err)
 	}
-	if _, err = beacon(t, da.BeaconConfig{Endpoints: []string{pruned}}).Blobs(t.Context(), at, hashes); !errors.Is(err, da.ErrAbsent) {
+	_, err = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{pruned}}).Blobs(t.Context(), at, hashes)
+	if !errors.Is(err, da.ErrAbsent) {
 		t.Fatalf("expired: %v", err)
 	}
 }
 
-// Overload is asked again, a definite answer is not, and a context ends the waiting.
+// The reader retries after an overload, and stops when its context ends.
 func TestBeaconRetriesOverload(t *testing.T) {
-	_, hashes := sszBlobs(t)
+	_, hashes := sszBlobs(t, quickHash)
 	var asked, overloaded atomic.Int64
 	handler := recorded(t, &asked)
 	url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -294,7 +297,8 @@ func TestBeaconRetriesOverload(t *testing.T) {
 		handler(w, r)
 	}))
 	web := da.WebOptions{Retries: 1, Pause: time.Millisecond}
-	if _, err := beacon(t, da.BeaconConfig{Endpoints: []string{url}, Web: web}).Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes); err != nil {
+	b := beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{url}, Web: web})
+	if _, err := b.Blobs(t.Context(), recordedBlock(recordedBlobSlot), hashes); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -302,7 +306,8 @@ func TestBeaconRetriesOverload(t *testing.T) {
 		cancel()
 		<-r.Context().Done()
 	}))
-	if _, err := beacon(t, da.BeaconConfig{Endpoints: []string{hung, url}, Web: web}).Blobs(ctx, recordedBlock(1), hashes); !errors.Is(err, context.Canceled) {
+	b = beacon(t, quickHash, da.BeaconConfig{Endpoints: []string{hung, url}, Web: web})
+	if _, err := b.Blobs(ctx, recordedBlock(1), hashes); !errors.Is(err, context.Canceled) {
 		t.Fatalf("cancelled: %v", err)
 	}
 }

@@ -8,18 +8,17 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
-// BlobTransactionForTest is an unsigned transaction as the manager makes it: of
-// the blob pool if it has hashes.
+// BlobTransactionForTest returns an unsigned transaction as the manager makes it: a blob transaction if it has hashes.
 func BlobTransactionForTest(chainID, nonce uint64, hashes []common.Hash, data []byte) *types.Transaction {
 	c := content{to: common.Address{1}, data: data, gas: 100_000, hashes: hashes}
 	return c.transaction(new(big.Int).SetUint64(chainID), nonce, fees{tip: big.NewInt(2), fee: big.NewInt(3), blob: big.NewInt(4)})
 }
 
 // SetTimeoutForTest changes the timeout of requests. No request may be under way.
-func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.timeout = timeout }
+func (c *Client) SetTimeoutForTest(timeout time.Duration) { c.router.timeout = timeout }
 
 // ParseSignature is parseSignature.
 var ParseSignature = parseSignature
 
-// Refused is refused.
-var Refused = refused
+// Refused is definitelyRefused.
+var Refused = definitelyRefused

@@ -34,19 +34,18 @@ const (
 	submitterKey
 	proverKey
 	guardianKey
-	otherKey       // of a submitter that may take the first one's place
+	otherKey       // of a second submitter
 	depth          = 2
 	safeDepth      = 3
 	finalizedDepth = 6
 	programVersion = 1
-	// patience of a request on a machine that may be busy, and of one that is
-	// meant to time out.
+	// patience is the timeout of a request on a busy machine, impatience that of a request that is meant to time out.
 	patience   = time.Minute
 	impatience = time.Second / 2
 )
 
 var (
-	genesisRoot = [32]byte{} // the empty state's: what a first commit costs depends on it
+	genesisRoot = [32]byte{} // of the empty state; the cost of the first commit depends on it
 	lineage     = [16]byte{0xaa, 1}
 )
 
@@ -62,14 +61,13 @@ func ownHTTP(t *testing.T) *http.Client {
 	return c
 }
 
-// replicated stands for the replicated state machine: it takes events in their
-// encoded form, as the Raft log would bring them.
+// replicated stands in for the replicated state machine. It encodes and decodes each event, as the Raft log would.
 type replicated struct {
 	mu      sync.Mutex
 	cur     *cursor.Cursor
 	index   uint64
-	fail    error                    // what record answers instead, if set
-	refuse  func(cursor.Event) error // the same, by event
+	fail    error                    // if set, record returns it
+	refuse  func(cursor.Event) error // if set, record returns its error for an event
 	headers []batch.Header
 	intents int
 	reorgs  int
@@ -169,7 +167,7 @@ type rig struct {
 	chain     counterpart.Chain
 	proxy     *quirk.Endpoint // everything goes through it
 	client    *layer1.Client
-	truth     *layer1.Client // past the proxy
+	direct    *layer1.Client // past the proxy
 	contract  [20]byte
 	rep       *replicated
 	follower  *layer1.Follower
@@ -180,7 +178,7 @@ type rig struct {
 	foreigns  int         // transactions that were sent behind the managers' backs
 	submitter int         // key of the account that commits
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	alarms []error
 	fence  func() error // nil: leadership is confirmed
 	now    time.Time
@@ -221,16 +219,16 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 			t.Error(err)
 		}
 	})
-	return capable{chain, t}
+	return skippingChain{chain, t}
 }
 
-// capable skips a test for an L1 that cannot do what the test needs.
-type capable struct {
+// skippingChain skips a test that calls an operation that its L1 does not support.
+type skippingChain struct {
 	counterpart.Chain
 	t *testing.T
 }
 
-// skipOn skips a test of something that these kinds of L1 do otherwise.
+// skipOn skips the test on these kinds of L1.
 func skipOn(t *testing.T, chain counterpart.Chain, because string, kinds ...counterpart.Kind) {
 	t.Helper()
 	if slices.Contains(kinds, chain.Kind()) {
@@ -238,7 +236,7 @@ func skipOn(t *testing.T, chain counterpart.Chain, because string, kinds ...coun
 	}
 }
 
-func (c capable) or(err error) error {
+func (c skippingChain) or(err error) error {
 	c.t.Helper()
 	if errors.Is(err, counterpart.ErrCannot) {
 		c.t.Skip(err)
@@ -246,37 +244,41 @@ func (c capable) or(err error) error {
 	return err
 }
 
-func (c capable) Fork(parent uint64, length int, fill bool) (embedded.Block, error) {
+func (c skippingChain) Fork(parent uint64, length int, fill bool) (embedded.Block, error) {
 	c.t.Helper()
 	b, err := c.Chain.Fork(parent, length, fill)
 	return b, c.or(err)
 }
 
-func (c capable) Adopt(tip [32]byte) error {
+func (c skippingChain) Adopt(tip [32]byte) error {
 	c.t.Helper()
 	return c.or(c.Chain.Adopt(tip))
 }
 
-func (c capable) Reorg(depth uint64, length int) (embedded.Block, error) {
+func (c skippingChain) Reorg(depth uint64, length int) (embedded.Block, error) {
 	c.t.Helper()
 	b, err := c.Chain.Reorg(depth, length)
 	return b, c.or(err)
 }
 
+func deployParams() layer1.DeployParams {
+	return layer1.DeployParams{
+		Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
+		Guardian: embedded.DevAddress(guardianKey), GenesisRoot: genesisRoot, ProgramVersion: programVersion,
+	}
+}
+
 func deploy(t *testing.T, chain counterpart.Chain, client *layer1.Client) (d layer1.Deployment) {
 	t.Helper()
 	whileMining(t, chain, func(ctx context.Context) (err error) {
-		d, err = layer1.Deploy(ctx, client, signer(t, ownerKey), layer1.DeployParams{
-			Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
-			Guardian: embedded.DevAddress(guardianKey), GenesisRoot: genesisRoot, ProgramVersion: programVersion,
-		})
+		d, err = layer1.Deploy(ctx, client, signer(t, ownerKey), deployParams())
 		return err
 	})
 	return d
 }
 
-// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one waits.
-// So the number of blocks does not depend on the machine's pace, and the chain still has the states that send reads.
+// whileMining runs send, which waits for transactions of the owner or the depositor, and mines a block whenever one is pending.
+// So the number of blocks does not depend on the machine's speed, and the chain still has the states that send reads.
 func whileMining(t *testing.T, chain counterpart.Chain, send func(ctx context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -320,12 +322,43 @@ func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	chain := startChain(t, cfg)
 	plain := quirk.Before(t, chain.URL())
 	client := newClient(t, chain.ChainID(), plain.URL)
-	r := &rig{t: t, chain: chain, proxy: plain, client: client, contract: deploy(t, chain, client).Contract}
+	r := &rig{t: t, chain: chain, proxy: plain, client: client}
+	r.deploy()
 	r.mine(finalizedDepth) // the contract exists in every block that a follower or a manager looks back to
 	r.indexed()
 	profile(t, plain)
 	r.reset()
 	return r
+}
+
+// deploy deploys the rig's contract. The proxy mines a pending transaction before it passes on the request for its receipt, so
+// Deploy does not have to wait for its next poll.
+func (r *rig) deploy() {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	defer cancel()
+	direct, owner := newClient(r.t, r.chain.ChainID(), r.chain.URL()), embedded.DevAddress(ownerKey)
+	mend := r.proxy.With(quirk.Instead(func(q quirk.Request) *quirk.Answer {
+		if q.Method != "eth_getTransactionReceipt" {
+			return nil
+		}
+		pending, perr := direct.Nonce(ctx, owner, "pending")
+		mined, merr := direct.Nonce(ctx, owner, layer1.Latest)
+		err := errors.Join(perr, merr)
+		if err == nil && pending > mined {
+			_, err = r.chain.Mine(1)
+		}
+		if err != nil {
+			r.t.Error(err)
+		}
+		return nil
+	}))
+	defer mend()
+	d, err := layer1.Deploy(ctx, r.client, signer(r.t, ownerKey), deployParams())
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.contract = d.Contract
 }
 
 // indexed waits until the node can say that it lacks a transaction. go-ethereum builds its index of transactions in the
@@ -388,8 +421,8 @@ func (r *rig) newFollowerWith(edit func(*layer1.FollowerConfig)) *layer1.Followe
 	return f
 }
 
-// through lets follower and managers use these endpoints from now on.
-func (r *rig) through(quorum int, endpoints ...string) {
+// useEndpoints lets follower and managers use these endpoints from now on.
+func (r *rig) useEndpoints(quorum int, endpoints ...string) {
 	r.t.Helper()
 	c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: endpoints, ChainID: r.chain.ChainID(), Quorum: quorum, Timeout: patience})
 	if err != nil {
@@ -436,7 +469,7 @@ func (r *rig) newManagerWith(s layer1.Signer, kind cursor.Kind, edit func(*layer
 	return m
 }
 
-// impatiently runs f, whose requests must all fail, with a short timeout.
+// impatiently runs f with a short timeout. f must expect the same outcome if any of its requests times out.
 func (r *rig) impatiently(f func()) {
 	r.client.SetTimeoutForTest(impatience)
 	defer r.client.SetTimeoutForTest(patience)
@@ -655,10 +688,10 @@ func (r *rig) signPayment(key int, nonce uint64, to [20]byte, wei *big.Int, data
 // says.
 func (r *rig) used(key int) uint64 {
 	r.t.Helper()
-	if r.truth == nil {
-		r.truth = newClient(r.t, r.chain.ChainID(), r.chain.URL())
+	if r.direct == nil {
+		r.direct = newClient(r.t, r.chain.ChainID(), r.chain.URL())
 	}
-	n, err := r.truth.Nonce(r.t.Context(), embedded.DevAddress(key), layer1.Latest)
+	n, err := r.direct.Nonce(r.t.Context(), embedded.DevAddress(key), layer1.Latest)
 	if err != nil {
 		r.t.Fatal(err)
 	}

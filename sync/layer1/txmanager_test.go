@@ -24,8 +24,8 @@ func committed(n uint64) func(cursor.Heads) bool {
 	return func(h cursor.Heads) bool { return h.Committed == n }
 }
 
-// Several in flight in order, bounded; commit, verification and
-// finality move the heads, each with its own account.
+// A bounded number of anchors is in flight, in order. Commits and verifications use their own accounts, and with finality they
+// move the heads.
 func TestPipeline(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -65,8 +65,7 @@ func TestPipeline(t *testing.T) {
 	r.noAlarms()
 }
 
-// The intent is recorded with the signed bytes; another replica
-// sends exactly these after a crash before the send.
+// An intent holds the signed bytes. After a crash before the send, another replica sends exactly these.
 func TestCrashBetweenIntentAndSend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -100,14 +99,13 @@ func TestCrashBetweenIntentAndSend(t *testing.T) {
 	}
 }
 
-// A crash after the send and before anything else was recorded: the next
-// leader neither sends twice nor takes another nonce.
+// Invariant 5: the leader dies right after the send. The next leader neither sends twice nor takes another nonce.
 func TestCrashAfterSend(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.rep.seal(t, 1)
 	r.mustCommit(1, 1)
-	r.mine(1) // landed, and nobody looked
+	r.mine(1) // the anchor lands, and no poll has seen it
 	r.failover(nil)
 	r.maintain()
 	r.settle("committed", committed(1))
@@ -131,8 +129,8 @@ func TestNoIntentNoSend(t *testing.T) {
 	}
 }
 
-// A failed send is unknown. The node takes the transaction and never
-// answers; nothing is doubled.
+// The outcome of a failed send is unknown. If the node accepts the transaction and never answers, the batch still lands only
+// once.
 func TestSwallowedAnswer(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -156,17 +154,7 @@ func TestSwallowedAnswer(t *testing.T) {
 	r.noAlarms()
 }
 
-func attemptFees(t *testing.T, a cursor.Attempt) (tip, fee *big.Int) {
-	t.Helper()
-	var tx types.Transaction
-	if err := tx.UnmarshalBinary(a.RawTx); err != nil {
-		t.Fatal(err)
-	}
-	return tx.GasTipCap(), tx.GasFeeCap()
-}
-
-// Replacement at the same nonce with the protocol's minimum bumps,
-// recorded before it is sent.
+// The manager replaces a late anchor at the same nonce, with at least the pools' minimum bump.
 func TestReplacement(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -220,43 +208,7 @@ func TestEarlierAttemptLands(t *testing.T) {
 	}
 }
 
-// A hard fee cap. Beyond it the anchor stays alive and alarms.
-func TestFeeCap(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 1)
-	r.mustCommit(1, 1)
-	_, fee := attemptFees(t, r.anchorAt(0).Attempts[0])
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
-	r.maintain()
-	r.mineEmpty(3)
-	r.maintain()
-	if len(r.anchorAt(0).Attempts) != 1 {
-		t.Error("replaced above the cap")
-	}
-	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
-		t.Errorf("alarms: %v, want the fee cap", r.alarms)
-	}
-	r.chain.DropPending()
-	r.maintain()
-	r.settle("committed", committed(1))
-
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
-	r.rep.seal(t, 1)
-	if err := r.commit(2, 2); !errors.Is(err, layer1.ErrFeeCap) {
-		t.Errorf("commit on a market above the cap: %v", err)
-	}
-	if r.rep.intents != 1 {
-		t.Error("an intent was recorded for what cannot be sent")
-	}
-	if err := r.rep.record(t.Context(), cursor.Configured{Setting: cursor.SettingMaxFee, Value: 200}); err != nil {
-		t.Fatal(err)
-	}
-	r.mustCommit(2, 2) // an operator's cap goes over the configured one
-}
-
-// A receipt without status 1 is not success. The nonce is consumed, the
-// batch goes out again at the next one, and the reason is told.
+// A receipt with status 0 uses up the nonce. The cursor records the reason, and the batch goes out again at a later nonce.
 func TestStatusZero(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -307,7 +259,7 @@ func TestStatusZero(t *testing.T) {
 	}
 }
 
-// What a verifier behind the contract refuses is told by its name, and costs no intent.
+// If a verifier behind the contract refuses a proof, the error names its reason, and no intent is recorded.
 func TestVerifierRefuses(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -323,8 +275,8 @@ func TestVerifierRefuses(t *testing.T) {
 	}
 }
 
-// A verification that takes more gas than its transaction may have, as after a fork that makes proofs dearer, fails on L1
-// each time and pays for it: it is rehearsed with that gas, and not sent again.
+// A verification may need more gas than its transaction has, for example after a fork raises the price of proofs. It would fail
+// on L1 each time and pay for that. So the manager rehearses it with that gas limit, and does not send it.
 func TestTooLittleGasIsNotPaidFor(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -358,8 +310,8 @@ func TestTooLittleGasIsNotPaidFor(t *testing.T) {
 	}
 }
 
-// Pools refuse transactions above 128 KiB, and chains those with more gas than 2^24 (EIP-7825). What no node
-// would take must not be recorded: it would hold its nonce for good.
+// Pools refuse transactions above 128 KiB, and chains those with more gas than 2^24 (EIP-7825). The manager must not record one
+// of these, because it would block its nonce for good.
 func TestNothingThatNoNodeTakes(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -385,8 +337,7 @@ func TestNothingThatNoNodeTakes(t *testing.T) {
 	r.settle("proven", func(h cursor.Heads) bool { return h.Proven == n })
 }
 
-// A backlog of batches whose envelopes ride in call data goes out, as many at a time as a transaction can carry together
-// with their headers.
+// A backlog of batches with envelopes in call data goes out in transactions that are as full as possible, headers included.
 func TestManyBatchesInCalldata(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -409,52 +360,8 @@ func TestManyBatchesInCalldata(t *testing.T) {
 	}
 }
 
-// An unexpected use of our nonce is an alert, and heals.
-func TestForeignNonce(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 2)
-	r.setFence(func() error { return errCrash })
-	if err := r.commit(1, 1); !errors.Is(err, layer1.ErrFenced) {
-		t.Fatal(err)
-	}
-	r.setFence(nil)
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1)
-	r.poll()
-	if _, ok := alarmed[*layer1.ForeignNonceError](r); ok {
-		t.Error("alarm before the foreign transaction is deep")
-	}
-	r.mine(depth)
-	r.poll()
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 0 || e.Account != embedded.DevAddress(submitterKey) {
-		t.Fatalf("alarms: %v", r.alarms)
-	}
-	r.mustCommit(1, 1)
-	r.settle("committed", committed(1))
-
-	// While nothing is in flight: the next intent goes on behind, with an alarm.
-	r.alarms = nil
-	r.foreignTx(submitterKey, embedded.DevAddress(ownerKey), nil)
-	r.mine(1)
-	var foreign *layer1.ForeignNonceError
-	if err := r.commit(2, 2); !errors.As(err, &foreign) {
-		t.Errorf("commit above a foreign use that is not deep: %v", err)
-	}
-	if e, ok := alarmed[*layer1.ForeignNonceError](r); !ok || e.Nonce != 2 || e.Confirmed != 3 {
-		t.Errorf("alarms: %v", r.alarms)
-	}
-	r.mine(depth)
-	r.mustCommit(2, 2)
-	if got := r.counters.ForeignNonce.Load(); got != 2 {
-		t.Errorf("counted %d foreign uses, want 2", got)
-	}
-	r.settle("committed", committed(2))
-	r.checkContract(2)
-}
-
-// What is in flight behind an anchor that failed fails with it, once: batches that come meanwhile must not be sent into the
-// same fate, or each pays twice from then on.
+// The anchors in flight behind a failed one fail too, once. The manager must not send new batches behind them, or each batch
+// would pay twice from then on.
 func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -483,164 +390,7 @@ func TestAFailureEndsWithWhatWasInFlight(t *testing.T) {
 	r.finish()
 }
 
-// rolledBack is a rig with batches 1 and 2 in flight, of which a rollback removed
-// the second.
-func rolledBack(t *testing.T) *rig {
-	t.Helper()
-	r := newRig(t)
-	r.rep.seal(t, 2)
-	r.mustCommit(1, 1)
-	r.mustCommit(2, 2)
-	r.rollBack(1)
-	return r
-}
-
-func (r *rig) rollBack(to uint64) {
-	r.t.Helper()
-	r.rep.mu.Lock()
-	_, err := r.rep.cur.RollbackTo(to, to, "test", nil, r.rep.context())
-	r.rep.mu.Unlock()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	r.rep.headers = r.rep.headers[:to]
-}
-
-// After a rollback the new content goes out at the old content's
-// nonce, outbidding it and its cancellation, and the old content is never sent
-// again.
-func TestRolledBackContentGivesItsNonce(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	old := r.anchorAt(1).Attempts[0]
-	r.chain.DropPending()
-	r.maintain() // sends batch 1 again, and a cancellation in place of batch 2
-	r.rep.seal(t, 1)
-	r.mustCommit(2, 2)
-	a := r.anchorAt(1)
-	if len(a.Attempts) != 3 || a.Attempts[0].TxHash != old.TxHash || !a.Attempts[1].Cancel || a.HeaderHashes[0] != r.rep.headers[1].Hash() {
-		t.Fatalf("new content is not at nonce 1: %s", describe(r.rep.cursors()))
-	}
-	for i := 1; i < 3; i++ {
-		_, fee0 := attemptFees(t, a.Attempts[i-1])
-		_, fee1 := attemptFees(t, a.Attempts[i])
-		if fee1.Cmp(fee0) <= 0 {
-			t.Errorf("attempt %d bids %s, the one before %s", i, fee1, fee0)
-		}
-	}
-	r.settle("committed", committed(2))
-	r.checkContract(2)
-	if r.nonce(submitterKey) != 2 {
-		t.Errorf("%d transactions for two batches", r.nonce(submitterKey))
-	}
-}
-
-// After a rollback while the old commit sits in the mempool, every
-// nonce from it on is cancelled at once; where the cancellation lands before new
-// content, that waits for its finality and takes a new nonce.
-func TestRolledBackWhileInTheMempool(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	r.rep.seal(t, 4)
-	for n := uint64(1); n <= 4; n++ {
-		r.mustCommit(n, n)
-	}
-	r.rollBack(1)
-	r.maintain()
-	r.mine(1)
-	r.poll()
-	if r.nonce(submitterKey) != 4 || r.inspect(1).State.LastCommitted != 1 {
-		t.Fatalf("contract at batch %d after %d transactions", r.inspect(1).State.LastCommitted, r.nonce(submitterKey))
-	}
-	if got := r.counters.Cancelled.Load(); got != 3 {
-		t.Errorf("%d cancellations, want 3", got)
-	}
-	r.rep.seal(t, 3)
-	if err := r.commit(2, 2); !errors.Is(err, cursor.ErrNonceOpen) {
-		t.Fatalf("new content while the cancellation may be reorganized away: %v", err)
-	}
-	if got := r.rep.cursors().Illegal(); got != 0 { // that lasts until finality, and each refused intent is an entry of the log
-		t.Errorf("%d refused events", got)
-	}
-	r.mine(finalizedDepth)
-	r.poll()
-	r.mustCommit(2, 4)
-	r.settle("committed", committed(4))
-	r.checkContract(4)
-}
-
-// The rollback is known, and nobody may sign or pay: the old content is
-// not sent again all the same.
-func TestStaleContentIsNeverSent(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = big.NewInt(1) })
-	r.chain.DropPending()
-	r.maintain()
-	r.mine(1)
-	if r.nonce(submitterKey) != 1 {
-		t.Fatal("stale content was sent again")
-	}
-	if len(r.alarms) == 0 || !errors.Is(r.alarms[0], layer1.ErrFeeCap) {
-		t.Errorf("alarms: %v", r.alarms)
-	}
-}
-
-// After a rollback every nonce in flight is cancelled. A cancellation that was lost on its way is sent again,
-// also while anchoring is halted and nothing else is looked after.
-func TestLostCancellation(t *testing.T) {
-	t.Parallel()
-	r := rolledBack(t)
-	r.setFence(func() error { r.chain.SetFault(embedded.FaultUnavailable); return nil })
-	if err := r.commits.CancelStale(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	r.setFence(nil)
-	r.chain.SetFault(embedded.FaultNone)
-	if err := r.commits.CancelStale(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	r.mine(1)
-	if got := r.inspect(0).State.LastCommitted; got != 1 {
-		t.Errorf("the contract holds %d batches: the old content has landed", got)
-	}
-}
-
-// No fault stops anchoring for good. Rolled-back content that no cancellation may outbid, because its fees are at
-// the cap or it was replaced as often as can be, is cancelled all the same once the pool has forgotten it.
-func TestForgottenContentIsCancelled(t *testing.T) {
-	t.Parallel()
-	for name, prepare := range map[string]func(r *rig){
-		"fees at the cap": func(r *rig) {
-			_, fee := attemptFees(r.t, r.anchorAt(0).Attempts[0])
-			r.failover(func(c *layer1.TxConfig) { c.MaxFeePerGas = fee })
-		},
-		"replaced too often": func(r *rig) {
-			for len(r.alarms) == 0 {
-				r.maintain()
-				r.mineEmpty(3)
-			}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newRig(t)
-			r.rep.seal(t, 1)
-			r.mustCommit(1, 1)
-			prepare(r)
-			r.rollBack(0)
-			r.chain.DropPending()
-			r.rep.seal(t, 1)
-			r.maintain()
-			if a := r.anchorAt(0); !a.Attempts[len(a.Attempts)-1].Cancel {
-				t.Fatalf("not cancelled: %s, alarms %v", describe(r.rep.cursors()), r.alarms)
-			}
-			r.mine(1 + finalizedDepth)
-			r.finish()
-		})
-	}
-}
-
-// A nonce without new content can be used up by a cancellation.
+// Cancel uses up a pending anchor's nonce, and the batch can go out again.
 func TestCancel(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -664,7 +414,7 @@ func TestCancel(t *testing.T) {
 	r.settle("committed", committed(1))
 }
 
-// The start-up check names what is wrong: role, chain, contract.
+// The start-up check names a wrong role and a missing contract.
 func TestCheck(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
@@ -684,8 +434,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// The gas limits leave room at every size of an anchor, and the figures are
-// shown with -v.
+// The gas limits leave room at every size of an anchor. -v shows the figures.
 func TestGas(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -47,8 +47,8 @@ func (c *Contract) TakeOverOrder(lineage [16]byte, last uint64, hash [32]byte) O
 	return Order{Name: "take over", Data: c.binding.PackTakeOver(lineage, last, hash)}
 }
 
-// RevertOrder takes back the unverified batches from a number on. parent is the header of the batch before that number, or nil for
-// batch 1. For the guardian.
+// RevertOrder takes back the unverified batches from a number on. parent is the header of the batch before that number, or nil
+// for batch 1. For the guardian.
 func (c *Contract) RevertOrder(from uint64, parent *batch.Header) Order {
 	var packed []byte
 	if parent != nil {
@@ -105,7 +105,7 @@ func (c *Contract) Estimate(ctx context.Context, from [20]byte, o Order) (cost.E
 	to := common.Address(c.address)
 	gas, err := c.client.estimateGas(ctx, from, &to, o.Value, o.Data)
 	if err != nil {
-		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, c.reason(err))
+		return cost.Estimate{}, cost.Prices{}, fmt.Errorf("%s: %w", o.Name, c.decodeRevert(err))
 	}
 	base, tip, _, err := c.client.market(ctx)
 	if err != nil {
