@@ -66,7 +66,7 @@ type Anchorer struct {
 	cancelled  time.Time              // when the duty last cancelled rolled-back anchors while anchoring was halted
 	waiting    time.Time              // until when a commit waits for cheaper blobs; the market is not asked before
 
-	errands errands // of the anchor duty
+	mailbox mailbox // of the anchor duty
 	costs   costs
 	funds   funds
 	another atomic.Bool // the last poll found another chain than the one that was followed
@@ -74,12 +74,12 @@ type Anchorer struct {
 
 func newAnchorer(r *replica, payloads *publisher, prover *Prover) (*Anchorer, error) {
 	config := r.l1.config
-	a := &Anchorer{replica: r, prover: prover, errands: make(errands), checked: map[cursor.Kind]uint64{}}
+	a := &Anchorer{replica: r, prover: prover, mailbox: make(mailbox), checked: map[cursor.Kind]uint64{}}
 	alarm := func(error) { a.alarms.Add(1) } // the follower and the managers log it themselves
 	var err error
 	a.follower, err = layer1.NewFollower(layer1.FollowerConfig{
 		Contract: config.Contract, Depth: config.Depth,
-		Readable: payloads.readable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
+		Readable: payloads.confirmReadable, Counters: &a.counters, Alarm: alarm, Logger: r.log,
 	}, config.Client, r.parts.Machine.Cursor, a.recordFollowed)
 	if err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
 
 // anchorStep claims the epoch, looks after the anchors in flight, and sends the next ones.
 func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
-	if a.errands.run(ctx) {
+	if a.mailbox.run(ctx) {
 		return true, nil
 	}
 	if a.parts.Machine.Cursor().Halted(command.ScopeAnchoring) {
@@ -171,7 +171,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 			return false, nil
 		}
 		a.cancelled = time.Now()
-		if err := a.owned(ctx); err != nil {
+		if err := a.checkLineage(ctx); err != nil {
 			return false, err
 		}
 		// Content that a rollback removed must not land while an operator looks for the cause of the halt.
@@ -184,7 +184,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 		a.claimed, a.maintained = term, time.Time{}
 	}
 	if time.Since(a.maintained) >= a.l1.config.PollInterval {
-		if err := a.owned(ctx); err != nil {
+		if err := a.checkLineage(ctx); err != nil {
 			return false, err
 		}
 		if err := errors.Join(a.commits.Maintain(ctx), a.verifies.Maintain(ctx)); err != nil {
@@ -192,7 +192,7 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 		}
 		a.maintained = time.Now()
 	}
-	if err := a.affordable(ctx); err != nil {
+	if err := a.checkBudget(ctx); err != nil {
 		return false, err
 	}
 	committed, err := a.commitNext(ctx)
@@ -212,7 +212,7 @@ func (a *Anchorer) claimEpoch(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("claim epoch: %w", err)
 	}
-	if err := a.ours(ctx, seen); err != nil {
+	if err := a.haltIfSuperseded(ctx, seen); err != nil {
 		return err
 	}
 	claim := command.Epoch{
@@ -235,8 +235,9 @@ func (a *Anchorer) sender(kind cursor.Kind) *layer1.TxManager {
 	return a.commits
 }
 
-// able asks once in each term whether this replica can make anchors of a kind. Those in flight are looked after in any case.
-func (a *Anchorer) able(ctx context.Context, kind cursor.Kind) error {
+// checkCanAnchor asks once in each term whether this replica can make anchors of a kind. The duty maintains anchors in flight
+// whatever the answer.
+func (a *Anchorer) checkCanAnchor(ctx context.Context, kind cursor.Kind) error {
 	term := a.term.Load()
 	if a.checked[kind] == term {
 		return nil
@@ -248,18 +249,18 @@ func (a *Anchorer) able(ctx context.Context, kind cursor.Kind) error {
 	return nil
 }
 
-// owned checks that the contract belongs to this lineage.
-func (a *Anchorer) owned(ctx context.Context) error {
+// checkLineage checks that the contract belongs to this lineage.
+func (a *Anchorer) checkLineage(ctx context.Context) error {
 	seen, err := a.l1.contract.Inspect(ctx, 0, layer1.Latest)
 	if err != nil {
 		return fmt.Errorf("read the lineage of the contract: %w", err)
 	}
-	return a.ours(ctx, seen)
+	return a.haltIfSuperseded(ctx, seen)
 }
 
-// ours halts intake and anchoring while the contract belongs to another lineage, because accepted transactions could not reach
-// L1. A reconciliation ends the halt when the contract belongs to this lineage.
-func (a *Anchorer) ours(ctx context.Context, seen layer1.Inspection) error {
+// haltIfSuperseded halts intake and anchoring while the contract belongs to another lineage, because accepted transitions could
+// not reach L1. A reconciliation ends the halt when the contract belongs to this lineage.
+func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection) error {
 	lineage := a.parts.Machine.Status().Lineage
 	if seen.State.Lineage == ([16]byte{}) || seen.State.Lineage == lineage {
 		return nil
@@ -286,18 +287,18 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) {
 		return false, nil
 	}
-	if err := a.able(ctx, cursor.Commit); err != nil {
+	if err := a.checkCanAnchor(ctx, cursor.Commit); err != nil {
 		return false, err
 	}
 	var headers []batch.Header
 	var parcels []da.Parcel
-	last = min(last, a.agreed(cur))
+	last = min(last, a.newestAgreed(cur))
 	for n := first; n <= last; n++ {
 		record, ok := cur.Batch(n)
-		if !ok || !a.kept(record) {
+		if !ok || !a.isPublished(record) {
 			break
 		}
-		sealed, err := a.sealed(ctx, n)
+		sealed, err := a.sealedWithContent(ctx, n)
 		if err != nil {
 			return false, err
 		}
@@ -311,7 +312,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	headers = headers[:len(cargo.Refs)]
-	worth, err := a.worthIt(ctx, cur, headers, cargo)
+	worth, err := a.sendsAtThisPrice(ctx, cur, headers, cargo)
 	if err != nil || !worth {
 		return false, err
 	}
@@ -319,7 +320,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	if errors.Is(err, layer1.ErrPoolConflict) {
 		return false, nil // the account's transactions in the other pool must land first
 	}
-	return a.heldAlready(ctx, cursor.Commit, err)
+	return a.recordIfHeld(ctx, cursor.Commit, err)
 }
 
 // verifyNext sends one verification of the next committed batches that have none in flight and may have one. Where finality
@@ -332,22 +333,22 @@ func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 	if first > last || a.verifies.Free() == 0 {
 		return false, nil
 	}
-	if err := a.able(ctx, cursor.Verify); err != nil {
+	if err := a.checkCanAnchor(ctx, cursor.Verify); err != nil {
 		return false, err
 	}
-	headers, proofs, err := a.provedRow(ctx, cur, first, last)
+	headers, proofs, err := a.provedRun(ctx, cur, first, last)
 	if err != nil || len(headers) == 0 {
 		return false, err
 	}
-	return a.heldAlready(ctx, cursor.Verify, a.verifies.Verify(ctx, cur.Epoch().Counter, headers, proofs))
+	return a.recordIfHeld(ctx, cursor.Verify, a.verifies.Verify(ctx, cur.Epoch().Counter, headers, proofs))
 }
 
 // maxProofsPerAnchor keeps a verification within the gas of one transaction.
 const maxProofsPerAnchor = 32
 
-// provedRow returns the headers and proofs that one verification carries. They begin at batch first and end before the
+// provedRun returns the headers and proofs that one verification carries. They begin at batch first and end before the
 // first batch without a proof that finality needs. This leader has verified each proof.
-func (a *Anchorer) provedRow(ctx context.Context, cur *cursor.Cursor, first, last uint64) (headers []batch.Header, proofs [][]byte, err error) {
+func (a *Anchorer) provedRun(ctx context.Context, cur *cursor.Cursor, first, last uint64) (headers []batch.Header, proofs [][]byte, err error) {
 	for n := first; n <= min(last, first+maxProofsPerAnchor-1); n++ {
 		sealed, err := a.parts.Machine.SealedHeader(n)
 		if err != nil {
@@ -356,7 +357,7 @@ func (a *Anchorer) provedRow(ctx context.Context, cur *cursor.Cursor, first, las
 		var p []byte
 		if a.prover != nil {
 			record, ok := cur.Batch(n)
-			if p, err = a.prover.recorded(ctx, sealed, record.Proof); err != nil {
+			if p, err = a.prover.verifiedProof(ctx, sealed, record.Proof); err != nil {
 				return nil, nil, err
 			}
 			if !ok || p == nil {

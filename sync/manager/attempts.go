@@ -29,7 +29,7 @@ const (
 	maxAttemptPause   = 10 * time.Minute
 )
 
-var errTriedLately = errors.New("manager: this replica could not execute the batch and tries it again later")
+var errBackingOff = errors.New("manager: this replica could not execute the batch and tries it again later")
 
 // attempt is a batch that is being executed here, or could not be.
 type attempt struct {
@@ -53,7 +53,7 @@ func (a *attempt) next() time.Time {
 	return time.UnixMilli(a.LastMs).Add(min(maxAttemptPause, firstAttemptPause<<min(a.Failures-1, 16)))
 }
 
-// attempts are those of this replica.
+// attempts records the executions that run or failed on this replica.
 type attempts struct {
 	path string // "": they are not written down
 	log  *slog.Logger
@@ -93,7 +93,7 @@ func (a *attempts) begin(ctx context.Context, k inputs.Key) (end func(err error)
 	a.mu.Unlock()
 	if next := failed.next(); time.Now().Before(next) {
 		return nil, fmt.Errorf("%w: batch %d, %d failures, the last: %s; next attempt at %s",
-			errTriedLately, k.Batch, failed.Failures, failed.Reason, next.UTC().Format(time.RFC3339))
+			errBackingOff, k.Batch, failed.Failures, failed.Reason, next.UTC().Format(time.RFC3339))
 	}
 	weight := int64(1)
 	if failed.Failures > 0 {
@@ -127,7 +127,7 @@ func (a *attempts) find(k inputs.Key) attempt {
 	return attempt{Batch: k.Batch, Header: hex.EncodeToString(k.HeaderHash[:])}
 }
 
-// put replaces the record of a batch; nil, or an attempt that says nothing, removes it.
+// put replaces the record of a batch. It removes the record if t is nil, or neither runs nor has failed.
 func (a *attempts) put(k inputs.Key, t *attempt) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 
 func batchKey(n byte) inputs.Key { return inputs.Key{Batch: uint64(n), HeaderHash: [32]byte{n}} }
 
-// A batch that could not be executed is left alone for a while, longer each time, and is then executed alone. Errors that
-// are not the batch's fault count for nothing.
+// After a failed execution the replica backs off, longer each time, and then executes the batch alone. Errors that are not the
+// batch's fault do not count.
 func TestAFailedExecutionIsTriedLaterAndAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := openAttempts("", slog.New(slog.DiscardHandler))
@@ -35,7 +35,7 @@ func TestAFailedExecutionIsTriedLaterAndAlone(t *testing.T) {
 			fail(fmt.Errorf("executor: %w", zkvm.ErrMemory))
 			pause := min(maxAttemptPause, firstAttemptPause<<n)
 			time.Sleep(pause - time.Millisecond)
-			if _, err := a.begin(t.Context(), batchKey(1)); !errors.Is(err, errTriedLately) {
+			if _, err := a.begin(t.Context(), batchKey(1)); !errors.Is(err, errBackingOff) {
 				t.Fatalf("failure %d: %v", n+1, err)
 			}
 			time.Sleep(time.Millisecond)
@@ -72,7 +72,7 @@ func TestAReplicaRemembersTheExecutionThatEndedIt(t *testing.T) {
 	for restart := range 3 {
 		a := openAttempts(path, log)
 		if restart > 0 {
-			if _, err := a.begin(t.Context(), batchKey(1)); !errors.Is(err, errTriedLately) {
+			if _, err := a.begin(t.Context(), batchKey(1)); !errors.Is(err, errBackingOff) {
 				t.Fatalf("restart %d: %v", restart, err)
 			}
 			a.list[0].LastMs = 0 // the pause has passed
@@ -81,7 +81,7 @@ func TestAReplicaRemembersTheExecutionThatEndedIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	o, m := newAlone(t)
+	o, m := newFakeReplica(t)
 	o.sealedTo(1)
 	m.Executions.attempts = openAttempts(path, log)
 	if n, failures := m.Executions.Failing(); n != 1 || failures != 3 {

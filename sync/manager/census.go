@@ -51,7 +51,7 @@ func (c *Census) censusStep(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("census of batch %d: %w", n, err)
 	}
-	if err = c.archived(ctx, sealed, refs); err != nil {
+	if err = c.ensureArchived(ctx, sealed, refs); err != nil {
 		c.log.ErrorContext(ctx, "cannot confirm that the archive has a committed batch", slog.Uint64("batch", n), slog.Any("error", err))
 	}
 	if c.parts.DA.PrimaryID() == da.ProviderArchive {
@@ -78,7 +78,7 @@ func (c *Census) committedHeader(ctx context.Context, n uint64) (*fsm.SealedBatc
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
 	object, err := c.parts.DA.Archive().Load(ctx, commit.HeaderHash)
 	return &fsm.SealedBatch{Header: object.Header, Hash: commit.HeaderHash}, err

@@ -21,8 +21,8 @@ import (
 // maxRefs is how many references of a batch are noted as published; the cursor has room for more.
 const maxRefs = 8
 
-// archivePatience bounds how long one look at a committed batch in the archive keeps a duty from its other work.
-const archivePatience = 30 * time.Second
+// archiveTimeout bounds how long one look at a committed batch in the archive keeps a duty from its other work.
+const archiveTimeout = 30 * time.Second
 
 // publisher brings payloads to the DA providers, and reads them back.
 type publisher struct{ *replica }
@@ -31,13 +31,13 @@ type publisher struct{ *replica }
 // majority of the replicas reported: its header may be wrong, and the archive finds a batch by its header's hash alone.
 func (p *publisher) publishStep(ctx context.Context) (bool, error) {
 	cur := p.parts.Machine.Cursor()
-	agreed := p.agreed(cur)
+	agreed := p.newestAgreed(cur)
 	for n := cur.Heads().Committed + 1; n <= agreed; n++ {
 		record, _ := cur.Batch(n)
-		if p.kept(record) {
+		if p.isPublished(record) {
 			continue
 		}
-		sealed, err := p.sealed(ctx, n)
+		sealed, err := p.sealedWithContent(ctx, n)
 		if err != nil {
 			return false, fmt.Errorf("publish: %w", err)
 		}
@@ -46,7 +46,7 @@ func (p *publisher) publishStep(ctx context.Context) (bool, error) {
 		}
 		refs, err := p.parts.DA.Publish(ctx, sealed.Header, sealed.Content())
 		for _, ref := range refs { // the archive's is there even if the other provider failed
-			if stands(record.Refs, da.ProviderID(ref.Provider)) {
+			if hasRef(record.Refs, da.ProviderID(ref.Provider)) {
 				continue
 			}
 			if rerr := p.record(ctx, cursor.Published{Batch: n, Sealed: sealed.Hash, Ref: ref}); rerr != nil {
@@ -61,19 +61,19 @@ func (p *publisher) publishStep(ctx context.Context) (bool, error) {
 	return false, nil
 }
 
-// kept says whether a batch is with every provider that needs it before its commit is signed.
-func (r *replica) kept(record cursor.Batch) bool {
-	return stands(record.Refs, da.ProviderArchive) &&
-		(r.parts.DA.PrimaryID() != da.ProviderAltDA || stands(record.Refs, da.ProviderAltDA))
+// isPublished says whether a batch is with every provider that needs it before its commit is signed.
+func (r *replica) isPublished(record cursor.Batch) bool {
+	return hasRef(record.Refs, da.ProviderArchive) &&
+		(r.parts.DA.PrimaryID() != da.ProviderAltDA || hasRef(record.Refs, da.ProviderAltDA))
 }
 
-func stands(refs []cursor.Ref, provider da.ProviderID) bool {
+func hasRef(refs []cursor.Ref, provider da.ProviderID) bool {
 	return slices.ContainsFunc(refs, func(r cursor.Ref) bool { return da.ProviderID(r.Provider) == provider })
 }
 
-// sealed returns a batch with its content. A replica releases the payloads of committed batches when they take too much
+// sealedWithContent returns a batch with its content. A replica releases the payloads of committed batches when they take too much
 // room. They then come from the DA providers, because L1 may take the commits back.
-func (r *replica) sealed(ctx context.Context, n uint64) (*fsm.SealedBatch, error) {
+func (r *replica) sealedWithContent(ctx context.Context, n uint64) (*fsm.SealedBatch, error) {
 	kept, err := r.parts.Machine.SealedHeader(n)
 	if err != nil {
 		return nil, fmt.Errorf("batch %d: %w", n, err)
@@ -83,7 +83,7 @@ func (r *replica) sealed(ctx context.Context, n uint64) (*fsm.SealedBatch, error
 	}
 	record, _ := r.parts.Machine.Cursor().Batch(n)
 	refs := record.Refs
-	if !stands(refs, da.ProviderArchive) { // noted under an earlier lineage
+	if !hasRef(refs, da.ProviderArchive) { // noted under an earlier lineage
 		refs = append(slices.Clone(refs), da.ArchiveRef(kept.Header))
 	}
 	fetched, err := r.parts.DA.Reader.Fetch(ctx, kept.Header, refs)
@@ -108,7 +108,7 @@ func parcel(sealed *fsm.SealedBatch, refs []cursor.Ref) da.Parcel {
 func (p *publisher) blobs(ctx context.Context, first, last uint64, hashes [][32]byte) ([]da.Blob, error) {
 	var parcels []da.Parcel
 	for n := first; n <= last; n++ {
-		sealed, err := p.sealed(ctx, n)
+		sealed, err := p.sealedWithContent(ctx, n)
 		if err != nil {
 			return nil, err
 		}
@@ -117,9 +117,9 @@ func (p *publisher) blobs(ctx context.Context, first, last uint64, hashes [][32]
 	return p.parts.DA.Rebuild(ctx, parcels, hashes)
 }
 
-// readable fetches the payloads of an included commit's batches from the place that L1 names, and decodes them. It records
+// confirmReadable fetches the payloads of an included commit's batches from the place that L1 names, and decodes them. It records
 // that place, and has the archive hold the batches.
-func (p *publisher) readable(ctx context.Context, a cursor.Anchor) error {
+func (p *publisher) confirmReadable(ctx context.Context, a cursor.Anchor) error {
 	if a.Stale || a.First == 0 {
 		return nil // rolled back, or a filler: it moves no head
 	}
@@ -152,7 +152,7 @@ func (p *publisher) readable(ctx context.Context, a cursor.Anchor) error {
 				return fmt.Errorf("batch %d: %w", n, err)
 			}
 		}
-		if err = p.archived(ctx, sealed, []cursor.Ref{ref}); err != nil {
+		if err = p.ensureArchived(ctx, sealed, []cursor.Ref{ref}); err != nil {
 			return fmt.Errorf("batch %d in the archive: %w", n, err)
 		}
 	}
@@ -161,7 +161,7 @@ func (p *publisher) readable(ctx context.Context, a cursor.Anchor) error {
 
 // restore publishes a batch to the alt-DA server again, if the server lost it before its commit counted.
 func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error {
-	sealed, err := p.sealed(ctx, n)
+	sealed, err := p.sealedWithContent(ctx, n)
 	if err != nil {
 		return err
 	}
@@ -172,10 +172,11 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 	return nil
 }
 
-// archived has the archive hold a committed batch. The archive may have lost it, or never had it because the leader that
-// published it had another archive. It then comes from this replica, or else from the places that refs name.
-func (p *publisher) archived(ctx context.Context, sealed *fsm.SealedBatch, refs []cursor.Ref) error {
-	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+// ensureArchived puts a committed batch into the archive if it is absent. The archive may have lost it, or never had it because
+// the leader that published it had another archive. The payload then comes from this replica, or else from the places that refs
+// name.
+func (p *publisher) ensureArchived(ctx context.Context, sealed *fsm.SealedBatch, refs []cursor.Ref) error {
+	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
 	archive := p.parts.DA.Archive()
 	if _, err := archive.Load(ctx, sealed.Hash); !errors.Is(err, da.ErrAbsent) {
@@ -198,7 +199,7 @@ func (p *publisher) archived(ctx context.Context, sealed *fsm.SealedBatch, refs 
 
 // pruned returns the batch up to which `holdfast da prune` may have removed payloads of the history that L1 holds; 0 for none.
 func (r *replica) pruned(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, archivePatience)
+	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
 	marks, err := recovery.PruneMarks(ctx, r.parts.DA.Archive())
 	if err != nil {

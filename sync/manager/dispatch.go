@@ -78,10 +78,10 @@ func givenUp(cur *cursor.Cursor, record cursor.Batch) bool {
 // wait returns when no job is left.
 func (x *dispatcher) wait() { x.jobs.Wait() }
 
-// executors returns the replicas that may execute batch n, in the order in which the leader asks them. The others come first, in
-// turn by the batch's number. This one leads and has more to do, so it comes behind them. A replica that was late with an
-// execution comes behind those that were not. One that has stated a different result for a batch that is not final comes last:
-// its batch is then executed again elsewhere, if there is another replica.
+// executors returns the replicas that may execute batch n, in the order in which the leader asks them. The followers come first,
+// in turn by the batch's number, because the leader has more to do. A replica that was late with an execution comes after those
+// that were not. A replica that stated a different result for an unfinalized batch comes last, so that batch is executed again
+// elsewhere, if there is another replica.
 func executors(self string, others []string, cur *cursor.Cursor, n uint64, late func(id string) bool) []string {
 	others = slices.DeleteFunc(slices.Clone(others), func(id string) bool { return id == self || cur.Quarantined(id) })
 	var order []string
@@ -113,7 +113,7 @@ func executors(self string, others []string, cur *cursor.Cursor, n uint64, late 
 // executeBatch has a batch executed and records the statement. slow is how often that took too long before.
 func (x *dispatcher) executeBatch(ctx context.Context, record cursor.Batch, slow int) error {
 	stated, err := x.askExecution(ctx, record.Number, record.HeaderHash, slow)
-	if errors.Is(err, errUnwanted) {
+	if errors.Is(err, errNotNeeded) {
 		return nil
 	}
 	if err != nil {

@@ -31,7 +31,7 @@
 //	follow      L1 blocks, reorganizations, inclusions -> L1Observed, L1Reorg, Deposited, Included, Failed, AtDepth
 //	credit      deposits that stand deep enough on L1 -> Credit, which names them by position; the cursor has the amounts
 //	anchor      claims the epoch, settles the intents in flight, then Intent -> send, for commits and verifications
-//	census      asks every DA provider for the newest committed batches in turn, and archives again what the archive lost
+//	census      asks every DA provider for the newest committed batches in turn, and archives lost batches again
 //	mark        every second: how far this history has come -> the archive, signed by the submitter
 //	checkpoint  when one is due: a snapshot -> the archive; checkpoints beyond the retention go
 //	reconcile   a divergence from L1 -> Planned; then halt, Rollback, Adopt, Held, TakenBack, resume, each -> Stepped
@@ -40,14 +40,14 @@
 //
 // A commit carries as many batches as are ready, up to a limit of number and of room in its blobs or call data. It waits for
 // cheaper blobs up to a limit of lag (sync/layer1/cost). Before it counts as committed, the payloads that L1 names are fetched from
-// the primary and decoded; that is Published once more, with L1's reference.
+// the primary and decoded. The duty then records Published once more, with L1's reference.
 //
 // The anchor duty also does an operator's orders about an anchor ([Anchorer.RetryAnchor], [Anchorer.CancelAnchor]), between two steps,
 // after they are in the audit trail.
 //
 // # Where a leader may die
 //
-// A duty keeps nothing that is needed in this process alone. A leader that dies before the event is recorded has done something
+// The cursor holds everything that the next leader needs. A leader that dies before the event is recorded has done something
 // outside that the next leader does again, harmlessly: it archives the same object, or executes the same batch. A leader that
 // dies between an intent and its send leaves a signed transaction, which the next leader sends at the same nonce. A leader that
 // dies after the send leaves a transaction that the next leader finds by its hash.
@@ -83,7 +83,7 @@
 // # On every replica
 //
 // [Manager.Watch] compares the layers, leader or not. A replica that does not lead also audits the leader's record of L1 by its own
-// endpoints. What it finds travels with its status to the leader (cluster.Audit), and is a metric of its own.
+// endpoints. The result travels with its status to the leader (cluster.Audit), and is a metric of its own.
 //
 // # Errors
 //
@@ -96,7 +96,7 @@
 //
 // # Why not let each replica anchor
 //
-// Replicas that anchor by turns need no leader for it, but each would have to know what the others sent, or pay for
+// Replicas that anchor by turns need no leader for it, but each would have to know the others' transactions, or pay for
 // transactions that the contract refuses. One leader with a replicated record sends each batch once.
 //
 // # Trust

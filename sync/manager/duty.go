@@ -22,8 +22,8 @@ const (
 // maxExecuteDelay is longer: an execution that lacks memory fails again, and costs a core meanwhile.
 const maxExecuteDelay = 30 * time.Second
 
-// profiled is the label of a profile's samples that says for which duty the time was spent; the checker's is "verify".
-const profiled = "duty"
+// profileLabel is the label of a profile's samples that says for which duty the time was spent; the checker's is "verify".
+const profileLabel = "duty"
 
 // DutyStatus says how a duty fares.
 type DutyStatus struct {
@@ -46,37 +46,39 @@ type duty struct {
 	end   func() // if set, waits for the work that steps left running
 }
 
-// board runs duties, and keeps the last status of each, also after leadership has ended.
-type board struct {
+// dutyRunner runs duties, and keeps the last status of each, also after leadership has ended.
+type dutyRunner struct {
 	log *slog.Logger
 
 	mu       sync.Mutex // guards statuses; nothing is called while it is held
 	statuses map[string]DutyStatus
 }
 
-func newBoard(log *slog.Logger) *board { return &board{log: log, statuses: map[string]DutyStatus{}} }
-
-func (b *board) update(name string, edit func(*DutyStatus)) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	s := b.statuses[name]
-	s.Name = name
-	edit(&s)
-	b.statuses[name] = s
+func newDutyRunner(log *slog.Logger) *dutyRunner {
+	return &dutyRunner{log: log, statuses: map[string]DutyStatus{}}
 }
 
-func (b *board) all() []DutyStatus {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return slices.SortedFunc(maps.Values(b.statuses), func(x, y DutyStatus) int { return strings.Compare(x.Name, y.Name) })
+func (r *dutyRunner) update(name string, edit func(*DutyStatus)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.statuses[name]
+	s.Name = name
+	edit(&s)
+	r.statuses[name] = s
+}
+
+func (r *dutyRunner) all() []DutyStatus {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.SortedFunc(maps.Values(r.statuses), func(x, y DutyStatus) int { return strings.Compare(x.Name, y.Name) })
 }
 
 // run loops until the context ends.
-func (b *board) run(ctx context.Context, d duty) {
-	pprof.Do(ctx, pprof.Labels(profiled, d.name), func(ctx context.Context) { b.loop(ctx, d) })
+func (r *dutyRunner) run(ctx context.Context, d duty) {
+	pprof.Do(ctx, pprof.Labels(profileLabel, d.name), func(ctx context.Context) { r.loop(ctx, d) })
 }
 
-func (b *board) loop(ctx context.Context, d duty) {
+func (r *dutyRunner) loop(ctx context.Context, d duty) {
 	if d.end != nil {
 		defer d.end()
 	}
@@ -84,18 +86,18 @@ func (b *board) loop(ctx context.Context, d duty) {
 	first := min(firstDelay, limit)
 	delay := first
 	for ctx.Err() == nil {
-		b.update(d.name, func(s *DutyStatus) { s.Step = time.Now() })
+		r.update(d.name, func(s *DutyStatus) { s.Step = time.Now() })
 		progress, err := d.step(ctx)
-		b.update(d.name, func(s *DutyStatus) { s.Step = time.Time{} })
+		r.update(d.name, func(s *DutyStatus) { s.Step = time.Time{} })
 		if ctx.Err() != nil {
 			return
 		}
 		wait := d.idle
 		if err != nil {
-			b.failed(ctx, d.name, err)
+			r.failed(ctx, d.name, err)
 			wait, delay = delay, min(2*delay, limit)
 		} else {
-			b.succeeded(ctx, d.name, progress)
+			r.succeeded(ctx, d.name, progress)
 			delay = first
 			if progress {
 				continue
@@ -105,21 +107,21 @@ func (b *board) loop(ctx context.Context, d duty) {
 	}
 }
 
-func (b *board) failed(ctx context.Context, name string, err error) {
+func (r *dutyRunner) failed(ctx context.Context, name string, err error) {
 	var before error
-	b.update(name, func(s *DutyStatus) {
+	r.update(name, func(s *DutyStatus) {
 		before = s.Err
 		s.Failures++
 		s.Err = err
 	})
 	if before == nil || before.Error() != err.Error() {
-		b.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))
+		r.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))
 	}
 }
 
-func (b *board) succeeded(ctx context.Context, name string, progress bool) {
+func (r *dutyRunner) succeeded(ctx context.Context, name string, progress bool) {
 	var before error
-	b.update(name, func(s *DutyStatus) {
+	r.update(name, func(s *DutyStatus) {
 		before = s.Err
 		s.Failures, s.Err = 0, nil
 		if progress {
@@ -127,7 +129,7 @@ func (b *board) succeeded(ctx context.Context, name string, progress bool) {
 		}
 	})
 	if before != nil {
-		b.log.InfoContext(ctx, "duty goes on", slog.String("duty", name))
+		r.log.InfoContext(ctx, "duty goes on", slog.String("duty", name))
 	}
 }
 

@@ -21,7 +21,7 @@ func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.limit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBoard(slog.New(slog.DiscardHandler))
+				b := newDutyRunner(slog.New(slog.DiscardHandler))
 				ctx, cancel := context.WithCancel(t.Context())
 				began, last := time.Now(), time.Now()
 				returned := began.Add(time.Hour)

@@ -20,8 +20,8 @@ import (
 const maxExecutions = 4
 
 var (
-	errPaused   = errors.New("manager: this replica's executor is paused")
-	errOtherOne = errors.New("manager: this replica sealed another header under that number")
+	errPaused      = errors.New("manager: this replica's executor is paused")
+	errOtherHeader = errors.New("manager: this replica sealed another header under that number")
 )
 
 // Evidence keeps the files by which a mismatch can be investigated: *evidence.Store.
@@ -65,7 +65,7 @@ func (e *Executions) execute(ctx context.Context, key inputs.Key) (cluster.Execu
 		return cluster.Execution{}, err
 	}
 	if task.Header.Hash() != sealed {
-		return cluster.Execution{}, fmt.Errorf("%w: batch %d", errOtherOne, n)
+		return cluster.Execution{}, fmt.Errorf("%w: batch %d", errOtherHeader, n)
 	}
 	if err = e.prover.keepExecuted(key, task.Input); err != nil {
 		return cluster.Execution{}, err

@@ -116,8 +116,8 @@ func (a *Anchorer) Budget() *big.Int {
 	return layer1.Cap(a.parts.Machine.Cursor(), cursor.SettingDailyBudget, cmp.Or(a.l1.config.DailyBudget, new(big.Int)))
 }
 
-// affordable refuses new anchors beyond the day's budget, and raises an alarm before it is spent.
-func (a *Anchorer) affordable(ctx context.Context) error {
+// checkBudget refuses new anchors beyond the day's budget, and raises an alarm before it is spent.
+func (a *Anchorer) checkBudget(ctx context.Context) error {
 	budget := a.Budget()
 	if budget.Sign() == 0 {
 		return nil

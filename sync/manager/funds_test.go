@@ -12,20 +12,20 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// purseHolder is an account that nobody signs with.
-type purseHolder [20]byte
+// addressOnly is a signer that has an address and cannot sign.
+type addressOnly [20]byte
 
-func (a purseHolder) Address() [20]byte { return a }
+func (a addressOnly) Address() [20]byte { return a }
 
-func (a purseHolder) Sign(context.Context, *types.Transaction, uint64) (*types.Transaction, error) {
+func (a addressOnly) Sign(context.Context, *types.Transaction, uint64) (*types.Transaction, error) {
 	return nil, errors.New("this account signs nothing")
 }
 
 // Both accounts spend from one budget: its alarm comes before it is spent, and new anchors end with it.
 func TestBudget(t *testing.T) {
-	machine := &alone{cursor: cursor.New()}
-	a := &Anchorer{replica: &replica{parts: Parts{Machine: machine}, log: slog.New(slog.DiscardHandler), l1: &l1{config: L1Config{
-		Submitter: purseHolder{1}, Prover: purseHolder{2}, DailyBudget: big.NewInt(1000),
+	machine := &fakeReplica{cursor: cursor.New()}
+	a := &Anchorer{replica: &replica{parts: Parts{Machine: machine}, log: slog.New(slog.DiscardHandler), l1: &l1Reader{config: L1Config{
+		Submitter: addressOnly{1}, Prover: addressOnly{2}, DailyBudget: big.NewInt(1000),
 	}}}}
 	balances := [2]int64{5000, 5000}
 	spend := func(who int, wei int64) error {
@@ -33,7 +33,7 @@ func TestBudget(t *testing.T) {
 		for i := range balances {
 			a.funds.purses[i].Note(big.NewInt(balances[i]), 1)
 		}
-		return a.affordable(t.Context())
+		return a.checkBudget(t.Context())
 	}
 	if err := spend(0, 0); err != nil || len(a.Funds()) != 2 {
 		t.Errorf("nothing spent: %v, %v", err, a.Funds())
@@ -52,11 +52,11 @@ func TestBudget(t *testing.T) {
 	if err := machine.cursor.Apply(cursor.Configured{Setting: cursor.SettingDailyBudget, Value: 1}, cursor.Context{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.affordable(t.Context()); err != nil || a.Budget().Int64() != 1e9 {
+	if err := a.checkBudget(t.Context()); err != nil || a.Budget().Int64() != 1e9 {
 		t.Errorf("under an operator's budget of %s: %v", a.Budget(), err)
 	}
 	machine.cursor, a.l1.config.DailyBudget = cursor.New(), nil
-	if err := a.affordable(t.Context()); err != nil {
+	if err := a.checkBudget(t.Context()); err != nil {
 		t.Errorf("without a budget: %v", err)
 	}
 }

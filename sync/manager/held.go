@@ -29,9 +29,9 @@ func (r *replica) nextHeld(ctx context.Context, cur *cursor.Cursor, kind cursor.
 	return n, seen, done, nil
 }
 
-// heldAlready handles the outcome of an anchor. If the contract refuses the anchor because it already holds the next batch,
-// heldAlready records that. An adopted batch has no anchor of its own by which the follower could find it.
-func (a *Anchorer) heldAlready(ctx context.Context, kind cursor.Kind, outcome error) (bool, error) {
+// recordIfHeld handles the outcome of an anchor. If the contract refuses the anchor because it already holds the next batch,
+// recordIfHeld records that. An adopted batch has no anchor of its own by which the follower could find it.
+func (a *Anchorer) recordIfHeld(ctx context.Context, kind cursor.Kind, outcome error) (bool, error) {
 	if _, refused := errors.AsType[*layer1.RevertError](outcome); !refused {
 		return outcome == nil, outcome
 	}

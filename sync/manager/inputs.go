@@ -86,7 +86,7 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 			continue
 		}
 		if full = store.Full(k); full {
-			continue // and so it is for those after it
+			continue // the store is full for later batches too
 		}
 		if err := p.keepInput(ctx, k); err != nil && !errors.Is(err, inputs.ErrFull) && ctx.Err() == nil {
 			if !before {
@@ -100,7 +100,7 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 	}
 	maps.DeleteFunc(failed, func(k inputs.Key, _ time.Time) bool { return !wanted[k] })
 	_, before := store.Kept()
-	now := p.parts.Machine.Cursor() // making inputs takes time: what was executed meanwhile is kept already
+	now := p.parts.Machine.Cursor() // making inputs takes time, and a batch that was executed meanwhile has its input kept already
 	err := store.Keep(func(k inputs.Key) bool {
 		record, ok := now.Batch(k.Batch)
 		return k.Batch > now.Heads().Sealed || ok && k.Batch > now.Heads().Proven && record.HeaderHash == k.HeaderHash
@@ -109,14 +109,14 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 		p.log.WarnContext(ctx, "cannot remove inputs that no prover needs", slog.Any("error", err))
 	}
 	if _, after := store.Kept(); after < before {
-		nudge(p.room)
+		notify(p.room)
 	}
 }
 
 func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
 	input, err := zkvm.InputOf(p.parts.Machine, k.Batch, p.deployment())
 	if errors.Is(err, fsm.ErrVersionReleased) {
-		input, err = p.inputAgain(ctx, k.Batch)
+		input, err = p.rebuildInput(ctx, k.Batch)
 	}
 	if err != nil {
 		return err
@@ -126,22 +126,22 @@ func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
 		return err
 	}
 	if sha256.Sum256(decoded.Header) != k.HeaderHash {
-		return nil // rolled back meanwhile: the next look sees the new batch
+		return nil // rolled back meanwhile: the next round sees the new batch
 	}
 	return p.proofs.Inputs.Save(k, input)
 }
 
-// inputAgain makes the input of a batch whose versions were released, on a scratch state. After a recovery no replica has
+// rebuildInput makes the input of a batch whose versions were released, on a scratch state. After a recovery no replica has
 // the inputs of the batches that L1 holds without a proof.
-func (p *Prover) inputAgain(ctx context.Context, n uint64) ([]byte, error) {
-	sealed, err := p.sealed(ctx, n)
+func (p *Prover) rebuildInput(ctx context.Context, n uint64) ([]byte, error) {
+	sealed, err := p.sealedWithContent(ctx, n)
 	if err != nil {
 		return nil, err
 	}
 	if sealed.Payload == nil { // the archive has only the state diff, from which the transitions cannot be executed
 		return nil, fmt.Errorf("transitions of batch %d: %w", n, fsm.ErrVersionReleased)
 	}
-	replayer, done, err := p.scratch(ctx, n-1)
+	replayer, done, err := p.scratchState(ctx, n-1)
 	if err != nil {
 		return nil, err
 	}

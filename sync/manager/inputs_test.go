@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 )
 
-// sealingMachine is a machine that seals a batch at each call of next, which gives what its input is kept under.
+// sealingMachine returns a machine, and a function that seals a batch and returns the key of its input.
 func sealingMachine(t *testing.T) (m *fsm.Machine, next func() inputs.Key) {
 	t.Helper()
 	m, index := fsm.New(fsm.Config{}), uint64(0)
@@ -54,8 +54,8 @@ func sealingMachine(t *testing.T) (m *fsm.Machine, next func() inputs.Key) {
 	}
 }
 
-// Versions are thinned out behind the executed head. Whoever has to prove a batch that is older, as after a recovery, gets
-// the input that it always had.
+// A replica releases old versions behind the executed head. It rebuilds the input of such a batch, as after a recovery, with the
+// same bytes.
 func TestInputsOfBatchesWithoutTheirVersions(t *testing.T) {
 	machine, next := sealingMachine(t)
 	defer machine.Close()
@@ -82,8 +82,7 @@ func TestInputsOfBatchesWithoutTheirVersions(t *testing.T) {
 	}
 }
 
-// An input that the disk did not take is kept once it does, while its versions are there: that is tried at intervals, and
-// told once.
+// If the disk refuses an input, the replica logs that once and retries at intervals until the write succeeds.
 func TestAnInputThatCouldNotBeKeptIsTriedAgain(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "inputs")
 	store, err := inputs.Open(dir, 0)
@@ -122,7 +121,7 @@ func TestAnInputThatCouldNotBeKeptIsTriedAgain(t *testing.T) {
 	})
 }
 
-// Whether a commit waits for cheaper blobs is said by who leads: one that leads no more waits for nothing.
+// Only a leader reports that a commit waits for cheaper blobs.
 func TestOnlyALeaderWaitsForBlobs(t *testing.T) {
 	a := &Anchorer{replica: &replica{}}
 	a.costs.waits(true)

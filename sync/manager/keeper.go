@@ -36,9 +36,9 @@ type CheckpointPolicy struct {
 var ErrNoCheckpoints = errors.New("this replica makes no checkpoints")
 
 const (
-	markInterval    = time.Second
-	checkpointLook  = 2 * time.Second
-	checkpointGrace = time.Hour // of chunks that no manifest names: a transfer may be under way
+	markInterval            = time.Second
+	checkpointCheckInterval = 2 * time.Second
+	checkpointGrace         = time.Hour // of chunks that no manifest names: a transfer may be under way
 )
 
 // Keeper makes checkpoints and marks, from which a lost cluster can be recovered.
@@ -47,7 +47,7 @@ type Keeper struct {
 	making chan struct{} // has a token while a checkpoint is made, or some are pruned
 	newest atomic.Pointer[recovery.Manifest]
 	marked atomic.Pointer[recovery.Mark] // never nil
-	looked uint64                        // of the checkpoint duty alone: term in which it looked for the newest one in the archive
+	looked uint64                        // of the checkpoint duty alone: the term in which it last listed the archive
 }
 
 func newKeeper(r *replica) *Keeper {
@@ -77,7 +77,7 @@ func (k *Keeper) duties() []duty {
 	if k.parts.Snapshots == nil {
 		return nil
 	}
-	ds := []duty{{name: "checkpoint", idle: checkpointLook, step: k.checkpointStep}}
+	ds := []duty{{name: "checkpoint", idle: checkpointCheckInterval, step: k.checkpointStep}}
 	if k.l1 != nil {
 		ds = append(ds, duty{name: "mark", idle: markInterval, limit: markInterval, step: k.markStep})
 	}

@@ -15,14 +15,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// snapshotted is a machine that nobody but the test feeds.
-type snapshotted struct {
+// snapshotSource is a machine without Raft that the test applies commands to.
+type snapshotSource struct {
 	t              *testing.T
 	m              *fsm.Machine
 	index, session uint64
 }
 
-func (s *snapshotted) apply(kind command.Type, body []byte) *fsm.Result {
+func (s *snapshotSource) apply(kind command.Type, body []byte) *fsm.Result {
 	s.t.Helper()
 	s.index++
 	r, ok := s.m.Apply(&raft.Log{Index: s.index, Type: raft.LogCommand, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
@@ -33,7 +33,7 @@ func (s *snapshotted) apply(kind command.Type, body []byte) *fsm.Result {
 }
 
 // seal seals a batch of one transition.
-func (s *snapshotted) seal(n uint64) {
+func (s *snapshotSource) seal(n uint64) {
 	s.t.Helper()
 	if n == 1 {
 		s.session = s.apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "s", TimeMs: 1}.Append(nil)).Session
@@ -51,7 +51,7 @@ func (*memorySink) ID() string    { return "" }
 func (*memorySink) Cancel() error { return nil }
 func (*memorySink) Close() error  { return nil }
 
-func (s *snapshotted) Checkpoint(context.Context) (*raft.SnapshotMeta, io.ReadCloser, error) {
+func (s *snapshotSource) Checkpoint(context.Context) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	capture, err := s.m.Snapshot()
 	if err != nil {
 		return nil, nil, err
@@ -64,10 +64,10 @@ func (s *snapshotted) Checkpoint(context.Context) (*raft.SnapshotMeta, io.ReadCl
 	return &raft.SnapshotMeta{Index: s.index, Term: 1}, io.NopCloser(&sink.Buffer), nil
 }
 
-func (*snapshotted) Damaged() []string { return nil }
+func (*snapshotSource) Damaged() []string { return nil }
 
-// Checkpoints by batch count, and a retention policy. While somebody reads one, in whatever process, the
-// schedule goes on and leaves what is too many; after the next checkpoint it goes.
+// The keeper makes checkpoints by batch count, and prunes them. While any process reads one, the keeper makes new ones and
+// prunes none. It removes the surplus after the next checkpoint.
 func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 	url := "file://" + t.TempDir()
 	set, err := da.Open(t.Context(), da.Config{Primary: da.ProviderArchive, ArchiveURL: url}, nil, nil)
@@ -75,7 +75,7 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = set.Close() })
-	s := &snapshotted{t: t, m: fsm.New(fsm.Config{})}
+	s := &snapshotSource{t: t, m: fsm.New(fsm.Config{})}
 	t.Cleanup(s.m.Close)
 	s.apply(command.TypeGenesis, command.Genesis{Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1}.Append(nil))
 	m := managerOf(t, Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}}, Parts{Machine: s.m, DA: set, Snapshots: s})

@@ -114,7 +114,7 @@ type Manager struct {
 	Anchorer   *Anchorer // nil without an L1
 	Prover     *Prover   // nil where finality needs no proofs
 
-	board      *board
+	runner     *dutyRunner
 	sealer     *sealer
 	publisher  *publisher
 	verdicts   *verdicts
@@ -126,8 +126,8 @@ type Manager struct {
 func New(config Config, parts Parts) (*Manager, error) {
 	r := &replica{config: config, parts: parts, log: parts.Logger}
 	m := &Manager{
-		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r), board: newBoard(r.log),
-		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, errands: make(errands)},
+		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r), runner: newDutyRunner(r.log),
+		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}
 	m.Census, m.verdicts = &Census{publisher: m.publisher}, &verdicts{Checker: m.Checker}
 	if config.Proofs != nil {
@@ -137,7 +137,7 @@ func New(config Config, parts Parts) (*Manager, error) {
 	if config.L1 == nil {
 		return m, nil
 	}
-	r.l1 = &l1{config: *config.L1, contract: layer1.NewContract(config.L1.Client, config.L1.Contract).Hinted(r.sealTime)}
+	r.l1 = &l1Reader{config: *config.L1, contract: layer1.NewContract(config.L1.Client, config.L1.Contract).Hinted(r.sealTime)}
 	r.l1.config.BatchesPerAnchor = cmp.Or(config.L1.BatchesPerAnchor, defaultBatchesPerAnchor)
 	var err error
 	if m.Anchorer, err = newAnchorer(r, m.publisher, m.Prover); err != nil {
@@ -159,9 +159,9 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 	defer m.leading.Store(nil)
 	var group sync.WaitGroup
 	for _, d := range m.duties() {
-		group.Go(func() { m.board.run(ctx, d) })
+		group.Go(func() { m.runner.run(ctx, d) })
 	}
-	group.Go(func() { m.board.watchSteps(ctx, m.parts.Cluster.Yield) })
+	group.Go(func() { m.runner.watchSteps(ctx, m.parts.Cluster.Yield) })
 	group.Wait()
 	return nil
 }
@@ -219,4 +219,4 @@ func (m *Manager) Watch(ctx context.Context) {
 }
 
 // Status returns the state of each duty on this replica, sorted by name. After leadership it returns their last state.
-func (m *Manager) Status() []DutyStatus { return m.board.all() }
+func (m *Manager) Status() []DutyStatus { return m.runner.all() }

@@ -56,17 +56,17 @@ type Prover struct {
 	proofs ProofsConfig
 	queue  *queue.Queue
 	slots  chan struct{} // a token for each verification under way
-	room   chan struct{} // nudged when inputs are kept again after they had reached their limit
+	room   chan struct{} // notified when the inputs have room again
 
-	mu    sync.Mutex            // guards the fields below
-	wrong map[[32]byte][32]byte // digests of recorded proofs that do not hold, by header hash
-	takes map[uint32][4]byte    // selector of the contract's verifier, with which proofs begin, by program version, once it was asked
+	mu        sync.Mutex            // guards the fields below
+	wrong     map[[32]byte][32]byte // digests of recorded proofs that do not hold, by header hash
+	selectors map[uint32][4]byte    // by program version: the first bytes of proofs that the contract's verifier takes, once known
 }
 
 func newProver(r *replica, config ProofsConfig) *Prover {
 	p := &Prover{
 		replica: r, proofs: config, slots: make(chan struct{}, maxVerifications), room: make(chan struct{}, 1),
-		takes: map[uint32][4]byte{}, wrong: map[[32]byte][32]byte{},
+		selectors: map[uint32][4]byte{}, wrong: map[[32]byte][32]byte{},
 	}
 	p.queue = queue.New(queue.Config{Waiting: p.unproved, Lease: config.Lease})
 	return p
@@ -116,7 +116,7 @@ func (p *Prover) LeaseProof(name string, worker queue.Worker, resume uint64) (qu
 	}
 	lease, err := p.queue.Take(name, worker, resume)
 	if err != nil {
-		return queue.Assignment{}, led(err)
+		return queue.Assignment{}, asClusterError(err)
 	}
 	s, version, err := p.statement(lease.Job)
 	if err != nil {
@@ -127,8 +127,8 @@ func (p *Prover) LeaseProof(name string, worker queue.Worker, resume uint64) (qu
 	}, nil
 }
 
-// led turns the queue's error for a follower into the cluster's.
-func led(err error) error {
+// asClusterError turns the queue's error for a follower into the cluster's.
+func asClusterError(err error) error {
 	if errors.Is(err, queue.ErrNotLeading) {
 		return &cluster.NotLeaderError{}
 	}
@@ -141,7 +141,7 @@ func (p *Prover) ExtendProofLease(id queue.ID) (queue.Lease, error) {
 		return queue.Lease{}, queue.ErrNoProofs
 	}
 	lease, err := p.queue.Extend(id)
-	return lease, led(err)
+	return lease, asClusterError(err)
 }
 
 // ReleaseProofLease gives a job back.
@@ -149,7 +149,7 @@ func (p *Prover) ReleaseProofLease(id queue.ID) error {
 	if p == nil {
 		return queue.ErrNoProofs
 	}
-	return led(p.queue.Release(id))
+	return asClusterError(p.queue.Release(id))
 }
 
 // ProofQueue shows the queue; false where finality needs no proofs.
@@ -173,7 +173,7 @@ func (p *Prover) SubmitProof(ctx context.Context, id queue.ID, submitted []byte)
 		return lease.Job.Batch, true, nil
 	}
 	if err != nil {
-		return 0, false, led(err)
+		return 0, false, asClusterError(err)
 	}
 	outcome := queue.Failed
 	defer func() { q.Finish(lease, outcome) }()
@@ -229,9 +229,9 @@ func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error)
 		return s, &queue.RefusedError{Outcome: queue.Malformed, Err: err}
 	}
 	// The replicas may have the keys of several versions, the contract's verifier is of one.
-	if takes, asked := p.selector(version); err == nil && asked && !bytes.HasPrefix(submitted, takes[:]) {
+	if prefix, asked := p.selector(version); err == nil && asked && !bytes.HasPrefix(submitted, prefix[:]) {
 		return s, &queue.RefusedError{Outcome: queue.Invalid, Err: fmt.Errorf("it is of another version of %s than the contract verifies: it begins with %x, not %x",
-			p.proofs.System, submitted[:len(takes)], takes)}
+			p.proofs.System, submitted[:len(prefix)], prefix)}
 	}
 	return s, err
 }
@@ -255,8 +255,8 @@ func (p *Prover) statement(job queue.Job) (s proof.Statement, version uint32, er
 	return proof.Statement{Program: program, Public: journal.Append(nil)}, version, nil
 }
 
-// recorded returns a batch's proof as it goes to L1; nil if there is none that the contract would accept.
-func (p *Prover) recorded(ctx context.Context, b *fsm.SealedBatch, kept *cursor.Proof) ([]byte, error) {
+// verifiedProof returns a batch's proof as it goes to L1; nil if there is none that the contract would accept.
+func (p *Prover) verifiedProof(ctx context.Context, b *fsm.SealedBatch, kept *cursor.Proof) ([]byte, error) {
 	version := b.Header.ProgramVersion
 	program, known := p.proofs.Programs[version]
 	if !known || !kept.Of(p.proofs.System, program) {
@@ -329,11 +329,11 @@ func (c *ProofsConfig) Check(scheduled layer1.Program) error {
 
 // selector returns the bytes that a program version's proofs must begin with. asked is false until checkProgram has asked
 // the contract.
-func (p *Prover) selector(version uint32) (takes [4]byte, asked bool) {
+func (p *Prover) selector(version uint32) (prefix [4]byte, asked bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	takes, asked = p.takes[version]
-	return takes, asked
+	prefix, asked = p.selectors[version]
+	return prefix, asked
 }
 
 // checkProgram asks the contract once per version: a version's adapter never changes.
@@ -350,6 +350,6 @@ func (p *Prover) checkProgram(ctx context.Context, version uint32) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.takes[version] = scheduled.Selector
+	p.selectors[version] = scheduled.Selector
 	return nil
 }

@@ -33,21 +33,21 @@ const (
 type reconciler struct {
 	*replica
 	survey  *survey // of the present divergence; nil while there is none
-	said    string  // the last decision that was logged
-	errands errands
+	logged  string  // the last decision that was logged
+	mailbox mailbox
 }
 
 // reconcileStep decides about a divergence from L1, and carries out one step of the plan that was chosen.
 func (r *reconciler) reconcileStep(ctx context.Context) (bool, error) {
-	if r.errands.run(ctx) {
+	if r.mailbox.run(ctx) {
 		return true, nil
 	}
 	cur := r.parts.Machine.Cursor()
 	if plan, ok := cur.Reconciling(); ok {
-		return r.pursue(ctx, cur, plan)
+		return r.advancePlan(ctx, cur, plan)
 	}
-	if r.config.Strategy == "" || !suspicious(cur) {
-		r.survey, r.said = nil, ""
+	if r.config.Strategy == "" || !needsDecision(cur) {
+		r.survey, r.logged = nil, ""
 		return false, nil
 	}
 	decision, err := r.ownSurvey().decide(ctx, nil)
@@ -65,8 +65,8 @@ func (r *reconciler) ownSurvey() *survey {
 	return r.survey
 }
 
-// suspicious says whether there is anything to decide: a verdict about L1, or a halt that one left behind.
-func suspicious(cur *cursor.Cursor) bool {
+// needsDecision says whether there is anything to decide: a verdict about L1, or a halt that one left behind.
+func needsDecision(cur *cursor.Cursor) bool {
 	if v, ok := cur.LastVerdict(cursor.LocalL1); ok && v.Finding.Stops() {
 		return true
 	}
@@ -75,8 +75,8 @@ func suspicious(cur *cursor.Cursor) bool {
 
 // enact carries out a decision.
 func (r *reconciler) enact(ctx context.Context, cur *cursor.Cursor, d reconcile.Decision) (bool, error) {
-	if said := d.Verb.String() + d.Reason; said != r.said {
-		r.said = said
+	if logged := d.Verb.String() + d.Reason; logged != r.logged {
+		r.logged = logged
 		r.log.WarnContext(ctx, "reconciliation decided", slog.String("verb", d.Verb.String()), slog.String("finding", d.Finding.String()),
 			slog.Uint64("first", d.First), slog.String("reason", d.Reason), slog.String("exit", d.Exit))
 	}
@@ -103,22 +103,22 @@ func (r *reconciler) resume(ctx context.Context, cur *cursor.Cursor, scopes comm
 	return r.propose(ctx, command.TypeResume, resume.Append(nil))
 }
 
-// failingExit is the exit of the halts that a plan makes.
-const failingExit = "it ends with the reconciliation; should that stop, `holdfast reconcile --dry-run` says why and what can be done"
+// planExit is the exit of the halts that a plan makes.
+const planExit = "it ends with the reconciliation; should that stop, `holdfast reconcile --dry-run` says why and what can be done"
 
-// pursue does the next step of the plan under way.
-func (r *reconciler) pursue(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) (bool, error) {
+// advancePlan does the next step of the plan under way.
+func (r *reconciler) advancePlan(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan) (bool, error) {
 	record, _ := cur.Reconciliation()
 	var err error
 	switch {
 	case plan.Action != cursor.ActionReanchor && record.Step == "":
-		if err = r.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(plan.Reason), failingExit); err == nil {
+		if err = r.halt(ctx, command.ScopeIntake|command.ScopeAnchoring, cursor.L1Differs.Mark(plan.Reason), planExit); err == nil {
 			err = r.stepped(ctx, plan, stepHalted)
 		}
 	case plan.Action == cursor.ActionAdopt:
-		err = r.pursueAdoption(ctx, cur, plan, record.Step)
+		err = r.advanceAdoption(ctx, cur, plan, record.Step)
 	default:
-		err = r.pursueBack(ctx, cur, plan, record.Step)
+		err = r.advanceRollback(ctx, cur, plan, record.Step)
 	}
 	if errors.Is(err, errLayersBehind) {
 		return false, nil
@@ -157,9 +157,9 @@ func (r *reconciler) finish(ctx context.Context, cur *cursor.Cursor, plan cursor
 	return r.record(ctx, cursor.Stepped{Digest: plan.Digest(), Step: stepDone, Outcome: cursor.Done})
 }
 
-// pursueBack carries out a plan that adopts nothing. It records the batches that L1 no longer holds, rolls the state back
+// advanceRollback carries out a plan that adopts nothing. It records the batches that L1 no longer holds, rolls the state back
 // if the plan says so, and ends the halts.
-func (r *reconciler) pursueBack(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, step string) error {
+func (r *reconciler) advanceRollback(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, step string) error {
 	switch {
 	case step != stepTakenBack && step != stepRolledBack:
 		if err := r.recordTakenBack(ctx, cur); err != nil {
@@ -198,8 +198,8 @@ func (r *reconciler) rollBack(ctx context.Context, plan cursor.Plan) error {
 	return r.propose(ctx, command.TypeRollback, c.Append(nil))
 }
 
-// pursueAdoption rolls back, adopts L1's batches, and records that L1 holds them.
-func (r *reconciler) pursueAdoption(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, step string) error {
+// advanceAdoption rolls back, adopts L1's batches, and records that L1 holds them.
+func (r *reconciler) advanceAdoption(ctx context.Context, cur *cursor.Cursor, plan cursor.Plan, step string) error {
 	adopted := adoptedOf(cur, plan)
 	switch {
 	case step == stepHeld:
@@ -245,8 +245,8 @@ func (r *reconciler) adopt(ctx context.Context, plan cursor.Plan, hash cursor.Ha
 	c := s.known[hash]
 	if c == nil || c.missing != nil { // another leader made the plan
 		cur := r.parts.Machine.Cursor()
-		delete(s.known, hash) // look finds it again only if L1 still holds it
-		if _, err := s.look(ctx, cur); err != nil {
+		delete(s.known, hash) // readL1 finds it again only if L1 still holds it
+		if _, err := s.readL1(ctx, cur); err != nil {
 			return err
 		}
 		if c = s.known[hash]; c == nil {
@@ -311,7 +311,7 @@ func (r *reconciler) decideOn(ctx context.Context, order reconcile.Order, progre
 	}
 	var out Reconciled
 	var failed error
-	if err := r.entrust(ctx, r.errands, told, func(ctx context.Context) { out, failed = r.decideBy(ctx, order, tell) }); err != nil {
+	if err := r.runOnDuty(ctx, r.mailbox, told, func(ctx context.Context) { out, failed = r.decideBy(ctx, order, tell) }); err != nil {
 		return Reconciled{}, err
 	}
 	return out, failed

@@ -13,22 +13,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// proposals keeps what was proposed; all other methods of a cluster are missing.
-type proposals struct {
+// proposalRecorder keeps the proposed commands; all other methods of a cluster are missing.
+type proposalRecorder struct {
 	Cluster
 	bodies map[command.Type][]byte
 }
 
-func (p *proposals) Propose(_ context.Context, t command.Type, body []byte) (*fsm.Result, error) {
+func (p *proposalRecorder) Propose(_ context.Context, t command.Type, body []byte) (*fsm.Result, error) {
 	p.bodies[t] = body
 	return &fsm.Result{}, nil
 }
 
-func (*proposals) TimeMs() int64 { return 1 }
+func (*proposalRecorder) TimeMs() int64 { return 1 }
 
 // Text from outside never ends a replica: an endpoint's error page of any length and encoding can be recorded.
 func TestTextFromOutsideIsCut(t *testing.T) {
-	p := &proposals{bodies: map[command.Type][]byte{}}
+	p := &proposalRecorder{bodies: map[command.Type][]byte{}}
 	m := managerOf(t, Config{}, Parts{Cluster: p, Machine: fsm.New(fsm.Config{})})
 	page := strings.Repeat("bad gateway \xff \u00e9", 2000)
 	if err := m.record(t.Context(), cursor.Failed{Kind: cursor.Commit, Reason: page}); err != nil {
@@ -52,7 +52,7 @@ func TestTextFromOutsideIsCut(t *testing.T) {
 
 // resealed has one batch under a number that another one had before.
 type resealed struct {
-	*alone
+	*fakeReplica
 	claims map[string]cluster.Root
 }
 
@@ -62,15 +62,15 @@ func (r *resealed) SealedHeader(uint64) (*fsm.SealedBatch, error) {
 
 func (r *resealed) Roots(uint64) map[string]cluster.Root { return maps.Clone(r.claims) }
 
-// What replicas stated about a batch that a rollback removed is not held against the one that has its number now, however
-// late their word about that comes.
+// A root that a replica reported for a rolled-back batch does not count against the batch that took its number, however late it
+// arrives.
 func TestRootsOfARemovedBatchAreNotReported(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	if err := a.cursor.Genesis([16]byte{1}, cursor.Context{}); err != nil {
 		t.Fatal(err)
 	}
 	a.cursor.Seal(cursor.Batch{Number: 1, HeaderHash: [32]byte{2}, Root: [32]byte{3}, FirstSequence: 1, LastSequence: 1})
-	r := &resealed{alone: a, claims: map[string]cluster.Root{"x": {Node: "x", Index: 5, Batch: 1, Root: [32]byte{7}}}}
+	r := &resealed{fakeReplica: a, claims: map[string]cluster.Root{"x": {Node: "x", Index: 5, Batch: 1, Root: [32]byte{7}}}}
 	m.parts.Machine, m.parts.Cluster = r, r
 	for _, reported := range []int{0, 1} {
 		if _, err := m.reportStep(t.Context()); err != nil {

@@ -20,7 +20,7 @@ type replica struct {
 	config Config
 	parts  Parts
 	log    *slog.Logger
-	l1     *l1           // nil without an L1
+	l1     *l1Reader     // nil without an L1
 	term   atomic.Uint64 // of the duties that run
 	// leading is the duties' context while they run.
 	leading atomic.Pointer[context.Context]

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// stated returns the roots that replicas reported for local batch n, and the batch's header hash. Right after a seal the newest
+// reportedRoots returns the roots that replicas reported for local batch n, and the batch's header hash. Right after a seal the newest
 // reports may be of a batch that a rollback removed; they are left out.
-func (r *replica) stated(n uint64) (roots map[string]cluster.Root, sealed [32]byte) {
+func (r *replica) reportedRoots(n uint64) (roots map[string]cluster.Root, sealed [32]byte) {
 	b, err := r.parts.Machine.SealedHeader(n)
 	if err != nil {
 		return nil, sealed
@@ -34,7 +34,7 @@ func (r *replica) reportStep(ctx context.Context) (bool, error) {
 		if !ok {
 			continue
 		}
-		roots, sealed := r.stated(n)
+		roots, sealed := r.reportedRoots(n)
 		for node, root := range roots {
 			i := slices.IndexFunc(batch.Reports, func(report cursor.Report) bool { return report.Node == node })
 			if i >= 0 && (batch.Reports[i].Root == batch.Root || batch.Reports[i].Root == root.Root && batch.Reports[i].Digest == root.Digest) {
@@ -49,10 +49,10 @@ func (r *replica) reportStep(ctx context.Context) (bool, error) {
 	return progress, nil
 }
 
-// agreed returns the newest batch whose root here a majority of the replicas reported too. That covers the earlier batches: a
+// newestAgreed returns the newest batch whose root here a majority of the replicas reported too. That covers the earlier batches: a
 // root commits to the whole state, and headers are chained. They may lack a majority of their own, because a replica does not
 // report on batches that it received in a snapshot.
-func (r *replica) agreed(cur *cursor.Cursor) uint64 {
+func (r *replica) newestAgreed(cur *cursor.Cursor) uint64 {
 	heads := cur.Heads()
 	for n := heads.Sealed; n > heads.Committed; n-- {
 		if record, ok := cur.Batch(n); ok && r.majorityStates(cur, record) {

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// Every halt has an exit. A plan whose last common batch is gone, because a reorganization took back what that
-// had consumed, stops: until it ends no other one can be made.
+// A plan stops if a reorganization removed its last common batch. Otherwise it would block every other plan, and its halt would
+// have no exit.
 func TestAPlanWhoseCommonBatchIsGoneStops(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	a.sealedTo(3)
 	plan := cursor.Plan{Action: cursor.ActionAdopt, To: 3, Adopts: []cursor.Hash{{9}}, Who: "test", Reason: "L1 holds another batch"}
 	for _, ev := range []cursor.Event{cursor.Planned{Plan: plan}, cursor.Stepped{Digest: plan.Digest(), Step: stepHalted, Outcome: cursor.UnderWay}} {
@@ -34,42 +34,42 @@ func TestAPlanWhoseCommonBatchIsGoneStops(t *testing.T) {
 	}
 }
 
-// A batch that L1 does not hold yet is in no census: there is nothing that L1 names as its payload.
+// The census skips a batch that L1 does not hold yet, because L1 names no payload for it.
 func TestWhatIsNotCommittedIsInNoCensus(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	a.sealedTo(3)
 	if progress, err := m.Census.censusStep(t.Context()); err != nil || progress || m.Census.sampled != 0 {
 		t.Errorf("%v, %v, batch %d sampled", progress, err, m.Census.sampled)
 	}
 }
 
-// sealing takes a second to seal what was cut.
-type sealing struct {
-	*alone
+// slowSealer takes a second to seal a batch that was cut.
+type slowSealer struct {
+	*fakeReplica
 	status fsm.Status
 	due    time.Time
 	cuts   []uint64
 }
 
-func (s *sealing) Status() fsm.Status {
+func (s *slowSealer) Status() fsm.Status {
 	if s.status.Cut.Number != 0 && !time.Now().Before(s.due) {
 		s.status.Heads.Sealed, s.status.Cut.Number = s.status.Cut.Number, 0
 	}
 	return s.status
 }
 
-func (s *sealing) Propose(_ context.Context, _ command.Type, body []byte) (*fsm.Result, error) {
+func (s *slowSealer) Propose(_ context.Context, _ command.Type, body []byte) (*fsm.Result, error) {
 	cut, err := command.DecodeCut(body)
 	s.cuts = append(s.cuts, cut.Number)
 	s.status.Cut.Number, s.status.Open.Transitions, s.due = cut.Number, 0, time.Now().Add(time.Second)
 	return &fsm.Result{}, err
 }
 
-// Synchronize is about everything that was accepted before it, also what came in behind a batch that was being sealed.
+// Synchronize covers every transition that was accepted before the call, also those behind a batch that is being sealed.
 func TestWhatIsOpenBehindACutIsSealedToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, m := newAlone(t)
-		s := &sealing{alone: a, due: time.Now().Add(time.Second)}
+		a, m := newFakeReplica(t)
+		s := &slowSealer{fakeReplica: a, due: time.Now().Add(time.Second)}
 		s.status.Heads.Sealed, s.status.Cut.Number = 1, 2
 		s.status.Open = fsm.OpenBatch{Number: 3, Transitions: 5}
 		m.parts.Machine, m.parts.Cluster = s, s
@@ -80,8 +80,8 @@ func TestWhatIsOpenBehindACutIsSealedToo(t *testing.T) {
 	})
 }
 
-// An L1 outage heals by itself, however long it was. What waits for L1 costs at every seal, so of a day's
-// batches there are thousands and not one a second; while L1 is there a batch is as old as configured.
+// Each unfinalized batch costs time at every seal. So batches grow during an L1 outage: a day gives thousands, not one a second.
+// While L1 works, a batch is sealed at the configured age.
 func TestBatchesGrowWhileL1IsAway(t *testing.T) {
 	p := SealPolicy{MaxAge: time.Second}
 	heads := cursor.Heads{Sealed: 9000, Finalized: 7200}
@@ -95,8 +95,8 @@ func TestBatchesGrowWhileL1IsAway(t *testing.T) {
 		t.Errorf("%d batches after a day, the next becomes %v old", n, p.age(heads))
 	}
 	synctest.Test(t, func(t *testing.T) {
-		a, m := newAlone(t)
-		s := &sealing{alone: a}
+		a, m := newFakeReplica(t)
+		s := &slowSealer{fakeReplica: a}
 		s.status.Heads = heads
 		s.status.Open = fsm.OpenBatch{Number: heads.Sealed + 1, Transitions: 1, FirstTimeMs: time.Now().UnixMilli()}
 		m.parts.Machine, m.parts.Cluster = s, s
@@ -108,26 +108,26 @@ func TestBatchesGrowWhileL1IsAway(t *testing.T) {
 	})
 }
 
-// hasty is a log whose time runs 100 times faster than the clocks, as it does while it catches up, or stands still.
-type hasty struct {
-	*alone
+// skewedLog is a log whose time runs 100 times faster than the clocks, as it does while it catches up, or stands still.
+type skewedLog struct {
+	*fakeReplica
 	status fsm.Status
 	cuts   int
 	began  time.Time
 	speed  int64
 }
 
-func (f *hasty) Status() fsm.Status                { return f.status }
-func (f *hasty) WaitSealing(context.Context) error { return nil }
+func (f *skewedLog) Status() fsm.Status                { return f.status }
+func (f *skewedLog) WaitSealing(context.Context) error { return nil }
 
-func (f *hasty) Propose(_ context.Context, kind command.Type, _ []byte) (*fsm.Result, error) {
+func (f *skewedLog) Propose(_ context.Context, kind command.Type, _ []byte) (*fsm.Result, error) {
 	if kind == command.TypeCut {
 		f.cuts++
 	}
 	return &fsm.Result{}, nil
 }
 
-func (f *hasty) TimeMs() int64 {
+func (f *skewedLog) TimeMs() int64 {
 	return f.began.UnixMilli() + f.speed*time.Since(f.began).Milliseconds()
 }
 
@@ -135,8 +135,8 @@ func (f *hasty) TimeMs() int64 {
 func TestTheLogsTimeSealsNothing(t *testing.T) {
 	for _, speed := range []int64{0, 100} {
 		synctest.Test(t, func(t *testing.T) {
-			a, m := newAlone(t)
-			f := &hasty{alone: a, began: time.Now(), speed: speed}
+			a, m := newFakeReplica(t)
+			f := &skewedLog{fakeReplica: a, began: time.Now(), speed: speed}
 			m.parts.Machine, m.parts.Cluster = f, f
 			m.config.Seal = SealPolicy{MaxTransitions: 10, MaxBytes: 10, MaxAge: time.Second}
 			for number := range uint64(3) {

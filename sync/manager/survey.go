@@ -28,8 +28,8 @@ func (p Progress) tell(stage string, done, total uint64, format string, args ...
 	}
 }
 
-// content is a batch as L1 and DA give it.
-type content struct {
+// fetchedBatch is a batch as L1 and DA give it.
+type fetchedBatch struct {
 	committal layer1.Committal
 	header    batch.Header
 	payload   []byte
@@ -42,13 +42,13 @@ type content struct {
 type survey struct {
 	*replica
 	progress Progress
-	known    map[cursor.Hash]*content // by header hash
+	known    map[cursor.Hash]*fetchedBatch // by header hash
 
 	difference *reconcile.Difference // at the first batch that differs, if both versions were at hand
 }
 
 func (r *replica) newSurvey(progress Progress) *survey {
-	return &survey{replica: r, progress: progress, known: map[cursor.Hash]*content{}}
+	return &survey{replica: r, progress: progress, known: map[cursor.Hash]*fetchedBatch{}}
 }
 
 // errNotFollowed says that the cursor has not seen enough of the chain yet, or the endpoint has not.
@@ -62,7 +62,7 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 		Allowed: s.config.Submitters, Order: order,
 	}
 	var err error
-	in.L1, err = s.look(ctx, cur)
+	in.L1, err = s.readL1(ctx, cur)
 	if errors.Is(err, errNotFollowed) {
 		return reconcile.Decision{Verb: reconcile.Wait, Finding: cursor.Unknown, Reason: err.Error(), Exit: "it ends by itself with L1's next blocks", Unsettled: true}, nil
 	}
@@ -73,7 +73,7 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	if decision.Verb != reconcile.Act || decision.Plan.Action != cursor.ActionAdopt {
 		return decision, nil
 	}
-	if err = s.try(ctx, decision.Plan); err != nil {
+	if err = s.trialRun(ctx, decision.Plan); err != nil {
 		return reconcile.Decision{}, err
 	}
 	for i := range in.L1.Above {
@@ -82,8 +82,8 @@ func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.
 	return reconcile.Decide(in), nil
 }
 
-// look reads the contract at a block at depth, and the batches that it holds there and this replica does not.
-func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, error) {
+// readL1 reads the contract at a block at depth, and the batches that it holds there and this replica does not.
+func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, error) {
 	if cur.Follow().Latest == (cursor.BlockRef{}) {
 		return reconcile.L1{}, errNotFollowed
 	}
@@ -114,7 +114,7 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 		view.Passed = next.Header.Lineage != own
 	}
 	at := layer1.AtNumber(deep.Block.Number)
-	first, err := s.first(ctx, cur, view.Last, at)
+	first, err := s.firstMissing(ctx, cur, view.Last, at)
 	if err != nil || first == 0 {
 		return view, err
 	}
@@ -126,7 +126,7 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 	last := min(view.Last, first+reconcile.MaxAdopted-1)
 	for n := first; n <= last; n++ {
 		s.progress.tell("read", n-first, last-first+1, "batch %d of L1 and DA", n)
-		held, err := s.held(ctx, n, at)
+		held, err := s.readBatch(ctx, n, at)
 		if err != nil {
 			return view, fmt.Errorf("batch %d: %w", n, err)
 		}
@@ -135,8 +135,8 @@ func (s *survey) look(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, er
 	return view, nil
 }
 
-// first returns the first batch that the contract holds and this history does not; 0 if there is none.
-func (s *survey) first(ctx context.Context, cur *cursor.Cursor, last uint64, at layer1.Tag) (uint64, error) {
+// firstMissing returns the first batch that the contract holds and this history does not; 0 if there is none.
+func (s *survey) firstMissing(ctx context.Context, cur *cursor.Cursor, last uint64, at layer1.Tag) (uint64, error) {
 	heads := cur.Heads()
 	first, err := consistency.First(max(heads.Finalized, 1), min(last, heads.Sealed), func(n uint64) (bool, error) {
 		s.progress.tell("compare", 0, 0, "batch %d", n)
@@ -160,15 +160,15 @@ func (s *survey) first(ctx context.Context, cur *cursor.Cursor, last uint64, at 
 	return first, nil
 }
 
-// held reads one batch that the contract holds.
-func (s *survey) held(ctx context.Context, n uint64, at layer1.Tag) (reconcile.Held, error) {
+// readBatch reads one batch that the contract holds.
+func (s *survey) readBatch(ctx context.Context, n uint64, at layer1.Tag) (reconcile.Held, error) {
 	seen, err := s.l1.contract.Inspect(ctx, n, at)
 	if err != nil {
 		return reconcile.Held{}, err
 	}
 	c := s.known[seen.HeaderHash]
 	if c == nil || c.missing != nil {
-		c = &content{}
+		c = &fetchedBatch{}
 		if c.committal, err = s.l1.contract.Committal(ctx, seen); err != nil {
 			return reconcile.Held{}, err
 		}
@@ -186,7 +186,7 @@ func (s *survey) held(ctx context.Context, n uint64, at layer1.Tag) (reconcile.H
 }
 
 // fetch reads a batch's header and payload. Wrong bytes count as absent.
-func (s *survey) fetch(ctx context.Context, c *content) error {
+func (s *survey) fetch(ctx context.Context, c *fetchedBatch) error {
 	if c.committal.Header == nil {
 		object, err := s.parts.DA.Archive().Load(ctx, c.committal.HeaderHash)
 		if err != nil {
@@ -206,13 +206,13 @@ func (s *survey) fetch(ctx context.Context, c *content) error {
 	return nil
 }
 
-// try executes the batches that a plan adopts, on a scratch state above the last batch that stays. If a batch does not
-// give the result in its header, try notes that with the batch. An error says that nothing was found out.
-func (s *survey) try(ctx context.Context, plan cursor.Plan) error {
+// trialRun executes the batches that a plan adopts, on a scratch state above the last batch that stays. If a batch does not give
+// the result in its header, trialRun notes that with the batch. After an error, the results are unknown.
+func (s *survey) trialRun(ctx context.Context, plan cursor.Plan) error {
 	if !slices.ContainsFunc(plan.Adopts, func(h cursor.Hash) bool { return !s.known[h].tried }) {
 		return nil
 	}
-	replayer, done, err := s.scratch(ctx, plan.To)
+	replayer, done, err := s.scratchState(ctx, plan.To)
 	if err != nil {
 		return fmt.Errorf("execute the batches of L1 above %d: %w", plan.To, err)
 	}
@@ -238,8 +238,8 @@ func (s *survey) try(ctx context.Context, plan cursor.Plan) error {
 	return nil
 }
 
-// scratch returns a private state at the end of a batch, and a function that releases it.
-func (r *replica) scratch(ctx context.Context, to uint64) (*fsm.Replayer, func(), error) {
+// scratchState returns a private state at the end of a batch, and a function that releases it.
+func (r *replica) scratchState(ctx context.Context, to uint64) (*fsm.Replayer, func(), error) {
 	machine := r.parts.Machine
 	versions := machine.Status().Versions
 	at, ok := slices.BinarySearch(versions, to)
@@ -264,7 +264,7 @@ func (r *replica) scratch(ctx context.Context, to uint64) (*fsm.Replayer, func()
 	}
 	for n := from + 1; err == nil && n <= to; n++ {
 		var own *fsm.SealedBatch
-		if own, err = r.sealed(ctx, n); err == nil {
+		if own, err = r.sealedWithContent(ctx, n); err == nil {
 			_, err = replayer.Add(own.Header, own.Content())
 		}
 	}

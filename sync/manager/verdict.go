@@ -18,14 +18,14 @@ import (
 // verdicts is the verdict duty: it records the checker's findings, and halts on them.
 type verdicts struct {
 	*Checker
-	of     uint64 // term of the leadership that the fields below are of
+	ofTerm uint64 // term of the leadership that the fields below are of
 	halted bool   // whether anchoring was halted at the last step
 	fresh  uint64 // the first check that certainly began in this leadership, and after the end of the last halt
-	since  map[cursor.Pair]standing
+	since  map[cursor.Pair]findingSince
 }
 
-// standing is how long a pair has been found so.
-type standing struct {
+// findingSince is a pair's current finding, with the time when it began.
+type findingSince struct {
 	finding cursor.Finding
 	since   time.Time
 }
@@ -39,8 +39,8 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 	}
 	cur := d.parts.Machine.Cursor()
 	// A replica that was behind may have compared batches that a rollback removed. As leader it has applied everything.
-	if term := d.term.Load(); term != d.of {
-		*d = verdicts{Checker: d.Checker, of: term, fresh: d.checks.Load() + 2}
+	if term := d.term.Load(); term != d.ofTerm {
+		*d = verdicts{Checker: d.Checker, ofTerm: term, fresh: d.checks.Load() + 2}
 	}
 	// An operator who ended a halt may have removed its cause since the last check: an older report must not halt again.
 	// The check under way may have begun before the end; the one after it has not.
@@ -74,7 +74,7 @@ func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curs
 		delete(d.since, v.Pair)
 		return nil
 	}
-	if !d.settled(v) {
+	if !d.shouldRecord(v) {
 		return nil
 	}
 	if err := d.record(ctx, v); err != nil {
@@ -88,9 +88,9 @@ func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curs
 	return nil
 }
 
-// settled says whether to record a finding. A fatal one, and the end of one, are recorded at once, any other after it has lasted
+// shouldRecord says whether to record a finding. A fatal one, and the end of one, are recorded at once, any other after it has lasted
 // for an interval.
-func (d *verdicts) settled(v cursor.Verdict) bool {
+func (d *verdicts) shouldRecord(v cursor.Verdict) bool {
 	if v.Cause == cursor.CauseNone || v.Cause.Fatal() {
 		delete(d.since, v.Pair)
 		return true
@@ -98,9 +98,9 @@ func (d *verdicts) settled(v cursor.Verdict) bool {
 	s, known := d.since[v.Pair]
 	if !known || s.finding != v.Finding {
 		if d.since == nil {
-			d.since = map[cursor.Pair]standing{}
+			d.since = map[cursor.Pair]findingSince{}
 		}
-		s = standing{finding: v.Finding, since: time.Now()}
+		s = findingSince{finding: v.Finding, since: time.Now()}
 		d.since[v.Pair] = s
 	}
 	return time.Since(s.since) >= d.config.Interval

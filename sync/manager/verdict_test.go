@@ -2,8 +2,6 @@ package manager
 
 import (
 	"bytes"
-	"cmp"
-	"context"
 	"log/slog"
 	"strings"
 	"testing"
@@ -12,79 +10,29 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 )
 
-// alone is a cluster of one that applies what is proposed to a cursor.
-type alone struct {
-	Machine
-	Cluster
-
-	t      *testing.T
-	cursor *cursor.Cursor
-	events int
-	audits []cluster.Audit
+// setReport makes these verdicts the newest result of the checker.
+func setReport(m *Manager, verdicts ...cursor.Verdict) {
+	m.Checker.report.Store(&consistency.Report{Verdicts: verdicts})
 }
 
-func (a *alone) Cursor() *cursor.Cursor { return a.cursor.Clone() }
-
-func (a *alone) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
-	a.t.Helper()
-	if kind != command.TypeCursor {
-		a.t.Fatalf("proposed %v", kind)
-	}
-	event, err := cursor.DecodeEvent(body)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	a.events++
-	return &fsm.Result{Err: a.cursor.Apply(event, cursor.Context{})}, nil
-}
-
-func (a *alone) TimeMs() int64 { return time.Now().UnixMilli() }
-
-func newAlone(t *testing.T) (*alone, *Manager) {
+func runVerdictStep(t *testing.T, m *Manager) {
 	t.Helper()
-	a := &alone{t: t, cursor: cursor.New()}
-	return a, managerOf(t, Config{}, Parts{Machine: a, Cluster: a})
-}
-
-// managerOf returns a Manager of the parts that a test needs. Without a logger it logs nothing.
-func managerOf(t *testing.T, config Config, parts Parts) *Manager {
-	t.Helper()
-	parts.Logger = cmp.Or(parts.Logger, slog.New(slog.DiscardHandler))
-	m, err := New(config, parts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return m
-}
-
-// sealedTo seals batches up to last in a cluster of one.
-func (a *alone) sealedTo(last uint64) {
-	a.t.Helper()
-	if err := a.cursor.Genesis([16]byte{1}, cursor.Context{}); err != nil {
-		a.t.Fatal(err)
-	}
-	for n := uint64(1); n <= last; n++ {
-		a.cursor.Seal(cursor.Batch{Number: n, HeaderHash: [32]byte{byte(n)}, Root: [32]byte{byte(n)}, FirstSequence: n, LastSequence: n})
-	}
-}
-
-func (a *alone) Audits(uint64) []cluster.Audit { return a.audits }
-func (a *alone) Replicas() int                 { return 3 }
-
-// Whatever an endpoint answers is recorded in bounded, printable form: an error page must not take the leader down.
-func TestVerdictsOfLongErrorsAreRecorded(t *testing.T) {
-	a, m := newAlone(t)
-	page := "502 Bad Gateway: \xff" + strings.Repeat("\u00e9", cursor.MaxText)
-	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Finding: cursor.Unknown, Cause: cursor.CauseUnreachable, Detail: page}}})
 	if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// The leader records an endpoint's answer in bounded, printable form: an error page must not take it down.
+func TestVerdictsOfLongErrorsAreRecorded(t *testing.T) {
+	a, m := newFakeReplica(t)
+	page := "502 Bad Gateway: \xff" + strings.Repeat("\u00e9", cursor.MaxText)
+	setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Finding: cursor.Unknown, Cause: cursor.CauseUnreachable, Detail: page})
+	runVerdictStep(t, m)
 	v, ok := a.cursor.LastVerdict(cursor.LocalL1)
 	if !ok || v.Finding != cursor.Unknown || !utf8.ValidString(v.Detail) || !strings.HasPrefix(v.Detail, "502 Bad Gateway: ?") {
 		t.Errorf("recorded %v %+v", ok, v)
@@ -93,15 +41,13 @@ func TestVerdictsOfLongErrorsAreRecorded(t *testing.T) {
 
 // Verdicts are persisted when they change, not at every check.
 func TestVerdictsAreRecordedWhenTheyChange(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	say := func(v cursor.Verdict, events int) {
 		t.Helper()
-		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
+		setReport(m, v)
 		before := a.events
 		for range 3 {
-			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			runVerdictStep(t, m)
 		}
 		if a.events-before != events {
 			t.Errorf("%v at batch %d: recorded %d times, want %d", v.Finding, v.Batch, a.events-before, events)
@@ -123,14 +69,12 @@ func TestALastingFindingIsLoggedOnce(t *testing.T) {
 		lines   int
 	}{{cursor.Unknown, cursor.CauseUnreachable, 1}, {cursor.Lagging, cursor.CauseLag, 0}} {
 		synctest.Test(t, func(t *testing.T) {
-			a, m := newAlone(t)
+			a, m := newFakeReplica(t)
 			var out bytes.Buffer
 			m.log, m.config.Interval = slog.New(slog.NewTextHandler(&out, nil)), time.Minute
 			for n := range uint64(600) {
-				m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: n, Finding: c.finding, Cause: c.cause}}})
-				if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Batch: n, Finding: c.finding, Cause: c.cause})
+				runVerdictStep(t, m)
 				time.Sleep(time.Second)
 			}
 			if lines := strings.Count(out.String(), "\n"); lines != c.lines || a.events < 8 || a.events > 10 {
@@ -143,20 +87,16 @@ func TestALastingFindingIsLoggedOnce(t *testing.T) {
 // Invariant 1: among replicas the majority is right. A minority's root is a verdict and does not stop anchoring:
 // it would stay for ever, because the batch that shows it could never become final.
 func TestMinorityOfReplicasDoesNotHaltAnchoring(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	for _, pair := range []cursor.Pair{cursor.Replicas, cursor.LocalZKVM} {
-		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: pair, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
-		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		setReport(m, cursor.Verdict{Pair: pair, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction})
+		runVerdictStep(t, m)
 		if v, ok := a.cursor.LastVerdict(pair); !ok || v.Finding != cursor.Divergent || a.cursor.Halted(command.ScopeAnchoring) {
 			t.Errorf("%v: verdict %+v, halts %+v", pair, v, a.cursor.Halts())
 		}
 	}
-	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction}}})
-	if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction})
+	runVerdictStep(t, m)
 	if !a.cursor.Halted(command.ScopeAnchoring) {
 		t.Error("a divergence from L1 does not halt anchoring")
 	}
@@ -164,12 +104,10 @@ func TestMinorityOfReplicasDoesNotHaltAnchoring(t *testing.T) {
 
 // A halt that was ended stays ended until a check that began afterwards finds its cause again.
 func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	step := func(what string, halted bool) {
 		t.Helper()
-		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		runVerdictStep(t, m)
 		if a.cursor.Halted(command.ScopeAnchoring) != halted {
 			t.Errorf("%s: halts %+v", what, a.cursor.Halts())
 		}
@@ -179,7 +117,7 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 		if f.Stops() {
 			cause = cursor.CauseContradiction
 		}
-		m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{{Pair: cursor.LocalL1, Batch: batch, Finding: f, Cause: cause}}})
+		setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Batch: batch, Finding: f, Cause: cause})
 	}
 	say(1, cursor.Foreign)
 	step("a foreign batch", true)
@@ -197,18 +135,15 @@ func TestReportFromBeforeAResumeDoesNotHaltAgain(t *testing.T) {
 	step("another cause", true)
 }
 
-// What a replica found before it led may be of a history that was rolled back since: it had not applied everything.
+// A report from before the leadership halts nothing: the replica may have been behind, and compared batches that a rollback
+// removed.
 func TestReportFromBeforeALeadershipDoesNotHalt(t *testing.T) {
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	m.Checker.checks.Store(7)
 	m.term.Store(3)
-	m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{
-		{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction},
-	}})
+	setReport(m, cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Divergent, Cause: cursor.CauseContradiction})
 	for checks, halted := range []bool{false, false, true} {
-		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		runVerdictStep(t, m)
 		if a.cursor.Halted(command.ScopeAnchoring) != halted {
 			t.Errorf("after %d checks: halts %+v", checks, a.cursor.Halts())
 		}
@@ -216,19 +151,17 @@ func TestReportFromBeforeALeadershipDoesNotHalt(t *testing.T) {
 	}
 }
 
-// What may go by itself is recorded once it has stood for an
-// interval; what no waiting heals, and that all is well again, at once.
+// A transient finding is recorded once it has lasted for an interval. A fatal finding, and the end of a finding, are recorded at
+// once.
 func TestTransientFindingsAreRecordedOnceTheyStand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, m := newAlone(t)
+		a, m := newFakeReplica(t)
 		m.config.Interval = time.Second
 		say := func(v cursor.Verdict, events int) {
 			t.Helper()
-			m.Checker.report.Store(&consistency.Report{Verdicts: []cursor.Verdict{v}})
+			setReport(m, v)
 			before := a.events
-			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			runVerdictStep(t, m)
 			if a.events-before != events {
 				t.Errorf("%v for %v: recorded %d times, want %d", v.Finding, v.Cause, a.events-before, events)
 			}
@@ -251,7 +184,7 @@ func TestTransientFindingsAreRecordedOnceTheyStand(t *testing.T) {
 	})
 }
 
-// Whose L1 is wrong is named by the majority, and an audit stops nothing.
+// The majority decides which replica's L1 endpoint is wrong, and an audit halts nothing.
 func TestAuditsNameWhoseL1IsWrong(t *testing.T) {
 	agrees := func(node string) cluster.Audit { return cluster.Audit{Node: node, Agrees: true} }
 	against := func(node string) cluster.Audit {
@@ -270,12 +203,10 @@ func TestAuditsNameWhoseL1IsWrong(t *testing.T) {
 		{"one alone", []cluster.Audit{against("c")}, cursor.Divergent, "the L1 of leader a or that of c is wrong"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, m := newAlone(t)
+			a, m := newFakeReplica(t)
 			m.config.NodeID, a.audits = "a", c.said
-			m.Checker.report.Store(&consistency.Report{})
-			if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			setReport(m)
+			runVerdictStep(t, m)
 			v, _ := a.cursor.LastVerdict(cursor.Audit)
 			if v.Finding != c.finding || !strings.HasPrefix(v.Detail, c.detail) || a.cursor.Halted(command.ScopeAnchoring) {
 				t.Errorf("verdict %+v, halts %+v", v, a.cursor.Halts())
@@ -284,15 +215,15 @@ func TestAuditsNameWhoseL1IsWrong(t *testing.T) {
 	}
 }
 
-// An accusation is corrected as soon as more replicas have spoken; what it is about moves on with the chain and is not
-// recorded again and again.
+// The leader corrects an accusation as soon as more replicas have reported. It does not record the verdict again when only the
+// block in question changes.
 func TestAnAccusationIsCorrected(t *testing.T) {
 	said := func(node string, block string) cluster.Audit {
 		return cluster.Audit{Node: node, Agrees: block == "", What: "follow_point", Batch: 3, Detail: block}
 	}
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	m.config.NodeID = "a"
-	m.Checker.report.Store(&consistency.Report{})
+	setReport(m)
 	for _, c := range []struct {
 		said   []cluster.Audit
 		detail string
@@ -306,9 +237,7 @@ func TestAnAccusationIsCorrected(t *testing.T) {
 	} {
 		a.audits = c.said
 		before := a.events
-		if _, err := m.verdicts.verdictStep(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		runVerdictStep(t, m)
 		v, _ := a.cursor.LastVerdict(cursor.Audit)
 		if !strings.HasPrefix(v.Detail, c.detail) || a.events-before != c.events {
 			t.Errorf("%d events, %q; want %d, %q", a.events-before, v.Detail, c.events, c.detail)

@@ -1,7 +1,7 @@
 package manager
 
-// What must hold here: one replica at a time executes a batch. A replica that cannot be reached delays it by the patience
-// at most. A slow one delays it up to the limit, which doubles whenever no replica was fast enough.
+// What must hold here: one replica at a time executes a batch. An unreachable replica delays the batch by executionPatience at
+// most. A slow one delays it up to the time limit, which doubles whenever no replica was fast enough.
 
 import (
 	"cmp"
@@ -19,25 +19,25 @@ import (
 const (
 	// executionPatience is how often the leader checks that it still reaches the replica that executes a batch.
 	executionPatience = 10 * time.Second
-	// patiences is how many times the patience an execution may take at first. On a busy machine an executor gets only
-	// the processor time that is left.
-	patiences = 6
+	// firstLimitFactor is the first time limit of an execution, in units of executionPatience. On a busy machine an executor
+	// gets only the processor time that is left.
+	firstLimitFactor = 6
 	// maxExecution is the most that the limit of an execution grows to.
 	maxExecution = 10 * time.Minute
-	// avoidance is how long a replica that was silent or too slow is asked after the others.
-	avoidance = 5 * time.Minute
+	// latePenalty is how long a replica that was silent or too slow is asked after the others.
+	latePenalty = 5 * time.Minute
 )
 
-// errEnded says that the leader has stopped waiting for an execution.
-var errEnded = errors.New("manager: the leader ended the execution")
+// errAbandoned says that the leader has stopped waiting for an execution.
+var errAbandoned = errors.New("manager: the leader ended the execution")
 
-// errUnwanted says that a batch needs no execution any more: a rollback removed it, or there is one.
-var errUnwanted = errors.New("manager: the batch needs no execution any more")
+// errNotNeeded says that a batch needs no execution any more: a rollback removed it, or it is executed already.
+var errNotNeeded = errors.New("manager: the batch needs no execution any more")
 
 // askExecution asks one replica after the other and returns the first statement. slow is how often in a row none of them
 // was fast enough.
 func (x *dispatcher) askExecution(ctx context.Context, n uint64, sealed [32]byte, slow int) (cluster.Execution, error) {
-	limit := min(maxExecution, patiences*x.patience()<<min(slow, 16))
+	limit := min(maxExecution, firstLimitFactor*x.patience()<<min(slow, 16))
 	var asked []string
 	var errs []error
 	for {
@@ -59,7 +59,7 @@ func (x *dispatcher) askExecution(ctx context.Context, n uint64, sealed [32]byte
 		if ctx.Err() != nil {
 			return cluster.Execution{}, context.Cause(ctx)
 		}
-		if errors.Is(err, errEnded) {
+		if errors.Is(err, errAbandoned) {
 			x.late.Store(node, time.Now())
 		}
 		x.log.InfoContext(ctx, "replica did not execute", slog.Uint64("batch", n), slog.String("replica", node), slog.Any("error", err))
@@ -71,11 +71,11 @@ func (x *dispatcher) askExecution(ctx context.Context, n uint64, sealed [32]byte
 func (x *dispatcher) executorsOf(n uint64, sealed [32]byte) ([]string, error) {
 	cur := x.parts.Machine.Cursor()
 	if record, ok := cur.Batch(n); !ok || record.HeaderHash != sealed || record.Execution != nil {
-		return nil, errUnwanted
+		return nil, errNotNeeded
 	}
 	return executors(x.config.NodeID, x.parts.Cluster.Reachable(), cur, n, func(id string) bool {
 		since, ok := x.late.Load(id)
-		return ok && time.Since(since.(time.Time)) < avoidance
+		return ok && time.Since(since.(time.Time)) < latePenalty
 	}), nil
 }
 
@@ -105,7 +105,7 @@ func (x *dispatcher) executeOn(ctx context.Context, node string, n uint64, seale
 	}
 	execution, err := execute(ctx, n, sealed)
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("%w: %w", errEnded, errors.Join(ctx.Err(), err))
+		err = fmt.Errorf("%w: %w", errAbandoned, errors.Join(ctx.Err(), err))
 	}
 	return execution, err
 }

@@ -10,26 +10,26 @@ import (
 )
 
 const (
-	// wedgeLimit is longer than any healthy step takes. The longest one writes a checkpoint of a large state.
-	wedgeLimit = time.Hour
-	wedgeLook  = time.Minute
+	// hangLimit is longer than any healthy step takes. The longest one writes a checkpoint of a large state.
+	hangLimit         = time.Hour
+	hangCheckInterval = time.Minute
 )
 
 // watchSteps hands leadership over when a step hangs, and tries again as long as it hangs. The handover ends the step's
 // context. If the step ignores that, the process ends (cluster.ErrDutyWedged).
-func (b *board) watchSteps(ctx context.Context, yield func(ctx context.Context, why string) error) {
+func (r *dutyRunner) watchSteps(ctx context.Context, yield func(ctx context.Context, why string) error) {
 	for {
-		pause(ctx, wedgeLook, nil)
+		pause(ctx, hangCheckInterval, nil)
 		if ctx.Err() != nil {
 			return
 		}
-		for _, s := range b.all() {
-			if s.Step.IsZero() || time.Since(s.Step) < wedgeLimit {
+		for _, s := range r.all() {
+			if s.Step.IsZero() || time.Since(s.Step) < hangLimit {
 				continue
 			}
 			why := fmt.Sprintf("a step of duty %s has not returned for %v", s.Name, time.Since(s.Step).Round(time.Second))
 			if err := yield(ctx, why); err != nil && ctx.Err() == nil {
-				b.log.ErrorContext(ctx, "duty hangs and no other replica can lead", slog.String("duty", s.Name), slog.Any("error", err))
+				r.log.ErrorContext(ctx, "duty hangs and no other replica can lead", slog.String("duty", s.Name), slog.Any("error", err))
 			}
 		}
 	}

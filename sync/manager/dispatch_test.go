@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// others are the replicas beside one that executes nothing itself.
-type others struct {
-	*alone
+// fakePeers are the other replicas of a leader that executes nothing itself.
+type fakePeers struct {
+	*fakeReplica
 	began     time.Time
 	reachable func(after time.Duration) []string
 	answers   map[string]func(ctx context.Context) error // nil: a statement
@@ -23,32 +23,32 @@ type others struct {
 	asked []string
 }
 
-func (o *others) Reachable() []string { return o.reachable(time.Since(o.began)) }
+func (o *fakePeers) Reachable() []string { return o.reachable(time.Since(o.began)) }
 
-func (o *others) Execute(ctx context.Context, node string, n uint64, sealed [32]byte) (cluster.Execution, error) {
+func (o *fakePeers) Execute(ctx context.Context, node string, n uint64, sealed [32]byte) (cluster.Execution, error) {
 	o.mu.Lock()
 	o.asked = append(o.asked, node)
 	o.mu.Unlock()
 	return cluster.Execution{Node: node, Batch: n, Sealed: sealed}, o.answers[node](ctx)
 }
 
-func newOthers(t *testing.T, answers map[string]func(ctx context.Context) error) (*others, *dispatcher) {
+func newFakePeers(t *testing.T, answers map[string]func(ctx context.Context) error) (*fakePeers, *dispatcher) {
 	t.Helper()
-	a, m := newAlone(t)
+	a, m := newFakeReplica(t)
 	a.sealedTo(1)
-	o := &others{alone: a, began: time.Now(), answers: answers}
+	o := &fakePeers{fakeReplica: a, began: time.Now(), answers: answers}
 	m.parts.Cluster, m.parts.Machine = o, o
 	m.config.NodeID, m.config.ExecutorPaused = "self", true
 	return o, newDispatcher(m.Executions, &m.late)
 }
 
-func silence(ctx context.Context) error {
+func neverAnswers(ctx context.Context) error {
 	<-ctx.Done()
 	return ctx.Err()
 }
 
-// A replica that is not heard of any more is waited for until the patience has passed, and a slow one until the limit. Its
-// execution is ended before the next replica is asked. When no replica was fast enough, all get twice the time.
+// The leader waits for an unreachable replica until executionPatience has passed, and for a slow one until the time limit. It
+// ends the execution before it asks the next replica. When no replica was fast enough, all get twice the time.
 func TestOneReplicaAtATimeExecutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		executing := 0
@@ -67,7 +67,7 @@ func TestOneReplicaAtATimeExecutes(t *testing.T) {
 			}
 		}
 		const long = 9 * executionPatience
-		o, m := newOthers(t, map[string]func(context.Context) error{"a": takes(long), "b": silence, "c": takes(long)})
+		o, m := newFakePeers(t, map[string]func(context.Context) error{"a": takes(long), "b": neverAnswers, "c": takes(long)})
 		o.reachable = func(after time.Duration) []string {
 			if after > 0 {
 				return []string{"a", "c"}
@@ -75,7 +75,7 @@ func TestOneReplicaAtATimeExecutes(t *testing.T) {
 			return []string{"a", "b", "c"}
 		}
 		_, err := m.askExecution(t.Context(), 1, [32]byte{1}, 0)
-		if took := time.Since(o.began); !errors.Is(err, context.DeadlineExceeded) || took != (1+2*patiences)*executionPatience {
+		if took := time.Since(o.began); !errors.Is(err, context.DeadlineExceeded) || took != (1+2*firstLimitFactor)*executionPatience {
 			t.Errorf("after %v: %v", took, err)
 		}
 		o.began = time.Now()
@@ -86,28 +86,28 @@ func TestOneReplicaAtATimeExecutes(t *testing.T) {
 	})
 }
 
-// Where nobody gives a statement, each is asked once and the step fails with what each said.
+// If no replica gives a statement, the leader asks each once, and the step fails with all their errors.
 func TestAnExecutionThatNobodyGivesFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
-		o, m := newOthers(t, map[string]func(context.Context) error{
-			"a": silence, "b": func(context.Context) error { return refused },
+		o, m := newFakePeers(t, map[string]func(context.Context) error{
+			"a": neverAnswers, "b": func(context.Context) error { return refused },
 		})
 		o.reachable = func(time.Duration) []string { return []string{"a", "b"} }
 		_, err := m.askExecution(t.Context(), 1, [32]byte{1}, 0)
 		if !errors.Is(err, refused) || !errors.Is(err, errPaused) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("failed with %v", err)
 		}
-		if took := time.Since(o.began); len(o.asked) != 2 || took != patiences*executionPatience {
+		if took := time.Since(o.began); len(o.asked) != 2 || took != firstLimitFactor*executionPatience {
 			t.Errorf("asked %v in %v", o.asked, took)
 		}
 	})
 }
 
-// A batch that a rollback removed while somebody was silent about it does not hold up the one that takes its number.
+// If a rollback removes a batch while a silent replica executes it, the batch that takes its number does not wait.
 func TestNobodyWaitsForARemovedBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		o, m := newOthers(t, map[string]func(context.Context) error{"a": silence})
+		o, m := newFakePeers(t, map[string]func(context.Context) error{"a": neverAnswers})
 		o.reachable = func(after time.Duration) []string {
 			if after > 0 {
 				o.cursor = cursor.New()

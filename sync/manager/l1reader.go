@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
-// l1 reads the chain and the contract. It sends nothing.
-type l1 struct {
+// l1Reader reads the chain and the contract. It sends nothing.
+type l1Reader struct {
 	config   L1Config
 	contract *layer1.Contract
 	highest  atomic.Uint64 // newest block that any endpoint showed; an endpoint that shows an older one is behind
 }
 
 // newest reads the contract at the newest block.
-func (x *l1) newest(ctx context.Context) (layer1.Inspection, error) {
+func (x *l1Reader) newest(ctx context.Context) (layer1.Inspection, error) {
 	seen, err := x.contract.Inspect(ctx, 0, layer1.Latest)
 	for old := x.highest.Load(); seen.Block.Number > old && !x.highest.CompareAndSwap(old, seen.Block.Number); {
 		old = x.highest.Load()
@@ -30,13 +30,13 @@ func (x *l1) newest(ctx context.Context) (layer1.Inspection, error) {
 }
 
 // LastCommitted implements consistency.L1.
-func (x *l1) LastCommitted(ctx context.Context) (number, block uint64, err error) {
+func (x *l1Reader) LastCommitted(ctx context.Context) (number, block uint64, err error) {
 	seen, err := x.newest(ctx)
 	return seen.State.LastCommitted, seen.Block.Number, err
 }
 
 // Anchored implements consistency.L1.
-func (x *l1) Anchored(ctx context.Context, number uint64) (consistency.Anchored, error) {
+func (x *l1Reader) Anchored(ctx context.Context, number uint64) (consistency.Anchored, error) {
 	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
 	if err != nil || !seen.Committed() {
 		return consistency.Anchored{}, err
@@ -46,13 +46,13 @@ func (x *l1) Anchored(ctx context.Context, number uint64) (consistency.Anchored,
 }
 
 // BlockHash implements consistency.L1.
-func (x *l1) BlockHash(ctx context.Context, number uint64) (cursor.Hash, error) {
+func (x *l1Reader) BlockHash(ctx context.Context, number uint64) (cursor.Hash, error) {
 	b, err := x.config.Client.Block(ctx, layer1.AtNumber(number))
 	return b.Hash, err
 }
 
 // Commits implements consistency.L1.
-func (x *l1) Commits(ctx context.Context, block uint64) ([]consistency.Committed, error) {
+func (x *l1Reader) Commits(ctx context.Context, block uint64) ([]consistency.Committed, error) {
 	events, err := x.contract.Commits(ctx, block, block)
 	out := make([]consistency.Committed, len(events))
 	for i, e := range events {
@@ -62,7 +62,7 @@ func (x *l1) Commits(ctx context.Context, block uint64) ([]consistency.Committed
 }
 
 // Commit implements consistency.L1.
-func (x *l1) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
+func (x *l1Reader) Commit(ctx context.Context, number uint64) (consistency.Committed, error) {
 	seen, err := x.contract.Inspect(ctx, number, layer1.Latest)
 	if err != nil {
 		return consistency.Committed{}, err
@@ -72,7 +72,7 @@ func (x *l1) Commit(ctx context.Context, number uint64) (consistency.Committed, 
 }
 
 // Tip implements consistency.View. An endpoint without finality tags has finalized nothing.
-func (x *l1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
+func (x *l1Reader) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err error) {
 	l, err := x.config.Client.Block(ctx, layer1.Latest)
 	if err != nil {
 		return latest, finalized, err
@@ -85,14 +85,14 @@ func (x *l1) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, err er
 }
 
 // deep returns the newest followed block that is at depth.
-func (x *l1) deep(cur *cursor.Cursor) layer1.Tag {
+func (x *l1Reader) deep(cur *cursor.Cursor) layer1.Tag {
 	latest := cur.Follow().Latest.Number
 	return layer1.AtNumber(latest - min(x.config.Depth, latest))
 }
 
 // committedAs returns the reference that L1 holds for a batch. Usually it is in one of these events. If no endpoint had the
 // anchor's receipt, the commit may be in an older block than the recorded one.
-func (x *l1) committedAs(ctx context.Context, events []layer1.CommitEvent, n uint64) (cursor.Ref, error) {
+func (x *l1Reader) committedAs(ctx context.Context, events []layer1.CommitEvent, n uint64) (cursor.Ref, error) {
 	for _, e := range slices.Backward(events) {
 		if e.Number == n {
 			return e.Ref, nil
@@ -102,8 +102,8 @@ func (x *l1) committedAs(ctx context.Context, events []layer1.CommitEvent, n uin
 	return commit.Ref, err
 }
 
-// places returns the references of a committed batch.
-func (x *l1) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
+// places returns the DA references of a committed batch.
+func (x *l1Reader) places(ctx context.Context, header batch.Header) ([]cursor.Ref, error) {
 	commit, err := x.Commit(ctx, header.Number)
 	return withArchive(header, commit.Ref), err
 }

@@ -25,7 +25,7 @@ type Checker struct {
 	report   atomic.Pointer[consistency.Report]
 	checks   atomic.Uint64
 	audits   audits
-	reported chan struct{} // nudged when there is a new report
+	reported chan struct{} // notified when there is a new report
 }
 
 // watch compares at each interval and after each event that matters, until ctx ends.
@@ -39,11 +39,11 @@ func (c *Checker) watch(ctx context.Context) {
 	if c.l1 != nil {
 		auditor = consistency.NewAuditor(c.parts.Machine, c.l1)
 	}
-	pprof.Do(ctx, pprof.Labels(profiled, "verify"), func(ctx context.Context) {
+	pprof.Do(ctx, pprof.Labels(profileLabel, "verify"), func(ctx context.Context) {
 		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
 			c.report.Store(&report)
 			c.checks.Add(1)
-			nudge(c.reported)
+			notify(c.reported)
 			if auditor != nil && time.Since(audited) >= c.config.Interval {
 				audited = time.Now()
 				c.audit(ctx, auditor, report)
@@ -90,11 +90,11 @@ func (c *Checker) archivedHeader(ctx context.Context, hash cursor.Hash) (batch.H
 // eventBuffer lets a burst of entries pass.
 const eventBuffer = 1024
 
-// listen nudges the checker after an event that it should look at, and after it has missed events.
+// listen notifies the checker after an event that it should look at, and after it has missed events.
 func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
-	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { nudge(events) }, func(ev fsm.Event) {
-		if matters(ev) {
-			nudge(events)
+	err := fsm.Follow(ctx, c.parts.Machine.Subscribe, eventBuffer, func() { notify(events) }, func(ev fsm.Event) {
+		if affectsVerdicts(ev) {
+			notify(events)
 		}
 	})
 	if err != nil { // a poisoned replica: its process is about to end
@@ -102,8 +102,8 @@ func (c *Checker) listen(ctx context.Context, events chan<- struct{}) {
 	}
 }
 
-// matters says whether an event may change the result of a comparison.
-func matters(ev fsm.Event) bool {
+// affectsVerdicts says whether an event may change the result of a comparison.
+func affectsVerdicts(ev fsm.Event) bool {
 	switch e := ev.(type) {
 	case fsm.Sealed, fsm.HeadsMoved, fsm.RolledBack, fsm.Halted, fsm.Restored:
 		return true
@@ -117,7 +117,7 @@ func matters(ev fsm.Event) bool {
 	return false
 }
 
-func nudge(c chan<- struct{}) {
+func notify(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
@@ -127,7 +127,7 @@ func nudge(c chan<- struct{}) {
 // roots returns the roots that replicas reported for a batch (consistency.Replicas).
 func (c *Checker) roots(n uint64, sealed cursor.Hash) map[string][32]byte {
 	out := map[string][32]byte{}
-	stated, hash := c.stated(n)
+	stated, hash := c.reportedRoots(n)
 	if hash != sealed {
 		return out // a rollback removed it during the check
 	}

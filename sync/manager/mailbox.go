@@ -4,13 +4,13 @@ package manager
 
 import "context"
 
-// errands are calls that wait for a duty to do them.
-type errands chan func(ctx context.Context)
+// mailbox passes calls from other goroutines to a duty.
+type mailbox chan func(ctx context.Context)
 
-// run does one errand in the duty's context, if a caller waits with one.
-func (e errands) run(ctx context.Context) bool {
+// run runs one call in the duty's context, if a caller waits with one.
+func (m mailbox) run(ctx context.Context) bool {
 	select {
-	case do := <-e:
+	case do := <-m:
 		do(ctx)
 		return true
 	default:
@@ -18,10 +18,10 @@ func (e errands) run(ctx context.Context) bool {
 	}
 }
 
-// entrust has a duty run do, and returns when that is done. After ErrNotLeading do was not and will not be run; after any other
-// error it may still be running. The duty reports progress as functions on told, if that is not nil, and entrust calls them: the
-// duty must not, because the caller may be gone by then.
-func (r *replica) entrust(ctx context.Context, to errands, told <-chan func(), do func(ctx context.Context)) error {
+// runOnDuty has a duty run do, and returns when that is done. After ErrNotLeading do was not and will not be run; after any
+// other error it may still be running. The duty reports progress as functions on told, if that is not nil, and runOnDuty calls
+// them: the duty must not, because the caller may be gone by then.
+func (r *replica) runOnDuty(ctx context.Context, to mailbox, told <-chan func(), do func(ctx context.Context)) error {
 	leading := r.leading.Load()
 	if leading == nil {
 		return ErrNotLeading

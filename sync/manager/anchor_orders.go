@@ -47,7 +47,7 @@ func (a *Anchorer) order(ctx context.Context, o order) error {
 		return ErrNotAnchoring
 	}
 	var refused error
-	err := a.entrust(ctx, a.errands, nil, func(ctx context.Context) { refused = a.carryOut(ctx, o) })
+	err := a.runOnDuty(ctx, a.mailbox, nil, func(ctx context.Context) { refused = a.carryOut(ctx, o) })
 	switch {
 	case errors.Is(err, ErrNotLeading):
 		return ErrNotAnchoring
@@ -59,7 +59,7 @@ func (a *Anchorer) order(ctx context.Context, o order) error {
 
 func (a *Anchorer) carryOut(ctx context.Context, o order) error {
 	cur := a.parts.Machine.Cursor()
-	anchor, err := orderable(cur, o)
+	anchor, err := anchorOfOrder(cur, o)
 	if err != nil {
 		return err
 	}
@@ -83,8 +83,8 @@ func (a *Anchorer) carryOut(ctx context.Context, o order) error {
 	return err
 }
 
-// orderable finds the anchor that an order is about, or says why nothing can be done with it.
-func orderable(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
+// anchorOfOrder finds the anchor that an order is about, or says why nothing can be done with it.
+func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	anchors := cur.InFlight()
 	i := slices.IndexFunc(anchors, func(a cursor.Anchor) bool {
 		return a.Kind == o.kind && a.Nonce == o.nonce && a.Status == cursor.StatusPending
@@ -95,7 +95,7 @@ func orderable(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 				Reason: fmt.Sprintf("no %s anchor in flight has nonce %d", o.kind, o.nonce), Exit: "see `holdfast anchor list` for those that are",
 			}
 		}
-		return cursor.Anchor{}, settled(anchors[i])
+		return cursor.Anchor{}, refuseSettled(anchors[i])
 	}
 	a := anchors[i]
 	cancelled := a.Attempts[len(a.Attempts)-1].Cancel
@@ -115,8 +115,8 @@ func orderable(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	return a, nil
 }
 
-// settled says why an order cannot change an anchor that L1 has already settled.
-func settled(a cursor.Anchor) error {
+// refuseSettled says why an order cannot change an anchor that L1 has already settled.
+func refuseSettled(a cursor.Anchor) error {
 	if a.Status == cursor.StatusFailed {
 		return &OrderRefusedError{
 			Reason: fmt.Sprintf("nonce %d is used, and the anchor failed: %s", a.Nonce, a.Reason), Exit: "its batches are anchored again without an order",
