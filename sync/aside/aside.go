@@ -1,13 +1,18 @@
-// Package aside runs work in threads that make way for submissions.
+// Package aside runs background work in threads of low priority, so that it does not delay submissions.
 //
-// Two schedulers have to know of it. The kernel's goes by the priority of a thread. The Go runtime's knows no priorities: a
-// thread that waits for a core behind others still holds one of the GOMAXPROCS places in which goroutines run, and on two
-// cores that is half of them. So a replica's process gets more places for such work ([MakeRoom]).
+//	err := aside.Do(func() error {
+//		sum = sha256.Sum256(data)
+//		return nil
+//	})
+//
+// Two schedulers are involved. The kernel's goes by the priority of a thread. The Go runtime's knows no priorities: a thread
+// that waits for a core still holds one of the GOMAXPROCS slots in which goroutines run, and on two cores that is half of
+// them. So a replica's process adds slots for such work ([MakeRoom]).
 package aside
 
 import "runtime"
 
-// lanes limits how much work Do runs at one time, to the number of places that the process had at its start.
+// lanes limits how much work Do runs at one time, to the number of slots that the process had at its start.
 var lanes = make(chan struct{}, runtime.GOMAXPROCS(0))
 
 // Processors returns how many processors the process had at its start. After [MakeRoom], GOMAXPROCS is higher.
@@ -16,7 +21,7 @@ func Processors() int { return cap(lanes) }
 // Spare returns how many calls of Run may serve readers at one time: half as many as there are lanes, but one at least.
 func Spare() int { return max(1, cap(lanes)/2) }
 
-// MakeRoom adds a place for each lane, and for each call of Run that [Spare] allows, to those that the process had at its
+// MakeRoom adds a slot for each lane, and for each call of Run that [Spare] allows, to those that the process had at its
 // start. From then on the Go runtime does not follow a limit of processor time that is changed while the process runs.
 func MakeRoom() { runtime.GOMAXPROCS(2*cap(lanes) + Spare()) }
 
@@ -37,7 +42,7 @@ func Run(work func() error) error {
 	done := make(chan outcome, 1)
 	go func() {
 		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine, and its priority with it
-		makeWay()
+		lowerPriority()
 		var o outcome
 		defer func() {
 			o.panicked = recover()

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Do: work is done in a thread that makes way for the process's others, whose priority stays.
+// Do runs work in a thread of low priority. The process's other threads keep theirs.
 func TestDo(t *testing.T) {
 	nice := func() int {
 		raw, err := unix.Getpriority(unix.PRIO_PROCESS, 0)

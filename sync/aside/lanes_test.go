@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// As much is done aside at one time as there is room for, and the rest afterwards.
+// Do runs as many pieces of work at a time as there are lanes, and the rest afterwards.
 func TestDoTakesTurns(t *testing.T) {
 	var works sync.WaitGroup
 	var running atomic.Int64
@@ -41,7 +41,7 @@ func TestDoTakesTurns(t *testing.T) {
 	}
 }
 
-// MakeRoom adds places for the lanes and for callers of Run, however often it is called.
+// MakeRoom adds slots for the lanes and for callers of Run, however often it is called.
 func TestMakeRoom(t *testing.T) {
 	before := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(before)

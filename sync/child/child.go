@@ -1,6 +1,9 @@
 // Package child starts programs that end with the process that started them, however that process ends: L1 nodes of other
 // makes, and the replicas of a devnet and of tests.
 //
+//	ended := make(chan error, 1)
+//	err := child.Start(cmd, func(err error) { ended <- err }) // in place of cmd.Start and cmd.Wait
+//
 // Linux sends a program its parent-death signal (prctl(2), PR_SET_PDEATHSIG) when the thread that started it ends, not when
 // the process does. A thread of a Go program ends with a goroutine that leaves it locked, as in package aside. So the
 // thread that starts a program here does nothing but wait for the program's end. On other systems than Linux, only the

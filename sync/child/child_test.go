@@ -71,7 +71,7 @@ func echo(t *testing.T) (cmd *exec.Cmd, ended <-chan struct{}, why *error, repea
 	}
 }
 
-// Package comment: a program outlives the thread of whoever asked for it.
+// A program outlives the thread of the goroutine that called Start.
 func TestOutlivesTheCallersThread(t *testing.T) {
 	var repeat func() error
 	thread := make(chan int)
@@ -91,7 +91,7 @@ func TestOutlivesTheCallersThread(t *testing.T) {
 	}
 }
 
-// Package comment: a program ends with the process that started it, even by SIGKILL.
+// A program ends with the process that started it, even after SIGKILL.
 func TestEndsWithTheParent(t *testing.T) {
 	parent := exec.Command(os.Args[0])
 	parent.Env = append(os.Environ(), parentEnv+"=1")
@@ -123,7 +123,7 @@ func TestEndsWithTheParent(t *testing.T) {
 	_ = parent.Wait()
 }
 
-// Start: the end is told; a program that does not start is an error.
+// Start reports the program's end. It returns an error for a program that does not start.
 func TestEnd(t *testing.T) {
 	cmd, ended, why, _ := echo(t)
 	if err := cmd.Process.Kill(); err != nil {

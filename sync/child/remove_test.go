@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/child"
 )
 
-// A directory goes although somebody writes there until it has gone.
+// RemoveAll removes a directory that another goroutine keeps writing to.
 func TestRemoveAllOutlivesWriters(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.Mkdir(dir, 0o700); err != nil {

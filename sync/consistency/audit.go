@@ -20,7 +20,7 @@ type View interface {
 	BlockHash(ctx context.Context, number uint64) (cursor.Hash, error)
 }
 
-// Record names a part of what the leader recorded of L1.
+// Record names a part of the leader's record of L1.
 type Record string
 
 // Records, the gravest first.
@@ -42,7 +42,7 @@ type Disagreement struct {
 	Detail string
 }
 
-// Auditor compares what the leader recorded of L1 with a replica's own view. One goroutine uses it.
+// Auditor compares the leader's record of L1 with a replica's own view. One goroutine uses it.
 type Auditor struct {
 	local Local
 	view  View

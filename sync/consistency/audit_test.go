@@ -24,8 +24,8 @@ func audits(t *testing.T, a *consistency.Auditor, own ...cursor.Verdict) *consis
 	return d
 }
 
-// What the replica's own endpoints contradict is said once its own chain has grown by a block
-// and the contradiction stands; a finalized block of another hash at once.
+// The auditor reports a contradiction that still stands after its own chain has grown. It reports a finalized block with another
+// hash at once.
 func TestAuditFindsWhatIsContradicted(t *testing.T) {
 	foreign := cursor.Verdict{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Foreign, Cause: cursor.CauseContradiction}
 	for _, c := range []struct {
@@ -93,8 +93,8 @@ func TestAuditFindsWhatIsContradicted(t *testing.T) {
 	}
 }
 
-// What only took time is no disagreement: a reorganization that is followed within a block, an endpoint that is a little
-// behind or has no finality tags, a leader that cannot read L1, and an own L1 that does not answer.
+// A delay is no disagreement: a reorganization that is followed within a block, an endpoint that is a little behind or has no
+// finality tags, a leader that cannot read L1, and an own L1 that does not answer.
 func TestAuditAllowsForTime(t *testing.T) {
 	w := newWorld(1)
 	committed(t, w)

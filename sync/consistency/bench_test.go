@@ -6,9 +6,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// BenchmarkCheck is one check of a window of 64 unfinalized batches that are read already, with L1 and DA answering from
-// memory: at an interval of one second a nanosecond here is a billionth of a core. What the clients of L1 and DA cost is
-// in the figures of a running cluster (holdfast bench checks).
+// BenchmarkCheck is one check of a window of 64 unfinalized batches that are read already, with L1 and DA answering from memory.
+// At an interval of one second, a nanosecond here is a billionth of a core. `holdfast bench checks` measures a running cluster,
+// with the clients of L1 and DA.
 func BenchmarkCheck(b *testing.B) {
 	w := newWorld(64)
 	w.anchor(64)

@@ -1,7 +1,7 @@
 package consistency
 
-// What must hold here: a verdict never says more than was compared. A layer that could not be read is unknown, data
-// that is absent is missing, a head behind is lagging; divergent is said only of two statements about one batch.
+// What must hold here: a verdict never says more than was compared. An unreadable layer is unknown, absent data is missing, and
+// a head that is behind is lagging. Only two different statements about one batch are divergent.
 
 import (
 	"cmp"
@@ -68,12 +68,12 @@ func (r Report) Worst() cursor.Verdict {
 		return cursor.Verdict{Finding: cursor.Consistent, Cause: cursor.CauseNone}
 	}
 	return slices.MaxFunc(r.Verdicts, func(a, b cursor.Verdict) int {
-		return cmp.Compare(gravity(a.Finding), gravity(b.Finding))
+		return cmp.Compare(severity(a.Finding), severity(b.Finding))
 	})
 }
 
-// gravity orders findings from harmless to grave.
-func gravity(f cursor.Finding) int {
+// severity orders findings from harmless to grave.
+func severity(f cursor.Finding) int {
 	return slices.Index([]cursor.Finding{
 		cursor.Consistent, cursor.Lagging, cursor.Unknown, cursor.Stalled, cursor.Missing,
 		cursor.Reverted, cursor.Foreign, cursor.Divergent,

@@ -375,7 +375,7 @@ func TestStalled(t *testing.T) {
 	says("level for long", cursor.Consistent)
 }
 
-// tolerance_threshold: without an L1 a block counts as a slot.
+// Without an L1, a slot of 12 s counts as a block for tolerance_threshold.
 func TestStalledWithoutL1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(2)

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
-// l1DA has a checker say what it finds of what L1 names.
+// l1DA runs a check and returns its verdict about the payloads that L1 names.
 func l1DA(t *testing.T, c *consistency.Checker) cursor.Verdict {
 	t.Helper()
 	for _, v := range c.Check(t.Context()).Verdicts {
@@ -24,8 +24,7 @@ func l1DA(t *testing.T, c *consistency.Checker) cursor.Verdict {
 	return cursor.Verdict{}
 }
 
-// What L1 names as a payload is read back from exactly there, once for each batch and each block
-// that says so.
+// The checker reads a payload back from the place that L1 names, once for each batch and each block that names it.
 func TestWhatL1NamesIsReadBackOnce(t *testing.T) {
 	w := newWorld(1)
 	committed(t, w)
@@ -47,7 +46,7 @@ func TestWhatL1NamesIsReadBackOnce(t *testing.T) {
 	}
 }
 
-// Each way in which what L1 names is not there has its finding and its cause; none of them is a divergence.
+// Each failure to read a payload that L1 names has its finding and its cause. None of them is a divergence.
 func TestWhatL1NamesIsNotThere(t *testing.T) {
 	for _, c := range []struct {
 		name    string

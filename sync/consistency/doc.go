@@ -1,11 +1,21 @@
-// Package consistency compares the layers and states verdicts.
+// Package consistency compares the layers as one replica sees them, and gives one [cursor.Verdict] for each pair of layers:
+// the worst finding, at the first batch that shows it.
 //
-// A [Checker] sees one replica's view of all layers: its own sealed batches and cursor, the zkVM's statements in the
-// cursor, the contract on L1, the DA providers and the roots that the other replicas reported. [Checker.Check] compares
-// them and gives one [cursor.Verdict] for each pair of layers: the worst finding, at the first batch that shows it.
+//	checker := consistency.New(consistency.Config{Local: local}) // a node also sets L1, DA and Replicas
+//	worst := checker.Check(ctx).Worst()
+//	worst.Finding.Stops() // true if anchoring must halt
 //
-// [Watch] runs a checker at every interval and soon after events. An [Auditor] compares the leader's record of L1 with
-// this replica's own endpoints.
+// A [Checker] reads the replica's sealed batches and cursor, the zkVM's statements in the cursor, the contract on L1, the DA
+// providers and the roots that the other replicas reported. [Watch] runs it at every interval and soon after events. An
+// [Auditor] compares the leader's record of L1 with this replica's own endpoints.
+//
+// # Duties of the caller
+//
+//   - Call Check from one goroutine, and Audit from one. Keep the Checker: it remembers which payloads it has fetched, and
+//     when heads moved.
+//   - Set [Config].Barrier together with L1.
+//   - Bound the waiting by the context. A layer that cannot be read makes its verdict unknown, and does not fail the check.
+//   - Record the verdicts and halt on them: this package changes nothing (sync/manager does both).
 //
 // # Findings
 //
@@ -21,7 +31,9 @@
 //
 // Each finding but consistent has a [cursor.Cause]. If the cause is fatal, waiting does not remove the finding.
 //
-// # How little is read
+// # Why not compare everything at each check
+//
+// Every replica checks at every interval, so a check must be cheap.
 //
 // Payloads are read back once: from any place where they were published, and from the place that L1 names. Of the
 // finalized batches one is read for every sixteen checks, in an order that replicas begin at different places
@@ -30,9 +42,4 @@
 // A header binds its parent's hash, locally and in the contract. So the newest batch that both have decides for all
 // below it, and one call to L1 checks the whole window. Only when it differs is the first differing batch searched, by
 // bisection over locally kept headers.
-//
-// # Duties of callers
-//
-// One goroutine calls Check, and one Audit; a Checker remembers which payloads it has already fetched and when heads
-// moved. Contexts bound all waiting; a layer that cannot be read makes its verdict unknown and does not fail the check.
 package consistency

@@ -52,7 +52,7 @@ func TestDivergenceIsDetectedWithinABlockAndAnInterval(t *testing.T) {
 					time.Sleep(after)
 					synctest.Wait()
 					began := time.Now()
-					time.Sleep(blockTime) // until the block that shows it: nobody can know before
+					time.Sleep(blockTime) // no replica can know before the next block
 					synctest.Wait()
 					w.change(func() { want = diverge(t, w) })
 					select {
@@ -69,7 +69,7 @@ func TestDivergenceIsDetectedWithinABlockAndAnInterval(t *testing.T) {
 	}
 }
 
-// An event is looked at long before the interval has passed, and many make one check.
+// An event starts a check long before the interval has passed, and many events start one check.
 func TestEventsStartAnEarlyCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const interval = 10 * time.Second

@@ -76,7 +76,7 @@ func above(first, last uint64, edit func(*reconcile.Held)) (out []reconcile.Held
 	return out
 }
 
-// What is done about what L1 holds, for every strategy, ownership, verification, order.
+// The decision about L1's batches, for every strategy, ownership, verification and order.
 func TestForeignBatches(t *testing.T) {
 	strategies := []consistency.Strategy{consistency.L1Wins, consistency.Halt, consistency.AlertOnly}
 	orders := map[string]*reconcile.Order{"nobody": nil, "reconcile": {Who: "x"}, "accept-foreign": {Who: "x", AcceptForeign: true}}
@@ -137,8 +137,8 @@ func TestForeignBatches(t *testing.T) {
 	}
 }
 
-// An L1 payload whose execution does not give the anchored root is never adopted; nothing is done by blocks
-// that are not at depth, by data that are missing, below the finalized head, or about what cannot be executed.
+// No batch is adopted if its execution gives another root, its block is not at depth, its payload is missing, it lies below the
+// finalized head, or it is a net diff.
 func TestNothingIsAdoptedBlindly(t *testing.T) {
 	accept := &reconcile.Order{Who: "x", AcceptForeign: true}
 	input := func(edit func(*reconcile.Input)) reconcile.Input {
@@ -174,8 +174,8 @@ func TestNothingIsAdoptedBlindly(t *testing.T) {
 	}
 }
 
-// The duties never undo a guardian; an operator chooses to send again as it is, or to go back to a batch that
-// L1 holds or a later one.
+// The duties never undo a guardian's revert. An operator either sends the batches again as they are, or goes back to L1's newest
+// batch or a later one.
 func TestGuardianReverts(t *testing.T) {
 	batchNumber := func(n uint64) *uint64 { return &n }
 	for name, c := range map[string]struct {
@@ -239,8 +239,8 @@ func TestRevertsAboveTheBlockAtDepth(t *testing.T) {
 	}
 }
 
-// What the guardian took back of the lineage before this one cannot be sent again, and neither can what stands on it: the
-// only way out that is offered is the one that there is.
+// A reverted batch of the old lineage cannot be sent again, and neither can later batches. The decision offers only the
+// rollback.
 func TestRevertsOfTheLineageBefore(t *testing.T) {
 	two, three := uint64(2), uint64(3)
 	for name, order := range map[string]*reconcile.Order{
@@ -256,7 +256,7 @@ func TestRevertsOfTheLineageBefore(t *testing.T) {
 	}
 }
 
-// A halt that somebody made for another reason stays when a reconciliation ends.
+// A halt with another cause stays when a reconciliation ends.
 func TestReconciliationEndsItsOwnHaltsAlone(t *testing.T) {
 	at := cursor.Context{}
 	c := cursor.New()

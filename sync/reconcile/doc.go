@@ -1,11 +1,20 @@
-// Package reconcile decides what removes a divergence from L1, and does nothing itself.
+// Package reconcile decides how to remove a divergence from L1, and does nothing itself.
 //
-// # What it is
+//	in := reconcile.Input{Cursor: c, Kind: batch.PayloadTransitions, Strategy: consistency.L1Wins, L1: l1}
+//	reconcile.Decide(in).Verb // Stop: L1 holds a foreign batch
+//	in.Order = &reconcile.Order{Who: "operator", AcceptForeign: true}
+//	reconcile.Decide(in).Plan // roll back, and adopt that batch
 //
-// [Decide] is a pure function. Its input is the cursor, the contract's state at a block at depth, the result of fetching
-// and executing its batches, the strategy, and an operator's order if there is one. It answers with a [Decision]: do
-// nothing, wait, stop until an operator decides, or act on a plan (cursor.Plan), which the manager's reconcile duty
-// records and carries out step by step.
+// A [Decision] is one of four: do nothing, wait, stop until an operator decides, or act on a plan (cursor.Plan). sync/README.md
+// has the table of all cases. [Keys] lists where two versions of the state differ, in words. All functions are pure, and may be
+// called concurrently.
+//
+// # Duties of the caller
+//
+//   - Read the contract at a block at depth, and fetch the batches that this history lacks.
+//   - Before acting on a plan that adopts batches, execute them on a scratch state, and decide again with the results
+//     ([Held].Refused).
+//   - Record the plan before its first step. The manager's reconcile duty does all this, and carries the plan out.
 //
 // # Limits
 //
@@ -19,10 +28,4 @@
 //
 // L1 is the source of truth in the strategy l1_wins alone; halt and alert_only name the same exits and leave the choice to
 // an operator, whose order is carried out under every strategy.
-//
-// # Differences
-//
-// [Keys] lists where two versions of the state differ, in words.
-//
-// Everything here may be called concurrently.
 package reconcile

@@ -2,4 +2,4 @@
 
 package aside
 
-func makeWay() {}
+func lowerPriority() {}

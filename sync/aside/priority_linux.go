@@ -11,9 +11,9 @@ const niceness = 10
 // value alone, the running thread may keep the core for up to a tick. Older kernels ignore the slice.
 const slice = 100e6
 
-// makeWay lowers the priority of this thread for good. If that fails, the work runs all the same. Under SCHED_BATCH the
+// lowerPriority lowers the priority of this thread for good. If that fails, the work runs all the same. Under SCHED_BATCH the
 // thread takes no core from another when it wakes up.
-func makeWay() {
+func lowerPriority() {
 	if now, err := unix.SchedGetAttr(0, 0); err == nil && now.Policy == unix.SCHED_NORMAL {
 		now.Policy, now.Nice, now.Runtime = unix.SCHED_BATCH, max(now.Nice, niceness), slice
 		_ = unix.SchedSetAttr(0, now, 0)
