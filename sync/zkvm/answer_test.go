@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// style: fuzz where bytes come in. An answer is an output, an outcome, or a breach of the protocol; nothing else.
+// An answer is an output, an outcome, or a breach of the protocol; nothing else.
 func FuzzReadAnswer(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(append([]byte{kindOutput}, make([]byte, 16+guest.JournalSize)...))
@@ -29,7 +29,7 @@ func FuzzReadAnswer(f *testing.F) {
 	})
 }
 
-// What an executor answers, its parent reads as the same.
+// The parent reads the same errors that the executor's process answers.
 func TestFailuresPassAsThemselves(t *testing.T) {
 	e := &Executor{config: Config{InputBytes: 1}}
 	_, outcome, err := readAnswer(e.answer(t.Context(), make([]byte, 2)))

@@ -12,24 +12,24 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// The executor's target is 50,000 transitions/s per core (run with -cpu 1). A batch of 20,000 submitted transitions of
-// the default generated flow, after 100,000 that filled the book; "execute" is what the target speaks of, "input" is
-// what making the witness and the replica's own diff costs, "native" is the same guest without wasm. transitions/s counts
-// accepted transitions, which are all that a payload holds.
+// The executor's target is 50,000 transitions/s per core (run with -cpu 1). The batch has 20,000 submitted transitions of the
+// default generated flow, after 100,000 that filled the book. "execute" measures the executor, "input" the making of the witness
+// and of the replica's own diff, and "native" the same guest without wasm. transitions/s counts accepted transitions, because a
+// payload holds no others.
 func BenchmarkExecutor(b *testing.B) {
 	l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(1, workload.Options{}))
 	l.applyAll(b, f.Setup())
 	l.play(f, 100_000)
-	l.seal(b)
+	l.seal()
 	l.play(f, 20_000)
-	n := l.seal(b).Header.Number
+	n := l.seal().Header.Number
 	task, err := zkvm.Prepare(l, n, deployment)
 	if err != nil {
 		b.Fatal(err)
 	}
 	input := task.Input
 	transitions := float64(l.batches[n].Header.Transitions)
-	// Per second of processor time too, which says what a core does on a machine that is busy with other things.
+	// Per second of processor time too, which holds on a busy machine.
 	perSecond := func(b *testing.B, begin time.Duration) {
 		b.Helper()
 		b.ReportMetric(transitions*float64(b.N)/b.Elapsed().Seconds(), "transitions/s")
@@ -70,7 +70,7 @@ func BenchmarkExecutor(b *testing.B) {
 	})
 }
 
-// processorTime is what this process has used so far, on all cores.
+// processorTime returns the time that this process has used so far, on all cores.
 func processorTime(b *testing.B) time.Duration {
 	b.Helper()
 	var usage unix.Rusage

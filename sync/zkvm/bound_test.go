@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// exchange is a machine that began with a book: half of the accounts buy, half sell, each with one order of one lot, in
-// no order, so that whatever trades or is cancelled lies far apart in the tree.
+// exchange is a machine that began with a book: half of the accounts buy, half sell, each with one order of one lot. The orders
+// are shuffled, so that trades and cancellations touch records far apart in the tree.
 type exchange struct {
 	replicaLog
 	accounts, session, sequence uint64
@@ -79,7 +79,7 @@ func (x *exchange) submit(ts []command.Transition) {
 	}
 }
 
-// seal seals whatever is not sealed yet.
+// seal seals until no transition is left open.
 func (x *exchange) seal() (newest uint64) {
 	x.tb.Helper()
 	for s := x.m.Status(); !s.AllSealed(); s = x.m.Status() {
@@ -88,8 +88,8 @@ func (x *exchange) seal() (newest uint64) {
 	return x.m.Position().Batch
 }
 
-// stampedes are groups that touch n records far apart: what costs an executor most.
-func stampedes() map[string]func(x *exchange, n int) []command.Transition {
+// costliestGroups make groups that touch n records far apart, which costs an executor most.
+func costliestGroups() map[string]func(x *exchange, n int) []command.Transition {
 	return map[string]func(x *exchange, n int) []command.Transition{
 		"sweep": func(x *exchange, n int) (ts []command.Transition) {
 			for i := 0; n > 0; i++ {
@@ -120,7 +120,7 @@ func stampedes() map[string]func(x *exchange, n int) []command.Transition {
 func TestMemoryOfABatchIsBounded(t *testing.T) {
 	e := executor(t, zkvm.Config{})
 	const base = 8 << 20 // of a guest that has executed nothing
-	for name, group := range stampedes() {
+	for name, group := range costliestGroups() {
 		x := newExchange(t, 20_000, fsm.Version)
 		for _, n := range []int{500, 5000} {
 			x.submit(group(x, n))
@@ -139,17 +139,17 @@ func TestMemoryOfABatchIsBounded(t *testing.T) {
 	}
 }
 
-// Below the minimum version 2 no batch is bounded. One that costs more than any may now is executed all the same, and the
-// upgrade ends it: the next submission is in another one.
+// Below the minimum version 2 no batch is bounded, and a batch beyond the bound is still executed. The upgrade closes that
+// batch: the next submission goes into another one.
 func TestBatchBeyondTheBoundIsExecuted(t *testing.T) {
 	x := newExchange(t, 46_000, fsm.BoundedBatches-1)
-	x.submit(stampedes()["sweep"](x, 22_500))
+	x.submit(costliestGroups()["sweep"](x, 22_500))
 	if cost := x.m.Status().Open.Cost; cost <= fsm.MaxBatchCost {
 		t.Fatalf("the batch costs %d", cost)
 	}
 	upgrade := command.Activate{MinVersion: fsm.BoundedBatches, ProgramVersion: zkvm.ProgramVersion, AtBatch: 2, TimeMs: x.now()}
 	x.apply(command.TypeActivate, upgrade.Append(nil))
-	x.submit(stampedes()["sweep"](x, 1))
+	x.submit(costliestGroups()["sweep"](x, 1))
 	if newest := x.seal(); newest != 2 {
 		t.Fatalf("%d batches", newest)
 	}
@@ -168,7 +168,7 @@ func TestBatchBeyondTheBoundIsExecuted(t *testing.T) {
 // BenchmarkBound executes batches that cost as much as one may, over a book of 200,000 accounts and orders: how
 // long a core takes, and how much memory the guest needs.
 func BenchmarkBound(b *testing.B) {
-	for name, group := range stampedes() {
+	for name, group := range costliestGroups() {
 		b.Run(name, func(b *testing.B) {
 			x := newExchange(b, 200_000, fsm.Version)
 			x.submit(group(x, 80_000))

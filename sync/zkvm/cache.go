@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 )
 
-// SharedCache is a value for [Config.CacheDir]: a directory of this user that holds the compiled guest already. Replicas
-// that start together on one machine would otherwise all compile it at the same time. Where there is no such directory it is
-// empty, and [Open] compiles.
+// SharedCache returns a value for [Config.CacheDir]: a directory of this user that holds the compiled guest already. Replicas
+// that start together on one machine would otherwise all compile it at the same time. If no such directory can be made, it
+// returns "", and [Open] compiles.
 func SharedCache(ctx context.Context) string {
 	home, err := os.UserCacheDir()
 	if err != nil {

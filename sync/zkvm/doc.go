@@ -1,11 +1,21 @@
 // Package zkvm is the second layer: it executes every sealed batch again, in a program that knows nothing but a witness, and
-// states the resulting root.
+// states the resulting root. This is execution, not proof, and every place that shows a result says so.
 //
-// Prepare makes a batch's Task: the guest's input, from the sealed version before the batch and its transitions, and the
-// replica's own net diff. An Executor runs the embedded guest over the input. Task.Judge compares the journal and the extracted
-// diff with the sealed batch, so that a mismatch names the keys. This is execution, not proof, and every place that shows a
-// result says so. A prover takes the same input (InputOf) and gives the same journal, and package proof verifies its proof.
-// Package evidence keeps the data by which a mismatch can be investigated.
+//	executor, err := zkvm.Open(ctx, zkvm.Config{CacheDir: dir})
+//	task, err := zkvm.Prepare(source, 1, deployment) // the guest's input for batch 1, and the replica's own net diff
+//	result, err := executor.Execute(ctx, task.Input)
+//	err = task.Judge(result, err) // nil, or an error that names the fields and keys that differ
+//
+// The package's example runs this. A prover takes the same input ([InputOf]) and gives the same journal, and package proof
+// verifies its proof. Package evidence keeps the data by which a mismatch can be investigated.
+//
+// # Duties of the caller
+//
+//   - Call [Prepare] while the replica keeps the versions before and after the batch.
+//   - Pass every answer through [Task.Judge].
+//   - Never anchor a batch after a [*DivergenceError] or a [*RefusalError]. All other errors are about the executor, and another
+//     attempt may succeed ([Executor.Execute] lists them).
+//   - In a replica, use [OpenProcesses] in place of [Open].
 //
 // # Guest and artifact
 //
@@ -17,7 +27,7 @@
 // that older builds stop, in fsm/version.go. The guests of versions that were in use stay committed, and every batch is
 // executed in the one that its header names.
 //
-// Stock Go builds both. build/overlay.go and build/translate.go say how it comes to write a program for SP1, and
+// Stock Go builds both. build/overlay.go and build/translate.go say how its output becomes a program for SP1, and
 // build/SOUNDNESS.md why SP1's prover cannot choose a result. Package rv64im runs that program without SP1; a test compares its
 // output with the executor's. cmd/prover-sp1 runs and proves it in SP1 itself.
 //
@@ -40,16 +50,18 @@
 //
 // jepsen/FIGURES.md has its speed.
 //
-// # Processes
+// # Why not execute in the replica's process
 //
-// Processes is an Executor in separate processes. The replica starts them with its own program, and Serve runs in them
-// (serve.go has the protocol). The Go scheduler does not preempt compiled guest code. Inside a replica it would hold up the
-// garbage collector, and every goroutine that waits for the same processor. On Linux a process runs with the policy for idle
-// work and in a session of its own, and the kernel kills it first when memory is short. An execution that gets too little
-// processor time is begun again in a process of normal priority, and those of the next minute begin there.
-// The replica makes the tasks itself, from the versions that it
-// keeps, in a thread that yields to its other threads (sync/aside). It takes only the output from a process, and judges that
-// itself. A process ends with its standard input, and so with its parent.
+// The Go scheduler does not preempt compiled guest code. Inside a replica it would hold up the garbage collector, and every
+// goroutine that waits for the same processor. So [Processes] runs the executor in separate processes. The replica starts them
+// with its own program, and [Serve] runs in them (serve.go has the protocol). A process ends with its standard input, and so
+// with its parent.
+//
+// On Linux a process runs with the policy for idle work and in a session of its own. An execution that gets too little processor
+// time is begun again in a process of normal priority, and those of the next minute begin there.
+//
+// The replica makes the tasks itself, from the versions that it keeps, in a thread of low priority (sync/aside). It takes only the
+// output from a process, and judges that itself.
 //
 // # Memory and time
 //
@@ -57,16 +69,11 @@
 // A process has a limit of its own on its memory, RLIMIT_DATA: DefaultProcessMemoryBytes for the guest, and as much for the
 // rest. When the machine or the container runs out of memory, the kernel ends executors before all other processes.
 //
-// Batches that were sealed before the state machine bounded them may need more. Such an execution fails, and is begun again
+// Below the minimum version fsm.BoundedBatches a batch may need more. Such an execution fails, and is begun again
 // with LargeMemoryBytes once no other execution is under way. A batch is never in two processes at a time. Measured by
 //
 //	go test ./sync/zkvm -run '^$' -bench Bound -benchtime 1x
 //
 // with the groups that cost most: market orders that sweep a book, cancels, and new orders, of 200,000 accounts that lie
 // far apart in the tree.
-//
-// # Errors
-//
-// Execute's comment lists them. DivergenceError and RefusalError are about the batch: it must not be anchored. All others are
-// about the executor, and another attempt may succeed.
 package zkvm

@@ -176,7 +176,7 @@ func (e *Executor) Execute(ctx context.Context, input []byte) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return x.conclude(input)
+	return x.decodeAndCompare(input)
 }
 
 // execute runs the guest over one input and does not judge its output.
@@ -263,8 +263,8 @@ func (x *execution) outcome(ctx context.Context, err error) error {
 	return nil
 }
 
-// conclude decodes the output and compares it with the input's claim.
-func (x *execution) conclude(input []byte) (*Result, error) {
+// decodeAndCompare decodes the output and compares it with the input's claim.
+func (x *execution) decodeAndCompare(input []byte) (*Result, error) {
 	c, err := readClaim(input)
 	if err != nil {
 		return nil, err

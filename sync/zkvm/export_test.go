@@ -9,5 +9,5 @@ func (p *Processes) RenewBusySpell() {
 	}
 }
 
-// IDs is what a process says first.
+// IDs returns the hash that a process sends in its hello.
 func IDs() ([32]byte, error) { return ids() }

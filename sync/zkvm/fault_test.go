@@ -23,11 +23,11 @@ func sample(tb testing.TB) (*ledger, uint64) {
 	tb.Helper()
 	l, f := newLedger(batch.PayloadTransitions), newTraders(5, 20, 1)
 	l.applyAll(tb, f.setup())
-	l.seal(tb)
+	l.seal()
 	l.fill(f, 400)
-	l.seal(tb)
+	l.seal()
 	l.fill(f, 600)
-	h := l.seal(tb).Header
+	h := l.seal().Header
 	if h.InboxFrom == h.InboxTo || h.WithdrawalsRoot == batch.WithdrawalsRoot(nil) {
 		tb.Fatal("the sample has no deposit or no withdrawal")
 	}
@@ -47,7 +47,7 @@ func inputOf(tb testing.TB, l *ledger, n uint64) guest.Input {
 	return in
 }
 
-// style: the same input gives the same journal, diff and statistics, alone, side by side and without wasm.
+// The same input gives the same journal, diff and statistics: alone, concurrently and without wasm.
 func TestExecutionIsDeterministic(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
@@ -270,7 +270,7 @@ func TestMemoryCapIsAClearError(t *testing.T) {
 	}
 }
 
-// A change of behaviour is a program version; an executor without it says so and takes nobody for divergent.
+// An executor that lacks a batch's program version says so, and reports no divergence.
 func TestUnknownProgramVersionIsNoDivergence(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
@@ -342,7 +342,7 @@ func TestConfigReportsEverything(t *testing.T) {
 	}
 }
 
-// What a source no longer keeps is an error of its own.
+// InputOf fails for a batch that the source does not have.
 func TestInputOfSaysWhatIsMissing(t *testing.T) {
 	l, n := sample(t)
 	for _, missing := range []uint64{0, n + 1} {

@@ -34,7 +34,7 @@ func TestHostRefusesMisuse(t *testing.T) {
 		"output too short":         {[]call{{"output", []int32{0, 3}}}, ErrCrashed, "3 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e, err := open(t.Context(), Config{}.withDefaults(), alone(assemble(test.calls)))
+			e, err := open(t.Context(), Config{}.withDefaults(), onlyGuest(assemble(test.calls)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,14 +51,14 @@ func TestHostRefusesMisuse(t *testing.T) {
 	}
 }
 
-// A program that is none is an error of Open's, not of every execution.
+// An invalid module is an error of Open, not of every execution.
 func TestOpenRefusesWhatIsNoProgram(t *testing.T) {
-	if _, err := open(t.Context(), Config{}.withDefaults(), alone([]byte("no wasm"))); err == nil {
+	if _, err := open(t.Context(), Config{}.withDefaults(), onlyGuest([]byte("no wasm"))); err == nil {
 		t.Fatal("opened")
 	}
 }
 
-// validInput is an input that conclude can decode; the assembled modules do not look at it.
+// validInput is an input that decodeAndCompare can decode; the assembled modules do not look at it.
 func validInput() []byte {
 	header := batch.Header{Number: 1, PayloadKind: batch.PayloadTransitions, Transitions: 1, FirstSequence: 1, LastSequence: 1, ProgramVersion: ProgramVersion}
 	in := guest.Input{Header: header.Append(nil)}
@@ -71,8 +71,8 @@ type call struct {
 	params   []int32
 }
 
-// alone is one guest, of the newest version.
-func alone(module []byte) map[uint32]unpacked {
+// onlyGuest makes a module the only guest, of the newest version.
+func onlyGuest(module []byte) map[uint32]unpacked {
 	return map[uint32]unpacked{ProgramVersion: func() ([]byte, error) { return module, nil }}
 }
 

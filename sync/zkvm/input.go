@@ -28,15 +28,15 @@ type Source interface {
 // one of its two versions was released.
 func InputOf(source Source, n uint64, deployment guest.Deployment) ([]byte, error) {
 	var input []byte
-	err := between(source, n, func(sealed *fsm.SealedBatch, pre, post *tree.View) (err error) {
+	err := withVersions(source, n, func(sealed *fsm.SealedBatch, pre, post *tree.View) (err error) {
 		input, err = Input(pre, post, sealed.Header, sealed.Payload, deployment)
 		return err
 	})
 	return input, err
 }
 
-// between calls fn with batch n and the versions before and after it, which it holds meanwhile.
-func between(source Source, n uint64, fn func(sealed *fsm.SealedBatch, pre, post *tree.View) error) error {
+// withVersions calls fn with batch n and the versions before and after it, which it holds meanwhile.
+func withVersions(source Source, n uint64, fn func(sealed *fsm.SealedBatch, pre, post *tree.View) error) error {
 	if n == 0 {
 		return errors.New("zkvm: there is no batch 0")
 	}

@@ -55,8 +55,7 @@ func (l *ledger) apply(t *command.Transition) *state.Receipt {
 }
 
 // seal closes the batch that apply filled.
-func (l *ledger) seal(tb testing.TB) *fsm.SealedBatch {
-	tb.Helper()
+func (l *ledger) seal() *fsm.SealedBatch {
 	number := uint64(len(l.batches))
 	pre := must(l.View(number - 1))
 	defer pre.Close()
@@ -92,9 +91,7 @@ func (l *ledger) seal(tb testing.TB) *fsm.SealedBatch {
 	if number > 1 {
 		h.ParentHash = l.batches[number-1].Header.Hash()
 	}
-	if err := h.Validate(); err != nil {
-		tb.Fatalf("the test's own header: %v", err)
-	}
+	check(h.Validate())
 	sealed := &fsm.SealedBatch{Header: h, Hash: h.Hash(), Payload: payload}
 	l.batches = append(l.batches, sealed)
 	l.normalized = l.normalized[:0]

@@ -37,7 +37,7 @@ func (l *replicaLog) now() int64 {
 	return l.timeMs
 }
 
-// README, three lives: what the machine seals, the zkVM layer executes from a witness and states the same root.
+// Invariant 4: the zkVM layer executes the machine's sealed batches from a witness, and states the same root.
 func TestExecutorAgreesWithTheMachine(t *testing.T) {
 	e := executor(t, zkvm.Config{})
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {

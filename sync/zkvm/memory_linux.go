@@ -21,9 +21,9 @@ func commit(b []byte) error { return unix.Mprotect(b, unix.PROT_READ|unix.PROT_W
 // release gives address space and its memory back.
 func release(b []byte) error { return unix.Munmap(b) }
 
-// confine limits the memory of an executor's process. The kernel refuses it more than limit bytes, and ends it before
+// limitMemory limits the memory of an executor's process. The kernel refuses it more than limit bytes, and ends it before
 // all other processes when the machine or the container runs out of memory.
-func confine(limit, heap int) error {
+func limitMemory(limit, heap int) error {
 	err := os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, unix.EROFS) { // in a sandbox
 		return fmt.Errorf("zkvm: let the kernel end this process first: %w", err)

@@ -10,8 +10,8 @@ func commit([]byte) error { return nil }
 
 func release([]byte) error { return nil }
 
-// confine limits the Go heap, which holds the guest's memory on this system.
-func confine(limit, _ int) error {
+// limitMemory limits the Go heap, which holds the guest's memory on this system.
+func limitMemory(limit, _ int) error {
 	debug.SetMemoryLimit(int64(limit))
 	return nil
 }

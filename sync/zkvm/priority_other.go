@@ -4,7 +4,7 @@ package zkvm
 
 import "os/exec"
 
-func apart(*exec.Cmd) {}
+func ownSession(*exec.Cmd) {}
 
 // StandBack does nothing on this system.
 func StandBack() error { return nil }

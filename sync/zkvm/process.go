@@ -1,8 +1,7 @@
 package zkvm
 
-// Invariants of this file: a process has at most one execution. A process that fails one is killed, so that nothing of it
-// is left for the next. An input is in one process at a time. A batch that needs more memory than others is executed
-// alone.
+// Invariants of this file: a process has at most one execution. A process that fails one is killed, so that the next execution
+// inherits nothing from it. An input is in one process at a time. A batch that needs more memory than others is executed alone.
 
 import (
 	"cmp"
@@ -18,11 +17,11 @@ import (
 )
 
 const (
-	// closeLimit is how long a process may take to end when it is no longer needed.
-	closeLimit = 2 * time.Second
-	// deathLimit is how long the parent waits for the memory of a killed process. On a busy machine a process with idle
+	// closeTimeout is how long a process may take to end when it is no longer needed.
+	closeTimeout = 2 * time.Second
+	// reapTimeout is how long the parent waits for the memory of a killed process. On a busy machine a process with idle
 	// priority is slow even to end.
-	deathLimit = 10 * time.Second
+	reapTimeout = 10 * time.Second
 )
 
 // An execution in the background may take patience, and so much more for each transition and each byte of input. Then it
@@ -52,8 +51,8 @@ const (
 // processLimit returns the memory limit of a process whose guest may have memoryBytes.
 func processLimit(memoryBytes int) int { return memoryBytes + max(processBytes, memoryBytes/2) }
 
-// backFlag tells a process to stand back.
-const backFlag = "--back"
+// backgroundFlag tells a process to take idle priority.
+const backgroundFlag = "--back"
 
 // Processes runs the guest in separate processes with idle priority. So an execution takes no processor time that the
 // replica needs, does not hold up its garbage collector, and cannot exhaust its memory. Processes has Executor's contract
@@ -75,10 +74,10 @@ type Processes struct {
 
 // process is one child.
 type process struct {
-	cmd  *exec.Cmd
-	in   io.WriteCloser
-	out  io.ReadCloser
-	back bool // whether it has idle priority
+	cmd        *exec.Cmd
+	in         io.WriteCloser
+	out        io.ReadCloser
+	background bool // whether it has idle priority
 }
 
 // OpenProcesses starts the first process, so that a wrong command fails here. command is the program with its first
@@ -115,10 +114,10 @@ func (p *Processes) Execute(ctx context.Context, input []byte) (*Result, error) 
 		return nil, err
 	}
 	inBackground := patience + time.Duration(c.header.Transitions)*patiencePerTransition + time.Duration(len(input))*patiencePerByte
-	x, outcome, err := p.beside(ctx, input, inBackground)
+	x, outcome, err := p.runShared(ctx, input, inBackground)
 	if ctx.Err() == nil && (err != nil || errors.Is(outcome, ErrMemory)) && p.config.MemoryBytes < LargeMemoryBytes {
 		p.log.WarnContext(ctx, "batch needs an executor of its own", slog.Uint64("batch", c.header.Number), slog.Any("error", cmp.Or(err, outcome)))
-		x, outcome, err = p.byItself(ctx, input)
+		x, outcome, err = p.runAlone(ctx, input)
 	}
 	switch {
 	case ctx.Err() != nil && err != nil:
@@ -128,11 +127,11 @@ func (p *Processes) Execute(ctx context.Context, input []byte) (*Result, error) 
 	case outcome != nil:
 		return nil, outcome
 	}
-	return x.conclude(input)
+	return x.decodeAndCompare(input)
 }
 
-// beside executes input while others run: first in the background, and with normal priority if that takes too long.
-func (p *Processes) beside(ctx context.Context, input []byte, patience time.Duration) (*execution, error, error) {
+// runShared executes input while others run: first in the background, and with normal priority if that takes too long.
+func (p *Processes) runShared(ctx context.Context, input []byte, patience time.Duration) (*execution, error, error) {
 	select {
 	case p.slots <- struct{}{}:
 		defer func() { <-p.slots }()
@@ -143,7 +142,7 @@ func (p *Processes) beside(ctx context.Context, input []byte, patience time.Dura
 	busy := time.Since(p.starved) < busySpell
 	p.mu.Unlock()
 	if !busy {
-		x, outcome, err := p.one(ctx, input, p.config.MemoryBytes, patience)
+		x, outcome, err := p.runInProcess(ctx, input, p.config.MemoryBytes, patience)
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return x, outcome, err
 		}
@@ -151,11 +150,11 @@ func (p *Processes) beside(ctx context.Context, input []byte, patience time.Dura
 		p.starved = time.Now()
 		p.mu.Unlock()
 	}
-	return p.one(ctx, input, p.config.MemoryBytes, 0)
+	return p.runInProcess(ctx, input, p.config.MemoryBytes, 0)
 }
 
-// byItself executes input once no other execution is under way, with all the memory that a guest can have.
-func (p *Processes) byItself(ctx context.Context, input []byte) (*execution, error, error) {
+// runAlone executes input once no other execution is under way, with all the memory that a guest can have.
+func (p *Processes) runAlone(ctx context.Context, input []byte) (*execution, error, error) {
 	select {
 	case p.alone <- struct{}{}:
 		defer func() { <-p.alone }()
@@ -170,19 +169,19 @@ func (p *Processes) byItself(ctx context.Context, input []byte) (*execution, err
 			return nil, nil, ctx.Err()
 		}
 	}
-	return p.one(ctx, input, LargeMemoryBytes, 0)
+	return p.runInProcess(ctx, input, LargeMemoryBytes, 0)
 }
 
-// one executes input in one process: in the background for at most patience, or with normal priority if patience is 0.
+// runInProcess executes input in one process: in the background for at most patience, or with normal priority if patience is 0.
 // The process is gone afterwards unless it can execute the next input.
-func (p *Processes) one(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
-	back := patience > 0
-	c, err := p.take(ctx, memoryBytes, back)
+func (p *Processes) runInProcess(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
+	background := patience > 0
+	c, err := p.take(ctx, memoryBytes, background)
 	if err != nil {
 		return nil, nil, err
 	}
 	asked := ctx
-	if back {
+	if background {
 		var cancel context.CancelFunc
 		asked, cancel = context.WithTimeout(ctx, patience)
 		defer cancel()
@@ -192,10 +191,10 @@ func (p *Processes) one(ctx context.Context, input []byte, memoryBytes int, pati
 		p.giveBack(c)
 		return x, outcome, nil
 	}
-	select { // the next process has the memory of this one
-	case <-c.bury():
+	select { // the next process needs the memory of this one
+	case <-c.killAndReap():
 	case <-ctx.Done():
-	case <-time.After(deathLimit):
+	case <-time.After(reapTimeout):
 	}
 	return x, outcome, err
 }
@@ -214,19 +213,19 @@ func (p *Processes) Close(context.Context) error {
 }
 
 // take returns a kept process or a new one. It ends the kept ones with the other priority that it meets.
-func (p *Processes) take(ctx context.Context, memoryBytes int, back bool) (*process, error) {
+func (p *Processes) take(ctx context.Context, memoryBytes int, background bool) (*process, error) {
 	p.mu.Lock()
 	for n := len(p.idle); n > 0 && memoryBytes == p.config.MemoryBytes; n-- {
 		c := p.idle[n-1]
 		p.idle = p.idle[:n-1]
-		if c.back == back {
+		if c.background == background {
 			p.mu.Unlock()
 			return c, nil
 		}
-		c.bury()
+		c.killAndReap()
 	}
 	p.mu.Unlock()
-	return p.start(ctx, memoryBytes, back)
+	return p.start(ctx, memoryBytes, background)
 }
 
 func (p *Processes) giveBack(c *process) {
@@ -237,15 +236,15 @@ func (p *Processes) giveBack(c *process) {
 
 // start starts a process and waits until it is ready. That can take longer than a leader's duty may outlast its term, so the
 // wait ends with ctx.
-func (p *Processes) start(ctx context.Context, memoryBytes int, back bool) (_ *process, err error) {
+func (p *Processes) start(ctx context.Context, memoryBytes int, background bool) (_ *process, err error) {
 	args := append(p.command[1:len(p.command):len(p.command)],
 		"--memory", strconv.Itoa(memoryBytes), "--input", strconv.Itoa(p.config.InputBytes), "--cache", p.config.CacheDir)
-	if back {
-		args = append(args, backFlag)
+	if background {
+		args = append(args, backgroundFlag)
 	}
-	c := &process{cmd: exec.Command(p.command[0], args...), back: back} //nolint:noctx // it outlives the call that started it
-	apart(c.cmd)
-	c.cmd.Stderr = &lines{log: p.log}
+	c := &process{cmd: exec.Command(p.command[0], args...), background: background} //nolint:noctx // it outlives the call that started it
+	ownSession(c.cmd)
+	c.cmd.Stderr = &stderrLogger{log: p.log}
 	if c.in, err = c.cmd.StdinPipe(); err == nil {
 		c.out, err = c.cmd.StdoutPipe()
 	}
@@ -264,7 +263,7 @@ func (p *Processes) start(ctx context.Context, memoryBytes int, back bool) (_ *p
 		err = fmt.Errorf("%w: it runs other guests than this program has", errProtocol)
 	}
 	if err != nil {
-		c.bury()
+		c.killAndReap()
 		return nil, err
 	}
 	return c, nil
@@ -292,8 +291,8 @@ func (c *process) kill() {
 	_, _ = c.in.Close(), c.out.Close()
 }
 
-// bury kills a process. The channel is closed when its memory is free again.
-func (c *process) bury() <-chan struct{} {
+// killAndReap kills a process. The channel is closed when its memory is free again.
+func (c *process) killAndReap() <-chan struct{} {
 	c.kill()
 	dead := make(chan struct{})
 	go func() {
@@ -308,7 +307,7 @@ func (c *process) end() error {
 	ended := make(chan error, 1)
 	err := c.in.Close()
 	go func() { ended <- c.cmd.Wait() }()
-	timer := time.NewTimer(closeLimit)
+	timer := time.NewTimer(closeTimeout)
 	defer timer.Stop()
 	select {
 	case werr := <-ended:
@@ -321,10 +320,10 @@ func (c *process) end() error {
 	return nil
 }
 
-// lines logs what a process writes to standard error.
-type lines struct{ log *slog.Logger }
+// stderrLogger logs what a process writes to standard error.
+type stderrLogger struct{ log *slog.Logger }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *stderrLogger) Write(b []byte) (int, error) {
 	l.log.Warn("executor's process says", slog.String("text", string(b[:min(len(b), stderrBytes)])))
 	return len(b), nil
 }

@@ -40,9 +40,9 @@ func child(kind string) int {
 		if err := zkvm.Serve(context.Background(), config, func() {}, os.Stdin, os.Stdout); err != nil {
 			return 1
 		}
-	case "capped": // as much memory as the parent says; of those that have more than usual one at a time
+	case "capped": // takes the parent's memory cap; fails if two large processes run at a time
 		memory := memoryFlag()
-		if memory == zkvm.LargeMemoryBytes && !takes(os.Getenv(notesEnv)) {
+		if memory == zkvm.LargeMemoryBytes && !tryLock(os.Getenv(notesEnv)) {
 			return 1
 		}
 		if err := zkvm.Serve(context.Background(), zkvm.Config{CacheDir: os.Getenv(cacheEnv), MemoryBytes: memory}, func() {}, os.Stdin, os.Stdout); err != nil {
@@ -53,7 +53,7 @@ func child(kind string) int {
 		if config.MemoryBytes == zkvm.LargeMemoryBytes {
 			return 1
 		}
-		_ = zkvm.Serve(context.Background(), config, devour, os.Stdin, os.Stdout)
+		_ = zkvm.Serve(context.Background(), config, allocateUntilRefused, os.Stdin, os.Stdout)
 	case "starved": // in the background alone
 		if slices.Contains(os.Args, "--back") {
 			return child("mute")
@@ -82,11 +82,11 @@ func child(kind string) int {
 	return 0
 }
 
-// memoryFlag is what the parent gives this process.
+// memoryFlag returns the memory cap that the parent gives this process.
 func memoryFlag() int { return must(strconv.Atoi(os.Args[slices.Index(os.Args, "--memory")+1])) }
 
-// devour notes the process's place in the kernel's list of victims, and then how many MiB it has got, until it gets no more.
-func devour() {
+// allocateUntilRefused notes the process's oom_score_adj, and then how many MiB it has got, until it gets no more.
+func allocateUntilRefused() {
 	notes := must(os.Create(os.Getenv(notesEnv)))
 	_, _ = notes.Write(must(os.ReadFile("/proc/self/oom_score_adj")))
 	for got := 64; ; got += 64 {
@@ -96,8 +96,8 @@ func devour() {
 	}
 }
 
-// takes says whether no other process that lives has taken the file.
-func takes(path string) bool {
+// tryLock locks a file until the process ends; false if another process has the lock.
+func tryLock(path string) bool {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	return err == nil && unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == nil
 }
@@ -124,8 +124,7 @@ func processes(t *testing.T, kind string, config zkvm.Config) (*zkvm.Processes, 
 	return p, err
 }
 
-// A process gives what the executor gives, side by side too, and a refusal, a cap and another program version pass as
-// themselves.
+// A process gives the executor's results, also concurrently, and its errors: refusal, divergence, version and input cap.
 func TestProcessesAnswerAsTheExecutor(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
@@ -172,8 +171,8 @@ func TestProcessesAnswerAsTheExecutor(t *testing.T) {
 	}
 }
 
-// A process that ends, does not keep to the protocol or is not waited for any more says nothing about the batch, and is
-// ended; one that runs another guest is none.
+// A process that dies, breaks the protocol or is cancelled is killed, and says nothing about the batch. OpenProcesses refuses a
+// process that runs another guest.
 func TestBrokenProcesses(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
@@ -210,7 +209,7 @@ func TestBrokenProcesses(t *testing.T) {
 	}
 }
 
-// An execution that nobody has processor time for in the background is begun again where it has.
+// An execution that gets no processor time in the background is begun again with normal priority.
 func TestStarvedExecutionIsBegunAgain(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
@@ -246,7 +245,7 @@ func TestStartEndsWithTheContext(t *testing.T) {
 // A batch whose guest needs more memory than others have is executed all the same, by itself.
 func TestLargeBatchIsExecutedByItself(t *testing.T) {
 	x := newExchange(t, 20_000, fsm.Version)
-	x.submit(stampedes()["cancel"](x, 10_000))
+	x.submit(costliestGroups()["cancel"](x, 10_000))
 	task, err := zkvm.Prepare(x.m, x.seal(), deployment)
 	check(err)
 	t.Setenv(notesEnv, filepath.Join(t.TempDir(), "alone"))

@@ -5,7 +5,7 @@ package zkvm
 //
 // The bytes depend on more than the guest's behaviour. In a package that the guest links, a new file, a moved line of a linked
 // function, or a new method of a linked type gives other bytes, and so another key for SP1. A contract holds one key for each
-// version. So after a release, other bytes need a new version. Code that the guest does not need belongs into a package above.
+// version. So after a release, other bytes need a new version. Code that the guest does not need belongs in a package above.
 
 import (
 	"crypto/sha256"

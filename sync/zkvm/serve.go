@@ -54,7 +54,7 @@ func Serve(ctx context.Context, config Config, ready func(), in io.Reader, out i
 		return fmt.Errorf("zkvm: configuration: %w", err)
 	}
 	config = config.withDefaults()
-	if err = confine(processLimit(config.MemoryBytes), processLimit(config.MemoryBytes)-config.MemoryBytes); err != nil {
+	if err = limitMemory(processLimit(config.MemoryBytes), processLimit(config.MemoryBytes)-config.MemoryBytes); err != nil {
 		return err
 	}
 	id, err := ids()

@@ -43,7 +43,7 @@ func agree(t *testing.T, e *zkvm.Executor, l *ledger, n uint64) {
 	if !bytes.Equal(run.Hints, result.Diff) {
 		t.Fatalf("batch %d: diff %x, the executor's is %x", n, run.Hints, result.Diff)
 	}
-	// The precompiles hash what the host hashes for the wasm guest: an extension and two compressions a block.
+	// The precompiles hash the same blocks as the wasm guest's host: an extension and two compressions for each.
 	if blocks := result.Stats.HashedBlocks; run.Extends != blocks+1 || run.Compresses != 2*blocks {
 		t.Fatalf("batch %d: %d extensions and %d compressions for %d blocks", n, run.Extends, run.Compresses, blocks)
 	}
@@ -61,10 +61,10 @@ func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 		t.Run(kind.String(), func(t *testing.T) {
 			l, f := newLedger(kind), newTraders(uint64(seed)+21, 12, 2)
 			l.applyAll(t, f.setup())
-			l.seal(t)
+			l.seal()
 			for _, size := range []int{1, 40, 300} {
 				l.fill(f, size)
-				l.seal(t)
+				l.seal()
 			}
 			for n := uint64(1); n < uint64(len(l.batches)); n++ {
 				agree(t, e, l, n)
@@ -74,9 +74,9 @@ func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 	t.Run("generated", func(t *testing.T) {
 		l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(5, workload.Options{Accounts: 100, Live: 400}))
 		l.applyAll(t, f.Setup())
-		l.seal(t)
+		l.seal()
 		l.play(f, 700)
-		agree(t, e, l, l.seal(t).Header.Number)
+		agree(t, e, l, l.seal().Header.Number)
 	})
 	t.Run("recorded", func(t *testing.T) {
 		f, closeFlow, err := workload.OpenBitstamp(recording(t))
@@ -84,10 +84,10 @@ func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 		defer func() { check(closeFlow()) }()
 		l := newLedger(batch.PayloadTransitions)
 		l.applyAll(t, f.Setup())
-		l.seal(t)
+		l.seal()
 		for range 2 {
 			l.play(f, 250)
-			agree(t, e, l, l.seal(t).Header.Number)
+			agree(t, e, l, l.seal().Header.Number)
 		}
 	})
 }
@@ -109,11 +109,11 @@ func recording(t *testing.T) string {
 	return path
 }
 
-// A refused input is no output: the run ends with another status, of which nobody verifies a proof.
+// A refused input gives no output. The run ends with a status that no verifier accepts.
 func TestSP1ProgramRefusesWhatTheGuestRefuses(t *testing.T) {
 	l, f := newLedger(batch.PayloadTransitions), newTraders(3, 4, 1)
 	l.applyAll(t, f.setup())
-	l.seal(t)
+	l.seal()
 	input := must(zkvm.InputOf(l, 1, deployment))
 	forged := bytes.Clone(input)
 	forged[len(forged)-1] ^= 1

@@ -28,7 +28,7 @@ type Task struct {
 // was released.
 func Prepare(source Source, n uint64, deployment guest.Deployment) (*Task, error) {
 	var task *Task
-	err := between(source, n, func(sealed *fsm.SealedBatch, pre, post *tree.View) error {
+	err := withVersions(source, n, func(sealed *fsm.SealedBatch, pre, post *tree.View) error {
 		task = &Task{Header: sealed.Header, Deployment: deployment}
 		return aside.Do(func() (err error) {
 			if task.Input, err = Input(pre, post, sealed.Header, sealed.Payload, deployment); err == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// Issue 5.1: the extracted post-state diff is compared with the local diff, so that a mismatch names the keys.
+// Judge compares the guest's net diff with the local one, so that a mismatch names the keys.
 func TestMismatchNamesTheKeys(t *testing.T) {
 	l, n := sample(t)
 	task, err := zkvm.Prepare(l, n, deployment)
@@ -44,7 +44,7 @@ func TestMismatchNamesTheKeys(t *testing.T) {
 		stated := *result
 		stated.Diff = batch.EncodeDiff(nil, wrong)
 		stated.Journal.PostRoot[3] ^= 1
-		// Whatever the executor itself says of it.
+		// The executor's own judgement does not count.
 		checkNames(t, task.Judge(&stated, nil), []string{"post_root", "diff"}, want)
 		checkNames(t, task.Judge(&stated, &zkvm.DivergenceError{Fields: []string{"nothing"}}), []string{"post_root", "diff"}, want)
 	})
@@ -87,7 +87,7 @@ func checkNames(t *testing.T, err error, fields, names []string) {
 	}
 }
 
-// Property: what Differences finds is what a comparison of two maps finds.
+// Property: Differences finds the same keys as a comparison of two maps.
 func TestDifferencesAgainstMaps(t *testing.T) {
 	change := rapid.Custom(func(t *rapid.T) tree.Change {
 		c := tree.Change{Key: rapid.SliceOfN(rapid.ByteRange(0, 2), 1, 3).Draw(t, "key"), Delete: rapid.Bool().Draw(t, "delete")}

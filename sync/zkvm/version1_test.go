@@ -22,7 +22,7 @@ func TestVersion1IsAsReleased(t *testing.T) {
 		l.applyAll(t, f.setup())
 		for _, size := range []int{0, 3000, 5, 50, 500, 5, 2000} {
 			l.fill(f, size)
-			sealed := l.seal(t)
+			sealed := l.seal()
 			input := must(zkvm.InputOf(l, sealed.Header.Number, deployment))
 			result := must(e.Execute(t.Context(), input))
 			inputs.Write(input)

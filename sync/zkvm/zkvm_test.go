@@ -55,10 +55,10 @@ func TestExecutorStatesTheLocalRoot(t *testing.T) {
 		t.Run(kind.String(), func(t *testing.T) {
 			l, f := newLedger(kind), newTraders(1, 40, 2)
 			l.applyAll(t, f.setup())
-			l.seal(t)
+			l.seal()
 			for range 6 {
 				l.fill(f, 700)
-				l.seal(t)
+				l.seal()
 			}
 			for n := uint64(1); n < uint64(len(l.batches)); n++ {
 				input, err := zkvm.InputOf(l, n, deployment)
@@ -87,10 +87,10 @@ func TestExecutorFollowsTheGeneratedFlow(t *testing.T) {
 	e := executor(t, zkvm.Config{})
 	l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(11, workload.Options{Accounts: 300, Live: 1000}))
 	l.applyAll(t, f.Setup())
-	l.seal(t)
+	l.seal()
 	for range 4 {
 		l.play(f, 3000)
-		n := l.seal(t).Header.Number
+		n := l.seal().Header.Number
 		input, err := zkvm.InputOf(l, n, deployment)
 		if err != nil {
 			t.Fatal(err)
@@ -116,7 +116,7 @@ func TestGuestAgreesOnRandomFlows(t *testing.T) {
 			if len(l.normalized) == 0 {
 				continue
 			}
-			sealed := l.seal(t)
+			sealed := l.seal()
 			output, err := guest.Run(must(zkvm.InputOf(l, sealed.Header.Number, deployment)), guest.Host{})
 			if err != nil {
 				rt.Fatal(err)

@@ -58,7 +58,7 @@ func readManifest(t *testing.T, dir string, a zkvm.Artifact) (m zkvm.Manifest) {
 	return m
 }
 
-// What generate writes is what the package embeds and reads.
+// generate writes the files that package zkvm embeds and reads.
 func TestGenerateWritesTheArtifacts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it builds what TestCommittedGuestIsWhatTheSourceGives has built")
@@ -94,7 +94,7 @@ func TestGuestBuildsForMIPSProvers(t *testing.T) {
 	}
 }
 
-// README (layout): the guest imports pure packages only: no time, randomness, goroutines, I/O or logging.
+// The guest imports pure packages only: no time, randomness, goroutines, I/O or logging.
 func TestGuestImportsPurePackagesOnly(t *testing.T) {
 	const module = "github.com/holdfast-rollup/holdfast/"
 	allowed := []string{

@@ -50,7 +50,7 @@ func TestTranslateWritesRV64IMOnly(t *testing.T) {
 	}
 }
 
-// A word that nobody thought of, and one whose operands leave no register free, end the build with their place.
+// An unknown word, and one whose operands leave no register free, end the build with an error that names their place.
 func TestTranslateRefusesWhatItDoesNotKnow(t *testing.T) {
 	for name, w := range map[string]uint32{
 		"compressed": 0x4505, "AMOMAX": 0xa0c5b52f, "AMOOR that loses its operand": 0x40b5b5af, "AMOADD of the scratch register": 0x01f5b52f,

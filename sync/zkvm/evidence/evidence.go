@@ -1,6 +1,6 @@
 package evidence
 
-// Invariant of this file: what Decode accepts, Append writes again byte by byte.
+// Invariant of this file: if Decode accepts a file, Append writes the same bytes again.
 
 import (
 	"bytes"

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,8 +44,8 @@ func (s *source) View(n uint64) (*tree.View, error)       { return s.tree.View(s
 
 var deployment = guest.Deployment{ChainID: 1337, Contract: command.Address{1}}
 
-func taskOf(tb testing.TB) *zkvm.Task {
-	tb.Helper()
+// newTask returns the task of a small first batch.
+func newTask() *zkvm.Task {
 	s := &source{tree: tree.New(tree.Options{})}
 	var pre tree.Hash
 	s.versions[0], pre = s.tree.Seal()
@@ -59,7 +60,7 @@ func taskOf(tb testing.TB) *zkvm.Task {
 	} {
 		var r state.Receipt
 		if payload = state.Apply(store, &t, &r, payload); r.Code != state.Accepted {
-			tb.Fatalf("%+v: %v", t, r.Code)
+			panic(fmt.Sprintf("%+v: %v", t, r.Code))
 		}
 	}
 	s.versions[1], _ = s.tree.Seal()
@@ -70,7 +71,7 @@ func taskOf(tb testing.TB) *zkvm.Task {
 		ProgramVersion: guest.ProgramVersion,
 	}
 	s.sealed = &fsm.SealedBatch{Header: h, Payload: encoded}
-	// The guest's own word makes the header of an honest replica.
+	// The guest's result gives the header of an honest replica.
 	output := must(guest.Run(must(zkvm.InputOf(s, 1, deployment)), guest.Host{}))
 	j := must(guest.DecodeJournal(output[:guest.JournalSize]))
 	h.PostRoot, h.PayloadHash, h.InboxFrom, h.InboxTo, h.InboxHash = j.PostRoot, j.PayloadHash, j.InboxFrom, j.InboxTo, j.InboxHash
@@ -91,7 +92,7 @@ func (honest) Execute(_ context.Context, input []byte) (*zkvm.Result, error) {
 	return &zkvm.Result{Journal: j, Diff: output[guest.JournalSize:]}, nil
 }
 
-// lying spoils what an honest executor gives.
+// lying changes the result of an honest executor.
 type lying struct {
 	honest
 
@@ -110,14 +111,14 @@ func otherRoot(r *zkvm.Result) { r.Journal.PostRoot[0] ^= 1 }
 
 func mismatchOf(tb testing.TB) *evidence.Mismatch {
 	tb.Helper()
-	task := taskOf(tb)
+	task := newTask()
 	result := must(lying{spoil: otherRoot}.Execute(tb.Context(), task.Input))
 	return evidence.Of(task, result, nil, "b", 77)
 }
 
 // The evidence is in a file that replays offline, and the replay says which side is right.
 func TestReplaySaysWhichSideIsRight(t *testing.T) {
-	honestly := taskOf(t)
+	honestly := newTask()
 	spoilt := *honestly // of a replica that sealed another root
 	spoilt.Header.PostRoot[5] ^= 1
 	in := must(guest.DecodeInput(honestly.Input))
@@ -167,7 +168,7 @@ func TestReplaySaysWhichSideIsRight(t *testing.T) {
 	}
 }
 
-// An executor that cannot say anything says nothing about the file.
+// Replay returns an executor's failure as an error, and judges nothing.
 func TestReplayPassesOnWhatTheExecutorCannotDo(t *testing.T) {
 	m := mismatchOf(t)
 	if _, err := evidence.Replay(t.Context(), failing{}, m); !errors.Is(err, zkvm.ErrMemory) {
@@ -183,7 +184,7 @@ type failing struct{}
 
 func (failing) Execute(context.Context, []byte) (*zkvm.Result, error) { return nil, zkvm.ErrMemory }
 
-// Property: a file comes back, and no prefix, no longer one and none with a bit flipped is one.
+// Property: a file decodes to its mismatch. A prefix, a longer file and a flipped bit are refused.
 func TestFileComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		part := rapid.SliceOfN(rapid.Byte(), 0, 100)
@@ -212,14 +213,14 @@ func TestFileComesBack(t *testing.T) {
 	})
 }
 
-// style: fuzz where bytes come in. What is accepted is written again byte by byte.
+// A file that decodes is encoded to the same bytes.
 func FuzzDecode(f *testing.F) {
 	m := mismatchOf(f)
 	f.Add(m.Append(nil))
 	m.Refusal = &zkvm.RefusalError{Code: guest.CodeWitness, Message: "m"}
 	f.Add(m.Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		// Behind the checksum, which no fuzzer finds.
+		// Also with a valid checksum, which no fuzzer would find.
 		for _, c := range [][]byte{b, evidence.Seal(b)} {
 			m, err := evidence.Decode(c)
 			if err != nil {

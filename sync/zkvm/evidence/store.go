@@ -85,7 +85,7 @@ func (s *Store) Write(m *Mismatch) (string, error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
-		if err == nil && known.answers(m) || i > maxPerHeader {
+		if err == nil && known.equalButForTime(m) || i > maxPerHeader {
 			return name, nil
 		}
 		name = fmt.Sprintf("%s-%d%s", base, i, Extension)
@@ -99,8 +99,8 @@ func (s *Store) Write(m *Mismatch) (string, error) {
 	return name, nil
 }
 
-// answers says whether two mismatches of one header differ at most in their times.
-func (m *Mismatch) answers(o *Mismatch) bool {
+// equalButForTime says whether two mismatches of one header differ at most in their times.
+func (m *Mismatch) equalButForTime(o *Mismatch) bool {
 	same := *o
 	same.TimeMs = m.TimeMs
 	return string(m.Append(nil)) == string(same.Append(nil))

@@ -2,9 +2,18 @@
 // Journal. cmd/guest wraps it for wasip1/wasm and for provers. Tests and fuzzers call the same function, built
 // natively.
 //
+//	in := guest.Input{Header: header, Transitions: payload, Hints: hints, Witness: witness}
+//	output, err := guest.Run(in.Append(nil), guest.Host{})
+//	journal, err := guest.DecodeJournal(output[:guest.JournalSize]) // the net diff follows it
+//
 // It imports only the pure packages of fsm and the pure part of the standard library: no time, randomness, goroutines,
 // floats, files or logging. Some functions differ between hosts, above all the hashing of 64-byte blocks. Host
 // provides them.
+//
+// # Duties of the caller
+//
+// Compare the journal with the sealed header (zkvm.Compare). Run states its own result, and returns no error if that differs from
+// the header's.
 //
 // # What a journal proves
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// contracts: the journal has one fixed layout.
+// The journal has one fixed layout, which the contract relies on.
 func TestJournalComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := rapid.SliceOfN(rapid.Byte(), guest.JournalSize, guest.JournalSize).Draw(t, "journal")
@@ -112,8 +112,7 @@ func seedInput(tb testing.TB) []byte {
 	return in.Append(nil)
 }
 
-// style: fuzz where bytes come in. Whatever they are, Run neither panics nor states a pre-root that its witness does
-// not have.
+// For any input, Run neither panics nor states a pre-root that its witness does not have.
 func FuzzRun(f *testing.F) {
 	seed := seedInput(f)
 	if _, err := guest.Run(seed, guest.Host{}); err != nil {

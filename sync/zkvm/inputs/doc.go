@@ -1,9 +1,16 @@
 // Package inputs keeps the guest's inputs of batches that wait for a proof, in files of this replica.
 //
-// A proof may come hours after its batch was executed. By then the tree versions that the input is made of are long released, and
-// a restart keeps only the newest version. So every replica writes the input down while it has the versions. The replica that
-// executes a batch does so before it states the result. An input depends on sealed versions alone: every replica writes the same
-// bytes, and a prover may get them from any replica.
+//	store, err := inputs.Open(dir, limit)
+//	err = store.Save(inputs.Key{Batch: 1, HeaderHash: hash}, input)
+//	input, digest, err := store.Load(inputs.Key{Batch: 1, HeaderHash: hash})
+//	err = store.Keep(func(k inputs.Key) bool { return k.Batch > 1 }) // batch 1 is proved
+//
+// # Duties of the caller
+//
+//   - Save an input while the replica has the batch's versions. The replica that executes a batch saves it before it states
+//     the result.
+//   - Remove the inputs of proved and of rolled-back batches ([Store.Keep]).
+//   - Open a directory in one process at a time. A Store may be used concurrently.
 //
 // # File
 //
@@ -21,7 +28,9 @@
 // even if later ones came first. Inputs that fill such gaps may take the files beyond the limit: to at most twice the limit, and
 // one input more for each that is saved at the same time.
 //
-// # Concurrency
+// # Why not make an input when a prover asks
 //
-// A Store may be used concurrently; one process at a time may have a directory.
+// A proof may come hours after its batch was executed. By then the tree versions that the input is made of are long released, and
+// a restart keeps only the newest version. An input depends on sealed versions alone: every replica writes the same bytes, and a
+// prover may get them from any replica.
 package inputs

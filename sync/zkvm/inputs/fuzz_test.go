@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Decoders: no panic, and nothing is an input that was not written as one.
+// decode does not panic, and accepts only files in the form that Save writes.
 func FuzzDecode(f *testing.F) {
 	input := []byte("an input")
 	digest := sha256.Sum256(input)

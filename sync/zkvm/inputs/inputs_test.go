@@ -44,7 +44,7 @@ func loads(t *testing.T, s *inputs.Store, k inputs.Key, want []byte) {
 	}
 }
 
-// Load gives what Save was given, also after a restart; what is under another header is another input.
+// Load returns the saved input, also after a restart. A key with another header hash names another input.
 func TestInputsSurviveRestart(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "inputs")
 	s := open(t, dir)
@@ -62,7 +62,7 @@ func TestInputsSurviveRestart(t *testing.T) {
 	}
 }
 
-// What nobody waits for any more goes; what is wanted stays.
+// Keep removes the inputs that are not wanted, and no others.
 func TestKeep(t *testing.T) {
 	s := open(t, t.TempDir())
 	for n := range uint64(5) {
@@ -132,7 +132,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// No more than the limit is kept, however often it is opened; what is removed, or replaced, makes room or takes none.
+// The limit holds after a restart too. A removed input makes room, and saving an input again takes none.
 func TestLimit(t *testing.T) {
 	dir := t.TempDir()
 	s := openWith(t, dir, 300)
@@ -160,7 +160,8 @@ func TestLimit(t *testing.T) {
 	}
 }
 
-// Later batches keep no earlier one out: it would never be executed, and so they never proved.
+// The inputs of later batches never keep an earlier one out. That batch would never be executed, and so the later ones never
+// proved.
 func TestTheOldestIsAlwaysTaken(t *testing.T) {
 	s := openWith(t, t.TempDir(), 100)
 	input := make([]byte, 200)

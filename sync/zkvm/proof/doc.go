@@ -1,5 +1,15 @@
 // Package proof verifies Groth16 proofs of zkVMs in Go, before a wei is spent on them.
 //
+//	registry, err := proof.NewRegistry(chainID, key)
+//	statement := proof.Statement{Program: program, Public: journal}
+//	err = registry.Verify(key.System, statement, p) // nil, a *MalformedError or an *InvalidError
+//
+// # Duties of the caller
+//
+// Decide which program you want, and make the public values yourself. Never take either from the prover.
+//
+// # Versions
+//
 // A Registry holds the verifying keys that an operator installed and verifies proofs by the version that their first
 // four bytes name:
 //
@@ -28,10 +38,9 @@
 //
 // # What a proof says
 //
-// That the named program, run by the named version's prover, wrote the public values. The caller decides which program
-// it wants and makes the public values itself; it never takes either from the prover. The development system's proofs
-// (package develop) say nothing at all and are taken on development chains alone; so are those of RISC Zero's V5_0, which is
-// a release candidate whose circuit was corrected since. RISC Zero's fake receipts never are.
+// A proof says that the named program, run by the named version's prover, wrote the public values. The development system's
+// proofs (package develop) say nothing at all, and only development chains take them. The same holds for RISC Zero's V5_0, a
+// release candidate whose circuit was corrected since. No chain takes RISC Zero's fake receipts.
 //
 // Verification takes about a millisecond of one core and is a pure function of its arguments.
 //

@@ -8,7 +8,7 @@ import (
 	"fmt"
 )
 
-// What a MalformedError or an InvalidError may wrap.
+// Errors that a MalformedError or an InvalidError may wrap.
 var (
 	// ErrUnsupported: the selector is published, but its verifier is not here: PLONK proofs, and RISC Zero's versions
 	// before V2_1.
@@ -17,8 +17,8 @@ var (
 	ErrNoKey = errors.New("no verifying key installed")
 	// ErrCandidate: a version that was never released, on a chain that is no development chain.
 	ErrCandidate = errors.New("a release candidate whose circuit was corrected since, which development chains alone take")
-	// ErrFakeReceipt: a receipt of RISC Zero's development mode, which proves nothing. Package develop has what
-	// development chains need.
+	// ErrFakeReceipt: a receipt of RISC Zero's development mode, which proves nothing. Development chains use package develop
+	// instead.
 	ErrFakeReceipt = errors.New("a fake receipt, which proves nothing")
 	// ErrPairing: well formed, but the pairing equation does not hold: another key, program or public values, or no
 	// proof of anything.

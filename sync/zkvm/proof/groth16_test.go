@@ -98,7 +98,7 @@ func twin(t *rapid.T, p points, b body, inputs []fr.Element) bool {
 	return ok
 }
 
-// The prepared key says what the paper's equation says, for any key, whichever inputs are folded into it.
+// The prepared key agrees with the paper's equation, for any key, whichever inputs are folded into it.
 func TestPairingAgreesWithItsTwin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 5).Draw(t, "inputs")
@@ -138,7 +138,7 @@ func TestPairingAgreesWithItsTwin(t *testing.T) {
 	})
 }
 
-// facts: for SP1 v6 the verifier itself checks exit code 0 and the version's root, also where a proof states another.
+// For SP1 v6 the verifier itself checks exit code 0 and the version's root, also where a proof states another.
 func TestExitCodeAndRootAreChecked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := drawTrapdoor(t, 5)
@@ -272,7 +272,7 @@ func constants(p *points) map[string]string {
 	return m
 }
 
-// A key of constants that decodes says each of its numbers, and they are the points.
+// If a key of constants decodes, its points have exactly the numbers in the file.
 func FuzzDecodeConstants(f *testing.F) {
 	p := seedPoints()
 	doc, err := json.Marshal(constants(&p))

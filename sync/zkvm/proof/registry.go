@@ -22,9 +22,9 @@ type Statement struct {
 
 // Registry verifies proofs of the versions that it has keys of. It never changes: any number of goroutines may use it.
 type Registry struct {
-	known     []release // also those without a key
-	verifiers []verifier
-	careful   bool // takes no candidates
+	known             []release // also those without a key
+	verifiers         []verifier
+	refusesCandidates bool // takes no candidates
 }
 
 type verifier struct {
@@ -37,7 +37,7 @@ type verifier struct {
 // depends on them. Errors are *KeyError, all of them joined.
 func NewRegistry(chainID uint64, keys ...Key) (*Registry, error) {
 	development := chainID == 1337 || chainID == 31337
-	reg := &Registry{known: releases(), careful: !development && chainID != 0}
+	reg := &Registry{known: releases(), refusesCandidates: !development && chainID != 0}
 	var errs []error
 	for _, k := range keys {
 		if k.System == Development && !development {
@@ -137,7 +137,7 @@ func (r *Registry) Verify(system System, s Statement, proof []byte) error {
 	if err != nil {
 		return err
 	}
-	if version.Candidate && r.careful {
+	if version.Candidate && r.refusesCandidates {
 		return &InvalidError{version, ErrCandidate}
 	}
 	i := slices.IndexFunc(r.verifiers, func(v verifier) bool { return v.Version == version })

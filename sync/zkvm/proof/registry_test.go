@@ -48,7 +48,7 @@ func everyKey(tb testing.TB) *proof.Registry {
 	return registry(tb, append(specimen.Keys(tb), develop.Key())...)
 }
 
-// refused fails unless err is one of the two types that refuse a proof.
+// refused says whether err is exactly one of the two types that refuse a proof.
 func refused(err error) bool {
 	var malformed *proof.MalformedError
 	var invalid *proof.InvalidError
@@ -76,9 +76,9 @@ func TestRealProofsHold(t *testing.T) {
 	}
 }
 
-// issue: every single-byte change of proof, public values and program id is refused. A changed body is nearly always off
-// its curve, so that all 255 changes of each byte are tried; what changes the inputs alone costs a pairing each: two
-// values of each byte, and every value where HOLDFAST_EVERY_BYTE is set. -short tries every bit, and one of those.
+// Every single-byte change of proof, public values and program id is refused. A changed body is nearly always off its curve, so
+// all 255 changes of each byte are tried. A change of the inputs alone costs a pairing, so only two are tried for each byte, or
+// all if HOLDFAST_EVERY_BYTE is set. -short tries every bit of the body, and one change of the others.
 func TestEveryByteCounts(t *testing.T) {
 	all := everyKey(t)
 	var every []byte
@@ -348,7 +348,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// The key of RISC Zero is what its numbers say: any digit changed, a number missing or a member more is refused.
+// RISC Zero's key is refused with any digit changed, a number missing or a member more.
 func TestRISC0Key(t *testing.T) {
 	i := slices.IndexFunc(specimen.Keys(t), func(k proof.Key) bool { return k.System == proof.RISC0 })
 	file := specimen.Keys(t)[i].File
@@ -421,7 +421,7 @@ func TestRISC0KeyIsPublished(t *testing.T) {
 	}
 }
 
-// Whatever comes in, the answer is nil or one of the two types; and what holds is nothing but the seeds.
+// For any bytes, Verify returns nil or one of its two error types. Only the seed's proof holds.
 func FuzzVerify(f *testing.F) {
 	s := proof.Statement{Program: develop.Program([32]byte{7}), Public: []byte("public")}
 	p, err := develop.Prove(s)
@@ -454,7 +454,7 @@ func FuzzVerify(f *testing.F) {
 	})
 }
 
-// What is text is told by its digits alone, and spells one string of bytes.
+// If bytes decode as hexadecimal text, the result survives encoding and decoding again.
 func FuzzDecodeText(f *testing.F) {
 	f.Add([]byte("0x00ff\n"))
 	f.Add([]byte(" a b\tC d "))
@@ -472,7 +472,7 @@ func FuzzDecodeText(f *testing.F) {
 	})
 }
 
-// issue: proof verification takes 2 ms at most.
+// The target is at most 2 ms for a verification.
 func BenchmarkVerify(b *testing.B) {
 	all := everyKey(b)
 	for _, s := range specimens(b) {
@@ -495,7 +495,7 @@ func BenchmarkNewRegistry(b *testing.B) {
 	}
 }
 
-// A release candidate's proofs hold like any other's, and nothing of value rests on them.
+// Only development chains take the proofs of a release candidate.
 func TestCandidates(t *testing.T) {
 	key := specimen.Keys(t)[4]
 	versions, err := key.OnChain()

@@ -1,10 +1,18 @@
 // Package queue hands out batches to be proved, and records which prover has which batch.
 //
-// # What it is
+//	q := queue.New(queue.Config{Waiting: unproved})
+//	q.Begin(term)
+//	lease, err := q.Take("alice", worker, 0)
+//	claimed, err := q.Claim(lease.ID) // the proof has come: the caller verifies and records it
+//	q.Finish(claimed, queue.Recorded)
 //
-// A [Queue] holds the leases and a record of each prover, and nothing else. It asks the caller each time which batches wait for a
-// proof ([Config].Waiting). That follows from replicated state, so the queue itself is not replicated: a new leader begins with
-// an empty one, and the leases of the earlier leader end by themselves.
+// # Duties of the caller
+//
+//   - Call [Queue.Begin] and [Queue.End] with each leadership, and [Queue.Finish] after each successful [Queue.Claim].
+//   - Do not call the queue from [Config].Waiting. That runs with the queue's lock held, so that no lease is compared with an
+//     older list than the one it was given from.
+//
+// All methods may be called concurrently. Time is the process's clock.
 //
 // # Rules
 //
@@ -33,8 +41,9 @@
 // lease by guessing numbers. Provers are told apart by name. Without identities on the wire a caller can claim any name, and hold
 // more batches under many names. That cannot make a wrong proof pass, but it can delay proofs; so give provers certificates.
 //
-// # Concurrency
+// # Why the queue is not replicated
 //
-// All methods may be called concurrently. Waiting is called with the queue's lock held, so that no lease is compared with
-// an older list than the one it was given from. Time is the process's clock.
+// A [Queue] holds the leases and a record of each prover, and nothing else. It asks the caller each time which batches wait for a
+// proof, and that follows from replicated state. So a new leader begins with an empty queue, and the leases of the earlier leader
+// end by themselves.
 package queue

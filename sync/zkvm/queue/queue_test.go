@@ -79,7 +79,7 @@ func (b *bench) ended(id queue.ID, want queue.End) {
 	}
 }
 
-// Issue 5: oldest first, and two provers never hold one job.
+// The oldest batch goes out first, and two provers never hold one job.
 func TestOldestFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 3, 4, 5)
@@ -106,7 +106,7 @@ func TestTakeIsIdempotent(t *testing.T) {
 	})
 }
 
-// Issue 5: a slow or dead prover loses its lease by expiry, heartbeats extend it, and the job goes to the next one.
+// Heartbeats extend a lease. Without them it expires, and the job goes to the next prover.
 func TestExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{Lease: time.Minute}, 1)
@@ -134,7 +134,7 @@ func TestExpiry(t *testing.T) {
 	})
 }
 
-// Who keeps a batch for ever without proving it loses it, heartbeats or not.
+// A worker that never proves its batch loses it after MaxHold, despite its heartbeats.
 func TestNoLeaseOutlivesMaxHold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{Lease: time.Minute, MaxHold: 10 * time.Minute}, 1)
@@ -153,8 +153,8 @@ func TestNoLeaseOutlivesMaxHold(t *testing.T) {
 	})
 }
 
-// Issue 5: a wrong proof ends the lease and the prover waits, longer each time; others get the batch at once; a proof that
-// is recorded ends the waiting.
+// A wrong proof ends the lease, and the prover waits, longer each time. Others get the batch at once. A recorded proof resets
+// the backoff.
 func TestBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{FirstBackoff: time.Second, MaxBackoff: 10 * time.Second}, 1)
@@ -189,8 +189,8 @@ func TestBackoff(t *testing.T) {
 	})
 }
 
-// Issue 5: lease ids name the term, so a stale one after a failover gets a clear refusal; a worker that has the proof
-// already gets its batch under the new leader, not the oldest one.
+// A lease id names the term, so after a failover it is refused as stale. A worker that has the proof already gets its own batch
+// from the new leader, not the oldest one.
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 1, 2, 3)
@@ -216,7 +216,7 @@ func TestFailover(t *testing.T) {
 	})
 }
 
-// A lease is its worker's: who guesses its number neither extends nor ends it, and costs its prover nothing.
+// A caller that guesses a lease's number can neither extend nor end it.
 func TestLeasesAreTheirWorkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 1)
@@ -264,8 +264,8 @@ func TestSubmissions(t *testing.T) {
 	})
 }
 
-// What nobody can help is no strike: a submission that could not be recorded keeps its lease, a batch that a rollback
-// removed ends it.
+// A prover gets no strike without a fault of its own. A submission that could not be recorded keeps its lease, and a rollback
+// ends the lease without a backoff.
 func TestNoStrikeWithoutFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 1, 2)
@@ -307,7 +307,7 @@ func TestOnlyReadyBatchesAreHandedOut(t *testing.T) {
 	})
 }
 
-// A malicious prover is bounded: in what it holds, and in what is remembered of it and its names.
+// The queue bounds the leases of a prover, the number of names, and the ended leases that it remembers.
 func TestBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{MaxLeases: 2, MaxProvers: 3, Lease: time.Minute})
@@ -350,7 +350,7 @@ func TestBounds(t *testing.T) {
 	})
 }
 
-// step is one thing that happens to a queue; what its numbers mean depends on what it is.
+// step is one random operation on a queue. The meaning of its numbers depends on the operation.
 type step struct{ what, name, worker, pick, resume int }
 
 func drawStep(t *rapid.T) step {
@@ -361,7 +361,7 @@ func drawStep(t *rapid.T) step {
 	}
 }
 
-// The queue against what must always hold, whatever happens in which order.
+// Property: the queue's rules hold after any sequence of operations.
 func TestQueueProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		steps := rapid.SliceOfN(rapid.Custom(drawStep), 1, 120).Draw(rt, "steps")
@@ -439,7 +439,7 @@ func (x *trial) asks(s step) {
 	}
 }
 
-// holds checks what is visible of the queue.
+// holds checks the rules against the queue's State.
 func (x *trial) holds() {
 	s := x.State()
 	byProver := map[string]int{}

@@ -1,12 +1,12 @@
 // Package rv64im runs the guest as the SP1 zkVM does: it loads the ELF that `go generate ./sync/zkvm` builds, refuses
-// what SP1 would refuse, and interprets its instructions with SP1's calls.
+// it where SP1 would, and interprets its instructions with SP1's calls.
 //
 //	program, err := rv64im.Load(elf)
 //	run, err := program.Run(ctx, input)
-//	// run.Output is the journal, run.Hints the diff, run.Cycles what the prover has to prove
+//	// run.Output is the journal, run.Hints the diff, run.Cycles the number of instructions
 //
-// The interpreter makes no proof and needs no Rust. It is how tests hold the zkVM's program against the wasm guest, and how
-// `holdfast bench prove` counts cycles.
+// The interpreter makes no proof and needs no Rust. Tests use it to compare the zkVM's program with the wasm guest, and
+// `holdfast bench prove` to count cycles.
 //
 // # Stricter than SP1
 //

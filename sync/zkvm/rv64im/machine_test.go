@@ -32,7 +32,7 @@ func try(t *testing.T, h host, words ...uint32) error {
 	return err
 }
 
-// SP1's prover chooses what nobody wrote, so a run that reads it proves nothing.
+// SP1's prover chooses the content of unwritten memory and registers, so a run that reads them proves nothing.
 func TestNoRunReadsWhatNobodyWrote(t *testing.T) {
 	for name, words := range map[string][]uint32{
 		"memory":             {lui(1, 0x20), load(1)},
@@ -75,7 +75,7 @@ func TestRunRefusesWhatSP1Refuses(t *testing.T) {
 	}
 }
 
-// What SP1 cannot decode, its loader refuses; FENCE and CSR instructions it decodes, and stops there.
+// SP1's loader refuses words that it cannot decode. It decodes FENCE and CSR instructions, but a run stops at them.
 func TestDecodeKnowsRV64IMOnly(t *testing.T) {
 	for w, want := range map[uint32]Instruction{
 		0x00c58533: {Op: ADD, Rd: 10, Rs1: 11, Rs2: 12, Immediate: 12},
@@ -105,7 +105,7 @@ func TestDecodeKnowsRV64IMOnly(t *testing.T) {
 	}
 }
 
-// RISC-V defines what Go leaves to panics: division by zero, and the one that overflows.
+// RISC-V defines the results of a division by zero, at which Go panics, and of the division that overflows.
 func TestDivision(t *testing.T) {
 	const lowest, lowestWord = 1 << 63, 0xffff_ffff_8000_0000
 	const minus = ^uint64(0)

@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// circuit.go: every statement has its wires, and no wire can have another value: so the circuit has one witness.
+// Every statement has its wires, and no wire can have another value: so the circuit has one witness.
 func TestEveryWireIsBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var program, digest fr.Element

@@ -20,7 +20,7 @@ func registry(tb testing.TB) *proof.Registry {
 	return r
 }
 
-// doc.go: a development proof holds for its own program and public values, and for no other; it is the same each time.
+// A development proof holds for its own program and public values, and for no other; it is the same each time.
 func TestProofBindsItsStatement(t *testing.T) {
 	r := registry(t)
 	statement := func(t *rapid.T) proof.Statement {
@@ -55,7 +55,7 @@ func TestProofBindsItsStatement(t *testing.T) {
 	})
 }
 
-// doc.go: the layout is SP1 v5's, under a selector of its own.
+// The layout is SP1 v5's, under a selector of its own.
 func TestLayout(t *testing.T) {
 	p, err := develop.Prove(proof.Statement{})
 	if err != nil {

@@ -1,6 +1,11 @@
 // Package develop is a proof system for development chains: a Groth16 key and a prover of its own in SP1's layout. Its
 // proofs prove nothing. With them the whole path, from a prover's job to a verified batch on L1, runs on a laptop.
 //
+//	statement := proof.Statement{Program: develop.Program(id), Public: journal}
+//	p, err := develop.Prove(statement)
+//	registry, err := proof.NewRegistry(1337, develop.Key())
+//	err = registry.Verify(proof.Development, statement, p)
+//
 // # What it is not
 //
 // The setup is insecure on purpose. Its trapdoor is derived from labels in this package, and with it any statement can

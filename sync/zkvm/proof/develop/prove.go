@@ -43,7 +43,7 @@ func Prove(s proof.Statement) ([]byte, error) {
 	return out, nil
 }
 
-// prove returns the discrete logarithms of A, B and C for the randomizers r and s.
+// prove returns the discrete logarithms of A, B and C for the randomizers r and t.
 func (s *setup) prove(z *[wires]fr.Element, r, t fr.Element) (a, b, c fr.Element) {
 	var left, right, out, term fr.Element
 	for w := range wires {
