@@ -27,7 +27,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
 	r := &p.Report
 	p.config.Progress(Progress{Stage: StageAnchors})
-	all, err := headers(ctx, c.Set.Archive())
+	all, err := archivedHeaders(ctx, c.Set.Archive())
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 	var tip batch.Header
 	var failed error
 	for _, tip = range tips {
-		if err = p.follow(ctx, all, tip, from); err == nil {
+		if err = p.planFromArchive(ctx, all, tip, from); err == nil {
 			break
 		}
 		if ctx.Err() != nil {
@@ -59,15 +59,15 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 	return p, nil
 }
 
-// follow plans the replay of the history that ends at tip. If the archive lacks a batch of it, the replay needs a checkpoint of
-// that batch or a later one.
-func (p *Plan) follow(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header, from string) error {
+// planFromArchive plans the replay of the history that ends at tip. If the archive lacks a batch of it, the replay needs a
+// checkpoint of that batch or a later one.
+func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header, from string) error {
 	var broken error
-	p.wanted, p.genesis, broken = walk(ctx, p.config.Set.Archive(), all, tip)
+	p.chain.wanted, p.chain.genesis, broken = walkParents(ctx, p.config.Set.Archive(), all, tip)
 	if broken != nil && !errors.Is(broken, da.ErrAbsent) {
 		return broken
 	}
-	p.unknown, p.starts = p.wanted[0].Number-1, nil
+	p.chain.unknown, p.starts = p.chain.wanted[0].Number-1, nil
 	err := p.chooseStarts(ctx, from)
 	if broken == nil {
 		return err
@@ -78,16 +78,16 @@ func (p *Plan) follow(ctx context.Context, all map[[32]byte]batch.Header, tip ba
 	return nil
 }
 
-// sideBySide is how many headers are read concurrently, because an object store needs a round trip for each.
-const sideBySide = 64
+// headerConcurrency is how many headers are read concurrently, because an object store needs a round trip for each.
+const headerConcurrency = 64
 
-// headers reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to several
-// clusters and lineages.
-func headers(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Header, error) {
+// archivedHeaders reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to
+// several clusters and lineages.
+func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Header, error) {
 	var mu sync.Mutex // guards all
 	all := map[[32]byte]batch.Header{}
 	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(sideBySide)
+	reads.SetLimit(headerConcurrency)
 	err := archive.Entries(ctx, "", func(e da.Entry) error {
 		if !da.IsBatch(e.Name) {
 			return nil
@@ -127,9 +127,12 @@ func endingAt(all map[[32]byte]batch.Header, root [32]byte) (found []batch.Heade
 	return found
 }
 
-// walk follows the parents of a header down to the first batch. Its memory grows with the headers that exist, not with the number
-// that the header states. genesis is the root that the first batch follows. If a parent cannot be read, wanted begins with it.
-func walk(ctx context.Context, archive *da.Archive, all map[[32]byte]batch.Header, tip batch.Header) (wanted []Wanted, genesis [32]byte, err error) {
+// walkParents follows the parents of a header down to the first batch. Its memory grows with the headers that exist, not with
+// the number that the header states. genesis is the root that the first batch follows. If a parent cannot be read, wanted begins
+// with it.
+func walkParents(
+	ctx context.Context, archive *da.Archive, all map[[32]byte]batch.Header, tip batch.Header,
+) (wanted []Wanted, genesis [32]byte, err error) {
 	for h := tip; ; {
 		wanted = append(wanted, Wanted{Number: h.Number, HeaderHash: h.Hash()})
 		if h.Number == 1 {

@@ -26,7 +26,7 @@ func (p *Plan) Check(ctx context.Context) error {
 		return err
 	}
 	p.Report.Missing, p.Report.Next = gaps, p.waysBack(ctx, gaps)
-	return fmt.Errorf("recovery: %s: %w", lacking(gaps), gaps[0].err)
+	return fmt.Errorf("recovery: %s: %w", describeGaps(gaps), gaps[0].err)
 }
 
 // withWaysBack returns the error of a replay that could not fetch its next batch, with the ways back.
@@ -37,10 +37,10 @@ func (p *Plan) withWaysBack(ctx context.Context, cause error, state *fsm.Replaye
 	if err != nil || len(gaps) == 0 {
 		return failed
 	}
-	return fmt.Errorf("%w\n  %s; do one of these:\n  - %s", failed, lacking(gaps), strings.Join(p.waysBack(ctx, gaps), "\n  - "))
+	return fmt.Errorf("%w\n  %s; do one of these:\n  - %s", failed, describeGaps(gaps), strings.Join(p.waysBack(ctx, gaps), "\n  - "))
 }
 
-func lacking(gaps []Gap) string {
+func describeGaps(gaps []Gap) string {
 	count := uint64(0)
 	for _, g := range gaps {
 		count += g.Last - g.First + 1
@@ -61,9 +61,9 @@ func unanswered(err error) bool {
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
 	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: func(string, error) {}}
 	n := after
-	err = f.each(ctx, p.after(after), func(got Fetched) error {
+	err = f.each(ctx, p.chain.after(after), func(got Fetched) error {
 		n++
-		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.last() - after, Bytes: f.reads.Load()})
+		p.config.Progress(Progress{Stage: StagePayloads, Done: n - after, Total: p.chain.last() - after, Bytes: f.reads.Load()})
 		switch k := len(gaps) - 1; {
 		case got.err == nil:
 		case unanswered(got.err):
@@ -92,7 +92,7 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	if name, ok := p.checkpointAfter(ctx, last.Last); ok && !span {
 		ways = append(ways, fmt.Sprintf("begin after the missing batches: `holdfast recover checkpoint %s`", name))
 	}
-	wanted := p.after(first.First - 1)[0]
+	wanted := p.chain.after(first.First - 1)[0]
 	switch da.ProviderID(wanted.Ref.Provider) { //nolint:exhaustive // L1 names no other place for the rest
 	case da.ProviderBlob:
 		ways = append(ways, fmt.Sprintf("batch %d was published in blobs: add to da.beacon a consensus client or a blob archive that still has them", first.First))
@@ -107,7 +107,7 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	}
 	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover quorum --survivor DIR`")
 	if n := first.First - 1; n > 0 && p.config.Contract != nil {
-		ways = append(ways, fmt.Sprintf("give up the batches from %d on (`--to \"batch %d\"`); %s", first.First, n, p.belowL1(n)))
+		ways = append(ways, fmt.Sprintf("give up the batches from %d on (`--to \"batch %d\"`); %s", first.First, n, p.Report.belowL1(n)))
 	}
 	return ways
 }

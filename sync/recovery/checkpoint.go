@@ -20,7 +20,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -113,8 +112,8 @@ type Manifest struct {
 // Name is the checkpoint's name, unique in an archive.
 func (m *Manifest) Name() string { return fmt.Sprintf("%s-%016x-%016x", m.Lineage, m.Batch, m.Index) }
 
-// book says whether the checkpoint holds the order book that a history began with.
-func (m *Manifest) book() bool { return m.Batch == 0 && m.Root != Digest{} }
+// isBook says whether the checkpoint holds the order book that a history began with.
+func (m *Manifest) isBook() bool { return m.Batch == 0 && m.Root != Digest{} }
 
 func manifestName(name string) string { return checkpointPrefix + name + manifestSuffix }
 
@@ -187,9 +186,9 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	m := &Manifest{Format: manifestFormat, Term: s.Term, Node: s.Node, MadeMs: s.NowMs}
 	pr, pw := io.Pipe()
 	var summary fsm.SnapshotSummary
-	skimmed := make(chan error, 1)
+	inspected := make(chan error, 1)
 	go func() {
-		skimmed <- aside.Run(func() (failed error) {
+		inspected <- aside.Run(func() (failed error) {
 			summary, failed = fsm.InspectSnapshot(pr)
 			return failed
 		})
@@ -200,7 +199,7 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 		return failed
 	})
 	_ = pw.CloseWithError(err)
-	damage := <-skimmed
+	damage := <-inspected
 	if err != nil {
 		return nil, t, err
 	}
@@ -220,11 +219,11 @@ func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Tran
 	if err = c.archive.Put(ctx, manifestName(m.Name()), raw); err != nil {
 		return nil, t, err
 	}
-	return m, t, c.settled(ctx, m)
+	return m, t, c.removeIfIncomplete(ctx, m)
 }
 
-// settled removes a new manifest if one of its chunks was pruned before the manifest named it.
-func (c *Checkpoints) settled(ctx context.Context, m *Manifest) error {
+// removeIfIncomplete removes a new manifest if one of its chunks was pruned before the manifest named it.
+func (c *Checkpoints) removeIfIncomplete(ctx context.Context, m *Manifest) error {
 	there := map[string]int64{}
 	err := c.archive.Entries(ctx, chunkPrefix, func(e da.Entry) error { there[e.Name] = e.Bytes; return nil })
 	if err != nil {
@@ -465,103 +464,6 @@ func (c *Checkpoints) Verify(ctx context.Context, m *Manifest, config fsm.Config
 		return v, fmt.Errorf("%w: checkpoint %s holds batch %d with root %x at index %d", ErrDamaged, m.Name(), p.Batch, p.Root, p.Index)
 	}
 	return v, nil
-}
-
-// Retention says which checkpoints stay.
-type Retention struct {
-	Keep int // how many of the newest ones of each lineage; at least 1
-	// Grace is how old a chunk that no manifest names must be before it is removed. A transfer writes its chunks before its
-	// manifest, so young ones may belong to a checkpoint in the making.
-	Grace time.Duration
-}
-
-// Pruned states what Prune removed.
-type Pruned struct {
-	Checkpoints []string `json:"checkpoints"`
-	Chunks      int      `json:"chunks"`
-	Bytes       int64    `json:"bytes"`
-}
-
-// Prune removes the checkpoints beyond the retention, and the chunks that no remaining checkpoint names. The order book that a
-// history began with always stays, and so does a pinned checkpoint.
-// If a manifest cannot be read, it stays, and so do all chunks, because it may name any of them.
-// While any process makes or reads a checkpoint, Prune removes nothing and returns da.ErrInUse. A dry run removes nothing.
-func (c *Checkpoints) Prune(ctx context.Context, r Retention, now time.Time, dryRun bool) (p Pruned, err error) {
-	if !dryRun {
-		var release func() error
-		if release, err = c.archive.HoldAlone(); err != nil {
-			return p, fmt.Errorf("prune checkpoints: %w; try again when that is done", err)
-		}
-		defer func() { err = errors.Join(err, release()) }()
-	}
-	list, err := c.List(ctx)
-	if err != nil {
-		return p, err
-	}
-	pinned, err := c.pinned(ctx)
-	if err != nil {
-		return p, err
-	}
-	p.Checkpoints = []string{}
-	kept, named, stays, unreadable := map[string]int{}, map[string]bool{}, map[string]bool{}, false
-	var manifests, chunks []string
-	for _, l := range list {
-		if l.Manifest == nil {
-			unreadable = true
-			continue
-		}
-		if !l.Manifest.book() { // a book always stays: no payload holds it
-			kept[l.Manifest.Lineage]++
-		}
-		if !l.Manifest.book() && !pinned[l.Name] && kept[l.Manifest.Lineage] > max(r.Keep, 1) {
-			p.Checkpoints = append(p.Checkpoints, l.Name)
-			manifests = append(manifests, manifestName(l.Name))
-			continue
-		}
-		stays[manifestName(l.Name)] = true
-		for _, chunk := range l.Manifest.Chunks {
-			named[chunkName(chunk.SHA256)] = true
-		}
-	}
-	if !unreadable {
-		err = c.archive.Entries(ctx, chunkPrefix, func(e da.Entry) error {
-			if !named[e.Name] && now.Sub(e.Modified) >= r.Grace {
-				chunks = append(chunks, e.Name)
-				p.Chunks++
-				p.Bytes += e.Bytes
-			}
-			return nil
-		})
-	}
-	if err != nil || dryRun {
-		return p, err
-	}
-	if err = c.archive.Remove(ctx, manifests...); err == nil {
-		err = c.archive.Remove(ctx, chunks...)
-	}
-	if err == nil && len(chunks) > 0 {
-		err = c.settleOthers(ctx, stays)
-	}
-	return p, err
-}
-
-// settleOthers removes checkpoints that were made while Prune removed chunks, if they lack one. known has the manifests that name
-// none of the removed chunks.
-func (c *Checkpoints) settleOthers(ctx context.Context, known map[string]bool) error {
-	return c.archive.Entries(ctx, checkpointPrefix, func(e da.Entry) error {
-		name, ok := strings.CutSuffix(strings.TrimPrefix(e.Name, checkpointPrefix), manifestSuffix)
-		if known[e.Name] || !ok {
-			return nil
-		}
-		m, err := c.Load(ctx, name)
-		if err == nil {
-			err = c.settled(ctx, m)
-		}
-		if errors.Is(err, ErrNoCheckpoint) || errors.Is(err, errPruned) {
-			return nil // the older checkpoints serve until the next one is made
-		}
-		return err
-	})
 }
 
 // Export writes a checkpoint's snapshot into a new file; if the file exists, the error is fs.ErrExist. It goes on from the file

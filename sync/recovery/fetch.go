@@ -79,8 +79,9 @@ func (f *fetcher) header(ctx context.Context, w Wanted) (batch.Header, error) {
 	return batch.Header{}, fmt.Errorf("%w: transaction %x does not hold the header of batch %d", ErrDamaged, w.TxHash, w.Number)
 }
 
-// ahead is how many batches are fetched before they are needed: enough to keep a slow store busy, and few enough for the memory.
-const ahead = 8
+// prefetch is how many batches are fetched before they are needed: enough to keep a slow store busy, and few enough for the
+// memory.
+const prefetch = 8
 
 // errUnfetched marks the error of a batch that no source gave.
 var errUnfetched = errors.New("a payload cannot be read")
@@ -90,13 +91,13 @@ func (f *fetcher) each(ctx context.Context, wanted []Wanted, fn func(Fetched) er
 	outer := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	queue := make(chan chan Fetched, ahead)
+	queue := make(chan chan Fetched, prefetch)
 	go func() {
 		defer close(queue)
 		for _, w := range wanted {
 			one := make(chan Fetched, 1)
 			select {
-			case queue <- one: // at most ahead are under way
+			case queue <- one: // at most prefetch are under way
 			case <-ctx.Done():
 				return
 			}

@@ -50,7 +50,7 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 		out.Checkpoints = append(out.Checkpoints, s.manifest.Name())
 	}
 	oldest := bases[standIns-1].batch
-	names, err := p.oldPayloads(ctx, oldest, before, &out)
+	names, err := oldPayloads(ctx, archive, p.chain.wanted[:oldest-1], before, &out)
 	if err != nil || dryRun || len(names) == 0 {
 		return out, err
 	}
@@ -62,7 +62,8 @@ func PrunePayloads(ctx context.Context, c Config, before time.Time, dryRun bool)
 			return out, fmt.Errorf("recovery: pin checkpoint %s: %w", name, err)
 		}
 	}
-	if err = p.markPruned(ctx, out.Last); err != nil { // first, so that no replica takes a pruned payload for a lost one
+	// The mark comes first, so that no replica takes a pruned payload for a lost one.
+	if err = markPruned(ctx, archive, p.chain.wanted, out.Last); err != nil {
 		return out, err
 	}
 	if err = archive.RemoveBatches(ctx, names...); err != nil {
@@ -83,7 +84,7 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 		if s.manifest == nil || s.batch == 0 || s.batch > p.Report.Finalized {
 			continue
 		}
-		if _, err = p.begin(ctx, s); err != nil {
+		if _, err = p.loadStart(ctx, s); err != nil {
 			p.config.Logger.WarnContext(ctx, "a checkpoint cannot stand in for payloads, the next one is tried", "checkpoint", s.name, "error", err)
 			continue
 		}
@@ -97,15 +98,14 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 	return nil, fmt.Errorf("%w, and has %d: make one with `holdfast checkpoint create`, and wait until its batch is finalized", ErrFewCheckpoints, len(found))
 }
 
-// oldPayloads returns the names of the objects to remove, of batches below a given one, and counts them in out.
-func (p *Plan) oldPayloads(ctx context.Context, below uint64, before time.Time, out *PrunedPayloads) (names []string, err error) {
-	archive := p.config.Set.Archive()
-	all, err := headers(ctx, archive)
+// oldPayloads returns the names of those objects of some batches that may be removed, and counts them in out.
+func oldPayloads(ctx context.Context, archive *da.Archive, of []Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
+	all, err := archivedHeaders(ctx, archive)
 	if err != nil {
 		return nil, err
 	}
 	old, none := map[string]bool{}, batch.WithdrawalsRoot(nil)
-	for _, w := range p.wanted[:below-1] {
+	for _, w := range of {
 		switch h, there := all[w.HeaderHash]; {
 		case !there || h.SealTimeMs >= before.UnixMilli():
 		case h.WithdrawalsRoot != none:
@@ -115,6 +115,7 @@ func (p *Plan) oldPayloads(ctx context.Context, below uint64, before time.Time, 
 			out.Batches, out.Last = out.Batches+1, w.Number
 		}
 	}
+	var names []string
 	err = archive.Entries(ctx, "", func(e da.Entry) error {
 		if hash, _, _ := strings.Cut(e.Name, "."); old[hash] && da.IsBatch(e.Name) {
 			names, out.Bytes = append(names, e.Name), out.Bytes+e.Bytes
@@ -122,55 +123,4 @@ func (p *Plan) oldPayloads(ctx context.Context, below uint64, before time.Time, 
 		return nil
 	})
 	return names, err
-}
-
-// pinned returns the names of the checkpoints that stand in for payloads.
-func (c *Checkpoints) pinned(ctx context.Context) (map[string]bool, error) {
-	names := map[string]bool{}
-	err := c.archive.Entries(ctx, pinPrefix, func(e da.Entry) error {
-		names[strings.TrimPrefix(e.Name, pinPrefix)] = true
-		return nil
-	})
-	return names, err
-}
-
-// Usage is a number of objects and their size.
-type Usage struct {
-	Objects int   `json:"objects"`
-	Bytes   int64 `json:"bytes"`
-}
-
-// Space says what an archive holds.
-type Space struct {
-	Payloads    Usage `json:"payloads"`
-	Checkpoints Usage `json:"checkpoints"`
-	Other       Usage `json:"other"`
-	// LastDay are the payloads that were written in the last 24 hours. Checkpoints replace each other, so only payloads add up.
-	LastDay Usage `json:"last_day"`
-	// WholeDay says whether the archive has older payloads, so that LastDay is a rate.
-	WholeDay bool `json:"whole_day"`
-}
-
-// MeasureSpace lists an archive. Each object counts as a whole number of blocks of so many bytes.
-func MeasureSpace(ctx context.Context, archive *da.Archive, blockBytes int64, now time.Time) (s Space, err error) {
-	err = archive.Entries(ctx, "", func(e da.Entry) error {
-		add := func(u *Usage) {
-			u.Objects++
-			u.Bytes += (e.Bytes + blockBytes - 1) / blockBytes * blockBytes
-		}
-		switch {
-		case strings.HasPrefix(e.Name, checkpointPrefix), strings.HasPrefix(e.Name, chunkPrefix):
-			add(&s.Checkpoints)
-		case !da.IsBatch(e.Name):
-			add(&s.Other)
-		case now.Sub(e.Modified) > 24*time.Hour:
-			add(&s.Payloads)
-			s.WholeDay = true
-		default:
-			add(&s.Payloads)
-			add(&s.LastDay)
-		}
-		return nil
-	})
-	return s, err
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -83,47 +82,30 @@ type Plan struct {
 	Report Report
 
 	config  Config
+	work    workDir
 	history layer1.History // zero without an L1
-	wanted  []Wanted       // batches unknown+1 to the target's
-	unknown uint64         // batches whose headers are lost; only without an L1
-	starts  []start        // to be tried in order
-	genesis [32]byte       // root that batch 1 follows: zero, or a book's
-	keep    uint64         // from this batch on, the state keeps every batch's version
-	lineage [16]byte       // lineage that wrote the newest batch
+	chain   headerChain
+	starts  []start  // to be tried in order
+	keep    uint64   // from this batch on, the state keeps every batch's version
+	lineage [16]byte // lineage that wrote the newest batch
 	warned  sync.Once
 }
 
 // newPlan returns a plan whose report has only its way and its target. Its lists are empty and not nil, as JSON shows them.
 func newPlan(c Config, way, target string) *Plan {
-	return &Plan{config: c.withDefaults(), Report: Report{
+	c = c.withDefaults()
+	return &Plan{config: c, work: workDir(c.Work), Report: Report{
 		Way: way, Target: target, Directory: c.Directory, Sources: []string{}, Refused: []Refusal{}, Next: []string{},
 	}}
 }
 
 // want makes L1's batch n the target.
 func (p *Plan) want(n uint64) {
-	e := layer1.CommitEvent{PostRoot: p.genesis} // batch 0 has no commit
+	e := layer1.CommitEvent{PostRoot: p.chain.genesis} // batch 0 has no commit
 	for _, e = range p.history.Commits[:n] {
-		p.wanted = append(p.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
+		p.chain.wanted = append(p.chain.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
 	}
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
-}
-
-// last returns the number of the target's batch.
-func (p *Plan) last() uint64 { return p.unknown + uint64(len(p.wanted)) }
-
-// after returns the wanted batches above batch n, which is not below p.unknown.
-func (p *Plan) after(n uint64) []Wanted { return p.wanted[n-p.unknown:] }
-
-// hashOf returns the header hash of a wanted batch.
-func (p *Plan) hashOf(n uint64) [32]byte { return p.after(n - 1)[0].HeaderHash }
-
-// start is where a replay can begin.
-type start struct {
-	name     string
-	batch    uint64
-	manifest *Manifest // nil for a saved state and for the empty one
-	path     string    // file of a saved state
 }
 
 // PlanL1 plans the recovery of a state that L1 anchors. from is "" for the nearest start, "genesis" for the state at
@@ -142,12 +124,12 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 	if err != nil {
 		return nil, err
 	}
-	if n == 0 && p.genesis == ([32]byte{}) {
+	if n == 0 && p.chain.genesis == ([32]byte{}) {
 		return nil, fmt.Errorf("%w up to %s: begin a new cluster instead", ErrNothing, target)
 	}
 	p.want(n)
 	p.keep, p.lineage = max(min(p.Report.Finalized, n), 1), p.history.State.Lineage
-	if before, ours := p.drawn(); ours {
+	if before, ours := p.work.drawn(p.history.State.Lineage); ours {
 		p.lineage = before
 	}
 	p.Report.OldLineage = hexOf(p.lineage[:])
@@ -158,72 +140,12 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 	return p, nil
 }
 
-// chooseStarts lists the states at which the replay may begin, the nearest first.
-func (p *Plan) chooseStarts(ctx context.Context, from string) error {
-	book, named := p.genesis != ([32]byte{}), from != "" && from != "genesis"
-	if from == "" {
-		if s, ok := p.saved(); ok {
-			p.starts = append(p.starts, s)
-		}
-	}
-	if from != "genesis" || book {
-		list, err := NewCheckpoints(p.config.Set.Archive()).List(ctx)
-		if err != nil {
-			p.Report.refuse("checkpoints", err)
-		}
-		for _, l := range list {
-			if named && l.Name != from || from == "genesis" && (l.Manifest == nil || l.Manifest.Batch != 0) {
-				continue
-			}
-			if err := p.fitting(l); err != nil {
-				p.Report.refuse("checkpoint "+l.Name, err)
-				continue
-			}
-			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
-		}
-	}
-	if !named && !book {
-		p.starts = append(p.starts, start{name: "genesis"})
-	}
-	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
-	switch {
-	case len(p.starts) > 0:
-		return nil
-	case named:
-		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
-	default:
-		return fmt.Errorf("%w, of root %x: if you have its file, put it there with `holdfast book archive FILE --config CONFIG`", ErrNoBook, p.genesis)
-	}
-}
-
-// fitting returns an error if the replay cannot begin at a checkpoint: its batch must be one that L1 holds, at or below the
-// target.
-func (p *Plan) fitting(l Listed) error {
-	switch m := l.Manifest; {
-	case m == nil:
-		return l.Err
-	case m.Batch == 0 && p.genesis == ([32]byte{}):
-		return fmt.Errorf("it holds no batch")
-	case m.Batch == 0 && m.Root != p.genesis:
-		return fmt.Errorf("%w: it holds the book of root %x, the history began with %x", ErrUnanchored, m.Root, p.genesis)
-	case m.Batch == 0:
-		return nil
-	case m.Batch > p.last():
-		return fmt.Errorf("its batch %d is above the target", m.Batch)
-	case m.Batch <= p.unknown:
-		return fmt.Errorf("the archive lacks batch %d, which comes after its batch %d", p.unknown+1, m.Batch)
-	case p.hashOf(m.Batch) != m.HeaderHash:
-		return fmt.Errorf("%w: batch %d has header %x, L1 holds %x", ErrUnanchored, m.Batch, m.HeaderHash, p.hashOf(m.Batch))
-	}
-	return nil
-}
-
 // describe puts into the report what the recovery will read from the first start on, the loss, and the next steps.
 func (p *Plan) describe(ctx context.Context) {
 	p.measure(p.starts[0])
-	p.loss(ctx)
+	p.estimateLoss(ctx)
 	if r := &p.Report; p.config.Contract != nil && r.Batch < r.L1Last {
-		r.Next = append(r.Next, p.belowL1(r.Batch))
+		r.Next = append(r.Next, r.belowL1(r.Batch))
 	}
 }
 
@@ -231,9 +153,9 @@ func (p *Plan) describe(ctx context.Context) {
 func (p *Plan) measure(s start) {
 	r := &p.Report
 	r.From, r.FromBatch = s.name, s.batch
-	r.Batches = p.last() - s.batch
+	r.Batches = p.chain.last() - s.batch
 	r.Bytes, r.Sources = 0, nil
-	for _, w := range p.after(s.batch) {
+	for _, w := range p.chain.after(s.batch) {
 		r.Bytes += int64(w.Ref.Bytes)
 	}
 	r.Expected = expected(r.Bytes).String()
@@ -244,70 +166,28 @@ func (p *Plan) measure(s start) {
 	r.Sources = append(r.Sources, "payloads from the archive, else from where L1 names them")
 }
 
-// belowL1 tells an operator what to do when the recovered batch n is below L1's last one.
-func (p *Plan) belowL1(n uint64) string {
-	r := p.Report
-	if n < r.Verified {
-		return fmt.Sprintf("L1 has verified batch %d, so no cluster can go on from batch %d: recover to batch %d or later, or use the recovered state only for reading",
-			r.Verified, n, r.Verified)
-	}
-	return fmt.Sprintf("have the guardian take back L1's batches from %d on: `holdfast contract revert --from %d`", n+1, n+1)
-}
-
-// loss states what the old cluster had accepted beyond the target: by evidence or by a mark, whichever is further ahead.
-func (p *Plan) loss(ctx context.Context) {
-	r := &p.Report
-	above := uint64(len(p.history.Commits)) - min(r.Batch, uint64(len(p.history.Commits)))
-	r.Lost = Loss{Basis: "none", Batches: above, Text: fmt.Sprintf("unknown: there is no evidence and no high-water mark; L1 holds %d batches above", above)}
-	if p.config.Evidence != "" {
-		held, err := ReadEvidence(ctx, p.config.Evidence, p.config.Machine)
-		if anchored := p.history.State.Lineage != ([16]byte{}); err == nil && anchored && held.Lineage != p.lineage {
-			err = fmt.Errorf("it is of lineage %x, and the recovered state of %x", held.Lineage, p.lineage)
-		}
-		if err != nil {
-			r.refuse("evidence "+p.config.Evidence, err)
-		} else {
-			r.Lost = Loss{Basis: "evidence", Batches: held.Batch - min(held.Batch, r.Batch), LastSequence: held.Sequence, AsOfMs: held.ClockMs}
-		}
-	}
-	by := Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
-	marks, err := ReadMarks(ctx, p.config.Set.Archive(), p.lineage, by, p.history.State.Submitter)
+// readAnchors reads the contract's history at the latest block, and puts L1's position into the report. It returns how many
+// batches are committed at the finalized block.
+func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
+	h, err := p.config.Contract.History(ctx, layer1.Latest)
 	if err != nil {
-		r.refuse("high-water marks", err)
-		return
+		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
 	}
-	for name, why := range marks.Refused {
-		r.Refused = append(r.Refused, Refusal{What: name, Why: why})
+	r := &p.Report
+	p.history, p.chain.genesis = h, h.GenesisRoot
+	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
+	if committed, r.Finalized, err = finalizedCount(ctx, p.config.Contract); err != nil {
+		return 0, fmt.Errorf("recovery: read finality: %w", err)
 	}
-	if m := marks.Newest; m.Sequence > r.Lost.LastSequence { // the mark is further ahead than the evidence
-		r.Lost = Loss{Basis: "mark", Batches: m.Batch - min(m.Batch, r.Batch), LastSequence: m.Sequence, AsOfMs: m.TimeMs, By: hexOf(marks.By[:])}
-	}
+	return committed, nil
 }
 
-// settleLoss counts the loss once the recovered state's newest transition is known.
-func (r *Report) settleLoss(sequence uint64) {
-	r.Sequence = sequence
-	l := &r.Lost
-	if l.Basis == "none" {
-		return
+// finalizedCount returns how many batches are committed, and how many are verified, at the finalized block. Both are 0 if the
+// chain has no finalized block yet, or that block has no contract.
+func finalizedCount(ctx context.Context, c *layer1.Contract) (committed, verified uint64, err error) {
+	seen, err := c.Inspect(ctx, 0, layer1.Finalized)
+	if errors.Is(err, layer1.ErrNoFinality) || errors.Is(err, layer1.ErrNoContract) {
+		return 0, 0, nil
 	}
-	if l.LastSequence > sequence {
-		l.FirstSequence, l.Transitions = sequence+1, l.LastSequence-sequence
-	} else {
-		l.LastSequence = 0
-	}
-	at := time.UnixMilli(l.AsOfMs).UTC().Format(time.RFC3339Nano)
-	if l.Basis == "evidence" {
-		l.Text = fmt.Sprintf("%d transitions, sequences %d to %d, and %d sealed batches, exactly, as far as that node had come (%s)", l.Transitions, l.FirstSequence, l.LastSequence, l.Batches, at)
-		if l.Transitions == 0 {
-			l.Text = "nothing that the node of the evidence held (" + at + ")"
-		}
-		return
-	}
-	by := "the leader's signed mark"
-	if r.Way == "da" { // without an L1
-		by = "a mark signed by " + l.By + " (without L1, nothing shows that this is the submitter)"
-	}
-	l.Text = fmt.Sprintf("%d transitions up to sequence %d and %d sealed batches as of %s by %s, and the transitions that were accepted in the second after it",
-		l.Transitions, max(l.LastSequence, sequence), l.Batches, at, by)
+	return seen.State.LastCommitted, seen.State.LastVerified, err
 }

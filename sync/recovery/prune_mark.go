@@ -34,10 +34,9 @@ func PruneMarks(ctx context.Context, archive *da.Archive) (marks []PruneMark, er
 	return marks, err
 }
 
-// markPruned leaves a mark for a batch, and removes the lower marks of the same history.
-func (p *Plan) markPruned(ctx context.Context, number uint64) error {
-	archive := p.config.Set.Archive()
-	markOf := func(n uint64) PruneMark { return PruneMark{n, p.wanted[n-1].HeaderHash} }
+// markPruned leaves a mark for a batch, and removes the lower marks of the same history. history begins with batch 1.
+func markPruned(ctx context.Context, archive *da.Archive, history []Wanted, number uint64) error {
+	markOf := func(n uint64) PruneMark { return PruneMark{n, history[n-1].HeaderHash} }
 	if err := archive.Put(ctx, markOf(number).name(), []byte("payloads up to this batch may be pruned\n")); err != nil {
 		return fmt.Errorf("recovery: mark batch %d as pruned: %w", number, err)
 	}

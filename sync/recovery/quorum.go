@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -77,10 +76,10 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	if err := storage.Vacant(c.Directory); err != nil {
 		return nil, err
 	}
-	if err := p.openWork(); err != nil {
+	if err := p.work.open(); err != nil {
 		return nil, err
 	}
-	standing, err := q.stand(ctx)
+	standing, err := q.newStanding(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +95,7 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	seed := c.Cluster
 	seed.Lineage, seed.Index, seed.Term = standing.Lineage, q.machine.AppliedIndex(), max(q.Held.Term, 1)
 	err = storage.Seed(c.Directory, seed, func(w io.Writer) error {
-		return snapshot.Persist(&bareSink{Writer: w})
+		return snapshot.Persist(&writerSink{Writer: w})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
@@ -108,13 +107,14 @@ func (q *QuorumPlan) Run(ctx context.Context) (*Report, error) {
 	if err := saveReport(c.Directory, r, r.Text); err != nil {
 		return nil, err
 	}
-	return r, os.RemoveAll(c.Work)
+	return r, p.work.remove()
 }
 
-// stand returns L1's position, which the new lineage begins with. If there is a guardian, it takes the contract over first.
-func (q *QuorumPlan) stand(ctx context.Context) (fsm.Standing, error) {
+// newStanding returns L1's position, which the new lineage begins with. If there is a guardian, it takes the contract over
+// first.
+func (q *QuorumPlan) newStanding(ctx context.Context) (fsm.Standing, error) {
 	p, c := q.plan, q.plan.config
-	lineage, err := p.drawLineage()
+	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
 	now := time.Now().UnixMilli()
 	s := fsm.Standing{
 		Lineage: lineage, Witness: "recovery", TimeMs: now,
@@ -134,17 +134,13 @@ func (q *QuorumPlan) stand(ctx context.Context) (fsm.Standing, error) {
 			return s, fmt.Errorf("%w: batch %d is %x here, L1 holds %x: recover from L1 (`holdfast recover l1 --evidence`)", ErrUnanchored, s.Committed, b.Hash, s.HeaderHash)
 		}
 	}
-	if c.TakeOver != nil {
-		if err = p.takeOver(ctx, lineage, s.Committed, s.HeaderHash); err != nil {
-			return s, err
-		}
-	}
-	return s, p.stand(ctx, &s)
+	err = p.joinL1(ctx, &s)
+	return s, err
 }
 
-// bareSink lets a capture be persisted to a plain writer.
-type bareSink struct{ io.Writer }
+// writerSink is a raft.SnapshotSink that only writes.
+type writerSink struct{ io.Writer }
 
-func (*bareSink) ID() string    { return "" }
-func (*bareSink) Cancel() error { return nil }
-func (*bareSink) Close() error  { return nil }
+func (*writerSink) ID() string    { return "" }
+func (*writerSink) Cancel() error { return nil }
+func (*writerSink) Close() error  { return nil }

@@ -38,21 +38,6 @@ type Progress struct {
 	Transitions uint64 `json:"transitions"`
 }
 
-// Loss states which part of the history a recovery cannot bring back.
-type Loss struct {
-	// Basis is "evidence" (exact, up to the last entry of that node), "mark" (a bound, signed by the submitter) or "none"
-	// (the loss is unknown).
-	Basis string `json:"basis"`
-	// Transitions that were accepted after the recovered state, according to the basis.
-	Transitions   uint64 `json:"transitions"`
-	FirstSequence uint64 `json:"first_sequence,omitempty"`
-	LastSequence  uint64 `json:"last_sequence,omitempty"`
-	Batches       uint64 `json:"batches"` // sealed after the recovered one
-	AsOfMs        int64  `json:"as_of_ms,omitempty"`
-	By            string `json:"by,omitempty"` // account that signed the mark
-	Text          string `json:"text"`
-}
-
 // Refusal is a source that was not used, with the reason.
 type Refusal struct {
 	What string `json:"what"`
@@ -186,16 +171,25 @@ func saveReport(dir string, report any, text func(io.Writer) error) error {
 
 // Rates for the expected time. They are below those that the benchmarks of fsm and sync/recovery measure on two cores.
 const (
-	bytesPerSecond      = 20 << 20 // read from a store
-	transitionBytes     = 3        // of an envelope for one transition
-	transitionsASeconds = 100_000
+	bytesPerSecond       = 20 << 20 // read from a store
+	transitionBytes      = 3        // of an envelope for one transition
+	transitionsPerSecond = 100_000
 )
 
 // expected estimates how long it takes to read and replay so many bytes of payloads.
 func expected(bytes int64) time.Duration {
 	read := time.Duration(bytes) * time.Second / bytesPerSecond
-	replay := time.Duration(bytes/transitionBytes) * time.Second / transitionsASeconds
+	replay := time.Duration(bytes/transitionBytes) * time.Second / transitionsPerSecond
 	return max(read, replay).Round(time.Second) + time.Second
 }
 
 func hexOf(b []byte) string { return hex.EncodeToString(b) }
+
+// belowL1 tells an operator what to do when the recovered batch n is below L1's last one.
+func (r *Report) belowL1(n uint64) string {
+	if n < r.Verified {
+		return fmt.Sprintf("L1 has verified batch %d, so no cluster can go on from batch %d: recover to batch %d or later, or use the recovered state only for reading",
+			r.Verified, n, r.Verified)
+	}
+	return fmt.Sprintf("have the guardian take back L1's batches from %d on: `holdfast contract revert --from %d`", n+1, n+1)
+}

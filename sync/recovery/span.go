@@ -95,10 +95,10 @@ func (s *SpanPlan) header(ctx context.Context, f *fetcher, e layer1.CommitEvent)
 // start finds the nearest checkpoint at or below the batch before the span.
 func (s *SpanPlan) start(ctx context.Context) error {
 	p := s.plan
-	whole := p.wanted
-	p.wanted = whole[:s.Report.First-1]
+	whole := p.chain.wanted
+	p.chain.wanted = whole[:s.Report.First-1]
 	err := p.chooseStarts(ctx, "")
-	p.wanted = whole
+	p.chain.wanted = whole
 	if err != nil {
 		return err
 	}
@@ -152,28 +152,28 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	if err := os.Remove(out); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails now, and not at the final rename
 		return nil, fmt.Errorf("recovery: put a new directory in place of %s: %w", out, err)
 	}
-	s.out = filepath.Join(p.config.Work, spanDir) // files of an interrupted run are written anew
+	s.out = p.work.path(spanDir) // files of an interrupted run are written anew
 	defer func() { s.out = out }()
-	if err := p.openWork(); err != nil {
+	if err := p.work.open(); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(os.RemoveAll(s.out), os.Mkdir(s.out, 0o750)); err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
 	}
-	whole := p.wanted
-	p.wanted = whole[:s.Report.First-1]
+	whole := p.chain.wanted
+	p.chain.wanted = whole[:s.Report.First-1]
 	p.Report.Bytes = 0
 	before, err := p.rebuild(ctx)
 	if err != nil {
 		return nil, err
 	}
-	p.wanted = whole
+	p.chain.wanted = whole
 	read := p.Report.Bytes
 	if err = s.write(ctx, before); err != nil {
 		return nil, err
 	}
 	p.Report.Bytes += read
-	if _, err = p.proved(before); err != nil {
+	if _, err = p.chain.checkEnd(before); err != nil {
 		return nil, err
 	}
 	for _, st := range p.starts {
@@ -189,7 +189,7 @@ func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
 	if err := durable.Rename(s.out, out); err != nil {
 		return nil, fmt.Errorf("recovery: %w", err)
 	}
-	return &s.Report, os.RemoveAll(p.config.Work)
+	return &s.Report, p.work.remove()
 }
 
 // spanDir is the directory in the work directory into which a span is written. It gets its own name when it is whole and proved.

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -110,30 +109,4 @@ func (t Target) choose(h layer1.History, finalized uint64) (uint64, error) {
 		return 0, fmt.Errorf("%w: no batch ends at root %x", ErrNotOnL1, t.Root)
 	}
 	return 0, ErrTarget
-}
-
-// readAnchors reads the contract's history at the latest block, and puts L1's position into the report. It returns how many
-// batches are committed at the finalized block.
-func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
-	h, err := p.config.Contract.History(ctx, layer1.Latest)
-	if err != nil {
-		return 0, fmt.Errorf("recovery: read the anchors: %w", err)
-	}
-	r := &p.Report
-	p.history, p.genesis = h, h.GenesisRoot
-	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
-	if committed, r.Finalized, err = finalizedCount(ctx, p.config.Contract); err != nil {
-		return 0, fmt.Errorf("recovery: read finality: %w", err)
-	}
-	return committed, nil
-}
-
-// finalizedCount returns how many batches are committed, and how many are verified, at the finalized block. Both are 0 if the
-// chain has no finalized block yet, or that block has no contract.
-func finalizedCount(ctx context.Context, c *layer1.Contract) (committed, verified uint64, err error) {
-	seen, err := c.Inspect(ctx, 0, layer1.Finalized)
-	if errors.Is(err, layer1.ErrNoFinality) || errors.Is(err, layer1.ErrNoContract) {
-		return 0, 0, nil
-	}
-	return seen.State.LastCommitted, seen.State.LastVerified, err
 }

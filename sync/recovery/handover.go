@@ -1,0 +1,100 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// handover returns the facts that the new lineage begins with, among them L1's position. If there is a guardian, it takes the
+// contract over first.
+func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Handover, error) {
+	lineage, err := p.work.drawLineage(p.lineage, p.history.State.Lineage)
+	if err != nil {
+		return fsm.Handover{}, err
+	}
+	p.Report.Lineage = hexOf(lineage[:])
+	h := newest.Header
+	genesis := p.config.Genesis
+	genesis.Lineage, genesis.TimeMs, genesis.ProgramVersion = lineage, time.Now().UnixMilli(), h.ProgramVersion
+	if genesis.PayloadKind == 0 {
+		genesis.PayloadKind = uint8(h.PayloadKind)
+	}
+	standing := fsm.Standing{
+		Lineage: lineage, Committed: h.Number, HeaderHash: newest.Hash, Witness: "recovery",
+		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, h.SealTimeMs)),
+	}
+	if p.config.Contract == nil {
+		standing.Proven, standing.Finalized = h.Number, h.Number // the cluster stays halted until a recovery from L1
+		standing.Halt, standing.Exit = unconfirmed(p.config)
+		return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+	}
+	if err := p.joinL1(ctx, &standing); err != nil {
+		return fsm.Handover{}, err
+	}
+	return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+}
+
+// joinL1 takes the contract over for the lineage in s, if there is a guardian. Then it reads L1's position into s.
+func (p *Plan) joinL1(ctx context.Context, s *fsm.Standing) error {
+	if p.config.TakeOver != nil {
+		t := &takeOver{
+			config: p.config, report: &p.Report, planned: p.history.State,
+			lineage: s.Lineage, batch: s.Committed, headerHash: s.HeaderHash,
+		}
+		if err := t.run(ctx); err != nil {
+			return err
+		}
+	}
+	return p.readStanding(ctx, s)
+}
+
+// readStanding reads L1's position into s, with the evidence for every batch that is not final.
+func (p *Plan) readStanding(ctx context.Context, s *fsm.Standing) error {
+	c := p.config.Contract
+	now, err := c.Inspect(ctx, s.Committed, layer1.Latest)
+	if err != nil {
+		return fmt.Errorf("recovery: read where L1 stands: %w", err)
+	}
+	if now.HeaderHash != s.HeaderHash {
+		return fmt.Errorf("%w: L1 now holds header %x of batch %d", ErrUnanchored, now.HeaderHash, s.Committed)
+	}
+	_, verified, err := finalizedCount(ctx, c)
+	if err != nil {
+		return fmt.Errorf("recovery: read finality: %w", err)
+	}
+	s.Proven, s.Finalized = min(now.State.LastVerified, s.Committed), min(verified, s.Committed)
+	account := now.State.Submitter
+	s.Verified = cursor.Inclusion{Account: now.State.Prover, Block: now.Block.Ref(), AtDepth: true}
+	blocks := map[uint64]cursor.BlockRef{}
+	for n := s.Finalized + 1; n <= s.Committed; n++ {
+		e := p.history.Commits[n-1]
+		at, known := blocks[e.Block]
+		if !known {
+			b, err := p.config.Client.Block(ctx, layer1.AtNumber(e.Block))
+			if err != nil {
+				return fmt.Errorf("recovery: block of batch %d: %w", n, err)
+			}
+			at = b.Ref()
+			blocks[e.Block] = at
+		}
+		s.Commits = append(s.Commits, fsm.Commit{
+			Number: n, HeaderHash: e.HeaderHash, Ref: e.Ref,
+			Inclusion: cursor.Inclusion{Account: account, TxHash: e.TxHash, Block: at, AtDepth: true},
+		})
+	}
+	return nil
+}
+
+// firstSession returns a session id above all those of earlier lineages, which counted from an earlier time or from 1.
+func firstSession(ms int64) uint64 { return uint64(max(ms, 0)) << 10 }
+
+// unconfirmed returns the reason and the exit of the halt with which a cluster begins if it was recovered without an L1.
+func unconfirmed(c Config) (reason, exit string) {
+	return "recovered without L1, which may not anchor this state",
+		fmt.Sprintf("when L1 answers: stop the nodes, and `holdfast recover l1` into a new directory in place of %s", c.Directory)
+}

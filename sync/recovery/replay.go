@@ -1,0 +1,72 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+)
+
+// rebuild replays from the first start that is intact.
+func (p *Plan) rebuild(ctx context.Context) (*fsm.Replayer, error) {
+	s, state, err := p.firstIntact(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.Report.From, p.Report.FromBatch, p.Report.Batches = s.name, s.batch, p.chain.last()-s.batch
+	return state, p.replay(ctx, state, s.batch)
+}
+
+// replay executes every batch after the given one, and saves the state at intervals.
+func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) error {
+	saved := time.Now()
+	err := p.execute(ctx, state, after, func(got Fetched) error {
+		if source := "payloads came from " + got.Source; !slices.Contains(p.Report.Sources, source) {
+			p.Report.Sources = append(p.Report.Sources, source)
+		}
+		if time.Since(saved) < p.config.SaveEvery {
+			return nil
+		}
+		saved = time.Now()
+		return p.work.save(state, &p.chain)
+	})
+	if err == nil {
+		return nil
+	}
+	if number, _ := state.Newest(); number > after { // the next run goes on here
+		err = errors.Join(err, p.work.save(state, &p.chain))
+	}
+	return fmt.Errorf("recovery: replay: %w", err)
+}
+
+// execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
+// names the ways back.
+func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
+	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: p.refusedPayload}
+	err := f.each(ctx, p.chain.after(after), func(got Fetched) error {
+		if got.err != nil {
+			return p.withWaysBack(ctx, got.err, state)
+		}
+		if _, err := state.Add(got.Header, got.Content); err != nil {
+			return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, got.Header.Number, err)
+		}
+		p.Report.Transitions += uint64(got.Header.Transitions)
+		p.config.Progress(Progress{
+			Stage: StageReplay, Done: got.Header.Number - after, Total: p.chain.last() - after,
+			Bytes: f.reads.Load(), Transitions: p.Report.Transitions,
+		})
+		return done(got)
+	})
+	p.Report.Bytes = f.reads.Load()
+	return err
+}
+
+// refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.
+func (p *Plan) refusedPayload(what string, err error) {
+	p.warned.Do(func() {
+		p.config.Logger.Warn("a payload is not used, the next source is tried", "what", what, "error", err)
+	})
+}

@@ -1,0 +1,135 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+// start is where a replay can begin.
+type start struct {
+	name     string
+	batch    uint64
+	manifest *Manifest // nil for a saved state and for the empty one
+	path     string    // file of a saved state
+}
+
+// open streams the snapshot of a checkpoint or of a saved state.
+func (s start) open(ctx context.Context, archive *da.Archive) (io.ReadCloser, error) {
+	if s.manifest != nil {
+		return NewCheckpoints(archive).Open(ctx, s.manifest)
+	}
+	f, err := os.Open(s.path)
+	if err != nil {
+		return nil, fmt.Errorf("open the saved state: %w", err)
+	}
+	return f, nil
+}
+
+// chooseStarts lists the states at which the replay may begin, the nearest first.
+func (p *Plan) chooseStarts(ctx context.Context, from string) error {
+	book, named := p.chain.genesis != ([32]byte{}), from != "" && from != "genesis"
+	if from == "" {
+		if s, ok := p.work.saved(&p.chain); ok {
+			p.starts = append(p.starts, s)
+		}
+	}
+	if from != "genesis" || book {
+		list, err := NewCheckpoints(p.config.Set.Archive()).List(ctx)
+		if err != nil {
+			p.Report.refuse("checkpoints", err)
+		}
+		for _, l := range list {
+			if named && l.Name != from || from == "genesis" && (l.Manifest == nil || l.Manifest.Batch != 0) {
+				continue
+			}
+			if err := p.chain.checkStart(l); err != nil {
+				p.Report.refuse("checkpoint "+l.Name, err)
+				continue
+			}
+			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
+		}
+	}
+	if !named && !book {
+		p.starts = append(p.starts, start{name: "genesis"})
+	}
+	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
+	switch {
+	case len(p.starts) > 0:
+		return nil
+	case named:
+		return fmt.Errorf("%w: %s", ErrNoCheckpoint, from)
+	default:
+		return fmt.Errorf("%w, of root %x: if you have its file, put it there with `holdfast book archive FILE --config CONFIG`", ErrNoBook, p.chain.genesis)
+	}
+}
+
+// firstIntact tries the starts in order, and returns the first whose state it can load.
+func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
+	var failed error
+	for _, s := range p.starts {
+		state, err := p.loadStart(ctx, s)
+		if err != nil {
+			if ctx.Err() != nil {
+				return s, nil, err
+			}
+			p.Report.refuse(s.name, err)
+			p.config.Logger.Warn("the replay cannot begin at this state, the next one is tried", "start", s.name, "error", err)
+			failed = err
+			continue
+		}
+		return s, state, nil
+	}
+	return start{}, nil, failed
+}
+
+// loadStart loads the state at which a replay begins, and compares it with L1.
+func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
+	if s.batch == 0 && s.manifest == nil {
+		return p.keeping(fsm.NewReplayer(p.config.Machine)), nil
+	}
+	p.config.Progress(Progress{Stage: StageCheckpoint})
+	in, err := s.open(ctx, p.config.Set.Archive())
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close() //nolint:errcheck // read only
+	state, err := fsm.ReplayFrom(p.config.Machine, in)
+	if err != nil {
+		return nil, err
+	}
+	n, root := state.Newest()
+	if n != s.batch {
+		return nil, fmt.Errorf("%w: it ends at batch %d, and its description says %d", ErrDamaged, n, s.batch)
+	}
+	if n == 0 {
+		if root != p.chain.genesis {
+			return nil, fmt.Errorf("%w: the book has root %x, the history began with %x", ErrUnanchored, root, p.chain.genesis)
+		}
+		return p.keeping(state), nil
+	}
+	b, err := state.Sealed(s.batch)
+	if err != nil {
+		return nil, err
+	}
+	if want := p.chain.hashOf(s.batch); b.Hash != want {
+		return nil, fmt.Errorf("%w: batch %d has header %x, want %x", ErrUnanchored, s.batch, b.Hash, want)
+	}
+	if first := min(p.keep, s.batch); first > 0 {
+		if _, err = state.Sealed(first); err != nil {
+			return nil, fmt.Errorf("it lacks batches that L1 has not verified: %w", err)
+		}
+	}
+	return p.keeping(state), nil
+}
+
+func (p *Plan) keeping(state *fsm.Replayer) *fsm.Replayer {
+	state.KeepFrom(p.keep)
+	return state
+}

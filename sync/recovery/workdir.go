@@ -1,0 +1,104 @@
+package recovery
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/fsm"
+)
+
+// workDir is the directory in which a recovery keeps its progress, so that a second run can go on from there.
+type workDir string
+
+// Files of a work directory.
+const (
+	stateFile   = "state"
+	lineageFile = "lineage"
+)
+
+func (w workDir) path(name string) string { return filepath.Join(string(w), name) }
+
+func (w workDir) remove() error { return os.RemoveAll(string(w)) }
+
+// open makes the work directory, or removes incomplete files that an interrupted run left there.
+func (w workDir) open() error {
+	err := os.MkdirAll(string(w), 0o750)
+	if err == nil {
+		_, err = durable.Sweep(string(w))
+	}
+	if err != nil {
+		return fmt.Errorf("recovery: work directory: %w", err)
+	}
+	return nil
+}
+
+// save writes the replay's state into the work directory.
+func (w workDir) save(state *fsm.Replayer, chain *headerChain) error {
+	number, _ := state.Newest()
+	path := w.path(stateFile)
+	raw, err := json.Marshal(savedState{Batch: number, HeaderHash: chain.hashOf(number)})
+	if err == nil {
+		err = durable.Write(path+".new", 0o600, state.Save)
+	}
+	if err == nil {
+		err = durable.WriteFile(path+".json", raw, 0o600)
+	}
+	if err == nil {
+		err = durable.Rename(path+".new", path)
+	}
+	if err != nil {
+		return fmt.Errorf("recovery: keep the state at batch %d: %w", number, err)
+	}
+	return nil
+}
+
+type savedState struct {
+	Batch      uint64 `json:"batch"`
+	HeaderHash Digest `json:"header_hash"`
+}
+
+// saved finds the state that an interrupted run has saved. Plan.loadStart checks its content.
+func (w workDir) saved(chain *headerChain) (start, bool) {
+	path := w.path(stateFile)
+	raw, err := os.ReadFile(path + ".json")
+	if err != nil {
+		return start{}, false
+	}
+	var s savedState
+	if json.Unmarshal(raw, &s) != nil || s.Batch <= chain.unknown || s.Batch > chain.last() || chain.hashOf(s.Batch) != s.HeaderHash {
+		return start{}, false
+	}
+	return start{name: fmt.Sprintf("state %d", s.Batch), batch: s.Batch, path: path}, true
+}
+
+// drawn says whether an interrupted run drew owner, the lineage that now has the contract, and returns the lineage before it.
+func (w workDir) drawn(owner [16]byte) (before [16]byte, ours bool) {
+	var l, from []byte
+	text, err := os.ReadFile(w.path(lineageFile))
+	if err == nil {
+		_, err = fmt.Sscanf(string(text), "%x %x", &l, &from)
+	}
+	if err != nil || len(l) != 16 || len(from) != 16 || [16]byte(l) != owner {
+		return before, false
+	}
+	return [16]byte(from), true
+}
+
+// drawLineage draws the successor of the old lineage at random. If owner, which has the contract, is the lineage of an
+// interrupted run, it returns that one: a lineage that loses the contract can never get it back.
+func (w workDir) drawLineage(old, owner [16]byte) (l [16]byte, err error) {
+	if _, ours := w.drawn(owner); ours {
+		return owner, nil
+	}
+	if _, err = rand.Read(l[:]); err == nil {
+		err = durable.WriteFile(w.path(lineageFile), fmt.Appendf(nil, "%x %x", l, old), 0o600)
+	}
+	if err != nil {
+		return l, fmt.Errorf("recovery: draw a lineage: %w", err)
+	}
+	return l, nil
+}
