@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// aBook is the setup and so many bids, as a book.
+// aBook returns a book with the records of setup and so many bids.
 func aBook(t *testing.T, bids int) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -66,10 +66,10 @@ func newBookWorld(t *testing.T, primary da.ProviderID, kind batch.PayloadKind) (
 	return w, what
 }
 
-// issue: an existing order book imported at genesis with its root anchored. L1 takes batches that follow the book, and
-// every way back from batch 0 begins with the book in the archive: from L1 by any target, before a batch is anchored too,
-// from the archive alone, and for a span of time.
+// A history begins with an imported order book, whose root the contract holds. Every recovery from batch 0 begins with the book
+// in the archive: from L1 before and after the first anchor, from the archive alone, and for a span of time.
 func TestRecoverWhatBeganWithABook(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
 			w, what := newBookWorld(t, da.ProviderArchive, kind)
@@ -102,7 +102,7 @@ func TestRecoverWhatBeganWithABook(t *testing.T) {
 			if plan.Report.Batch != 0 || plan.Report.L1Last != 3 {
 				t.Errorf("to the book's root: %+v", plan.Report)
 			}
-			w.goesOn(w.recovered(dir))
+			w.checkAnchoringGoesOn(w.recovered(dir))
 			w.spanOfAll()
 		})
 	}
@@ -111,6 +111,7 @@ func TestRecoverWhatBeganWithABook(t *testing.T) {
 // A cluster that is lost before its first batch comes back as the book, takes the contract over and goes on from it, under
 // the kind of payload that the book's genesis has.
 func TestRecoverBeforeTheFirstBatch(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
 			w, what := newBookWorld(t, da.ProviderArchive, kind)
@@ -122,7 +123,7 @@ func TestRecoverBeforeTheFirstBatch(t *testing.T) {
 			if s := m.Status(); s.Batch != 0 || s.Root != what.Root || seen.State.Lineage != s.Lineage || s.Genesis.PayloadKind != uint8(kind) || s.Genesis.ProgramVersion != 1 {
 				t.Errorf("recovered %+v, L1 is of lineage %x", s, seen.State.Lineage)
 			}
-			w.goesOn(m)
+			w.checkAnchoringGoesOn(m)
 		})
 	}
 }
@@ -150,9 +151,10 @@ func (w *world) spanOfAll() {
 	}
 }
 
-// Without the book nothing is recovered from batch 0, and the error says what to do; another book in its place is named
-// and not used; retention never takes it away.
+// Retention never removes the book. If it is lost, a recovery from batch 0 fails with an error that says what to do. Another
+// book is not used in its place.
 func TestTheBookIsNeeded(t *testing.T) {
+	t.Parallel()
 	w, what := newBookWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(20)
 	w.anchor(1)

@@ -36,6 +36,7 @@ func (w *world) checked(dir, from string) (*recovery.Plan, string, error) {
 
 // A dry run names every payload that is lost or damaged, and each way back that it offers works.
 func TestDryRunFindsLostPayloads(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	sealed := []*fsm.SealedBatch{nil, w.batch(0), w.batch(5), w.batch(5), w.batch(5), w.batch(5)}
 	snapshot := w.snapshot()
@@ -91,6 +92,7 @@ func TestDryRunFindsLostPayloads(t *testing.T) {
 
 // A payload that L1 has in call data is not missing.
 func TestDryRunAsksTheOtherProvider(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
 	b := w.batch(0)
 	w.anchor(1)
@@ -100,9 +102,10 @@ func TestDryRunAsksTheOtherProvider(t *testing.T) {
 	}
 }
 
-// Old payloads go as far as two checkpoints of final batches stand in for them. Those of withdrawals and of young batches stay,
-// and so do the two checkpoints when all newer ones are ahead of L1.
+// Pruning removes old payloads as far as two checkpoints of final batches stand in for them. Young payloads and those with
+// withdrawals stay. The two checkpoints stay too, even when all newer ones are ahead of L1.
 func TestPrunedPayloadsAreNotMissed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	sealed := []*fsm.SealedBatch{nil, w.batch(0)}
 	seal := func(kind command.Kind) {

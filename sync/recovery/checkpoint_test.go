@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// imported is a snapshot of a state with so many accounts, imported in their order.
+// imported returns a snapshot of a state with so many accounts. edit gives each account's balance.
 func imported(tb testing.TB, accounts int, edit func(i int) uint64) []byte {
 	tb.Helper()
 	m := fsm.New(fsm.Config{})
@@ -100,7 +100,7 @@ func readAll(t *testing.T, c *recovery.Checkpoints, m *recovery.Manifest) ([]byt
 	return b, errors.Join(err, content.Close())
 }
 
-// Chunked so that a transfer resumes; an export of what changed moves what changed.
+// A checkpoint writes only the chunks that changed.
 func TestCheckpointsShareWhatIsEqual(t *testing.T) {
 	archive := memory(t)
 	c := recovery.NewCheckpoints(archive)
@@ -192,8 +192,7 @@ type failing struct{}
 
 func (*failing) Read([]byte) (int, error) { return 0, errBroken }
 
-// Whatever bit of a checkpoint is flipped, wherever, it is found and named before anything is
-// served.
+// A flipped bit in any chunk of a checkpoint is found and named before a state is built.
 func TestTamperedCheckpoints(t *testing.T) {
 	archive := memory(t)
 	c := recovery.NewCheckpoints(archive)
@@ -235,7 +234,7 @@ func TestTamperedCheckpoints(t *testing.T) {
 	if _, err := c.Verify(t.Context(), m, fsm.Config{}); err != nil {
 		t.Errorf("whole again: %v", err)
 	}
-	// A manifest that says something else than its chunks is one that is damaged.
+	// A manifest that contradicts its chunks counts as damaged.
 	other := *m
 	other.Root[3] ^= 1
 	if _, err := c.Verify(t.Context(), &other, fsm.Config{}); !errors.Is(err, recovery.ErrDamaged) {
@@ -276,7 +275,7 @@ func TestPrune(t *testing.T) {
 	if _, err = c.Verify(t.Context(), list[0].Manifest, fsm.Config{}); err != nil {
 		t.Errorf("what stays: %v", err)
 	}
-	// With a manifest that cannot be read, no chunk goes: it may be its.
+	// While a manifest cannot be read, no chunk is removed, because that manifest may name it.
 	if err = archive.Put(t.Context(), "checkpoints/broken.json", []byte("{")); err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +285,7 @@ func TestPrune(t *testing.T) {
 	if p, err := c.Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Second), false); err != nil || p.Chunks != 0 {
 		t.Errorf("%+v, %v", p, err)
 	}
-	// No batch is ever touched by what keeps other objects.
+	// The archive's methods for other objects refuse the name of a batch.
 	for _, err := range []error{archive.Put(t.Context(), "x.batch", nil), archive.Remove(t.Context(), "x.batch")} {
 		if !errors.Is(err, da.ErrBatchName) {
 			t.Errorf("a batch's name: %v", err)

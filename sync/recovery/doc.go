@@ -1,80 +1,74 @@
-// Package recovery brings back the state of a batch that L1 anchors: from L1, the DA
-// providers and the archive, or from the disk of a surviving node. It also reads and
-// proves a span of time, without touching the cluster.
+// Package recovery brings back the state of a lost cluster, as a new data directory: from L1 and the DA providers ([PlanL1]),
+// from the archive alone ([PlanDA]), or from the disk of a surviving node ([PlanQuorum]). It also makes the checkpoints that
+// shorten a recovery, and reads and proves a span of time without touching the cluster ([PlanSpan]).
 //
-// # What must hold
+//	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
+//	plan, err := recovery.PlanDA(ctx, config, root, "") // with an L1: PlanL1
+//	report, err := plan.Run(ctx)                        // dir is a node's data directory now
 //
-//   - [Plan.Run] writes a recovered state only if each batch's payload gave its header,
-//     each header names its parent, and the newest header hash is the one that the
-//     contract holds. Without an L1 the recovered cluster begins halted.
-//   - A recovery overwrites no state: the target directory must hold no node's state
-//     (storage.Seed).
-//   - A cluster that was recovered from outside Raft goes on under a lineage of its
-//     own. It accepts nothing until the guardian has handed the contract to that lineage
-//     (takeOver). The take-over names the cluster's newest batch. If the recovery makes the
-//     take-over itself, it waits until that is final before it writes the state.
-//   - The report names damaged sources. They are left as they are, and the next source is
-//     tried.
-//   - The report states the loss. An old node's directory, given as evidence, shows it
-//     exactly. If the newest signed [Mark] is further ahead, that shows it. Without
-//     either, the loss is unknown.
+// The package's example runs this.
 //
-// # Sources
+// # Duties of the caller
 //
-// A [Plan] names the sources before anything is done. The replay begins at the newest
-// checkpoint that is at or below the target and whose header hash is L1's, else at the
-// state of batch 0. Then it needs the payload of every batch up to the target, from any
-// provider that returns it intact. If a checkpoint turns out to be damaged, the report
-// says so, and the next older one is tried. Only a checkpoint's newest sealed version is
-// used, because L1 anchors its root. Nothing proves the open batch and the sessions.
+//   - Name a directory that holds no node's state: a recovery overwrites none (storage.Seed, invariant 9). Afterwards give
+//     each voter a copy of it.
+//   - Give the guardian's signer ([Config].TakeOver), or have the guardian hand the contract over later. The recovered cluster
+//     has a lineage of its own, and accepts nothing until the contract belongs to that lineage. Without an L1 it begins halted.
+//   - After an interruption or [ErrMoved], plan and run again. ErrMoved says that L1 changed meanwhile: an anchor of the lost
+//     cluster landed, the guardian reverted batches, or another recovery took the contract over.
+//   - Call [Plan.Check] for a dry run. It reads all sources, and executes nothing.
+//   - Use a Plan from one goroutine. [Checkpoints] may be used concurrently.
 //
-// [Plan.Check] reads all of this without executing it, for a dry run. If a payload is missing, the check and the run name the
-// ways back that remain.
+// # How a recovery runs
 //
-// The state at batch 0 is the empty one, or a book that the contract was created with: its root is the contract's, and
-// its content a checkpoint of batch 0 in the archive, which retention never takes away.
+// A run keeps its progress in a work directory beside its target, and may be interrupted in any step:
 //
-// # Interruption
+//  1. The plan lists the header hashes up to the target (chain.go), and the states at which the replay may begin (start.go):
+//     checkpoints of those batches, the newest first, and then batch 0. Only a checkpoint's newest sealed version is used,
+//     because L1 anchors its root; nothing proves its open batch and its sessions. The state at batch 0 is empty, or a book
+//     that the contract was created with. A book is a checkpoint of batch 0, and retention never removes it.
+//  2. The run loads the first intact start. The report names damaged sources, which are left as they are.
+//  3. The replay fetches each later payload from any provider that has it intact, and executes it (replay.go). The result must
+//     give the batch's header, each header must name its parent, and the last hash must be the contract's. If a payload is
+//     missing, the error names the ways back that remain. The replay saves its state at intervals (workdir.go), and a second
+//     run goes on from there.
+//  4. The run draws a new lineage, and saves it. With the guardian's signer it hands the contract to that lineage, naming the
+//     newest batch, and waits until that is final (takeover.go). A second run keeps the lineage if it has the contract.
+//  5. The run writes the data directory and its report, and removes the work directory (run.go).
 //
-// A recovery keeps its progress in a work directory beside its target: the state after
-// some batch (state), and the new lineage (lineage). A second run goes on from there. It
-// keeps that lineage if the contract was handed to it. The directory is removed at the
-// end. A span of time is written there too, and gets its own name when it is whole and
-// proved.
+// The report states the loss (loss.go). An old node's directory, given as evidence, shows it exactly. If the newest signed
+// [Mark] is further ahead, the mark shows it. Without either, the loss is unknown.
 //
-// A run ends with [ErrMoved] if L1 changed meanwhile: an anchor of the lost cluster
-// landed, the guardian reverted batches, or another recovery took the contract over.
+// A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //
 // # Checkpoints
 //
-// A checkpoint is a Raft snapshot in the archive: chunks named by their SHA-256,
-// cut where the content says so (after Muthitacharoen et al., LBFS, 2001, with the
-// gear hash of Xia et al.), and a manifest in JSON, written last:
+// A checkpoint is a Raft snapshot in the archive: chunks named by their SHA-256, and a manifest in JSON, written last. The
+// content decides where chunks are cut (after Muthitacharoen et al., LBFS, 2001, with the gear hash of Xia et al.).
 //
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
 //	chunks/<first byte>/<SHA-256>
 //	marks/<lineage>/<term, 16 hex digits>
 //	pins/<name of a checkpoint>
+//	pruned/<batch, 20 digits>-<header hash>
 //
-// So an interrupted transfer goes on where it was, and a checkpoint writes only the chunks
-// that the archive lacks. It reads those that are there, and writes damaged ones again.
+// So an interrupted transfer goes on where it was, and a checkpoint writes only the chunks that the archive lacks. It reads
+// those that are there, and writes damaged ones again.
 //
-// Any number of processes may make and read checkpoints of an archive at the same time, for
-// example a node and a command beside it. None of them can prune meanwhile (da.Archive.Hold).
-// An object store has no such lock. There a checkpoint that is made during pruning may lack a
-// chunk in the end. Then the writer or the pruner, whichever finishes last, removes it, and the
-// next checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing.
-// Clusters may share a bucket, because names are unique there. Pruning keeps the same number of
-// checkpoints for each lineage.
+// Any number of processes may make and read checkpoints of an archive at the same time, for example a node and a command beside
+// it. None of them can prune meanwhile (da.Archive.Hold). An object store has no such lock. There a checkpoint that is made
+// during pruning may lack a chunk in the end. Then the writer or the pruner, whichever finishes last, removes it, and the next
+// checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing. Clusters may share a bucket, because
+// names are unique there. Pruning keeps the same number of checkpoints for each lineage.
 //
 // # Retention of payloads
 //
-// Only [PrunePayloads] removes payloads: those of final batches before two intact checkpoints. It pins these checkpoints, so that
-// [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a [PruneMark], by which the replicas
-// tell a pruned payload from a lost one.
+// Only [PrunePayloads] removes payloads: those of final batches before two intact checkpoints, unless they hold withdrawals. It
+// pins these checkpoints, so that [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a
+// [PruneMark], by which the replicas tell a pruned payload from a lost one.
 //
-// # Concurrency
+// # Why not restore a checkpoint and go on
 //
-// A Plan is for one goroutine; Checkpoints may be used concurrently. If a context ends
-// a function, a second run can go on from what the first one left.
+// A checkpoint may be behind L1, or hold batches that L1 never got. And a replica of the old cluster may return: under the same
+// lineage it could still anchor.
 package recovery

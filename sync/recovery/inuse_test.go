@@ -22,9 +22,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// opener opens the archive in a directory for itself, as another process would: the locks of two processes and of two
+// openCheckpoints opens the archive in a directory for itself, as another process would: the locks of two processes and of two
 // openers are the same.
-func opener(t *testing.T, dir string) *recovery.Checkpoints {
+func openCheckpoints(t *testing.T, dir string) *recovery.Checkpoints {
 	t.Helper()
 	archive, err := da.OpenArchive(t.Context(), "file://"+filepath.ToSlash(dir), da.ArchiveOptions{})
 	if err != nil {
@@ -38,7 +38,7 @@ func opener(t *testing.T, dir string) *recovery.Checkpoints {
 	return recovery.NewCheckpoints(archive)
 }
 
-// snapshots are of states that grow, so that one shares chunks with the next.
+// snapshots returns snapshots of growing states, so that each shares chunks with the next.
 func snapshots(t *testing.T, n int) (out [][]byte) {
 	t.Helper()
 	for i := range n {
@@ -47,16 +47,16 @@ func snapshots(t *testing.T, n int) (out [][]byte) {
 	return out
 }
 
-// prune removes all but the newest, and every chunk that is not its, however new.
+// prune removes all checkpoints but the newest, and every chunk that this one does not name, however new.
 func prune(t *testing.T, c *recovery.Checkpoints) (recovery.Pruned, error) {
 	t.Helper()
 	return c.Prune(t.Context(), recovery.Retention{Keep: 1}, time.Now().Add(time.Hour), false)
 }
 
-// Retention, when two processes have the archive: none that is being read or written is pruned.
+// One process prunes nothing while another one reads or writes a checkpoint.
 func TestWhatIsInUseIsNotPruned(t *testing.T) {
 	dir := t.TempDir()
-	ours, theirs := opener(t, dir), opener(t, dir)
+	ours, theirs := openCheckpoints(t, dir), openCheckpoints(t, dir)
 	all := snapshots(t, 2)
 	old, _ := create(t, ours, all[0], 1)
 	create(t, ours, all[1], 2)
@@ -112,15 +112,15 @@ func TestWhatIsInUseIsNotPruned(t *testing.T) {
 	}
 }
 
-// Two make checkpoints of the same states and two prune, each for itself: whoever reads one that is listed finds it
-// whole or gone, never half, and the newest stays.
+// Two processes make checkpoints of the same states while two others prune. A reader finds a listed checkpoint whole or gone,
+// and the newest one stays.
 func TestPruneAndCreateAtTheSameTime(t *testing.T) {
 	dir := t.TempDir()
 	all := snapshots(t, 3)
 	made := make(chan struct{}, 100)
 	var makers, others sync.WaitGroup
 	for range 2 {
-		c := opener(t, dir)
+		c := openCheckpoints(t, dir)
 		makers.Go(func() {
 			for i := range 6 {
 				if _, _, err := c.Create(t.Context(), recovery.Source{Snapshot: bytes.NewReader(all[i%len(all)]), Term: 1, Node: "a"}); err != nil {
@@ -133,7 +133,7 @@ func TestPruneAndCreateAtTheSameTime(t *testing.T) {
 	}
 	go func() { makers.Wait(); close(made) }()
 	for range 2 {
-		c := opener(t, dir)
+		c := openCheckpoints(t, dir)
 		others.Go(func() {
 			for range made {
 				if _, err := prune(t, c); err != nil && !errors.Is(err, da.ErrInUse) {
@@ -144,7 +144,7 @@ func TestPruneAndCreateAtTheSameTime(t *testing.T) {
 		})
 	}
 	others.Wait()
-	c := opener(t, dir)
+	c := openCheckpoints(t, dir)
 	if _, err := prune(t, c); err != nil {
 		t.Fatal(err)
 	}
@@ -175,7 +175,7 @@ func readListed(t *testing.T, c *recovery.Checkpoints) {
 	}
 }
 
-// store is an object store in memory: nobody can lock it. It tells before it removes an object.
+// store is an object store in memory, without locks. It calls removes before it removes an object.
 type store struct {
 	driver.Bucket
 
@@ -262,7 +262,7 @@ func TestPruneAndCreateWithoutLocks(t *testing.T) {
 	create(t, ours, all[0], 1)
 	create(t, ours, all[1], 2)
 
-	// Theirs has decided what goes when ours makes a checkpoint of it, which finds every chunk in its place.
+	// The pruner has chosen its chunks when the writer makes a checkpoint of them, and finds them all in place.
 	bucket.removes = func(name string) {
 		if strings.HasPrefix(name, "chunks/") {
 			bucket.removes = nil
@@ -274,7 +274,7 @@ func TestPruneAndCreateWithoutLocks(t *testing.T) {
 	}
 	whole("made while the chunks go", 1)
 
-	// Ours takes longer than the grace of what it has written already.
+	// The writer takes longer than the grace of the chunks that it has written already.
 	_, _, err := ours.Create(t.Context(), recovery.Source{
 		Snapshot: bytes.NewReader(all[0]), Term: 1, Node: "a", NowMs: 4,
 		Anchor: func(uint64, [32]byte) *recovery.Anchor {

@@ -22,11 +22,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// goesOn seals a batch under the recovered lineage and anchors it: the contract takes it only if the take-over stands
-// and the batch follows what L1 holds.
-func (w *world) goesOn(m *fsm.Machine) {
+// checkAnchoringGoesOn seals a batch under the recovered lineage and anchors it. The contract takes it only after the take-over,
+// and only if it follows L1's last batch.
+func (w *world) checkAnchoringGoesOn(m *fsm.Machine) {
 	w.t.Helper()
-	old := w.m
 	lineage := m.Position().Lineage
 	w.m, w.index, w.anchored = m, m.Position().Index, m.Position().Batch
 	w.ms = m.Status().ClockMs
@@ -46,12 +45,12 @@ func (w *world) goesOn(m *fsm.Machine) {
 		w.t.Fatalf("lineage %x", b.Header.Lineage)
 	}
 	w.anchor(b.Header.Number)
-	_ = old
 }
 
-// The whole cluster lost, by batch, block, root, latest and finalized. The recovered root is the anchored
-// one, and anchoring goes on under the new lineage.
+// Invariant 9: after the loss of the whole cluster the recovered root is the anchored one, and anchoring goes on under the new
+// lineage.
 func TestRecoverFromL1(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
 			w := newWorld(t, da.ProviderArchive, kind)
@@ -78,13 +77,14 @@ func TestRecoverFromL1(t *testing.T) {
 			if r.TakeOver == "" || r.From != "genesis" || r.Batches != 6 || r.Lost.Basis != "none" {
 				t.Errorf("report %+v", r)
 			}
-			w.goesOn(m)
+			w.checkAnchoringGoesOn(m)
 			w.verify(5, 7)
 		})
 	}
 }
 
 func TestTargets(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	for range 3 {
@@ -117,34 +117,34 @@ func TestTargets(t *testing.T) {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
-	// L1 has gone on: nobody may take over below its last batch.
+	// A take-over below L1's last batch is refused.
 	if _, _, err := w.run("batch 3", "", nil); !errors.Is(err, recovery.ErrBelowL1) {
 		t.Errorf("a take-over below L1's last batch: %v", err)
 	}
 }
 
-// belated is a guardian's signer before whose transaction an anchor is mined.
-type belated struct {
+// overtakenSigner is a guardian's signer that lets an anchor be mined before it signs.
+type overtakenSigner struct {
 	layer1.Signer
 
 	anchor func()
 }
 
-func (b belated) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
+func (b overtakenSigner) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	b.anchor()
 	return b.Signer.Sign(ctx, tx, chainID)
 }
 
-// rebuild.go: an anchor of the lost cluster that is mined right before the take-over is why that fails, and the next run
-// has its batch too.
+// An anchor of the lost cluster that is mined right before the take-over makes the run fail. The next run has its batch too.
 func TestAnAnchorWasOnItsWay(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(30)
 	w.batch(30)
 	w.anchor(2)
 	c := w.config(filepath.Join(t.TempDir(), "data"))
-	c.TakeOver = belated{c.TakeOver, func() { w.anchor(3) }}
+	c.TakeOver = overtakenSigner{c.TakeOver, func() { w.anchor(3) }}
 	for _, want := range []error{recovery.ErrMoved, nil} {
 		plan, err := recovery.PlanL1(t.Context(), c, recovery.Target{Kind: recovery.ToLatest}, "")
 		w.check(err)
@@ -161,7 +161,8 @@ func TestAnAnchorWasOnItsWay(t *testing.T) {
 	}
 }
 
-// A run that is interrupted once the contract is handed over goes on under the same lineage, and speaks of the old one's losses.
+// If a run is interrupted after the take-over, the next one keeps the new lineage, and still reports on the old one. This test
+// and the next are not parallel: they act in the few blocks before the take-over is final.
 func TestInterruptedAfterTheTakeOver(t *testing.T) {
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
@@ -193,8 +194,8 @@ func TestInterruptedAfterTheTakeOver(t *testing.T) {
 	}
 }
 
-// The new lineage has the contract for good before the state is handed over. What a reorganization takes back
-// is sent again, and where that cannot be, it is said why: nobody waits for a finality that will not come.
+// The take-over is final before the state is written. If a reorganization takes it back, the run sends it again. If that is
+// impossible, the run fails with the reason and does not wait for ever.
 func TestTheTakeOverIsTakenBack(t *testing.T) {
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
@@ -260,12 +261,13 @@ func rootOf(w *world, n uint64) string {
 // A checkpoint is checked against the L1 anchor of its batch, then completed from DA; damaged ones are
 // named, and the next source is tried.
 func TestRecoverFromCheckpoint(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(30)
 	older := w.checkpoint()
 	w.batch(30)
-	w.trade(5) // open in the checkpoint: nobody vouches for it
+	w.trade(5) // open in the checkpoint, so no anchor covers it
 	newer := w.checkpoint()
 	w.batch(0)
 	w.batch(30)
@@ -284,7 +286,7 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 		}
 	}
 
-	// A manifest says what its writer likes: one that calls the newer state that of an earlier batch is passed over.
+	// A manifest may lie. One that gives the newer state an earlier batch's number is skipped.
 	b3, err := w.m.Sealed(3)
 	w.check(err)
 	b2, err := w.m.Sealed(2)
@@ -330,7 +332,7 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 	if r.From != "genesis" || len(r.Refused) != 2 || w.recovered(dir).Position().Root != want.Root {
 		t.Fatalf("from %s, refused %+v", r.From, r.Refused)
 	}
-	// One that was asked for by name is used or nothing.
+	// If the caller names a checkpoint, no other start is tried.
 	if _, _, err = w.run("latest", newer.Name(), nil); !errors.Is(err, recovery.ErrDamaged) {
 		t.Errorf("a damaged checkpoint by name: %v", err)
 	}
@@ -339,6 +341,7 @@ func TestRecoverFromCheckpoint(t *testing.T) {
 // DA that returns the wrong bytes is treated as absent and the next source is tried. Here the archive is
 // damaged and half empty, and L1's call data has the payloads; the headers come from the commits.
 func TestRecoverWithoutTheArchive(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderCalldata, batch.PayloadTransitions)
 	w.batch(0)
 	for range 3 {
@@ -362,11 +365,12 @@ func TestRecoverWithoutTheArchive(t *testing.T) {
 	if m.Position().Root != want.Root || !strings.Contains(strings.Join(r.Sources, ";"), da.ProviderCalldata.String()) {
 		t.Errorf("root %x from %q", m.Position().Root, r.Sources)
 	}
-	w.goesOn(m)
+	w.checkAnchoringGoesOn(m)
 }
 
-// With the archive gone and nothing on L1 but hashes, nothing is made up.
+// If the archive has lost a payload and L1 has only its hash, the recovery fails.
 func TestLostPayloadEndsTheRecovery(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	b := w.batch(10)
@@ -380,7 +384,7 @@ func TestLostPayloadEndsTheRecovery(t *testing.T) {
 	if _, serr := os.Stat(filepath.Join(dir, "VERSION")); !errors.Is(serr, os.ErrNotExist) {
 		t.Errorf("a directory was made: %v", serr)
 	}
-	// What was replayed before is kept, and a second run goes on there once the payload is back.
+	// The replayed state is saved, and a second run goes on from it once the payload is back.
 	sealed, err := w.m.Sealed(2)
 	w.check(err)
 	_, err = w.set.Publish(t.Context(), sealed.Header, sealed.Payload)
@@ -401,8 +405,9 @@ func TestLostPayloadEndsTheRecovery(t *testing.T) {
 	}
 }
 
-// Nothing is recovered over what there is.
+// Invariant 9: nothing is recovered over existing data.
 func TestNothingIsOverwritten(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.anchor(1)
@@ -416,8 +421,9 @@ func TestNothingIsOverwritten(t *testing.T) {
 	}
 }
 
-// What is lost is stated, by the leader's signed mark or exactly by an old node's directory.
+// The report states the loss by the leader's signed mark. A mark of another signer is refused.
 func TestLossIsStated(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(10)
@@ -440,7 +446,7 @@ func TestLossIsStated(t *testing.T) {
 	if len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Why, "submitter") {
 		t.Errorf("the forged mark: %+v", r.Refused)
 	}
-	// Without an L1 nobody says who may sign: whoever did is named, and not called the leader.
+	// Without an L1 the submitter is unknown. The report names the signer, and does not call it the leader.
 	three, err := w.m.Sealed(3)
 	w.check(err)
 	plan, err := recovery.PlanDA(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), three.Header.PostRoot, "")

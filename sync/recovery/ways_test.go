@@ -39,6 +39,7 @@ import (
 // With L1 down, the archive's headers are walked by parent hash, and the cluster stays read-only until L1
 // confirms.
 func TestRecoverFromTheArchiveAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	for range 3 {
@@ -46,7 +47,7 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	}
 	b, err := w.m.Sealed(3)
 	w.check(err)
-	// Anybody may have put a header there that claims the root and a number: without a history behind it it is nothing.
+	// Any writer of the archive can add a header that claims the root. Without a history behind it, it is refused.
 	forged := b.Header
 	forged.Number = 1 << 60
 	object, err := da.EncodeObject(nil, forged, da.CodecRange, b.Payload)
@@ -79,9 +80,10 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	}
 }
 
-// A cluster that was recovered from the archive alone counts what it has as final, and keeps little of it in its checkpoints:
-// the recovery from L1 after it needs what L1 has not verified, and begins elsewhere.
+// A cluster that was recovered from the archive alone counts its batches as final, so its checkpoints keep few of them. A later
+// recovery from L1 needs the batches that L1 has not verified, and so does not begin at such a checkpoint.
 func TestRecoverFromL1AfterTheArchiveAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	for range 11 {
@@ -105,7 +107,7 @@ func TestRecoverFromL1AfterTheArchiveAlone(t *testing.T) {
 	}
 }
 
-// distant is a bucket that takes its time, as the URL distant:// names it.
+// distant is a slow bucket with the URL distant://.
 var distant = sync.OnceValue(func() *store { //nolint:gochecknoglobals // registered once
 	s := &store{objects: map[string][]byte{}, takes: 30 * time.Millisecond}
 	blob.DefaultURLMux().RegisterBucket("distant", s)
@@ -150,7 +152,7 @@ func TestHeadersAreReadSideBySide(t *testing.T) {
 	})
 }
 
-// survivor writes the world's log into a directory as a node's that has stopped.
+// survivor writes the directory of a stopped node: the world's snapshot, and tail more orders in its log.
 func (w *world) survivor(tail int) string {
 	w.t.Helper()
 	dir := filepath.Join(w.t.TempDir(), "survivor")
@@ -165,7 +167,7 @@ func (w *world) survivor(tail int) string {
 	if tail == 0 {
 		return dir
 	}
-	// What follows the snapshot is in the log: a node that runs alone for a moment writes it, with its checksums.
+	// A node runs alone for a moment to write the log after the snapshot, with its checksums.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	w.check(err)
 	m := fsm.New(fsm.Config{NodeID: "a"})
@@ -194,9 +196,10 @@ func (w *world) survivor(tail int) string {
 	return dir
 }
 
-// A lost majority. Everything the survivor's log holds is there again, what L1 has not goes out under the
-// new lineage, and the sessions go on.
+// The majority is lost. The recovered state has everything from the survivor's log. Batches that L1 lacks go out under the new
+// lineage, and the sessions go on.
 func TestRecoverQuorum(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(20)
@@ -229,7 +232,7 @@ func TestRecoverQuorum(t *testing.T) {
 		renewed.Header.ParentHash != old.Header.ParentHash {
 		t.Errorf("batch 3 is %+v", renewed.Header)
 	}
-	// A session that only the lost nodes knew got the id after w.session, or some after that: nobody gets it again.
+	// The lost nodes may have opened sessions with ids after w.session. No new session gets one of those.
 	opened := m.Apply(&raft.Log{Index: m.Position().Index + 1, Term: 9, Type: raft.LogCommand, Data: command.EncodeFrame(nil, command.TypeSessionOpen,
 		command.SessionOpen{Nonce: [16]byte{2}, Owner: "s", TimeMs: s.ClockMs}.Append(nil))}).(*fsm.Result)
 	if opened.Err != nil || opened.Session < w.session+1<<30 {
@@ -250,9 +253,10 @@ func TestRecoverQuorum(t *testing.T) {
 	}
 }
 
-// What L1 has not yet is executed again by the new lineage, each batch on the version before it: also where the old one had
-// executed so many that it had let go of some.
+// The new lineage executes again the batches that L1 lacks, each on the version before it. That works even if the old lineage
+// had released some of those versions.
 func TestRecoverQuorumFarAheadOfL1(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(2)
@@ -290,6 +294,7 @@ func TestRecoverQuorumFarAheadOfL1(t *testing.T) {
 // A commit of the old cluster that is still on its way reverts after the take-over, the very first one too: it
 // would give the contract to the old lineage.
 func TestRecoverQuorumBeforeTheFirstCommit(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	c := w.config(filepath.Join(t.TempDir(), "data"))
@@ -306,6 +311,7 @@ func TestRecoverQuorumBeforeTheFirstCommit(t *testing.T) {
 
 // Evidence says exactly what is lost. A flipped bit in a record of the log is found and named.
 func TestEvidenceAndDamagedRecord(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	w.batch(20)
@@ -320,7 +326,7 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 	if l := r.Lost; l.Basis != "evidence" || l.FirstSequence != standing.Header.LastSequence+1 || l.LastSequence != held {
 		t.Errorf("lost %+v, held up to %d", l, held)
 	}
-	// A node that was behind is no witness of what the others had acknowledged since.
+	// The evidence of a node that was behind does not show the later transitions. The mark does.
 	by := recovery.Authority{ChainID: w.chain.ChainID(), Contract: w.contract.Address()}
 	mark := recovery.Mark{Lineage: firstLineage, Term: 3, Sequence: held + 8, Batch: 2, TimeMs: w.ms, Node: "old"}
 	w.check(recovery.WriteMark(t.Context(), w.set.Archive(), w.signer(submitter), by, mark))
@@ -386,9 +392,10 @@ func flipRecord(t *testing.T, path string, index uint64) {
 	}
 }
 
-// A time range is read and proved without the cluster, and nothing of DA outside it and the way from its
-// nearest checkpoint is read. Everything else is taken away first.
+// A span of time is read and proved without the cluster. Only its payloads and those after the nearest checkpoint are read: the
+// test removes all others first.
 func TestRecoverRange(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
 	w.batch(0)
 	for range 3 {
@@ -425,7 +432,7 @@ func TestRecoverRange(t *testing.T) {
 	c.SaveEvery = 1 // the way to the span keeps its state after every batch
 	plan, err := recovery.PlanSpan(t.Context(), c, six.Header.FirstTimeMs, eight.Header.SealTimeMs-1, out)
 	w.check(err)
-	// What an interrupted run left is begun again; a directory that holds something is left alone.
+	// The files of an interrupted run are written anew. A directory that is not empty is left alone.
 	w.check(os.MkdirAll(filepath.Join(out+".recovery", "range"), 0o750))
 	w.check(os.WriteFile(filepath.Join(out+".recovery", "range", "6.payload"), nil, 0o600))
 	w.check(os.Mkdir(out, 0o750))

@@ -26,7 +26,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// world is a sequencer without Raft, an archive and an L1 that holds what it anchors.
+// world is a sequencer without Raft, its archive, and an L1 with the contract.
 type world struct {
 	t        *testing.T
 	chain    *embedded.Chain
@@ -97,7 +97,7 @@ func (w *world) openSession() {
 	w.session = w.must(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}, Owner: "s", TimeMs: w.now()}.Append(nil)).Session
 }
 
-// open opens the archive and what L1 carries.
+// open opens the DA providers.
 func (w *world) open() {
 	w.t.Helper()
 	config := da.Config{Primary: w.primary, Codec: da.CodecRange, ArchiveURL: "file://" + w.archive}
@@ -248,7 +248,7 @@ func (w *world) verify(first, last uint64) {
 	w.check(err)
 }
 
-// snapshot is the machine's.
+// snapshot returns a snapshot of the machine.
 func (w *world) snapshot() []byte {
 	w.t.Helper()
 	s, err := w.m.Snapshot()
