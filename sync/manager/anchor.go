@@ -312,8 +312,8 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	headers = headers[:len(cargo.Refs)]
-	worth, err := a.sendsAtThisPrice(ctx, cur, headers, cargo)
-	if err != nil || !worth {
+	send, err := a.sendsNow(ctx, cur, headers, cargo)
+	if err != nil || !send {
 		return false, err
 	}
 	err = a.commits.Commit(ctx, cur.Epoch().Counter, headers, cargo)
@@ -348,7 +348,9 @@ const maxProofsPerAnchor = 32
 
 // provedRun returns the headers and proofs that one verification carries. They begin at batch first and end before the
 // first batch without a proof that finality needs. This leader has verified each proof.
-func (a *Anchorer) provedRun(ctx context.Context, cur *cursor.Cursor, first, last uint64) (headers []batch.Header, proofs [][]byte, err error) {
+func (a *Anchorer) provedRun(
+	ctx context.Context, cur *cursor.Cursor, first, last uint64,
+) (headers []batch.Header, proofs [][]byte, err error) {
 	for n := first; n <= min(last, first+maxProofsPerAnchor-1); n++ {
 		sealed, err := a.parts.Machine.SealedHeader(n)
 		if err != nil {

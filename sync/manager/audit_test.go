@@ -14,14 +14,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// lies shows, from a block on, another branch of its own making: blocks above have other hashes, each of which still names
-// the one before. 0: it tells the truth.
-func lies(from *atomic.Int64) func(quirk.Request, []byte) []byte {
+// forgedBranch forges a branch: blocks above from get other hashes, and each still names its parent. While from is 0, it changes
+// nothing.
+func forgedBranch(from *atomic.Int64) func(quirk.Request, []byte) []byte {
 	return func(q quirk.Request, result []byte) []byte {
 		last := from.Load()
 		var block map[string]any
 		if last == 0 || q.Param(0) == "finalized" || json.Unmarshal(result, &block) != nil || block == nil {
-			return result // what is final is said truly: a lie about that is never taken back
+			return result // finality is reported truly, because the cursor never takes it back
 		}
 		number, err := strconv.ParseInt(strings.TrimPrefix(block["number"].(string), "0x"), 16, 64)
 		if err != nil || number <= last {
@@ -48,8 +48,8 @@ func other(hash string) string {
 	return "0x" + digit + hash[3:]
 }
 
-// Replicas with L1 endpoints of their own contradict a leader whose L1 lies; it is named in a
-// verdict that every replica has, their own metrics say so, anchoring is not halted by it, and it ends when the lie does.
+// Replicas with L1 endpoints of their own contradict a leader whose endpoint lies. A verdict on every replica names the leader,
+// and the followers' metrics show it. Nothing halts, and the verdict ends with the lie.
 func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 	liars := map[string]*atomic.Int64{}
 	r := &rig{t: t, finalized: 30} // deeper than the lies of three leaders
@@ -58,16 +58,13 @@ func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 			liars[id] = &atomic.Int64{}
 		}
 		e := quirk.Before(t, r.chain.URL())
-		e.With(quirk.Edited("eth_getBlockByNumber", lies(liars[id])))
-		e.With(quirk.Edited("eth_getBlockByHash", lies(liars[id])))
-		c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{e.URL}, ChainID: r.chain.ChainID(), Timeout: 2 * time.Second})
-		r.check(err)
-		t.Cleanup(c.Close)
-		return c
+		e.With(quirk.Edited("eth_getBlockByNumber", forgedBranch(liars[id])))
+		e.With(quirk.Edited("eth_getBlockByHash", forgedBranch(liars[id])))
+		return r.dialL1(2*time.Second, e.URL)
 	}
-	newRigFrom(r, nil)
+	startRig(r)
 	r.submit(300)
-	r.drain()
+	r.awaitFinal()
 	lied := map[string]bool{}
 	named := func(x *replica) bool {
 		v, ok := x.machine.Cursor().LastVerdict(cursor.Audit)
@@ -83,14 +80,14 @@ func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 	}
 	var audited uint64
 	r.eventually("the leader is named, on every replica", func() bool {
-		l := r.leader() // whoever leads lies, should a slow machine have it change
+		l := r.leader() // every leader lies, in case a slow machine causes an election
 		if !lied[l.id] {
 			lied[l.id] = true
 			r.chain.Stall(true)
 			liars[l.id].Store(int64(r.chain.Head().Number))
 			audited = 0
 		}
-		// A block comes when all have audited the one before, so that nothing of the lie becomes final before it is found.
+		// Mine a block only when all followers have audited the one before, so that they find the lie before it is final.
 		least := uint64(math.MaxUint64)
 		for _, x := range r.replicas {
 			if a := x.manager.Checker.Audits(); x != l {
@@ -118,13 +115,12 @@ func TestTheLeaderWhoseL1LiesIsNamed(t *testing.T) {
 	}
 	r.chain.Stall(false)
 	r.eventually("the audits agree again", func() bool {
-		v, _ := r.leader().machine.Cursor().LastVerdict(cursor.Audit)
+		v, _ := r.cursor().LastVerdict(cursor.Audit)
 		return v.Finding == cursor.Consistent
 	})
-	if halts := r.leader().machine.Cursor().Halts(); len(halts) != 0 {
+	if halts := r.cursor().Halts(); len(halts) != 0 {
 		t.Errorf("an audit halted something: %+v", halts)
 	}
 	r.submit(300)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }

@@ -29,12 +29,6 @@ const (
 	gwei      = 1_000_000_000
 )
 
-// Development accounts that no anchor uses.
-const (
-	aliceKey = 5 + iota
-	bobKey
-)
-
 // bridge is a rig whose contract lists ether and an ERC-20.
 type bridge struct {
 	*rig
@@ -44,17 +38,17 @@ type bridge struct {
 
 func newBridge(t *testing.T, depth uint32) *bridge {
 	t.Helper()
-	return newBridgeOn(newRigAt(t, depth))
+	return newBridgeOn(startRig(&rig{t: t, depth: depth}))
 }
 
 func newBridgeOn(r *rig) *bridge {
 	r.t.Helper()
 	b := &bridge{rig: r}
 	ctx := r.t.Context()
-	b.bank = layer1.NewContract(b.client, b.contract)
+	b.bank = b.l1Contract()
 	b.token = b.deployToken()
 	for _, o := range []layer1.Order{b.bank.ListTokenOrder(ether, [20]byte{}, gweiScale), b.bank.ListTokenOrder(coin, b.token, 0)} {
-		_, err := b.bank.Send(ctx, b.signer(0), o)
+		_, err := b.bank.Send(ctx, b.signer(ownerKey), o)
 		b.check(err)
 	}
 	b.openSession()
@@ -64,7 +58,7 @@ func newBridgeOn(r *rig) *bridge {
 		{Kind: command.CreateMarket, Market: 1, Asset: ether, Quote: coin, Tick: 1_000, Lot: 1_000_000, MakerFee: 100, TakerFee: 200},
 	})
 	mint := append([]byte{0x40, 0xc1, 0x0f, 0x19}, word(embedded.DevAddress(bobKey))...) // mint(address,uint256)
-	_, err := layer1.Transact(ctx, b.client, b.signer(0), &b.token, nil, append(mint, big.NewInt(1e15).FillBytes(make([]byte, 32))...))
+	_, err := layer1.Transact(ctx, b.client, b.signer(ownerKey), &b.token, nil, append(mint, big.NewInt(1e15).FillBytes(make([]byte, 32))...))
 	b.check(err)
 	b.check(b.bank.Approve(ctx, b.signer(bobKey), b.token, big.NewInt(1e15)))
 	return b
@@ -84,7 +78,7 @@ func (b *bridge) deployToken() [20]byte {
 	b.check(json.Unmarshal(raw, &artifact))
 	code, err := hex.DecodeString(artifact.Contracts["testdata/Fixtures.sol:TestToken"].Bin)
 	b.check(err)
-	r, err := layer1.Transact(b.t.Context(), b.client, b.signer(0), nil, nil, code)
+	r, err := layer1.Transact(b.t.Context(), b.client, b.signer(ownerKey), nil, nil, code)
 	b.check(err)
 	return r.Contract
 }
@@ -101,8 +95,8 @@ func (b *bridge) deposit(key int, asset uint32, units int64) (index, block uint6
 	return index, receipt.Block
 }
 
-// credited waits until entries of the queue up to index are credited on every replica that runs.
-func (b *bridge) credited(index uint64) {
+// awaitCredited waits until entries of the queue up to index are credited on every replica that runs.
+func (b *bridge) awaitCredited(index uint64) {
 	b.t.Helper()
 	b.eventually("deposits credited", func() bool {
 		for _, x := range b.replicas {
@@ -131,7 +125,7 @@ func (b *bridge) account(key int) (id uint64) {
 	return id
 }
 
-// balance is what the account of a key has of ether, in orders too.
+// balance returns the ether of a key's account, including the part that orders lock.
 func (b *bridge) balance(key int) uint64 {
 	b.t.Helper()
 	var have uint64
@@ -191,13 +185,13 @@ func (b *bridge) proof(index uint64) (batch.Header, batch.Withdrawal, batch.With
 	panic("unreachable")
 }
 
-// claim has a withdrawal paid that the leader has a proof of.
+// claim claims a withdrawal with the leader's proof.
 func (b *bridge) claim(index uint64) {
 	b.t.Helper()
 	b.pay(b.proof(index))
 }
 
-// pay has a withdrawal paid and checks what arrived; anybody may send the claim.
+// pay claims a withdrawal, checks the amount that arrived, and checks that a second claim fails.
 func (b *bridge) pay(header batch.Header, w batch.Withdrawal, p batch.WithdrawalProof) {
 	b.t.Helper()
 	ctx := b.t.Context()
@@ -205,7 +199,7 @@ func (b *bridge) pay(header batch.Header, w batch.Withdrawal, p batch.Withdrawal
 	b.check(err)
 	before, err := b.client.TokenBalance(ctx, listed.Address, w.Address, layer1.Latest)
 	b.check(err)
-	_, err = b.bank.Claim(ctx, b.signer(0), header, w, p, w.Address)
+	_, err = b.bank.Claim(ctx, b.signer(ownerKey), header, w, p, w.Address)
 	b.check(err)
 	after, err := b.client.TokenBalance(ctx, listed.Address, w.Address, layer1.Latest)
 	b.check(err)
@@ -213,14 +207,14 @@ func (b *bridge) pay(header batch.Header, w batch.Withdrawal, p batch.Withdrawal
 	if got := after.Sub(after, before); got.Cmp(want) != 0 {
 		b.t.Errorf("withdrawal %d paid %s, want %s", w.Index, got, want)
 	}
-	if _, err := b.bank.Claim(ctx, b.signer(0), header, w, p, w.Address); err == nil {
+	if _, err := b.bank.Claim(ctx, b.signer(ownerKey), header, w, p, w.Address); err == nil {
 		b.t.Errorf("withdrawal %d was paid twice", w.Index)
 	}
 }
 
-// conserved checks, of each asset, that what the contract holds is what the state's balances, the withdrawals that
-// nobody claimed and the deposits that are not credited sum up to, and that the contract really has it.
-func (b *bridge) conserved() {
+// checkConserved checks invariant 7 for each asset. The contract's count must equal the sum of the state's balances, the
+// unclaimed withdrawals and the deposits that are not credited. The contract must also own that amount.
+func (b *bridge) checkConserved() {
 	b.t.Helper()
 	ctx, m := b.t.Context(), b.leader().machine
 	sum := map[uint32]uint64{}
@@ -268,18 +262,18 @@ func (b *bridge) conserved() {
 	}
 }
 
-// Deposits are credited once finalized, traded, withdrawn and claimed against a finalized batch,
-// and no value is made or lost over reorganizations, with and without orphaned deposits, and failovers.
+// Invariants 7 and 10: deposits are credited at finality, traded, withdrawn, and claimed against a finalized batch. No value is
+// made or lost over failovers and reorganizations, with and without orphaned deposits.
 func TestDepositTradeWithdrawClaim(t *testing.T) {
 	t.Parallel()
 	b := newBridge(t, 0)
 	_, block := b.deposit(aliceKey, ether, 5*gwei) // 5 ether
 	last, _ := b.deposit(bobKey, coin, 900_000_000)
-	if s := b.leader().machine.Status(); s.Deposits > 0 && b.leader().machine.Cursor().Follow().Finalized.Number < block {
+	if s := b.leader().machine.Status(); s.Deposits > 0 && b.cursor().Follow().Finalized.Number < block {
 		t.Errorf("%d deposits are credited before their blocks are final", s.Deposits)
 	}
 	b.failover()
-	b.credited(last)
+	b.awaitCredited(last)
 	if got := b.balance(aliceKey); got != 5*gwei {
 		t.Errorf("alice has %d gwei", got)
 	}
@@ -289,7 +283,7 @@ func TestDepositTradeWithdrawClaim(t *testing.T) {
 	_, err := b.chain.Reorg(2, 3)
 	b.check(err)
 	b.trade(100_000_000, gwei)
-	b.credited(last)
+	b.awaitCredited(last)
 	// Another one is gone for good: its nonce is used by something else on the new branch.
 	lost, _ := b.deposit(bobKey, coin, 77)
 	_, err = b.chain.Reorg(2, 3)
@@ -297,24 +291,24 @@ func TestDepositTradeWithdrawClaim(t *testing.T) {
 	b.chain.DropPending()
 	b.failover()
 	again, _ := b.deposit(aliceKey, ether, gwei/2)
-	b.credited(max(lost, again))
+	b.awaitCredited(max(lost, again))
 
 	eth, coins := b.withdraw(bobKey, ether, gwei/4), b.withdraw(aliceKey, coin, 50_000_000)
 	kept := b.withdraw(bobKey, ether, gwei/8)
 	_, err = b.chain.Reorg(2, 3)
 	b.check(err)
 	b.failover()
-	b.drain()
-	b.conserved()
+	b.awaitFinal()
+	b.checkConserved()
 	b.claim(eth)
 	b.claim(coins)
-	b.conserved()
+	b.checkConserved()
 	b.trade(90_000_000, gwei/10)
 	b.failover()
-	b.drain()
+	b.awaitFinal()
 	b.claim(kept)
-	b.conserved()
-	b.consistent()
+	b.checkConserved()
+	b.awaitConsistent()
 	for _, x := range b.replicas {
 		if n := len(x.machine.Cursor().Rollbacks()); n != 0 {
 			t.Errorf("%s: %d rollbacks although deposits are credited at finality", x.id, n)
@@ -322,41 +316,41 @@ func TestDepositTradeWithdrawClaim(t *testing.T) {
 	}
 }
 
-// With risk.shallow_deposits, batches that consumed orphaned deposits roll back with
-// the local state, their transitions are kept for the Reverted stream, and no value is made or lost. A leader is killed
-// between the reorganization and the rollback, while a commit of what goes back is on its way; the two after it behind the
-// rollback, before and after they have recorded what goes out at that commit's nonce instead.
+// Invariants 6 and 7: with risk.shallow_deposits, the batches that consumed an orphaned deposit roll back. Their transitions go
+// to the Reverted stream, and no value is made or lost. Three leaders are killed. The first dies between the reorganization and
+// the rollback, while a commit of those batches is in flight. The other two die before and after they record the replacement of
+// that commit.
 func TestOrphanedDepositsRollBack(t *testing.T) {
 	t.Parallel()
 	r := &rig{t: t, depth: 1, death: &death{seen: map[string]bool{}}}
-	b := newBridgeOn(newRigFrom(r, nil))
+	b := newBridgeOn(startRig(r))
 	first, _ := b.deposit(bobKey, coin, 900_000_000)
-	b.credited(first)
-	b.drain() // on L1, final
+	b.awaitCredited(first)
+	b.awaitFinal() // on L1, final
 	orphan, block := b.deposit(aliceKey, ether, 2*gwei)
 	b.chain.Stall(true)
 	_, err := b.chain.Mine(1)
 	b.check(err)
-	b.credited(orphan)
+	b.awaitCredited(orphan)
 	b.trade(100_000_000, gwei)
 	traded := b.sequence
 	b.eventually("a commit of the trade is on its way", func() bool {
 		s := b.leader().machine.Status()
-		return s.AllSealed() && slices.ContainsFunc(b.leader().machine.Cursor().InFlight(), func(a cursor.Anchor) bool {
+		return s.AllSealed() && slices.ContainsFunc(b.cursor().InFlight(), func(a cursor.Anchor) bool {
 			return a.Kind == cursor.Commit && a.Status == cursor.StatusPending && a.Last == s.Heads.Sealed
 		})
 	})
 	removed := b.leader().machine.Position().Batch
 
 	// The deposit's block goes, and its transaction with it.
-	b.killInTurn(append([]string{"l1_reorg" + manager.Unrecorded}, beside("replaced")...), func() {
+	b.killInTurn(append([]string{"l1_reorg" + manager.Unrecorded}, placesAround("replaced")...), func() {
 		deep := b.chain.Head().Number - block + 1
 		_, err = b.chain.Reorg(deep, int(deep)+2)
 		b.check(err)
 		b.chain.DropPending()
 	})
 	b.chain.Stall(false)
-	b.eventually("rolled back", func() bool { return len(b.leader().machine.Cursor().Rollbacks()) == 1 })
+	b.eventually("rolled back", func() bool { return len(b.cursor().Rollbacks()) == 1 })
 	for _, x := range b.replicas {
 		b.eventually("rolled back everywhere", func() bool { return len(x.machine.Cursor().Rollbacks()) == 1 })
 		if got := x.machine.Status().Deposits; got != first+1 {
@@ -364,7 +358,7 @@ func TestOrphanedDepositsRollBack(t *testing.T) {
 		}
 		b.reverted(x, traded)
 	}
-	if n := b.leader().machine.Cursor().Rollbacks()[0]; n.From < removed && n.AppliedFrom == n.AppliedTo {
+	if n := b.cursor().Rollbacks()[0]; n.From < removed && n.AppliedFrom == n.AppliedTo {
 		t.Errorf("nothing was removed: %+v", n)
 	}
 	answer, _, err := b.leader().node.Submit(t.Context(), []command.Submission{{
@@ -376,20 +370,20 @@ func TestOrphanedDepositsRollBack(t *testing.T) {
 	}
 
 	again, _ := b.deposit(aliceKey, ether, 3*gwei)
-	b.credited(again)
+	b.awaitCredited(again)
 	if got := b.balance(aliceKey); got != 3*gwei {
 		t.Errorf("alice has %d gwei", got)
 	}
 	b.trade(100_000_000, gwei)
 	w := b.withdraw(bobKey, ether, gwei/2)
-	b.drain()
-	b.conserved()
+	b.awaitFinal()
+	b.checkConserved()
 	b.claim(w)
-	b.conserved()
-	b.consistent()
+	b.checkConserved()
+	b.awaitConsistent()
 }
 
-// reverted checks that a replica has kept what its first rollback removed: the deposit and the two orders.
+// reverted checks that a replica has kept the transitions that its first rollback removed: the deposit and the two orders.
 func (b *bridge) reverted(x *replica, sequence uint64) {
 	b.t.Helper()
 	kept, err := x.machine.Reverted(1)
@@ -411,8 +405,8 @@ func (b *bridge) reverted(x *replica, sequence uint64) {
 	}
 }
 
-// A reorganization takes back a shallow deposit and the commit of what consumed it, and both land
-// again on the other branch, where nobody stands by the batch any more: L1 holds what this history removed, and wins.
+// A reorganization takes back a shallow deposit and the commit of the batch that consumed it, so the cluster rolls back. Both
+// transactions land again on the other branch. L1 then holds a batch that this history removed, and L1 wins.
 func TestRolledBackDepositsLandAgainWithTheirCommit(t *testing.T) {
 	t.Parallel()
 	kind, err := counterpart.Chosen()
@@ -420,23 +414,23 @@ func TestRolledBackDepositsLandAgainWithTheirCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	minute := 400 / pace(kind) // of blocks: the next anchor may have to wait until the nonce of the removed one is final
-	b := newBridgeOn(newRigFrom(&rig{t: t, depth: 1, finalized: uint64(minute), strategy: consistency.L1Wins}, nil))
+	b := newBridgeOn(startRig(&rig{t: t, depth: 1, finalized: uint64(minute), strategy: consistency.L1Wins}))
 	first, _ := b.deposit(bobKey, coin, 900_000_000)
-	b.credited(first)
-	b.settled()
+	b.awaitCredited(first)
+	b.awaitSettled()
 	orphan, block := b.deposit(aliceKey, ether, 2*gwei)
-	b.credited(orphan)
+	b.awaitCredited(orphan)
 	b.trade(100_000_000, gwei)
-	b.settled()
-	b.replaced(block)
-	b.eventually("rolled back", func() bool { return len(b.leader().machine.Cursor().Rollbacks()) > 0 })
-	b.credited(orphan)
-	b.settled()
+	b.awaitSettled()
+	b.reorgFrom(block)
+	b.eventually("rolled back", func() bool { return len(b.cursor().Rollbacks()) > 0 })
+	b.awaitCredited(orphan)
+	b.awaitSettled()
 	b.trade(100_000_000, gwei/2)
-	b.settled()
+	b.awaitSettled()
 	_, err = b.chain.Mine(minute)
 	b.check(err)
-	b.drain()
-	b.conserved()
-	b.consistent()
+	b.awaitFinal()
+	b.checkConserved()
+	b.awaitConsistent()
 }

@@ -14,33 +14,32 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// wasted is how many anchors one fault may cost: those on their way until its first victim is at depth.
+// wasted is how many anchors one fault may cost: those in flight until the first failed one is at depth.
 const wasted = 8
 
-// end is the state in which every mixture must leave the cluster.
+// end checks the state in which every mixture of faults must leave the cluster.
 func (c *chaos) end() {
 	c.t.Helper()
 	c.chain.Stall(false)
-	c.drain()
-	c.consistent()
-	c.conserved()
-	c.crossed()
-	c.conserved()
-	if failed := c.failed(); len(failed) > wasted*c.excuses {
-		c.t.Errorf("%d anchors failed for %d faults: %v", len(failed), c.excuses, failed)
+	c.awaitFinalAndConsistent()
+	c.checkConserved()
+	c.checkHistory()
+	c.checkConserved()
+	if failed := c.failed(); len(failed) > wasted*c.costlyFaults {
+		c.t.Errorf("%d anchors failed for %d faults: %v", len(failed), c.costlyFaults, failed)
 	}
 }
 
-// crossed reads the whole history back from L1 and the archive: it holds each deposit that L1 queued once, in order, and
-// each transition that was acknowledged and is not reported reverted. Each withdrawal is paid by it, once.
-func (c *chaos) crossed() {
+// checkHistory reads the whole history back from L1 and the archive. It must hold each queued deposit once and in order, and
+// each acknowledged transition that is not reported reverted. crossed also claims each withdrawal, which must be paid once.
+func (c *chaos) checkHistory() {
 	c.t.Helper()
 	queue := c.queue()
 	var deposited, withdrawn, submitted uint64
-	c.kept(func(h batch.Header, ts []command.Transition) {
+	c.eachBatchOnL1(func(h batch.Header, ts []command.Transition) {
 		var withdrawals []batch.Withdrawal
 		for _, t := range ts {
-			switch t.Kind { //nolint:exhaustive // the others move nothing across the border
+			switch t.Kind { //nolint:exhaustive // the others do not cross the bridge
 			case command.Deposit:
 				if deposited >= uint64(len(queue)) || t.Inbox != deposited || t.Asset != queue[deposited].Asset ||
 					t.Address != queue[deposited].Address || t.Amount != queue[deposited].Amount {
@@ -66,10 +65,10 @@ func (c *chaos) crossed() {
 	if reverted := c.rig.reverted(); submitted+reverted < c.accepted || reverted == 0 && submitted != c.accepted {
 		c.t.Errorf("%d transitions were acknowledged, L1 and the archive hold %d, %d are reported reverted", c.accepted, submitted, reverted)
 	}
-	c.t.Logf("%d deposits, %d withdrawals, %d other transitions, %d rollbacks", deposited, withdrawn, submitted-withdrawn, len(c.leader().machine.Cursor().Rollbacks()))
+	c.t.Logf("%d deposits, %d withdrawals, %d other transitions, %d rollbacks", deposited, withdrawn, submitted-withdrawn, len(c.cursor().Rollbacks()))
 }
 
-// queue is what L1 has queued.
+// queue returns the deposits that L1 has queued.
 func (c *chaos) queue() []cursor.Deposit {
 	c.t.Helper()
 	ctx, seen := c.t.Context(), c.onL1(0)
@@ -82,7 +81,7 @@ func (c *chaos) queue() []cursor.Deposit {
 	return queue
 }
 
-// failed are the blocks in which L1 took gas for an anchor that had no effect.
+// failed returns the blocks in which an anchor paid for gas and had no effect.
 func (c *chaos) failed() (blocks []uint64) {
 	c.t.Helper()
 	ctx := c.t.Context()
@@ -100,7 +99,8 @@ func (c *chaos) failed() (blocks []uint64) {
 		for i, tx := range b.Transactions() {
 			from, err := types.Sender(types.LatestSignerForChainID(tx.ChainId()), tx)
 			c.check(err)
-			if receipts[i].Status == types.ReceiptStatusFailed && (from == embedded.DevAddress(1) || from == embedded.DevAddress(2)) {
+			ours := from == embedded.DevAddress(submitterKey) || from == embedded.DevAddress(proverKey)
+			if ours && receipts[i].Status == types.ReceiptStatusFailed {
 				blocks = append(blocks, n)
 			}
 		}

@@ -17,10 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
 
-// strangerKey is of somebody who has funds.
-const strangerKey = 4
-
-// Names that people ask for.
+// Names of the faults that the people of chaos_people_test.go look for.
 const (
 	paused  = "contract paused"
 	emptied = "account emptied"
@@ -31,11 +28,12 @@ type fault struct {
 	name string
 	// costs says that anchors may fail for it on L1, which takes their gas.
 	costs bool
-	// begin says in detail what it did; nothing if it cannot be done now. What it returns mends it; nil if it is over at once.
+	// begin causes the fault and describes it; detail is empty if the fault is not possible now. mend ends the fault; it is nil
+	// if the fault is over at once.
 	begin func(c *chaos) (mend func(), detail string)
 }
 
-// faults are what is mixed.
+// faults is the table from which a seed draws.
 var faults = []fault{
 	{"L1 reorganization", true, (*chaos).reorganize},
 	{"L1 takes another branch for a while", true, (*chaos).detour},
@@ -46,7 +44,7 @@ var faults = []fault{
 	{"L1 endpoint stands still", true, (*chaos).stuck},
 	{"L1 endpoint answers late", false, (*chaos).lateAnswers},
 	{"L1 takes transactions without an answer", false, (*chaos).swallow},
-	{"L1 fees rise", false, (*chaos).dear},
+	{"L1 fees rise", false, (*chaos).raiseFees},
 	{"foreign use of a nonce", true, (*chaos).foreignUse},
 	{emptied, true, (*chaos).empty},
 	{"signer down", false, (*chaos).unsigned},
@@ -61,30 +59,30 @@ var faults = []fault{
 	{"guardian takes batches back", true, (*chaos).revert},
 }
 
-// reorganize takes back blocks that were never final, and with one chance in two forgets what stood in them.
+// reorganize takes back blocks that were never final. With one chance in two, the pool drops their transactions.
 func (c *chaos) reorganize() (func(), string) {
 	most := c.chain.Head().Number - c.floor
 	if most == 0 {
 		return nil, ""
 	}
-	deep := 1 + c.lot.Uint64N(most)
-	length := int(deep) + c.lot.IntN(3)
+	deep := 1 + c.random.Uint64N(most)
+	length := int(deep) + c.random.IntN(3)
 	_, err := c.chain.Reorg(deep, length)
 	c.check(err)
-	forgotten := c.lot.IntN(2) == 0
+	forgotten := c.random.IntN(2) == 0
 	if forgotten {
 		c.chain.DropPending()
 	}
 	return nil, fmt.Sprintf("%d blocks replaced by %d, transactions forgotten: %t", deep, length, forgotten)
 }
 
-// detour is a reorganization that is taken back, unless what it leads to is final by then.
+// detour is a reorganization that is undone later, unless the new branch is final by then.
 func (c *chaos) detour() (func(), string) {
 	old := c.chain.Head()
 	if old.Number == c.floor {
 		return nil, ""
 	}
-	deep := 1 + c.lot.Uint64N(old.Number-c.floor)
+	deep := 1 + c.random.Uint64N(old.Number-c.floor)
 	_, err := c.chain.Reorg(deep, int(deep))
 	c.check(err)
 	return func() {
@@ -94,9 +92,9 @@ func (c *chaos) detour() (func(), string) {
 	}, fmt.Sprintf("%d blocks", deep)
 }
 
-// emptyBlocks is what too low a fee comes to.
+// emptyBlocks mines blocks without the cluster's transactions, as if their fees were too low.
 func (c *chaos) emptyBlocks() (func(), string) {
-	n := 1 + c.lot.IntN(8)
+	n := 1 + c.random.IntN(8)
 	_, err := c.chain.Reorg(0, n)
 	c.check(err)
 	return nil, fmt.Sprint(n)
@@ -112,9 +110,9 @@ func (c *chaos) standStill() (func(), string) {
 	return func() { c.standing = false }, "none"
 }
 
-// some puts one endpoint out of order, or both.
+// some gives a quirk to one endpoint, or to both.
 func (c *chaos) some(q quirk.Quirk) (mend func(), which string) {
-	if i := c.lot.IntN(3); i < 2 {
+	if i := c.random.IntN(3); i < 2 {
 		return c.endpoints[i].With(q), fmt.Sprintf("endpoint %d", i)
 	}
 	a, b := c.endpoints[0].With(q), c.endpoints[1].With(q)
@@ -123,38 +121,38 @@ func (c *chaos) some(q quirk.Quirk) (mend func(), which string) {
 
 func (c *chaos) outage() (func(), string) { return c.some(refuses) }
 
-// stuck is an endpoint on a branch that the chain may leave.
+// stuck freezes an endpoint on a branch that the chain may leave.
 func (c *chaos) stuck() (func(), string) {
-	i := c.lot.IntN(2)
-	return c.endpoints[i].With(stands(c.chain, c.finalized)), fmt.Sprintf("endpoint %d", i)
+	i := c.random.IntN(2)
+	return c.endpoints[i].With(frozen(c.chain, c.finalized)), fmt.Sprintf("endpoint %d", i)
 }
 
-// lateAnswers are sometimes later than anybody waits.
+// lateAnswers delays answers, sometimes beyond the clients' timeout.
 func (c *chaos) lateAnswers() (func(), string) {
-	most := time.Duration(1+c.lot.IntN(30)) * 100 * time.Millisecond
+	most := time.Duration(1+c.random.IntN(30)) * 100 * time.Millisecond
 	mend, which := c.some(late(most))
 	return mend, fmt.Sprintf("%s, up to %s", which, most)
 }
 
 func (c *chaos) swallow() (func(), string) { return c.some(swallows) }
 
-// dear goes beyond the hard caps.
-func (c *chaos) dear() (func(), string) {
-	gas, blob := uint64(gwei)<<c.lot.IntN(11), uint64(gwei)<<c.lot.IntN(8)
-	mend, which := c.some(asks(gas, blob))
+// raiseFees raises the fees, sometimes beyond the hard caps.
+func (c *chaos) raiseFees() (func(), string) {
+	gas, blob := uint64(gwei)<<c.random.IntN(11), uint64(gwei)<<c.random.IntN(8)
+	mend, which := c.some(marketFees(gas, blob))
 	return mend, fmt.Sprintf("%s: %d gwei, blobs %d gwei", which, gas/gwei, blob/gwei)
 }
 
 // spend has the account of one kind of anchors send a value at the nonce that the chain waits for, or the next.
 func (c *chaos) spend(value func(has *big.Int) *big.Int) string {
-	ctx, key := c.t.Context(), 1+c.lot.IntN(2)
+	ctx, key := c.t.Context(), submitterKey+c.random.IntN(2)
 	from, to := embedded.DevAddress(key), common.Address(embedded.DevAddress(strangerKey))
 	nonce, err := c.client.Nonce(ctx, from, layer1.Latest)
 	c.check(err)
 	has, err := c.client.Balance(ctx, from, layer1.Latest)
 	c.check(err)
 	if c.primary != da.ProviderBlob { // a plain transaction that waits would shut the account's blobs out for good
-		nonce += c.lot.Uint64N(2)
+		nonce += c.random.Uint64N(2)
 	}
 	tx, err := c.signer(key).Sign(ctx, types.NewTx(&types.DynamicFeeTx{
 		ChainID: new(big.Int).SetUint64(c.chain.ChainID()), Nonce: nonce, To: &to, Value: value(has),
@@ -176,7 +174,7 @@ func (c *chaos) foreignUse() (func(), string) {
 	return nil, c.spend(func(*big.Int) *big.Int { return new(big.Int) })
 }
 
-// empty leaves an account without funds until somebody sees to it.
+// empty leaves an account without funds until the owner refills it.
 func (c *chaos) empty() (func(), string) {
 	detail := c.spend(func(has *big.Int) *big.Int {
 		rest := has.Sub(has, big.NewInt(transferGas*100*gwei))
@@ -209,7 +207,7 @@ func (c *chaos) stopLeader() (func(), string) {
 }
 
 func (c *chaos) stopFollower() (func(), string) {
-	if x := c.replicas[c.lot.IntN(len(c.replicas))]; x != c.leading() {
+	if x := c.replicas[c.random.IntN(len(c.replicas))]; x != c.leading() {
 		return c.stop(x)
 	}
 	return nil, ""
@@ -227,7 +225,7 @@ func (c *chaos) handOver() (func(), string) {
 // dutyDies ends a leadership where a duty gets to a named place, if one does in time.
 func (c *chaos) dutyDies() (func(), string) {
 	places := allPlaces()
-	place := places[c.lot.IntN(len(places))]
+	place := places[c.random.IntN(len(places))]
 	c.death.arm(place)
 	return func() {
 		if x := c.leading(); c.death.disarm() && x != nil {
@@ -237,7 +235,7 @@ func (c *chaos) dutyDies() (func(), string) {
 	}, "at " + place
 }
 
-// loseObject removes a batch from the archive that does not count as committed yet.
+// loseObject removes from the archive a batch that does not count as committed yet.
 func (c *chaos) loseObject() (func(), string) {
 	x := c.leading()
 	if x == nil {
@@ -247,7 +245,7 @@ func (c *chaos) loseObject() (func(), string) {
 	if heads.Committed == heads.Published {
 		return nil, ""
 	}
-	n := heads.Committed + 1 + c.lot.Uint64N(heads.Published-heads.Committed)
+	n := heads.Committed + 1 + c.random.Uint64N(heads.Published-heads.Committed)
 	b, err := x.machine.SealedHeader(n)
 	if err != nil {
 		return nil, "" // rolled back meanwhile
@@ -260,7 +258,7 @@ func (c *chaos) loseObject() (func(), string) {
 	return nil, fmt.Sprintf("batch %d, %d objects", n, len(objects))
 }
 
-// archiveAway puts a file where the archive's directory is: something is there, and cannot be used.
+// archiveAway puts a file in place of the archive's directory, so that every access fails.
 func (c *chaos) archiveAway() (func(), string) {
 	whole, err := os.Readlink(filepath.Dir(c.archiveDir))
 	c.check(err)
@@ -292,11 +290,11 @@ func (c *chaos) primaryAway() (func(), string) {
 
 // pause lasts until the owner ends it.
 func (c *chaos) pause() (func(), string) {
-	c.order(3, c.bank.PauseOrder())
+	c.order(guardianKey, c.bank.PauseOrder())
 	return func() {}, "by the guardian"
 }
 
-// setup is the batch that registers the assets: who takes it back registers them again.
+// setup is the batch that registers the assets. No fault takes it back, because the test would have to register them again.
 const setup uint64 = 1
 
 // revert has the guardian take back some of the batches that are not verified.
@@ -306,11 +304,11 @@ func (c *chaos) revert() (func(), string) {
 	if x == nil || held.LastCommitted <= kept {
 		return nil, ""
 	}
-	from := held.LastCommitted - c.lot.Uint64N(held.LastCommitted-kept)
+	from := held.LastCommitted - c.random.Uint64N(held.LastCommitted-kept)
 	parent, err := x.machine.SealedHeader(from - 1)
 	if err != nil {
-		return nil, "" // final, and let go
+		return nil, "" // final, and released
 	}
-	c.order(3, c.bank.RevertOrder(from, &parent.Header))
+	c.order(guardianKey, c.bank.RevertOrder(from, &parent.Header))
 	return nil, fmt.Sprintf("from %d", from)
 }

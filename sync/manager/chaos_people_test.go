@@ -19,23 +19,23 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
-// people are those around the cluster: traders who deposit on L1 and send orders, a prover, the contract's owner, and the
-// operator. They act at every beat, and know no more than people do.
+// people are the actors around the cluster: traders who deposit on L1 and send orders, a prover, the contract's owner, and the
+// operator. They act at every beat, and use only information that real ones have.
 type people struct {
 	c       *chaos
-	lot     *rand.Rand
+	random  *rand.Rand
 	quiet   bool                 // nothing more comes in
 	waiting []command.Submission // not answered yet: sent again until they are
-	resting []command.Transition // what cancels orders that may rest
+	resting []command.Transition // cancellations of the orders that may rest
 	halted  uint64               // block at which the operator saw a halt, or acted on it; 0 for none
 
 	running sync.WaitGroup
 	mu      sync.Mutex // guards errands
-	errands map[string]bool
+	tasks   map[string]bool
 }
 
 func (c *chaos) newPeople() *people {
-	p := &people{c: c, lot: rand.New(rand.NewPCG(c.seed, 0)), errands: map[string]bool{}}
+	p := &people{c: c, random: rand.New(rand.NewPCG(c.seed, 0)), tasks: map[string]bool{}}
 	c.t.Cleanup(p.running.Wait)
 	return p
 }
@@ -53,11 +53,11 @@ func (p *people) act() {
 	p.own()
 }
 
-// idle says whether nothing of theirs is on its way.
+// idle says whether none of their submissions, tasks and transactions is in flight.
 func (p *people) idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.waiting) > 0 || len(p.errands) > 0 {
+	if len(p.waiting) > 0 || len(p.tasks) > 0 {
 		return false
 	}
 	for _, key := range []int{aliceKey, bobKey} {
@@ -72,29 +72,29 @@ func (p *people) idle() bool {
 	return true
 }
 
-// errand does something that takes blocks, unless it is being done. It is given up after some seconds, because L1 may forget
-// a transaction: whoever wants it done looks again.
-func (p *people) errand(name string, do func(ctx context.Context) error) {
+// startTask starts a task that takes some blocks, unless it runs already. The task times out after some seconds, because L1 may
+// drop a transaction; the caller then starts it again.
+func (p *people) startTask(name string, do func(ctx context.Context) error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.errands[name] {
+	if p.tasks[name] {
 		return
 	}
-	p.errands[name] = true
+	p.tasks[name] = true
 	p.running.Go(func() {
 		ctx, cancel := context.WithTimeout(p.c.t.Context(), 40*poll)
 		defer cancel()
 		_ = do(ctx)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		delete(p.errands, name)
+		delete(p.tasks, name)
 	})
 }
 
 // order has a role of the contract send an order.
 func (p *people) order(key int, o layer1.Order) {
 	signer := p.c.signer(key)
-	p.errand(o.Name, func(ctx context.Context) error {
+	p.startTask(o.Name, func(ctx context.Context) error {
 		_, err := p.c.bank.Send(ctx, signer, o)
 		return err
 	})
@@ -102,15 +102,15 @@ func (p *people) order(key int, o layer1.Order) {
 
 // deposits has a trader deposit up to so many units, now and then.
 func (p *people) deposits(key int, asset uint32, most uint64) {
-	if p.lot.IntN(4) > 0 {
+	if p.random.IntN(4) > 0 {
 		return
 	}
-	token, amount := p.c.token, new(big.Int).SetUint64(1+p.lot.Uint64N(most))
+	token, amount := p.c.token, new(big.Int).SetUint64(1+p.random.Uint64N(most))
 	if asset == ether {
 		token, amount = [20]byte{}, amount.Mul(amount, big.NewInt(gwei))
 	}
 	signer := p.c.signer(key)
-	p.errand(fmt.Sprintf("deposit %d", asset), func(ctx context.Context) error {
+	p.startTask(fmt.Sprintf("deposit %d", asset), func(ctx context.Context) error {
 		_, _, err := p.c.bank.Deposit(ctx, signer, token, embedded.DevAddress(key), amount)
 		return err
 	})
@@ -155,7 +155,7 @@ func (p *people) trade(x *replica) {
 	p.waiting = nil
 }
 
-// orders are some of the two traders', who have accounts once a deposit of theirs is credited.
+// orders draws some transitions of the two traders. A trader has an account once a deposit is credited.
 func (p *people) orders(x *replica) (ts []command.Transition) {
 	accounts := map[command.Address]uint64{}
 	p.c.check(x.machine.Read(func(r *fsm.Reader) error {
@@ -164,21 +164,21 @@ func (p *people) orders(x *replica) (ts []command.Transition) {
 			return true
 		})
 	}))
-	for range 1 + p.lot.IntN(8) {
-		address := command.Address(embedded.DevAddress(aliceKey + p.lot.IntN(2)))
+	for range 1 + p.random.IntN(8) {
+		address := command.Address(embedded.DevAddress(aliceKey + p.random.IntN(2)))
 		id := accounts[address]
-		switch n := p.lot.IntN(30); {
+		switch n := p.random.IntN(30); {
 		case id == 0:
 		case n == 0:
 			ts = append(ts, command.Transition{
-				Kind: command.Withdraw, Account: id, Asset: ether + p.lot.Uint32N(2), Amount: 1 + p.lot.Uint64N(1_000_000), Address: address,
+				Kind: command.Withdraw, Account: id, Asset: ether + p.random.Uint32N(2), Amount: 1 + p.random.Uint64N(1_000_000), Address: address,
 			})
 		case n < 10 && len(p.resting) > 0:
 			ts, p.resting = append(ts, p.resting[0]), p.resting[1:]
 		default:
 			ts = append(ts, command.Transition{
-				Kind: command.Place, Side: command.Bid + command.Side(p.lot.IntN(2)), Market: 1, Account: id,
-				Price: 100_000_000 + 1_000*p.lot.Uint64N(100), Size: 1_000_000 * (1 + p.lot.Uint64N(50)),
+				Kind: command.Place, Side: command.Bid + command.Side(p.random.IntN(2)), Market: 1, Account: id,
+				Price: 100_000_000 + 1_000*p.random.Uint64N(100), Size: 1_000_000 * (1 + p.random.Uint64N(50)),
 			})
 		}
 	}
@@ -197,25 +197,25 @@ func (p *people) prove(x *replica) {
 	ctx, cancel := context.WithTimeout(p.c.t.Context(), 20*poll)
 	defer cancel()
 	if input, ok := p.c.input(a); ok {
-		_, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, p.c.provesBy(a, input)) // it may end with the lease
+		_, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, p.c.proveInput(a, input)) // it may end with the lease
 	} else {
 		_ = x.manager.Prover.ReleaseProofLease(a.ID)
 	}
 }
 
-// own has the contract's owner end a pause and fund the anchors' accounts, unless that is a fault which lasts.
+// own has the contract's owner end a pause and fund the anchors' accounts, once those faults are over.
 func (p *people) own() {
 	c, ctx := p.c, p.c.t.Context()
 	if c.onL1(0).State.PausedSince != 0 && !c.lasts(paused) {
-		p.order(0, c.bank.UnpauseOrder())
+		p.order(ownerKey, c.bank.UnpauseOrder())
 	}
-	for _, key := range []int{1, 2} {
+	for _, key := range []int{submitterKey, proverKey} {
 		to := embedded.DevAddress(key)
 		has, err := c.client.Balance(ctx, to, layer1.Latest)
 		c.check(err)
 		if has.Cmp(big.NewInt(1e18)) < 0 && !c.lasts(emptied) {
 			signer := c.signer(strangerKey)
-			p.errand("fund", func(ctx context.Context) error {
+			p.startTask("fund", func(ctx context.Context) error {
 				_, err := layer1.Transact(ctx, c.client, signer, &to, new(big.Int).Mul(big.NewInt(100), big.NewInt(1e18)), nil)
 				return err
 			})
@@ -249,11 +249,11 @@ func (p *people) exit(x *replica, h cursor.HaltRecord) {
 	switch {
 	case strings.Contains(h.Exit, "holdfast reconcile"):
 		order := reconcile.Order{Who: "operator", Reanchor: strings.Contains(h.Exit, "--re-anchor")}
-		if last := max(setup, c.onL1(0).State.LastCommitted); order.Reanchor && p.lot.IntN(3) == 0 {
+		if last := max(setup, c.onL1(0).State.LastCommitted); order.Reanchor && p.random.IntN(3) == 0 {
 			order = reconcile.Order{Who: "operator", To: &last}
 			c.note("and goes back to batch %d", last)
 		}
-		p.errand("reconcile", func(ctx context.Context) error {
+		p.startTask("reconcile", func(ctx context.Context) error {
 			_, err := x.manager.Reconcile(ctx, order, false, nil)
 			return err
 		})

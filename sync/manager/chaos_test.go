@@ -1,7 +1,7 @@
 package manager_test
 
-// Faults of every component at a time, by seed, over everything that is real: what a single fault does not show comes of
-// the second or third on top of it. A newcomer begins with the table in chaos_faults_test.go.
+// TestChaos mixes faults of every component, by seed, on real parts: some defects show only when a second or third fault comes
+// on top of the first. Begin with the table in chaos_faults_test.go.
 //
 // # What broken builds showed
 //
@@ -9,11 +9,11 @@ package manager_test
 //
 //	defect                                           seeds  flagged as
 //	lost anchors are neither sent again nor replaced   3/8  not healed: the oldest stays pending
-//	what the archive lost is not written again        1/12  a batch without a payload
+//	lost archive objects are not written again        1/12  a batch without a payload
 //	only one of: sent again, replaced, gaps closed,     0/8  nothing: the others make up for it
 //	  rolled-back content cancelled
 //
-// So this finds what no other defence meets; a defence that is missing is found by its own test in sync/layer1.
+// So this test finds a defect only if no other defence covers it. Each single defence has its own test in sync/layer1.
 
 import (
 	"fmt"
@@ -41,20 +41,20 @@ const (
 	longest     = 12  // beats that a fault lasts
 )
 
-// chaos is a bridge on which several things go wrong at a time. The test's goroutine is its clock: what is awaited is
-// awaited in L1 blocks, and those come as fast as the leader follows them, so that a slow machine has the same bounds.
+// chaos is a bridge on which several things go wrong at a time. Its clock is L1's block number. The test's goroutine mines
+// blocks as fast as the leader follows them, so that a slow machine has the same bounds.
 type chaos struct {
 	*bridge
 	*people
 
-	seed      uint64
-	lot       *rand.Rand        // of the faults
-	endpoints []*quirk.Endpoint // of all replicas' clients
-	standing  bool              // no blocks come
-	floor     uint64            // newest block that was final once
-	ongoing   []ongoing
-	excuses   int // faults that may have cost anchors their gas
-	steps     []string
+	seed         uint64
+	random       *rand.Rand        // of the faults
+	endpoints    []*quirk.Endpoint // of all replicas' clients
+	standing     bool              // no blocks come
+	floor        uint64            // newest block that was final once
+	ongoing      []ongoing
+	costlyFaults int // faults that may have cost anchors their gas
+	steps        []string
 }
 
 // ongoing is a fault that is not mended yet.
@@ -64,8 +64,8 @@ type ongoing struct {
 	mend  func()
 }
 
-// Invariants 1, 2, 5, 6 and 7, and every halt has an exit: whatever goes wrong at a time, once it has
-// ended the cluster heals by itself, or by the exit that the halt names, within a bounded number of L1 blocks.
+// Invariants 1, 2, 5, 6 and 7, and every halt has an exit. Once the faults have ended, the cluster heals within a bounded number
+// of L1 blocks: by itself, or by the exit that the halt names.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	usual := uint64(2)
@@ -80,8 +80,8 @@ func TestChaos(t *testing.T) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			c := newChaos(t, seed)
-			c.breaks()
-			c.heals()
+			c.injectFaults()
+			c.heal()
 			c.end()
 		})
 	}
@@ -89,14 +89,14 @@ func TestChaos(t *testing.T) {
 
 func newChaos(t *testing.T, seed uint64) *chaos {
 	t.Helper()
-	c := &chaos{seed: seed, lot: rand.New(rand.NewPCG(seed, 0))}
+	c := &chaos{seed: seed, random: rand.New(rand.NewPCG(seed, 0))}
 	r := &rig{
-		t: t, primary: da.ProviderArchive + da.ProviderID(seed%4), finalized: 4 + 4*c.lot.Uint64N(3),
+		t: t, primary: da.ProviderArchive + da.ProviderID(seed%4), finalized: 4 + 4*c.random.Uint64N(3),
 		strategy: consistency.L1Wins, death: &death{seen: map[string]bool{}},
 		archiveDir: filepath.Join(t.TempDir(), "mounted", "archive"),
 	}
 	r.mount(t.TempDir())
-	switch c.lot.IntN(4) {
+	switch c.random.IntN(4) {
 	case 0:
 		r.depth, r.finalized = 1, 12
 	case 1:
@@ -108,14 +108,9 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		for len(c.endpoints) < 2 {
 			c.endpoints = append(c.endpoints, quirk.Before(t, r.chain.URL()))
 		}
-		client, err := layer1.NewClient(layer1.ClientConfig{
-			Endpoints: []string{c.endpoints[0].URL, c.endpoints[1].URL}, ChainID: r.chain.ChainID(), Timeout: slow * 2 * time.Second,
-		})
-		r.check(err)
-		t.Cleanup(client.Close)
-		return client
+		return r.dialL1(slow*2*time.Second, c.endpoints[0].URL, c.endpoints[1].URL)
 	}
-	c.bridge = newBridgeOn(newRigFrom(r, nil))
+	c.bridge = newBridgeOn(startRig(r))
 	c.people = c.newPeople()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -135,14 +130,14 @@ func (c *chaos) note(format string, args ...any) {
 	c.steps = append(c.steps, fmt.Sprintf("block %d: ", c.chain.Head().Number)+fmt.Sprintf(format, args...))
 }
 
-// breaks has faults come and go.
-func (c *chaos) breaks() {
+// injectFaults begins and ends faults for chaosBlocks blocks.
+func (c *chaos) injectFaults() {
 	c.t.Helper()
 	end := c.chain.Head().Number + chaosBlocks
 	for beat := uint64(1); c.chain.Head().Number < end; beat++ {
 		c.mend(func(o ongoing) bool { return o.until <= beat })
-		c.lot = rand.New(rand.NewPCG(c.seed, beat)) // anew: how many lots a fault draws depends on what it finds
-		if f := &faults[c.lot.IntN(len(faults))]; c.lot.IntN(5) < 2 && len(c.ongoing) < atATime && !c.lasts(f.name) {
+		c.random = rand.New(rand.NewPCG(c.seed, beat)) // anew, because the number of a fault's draws depends on the state
+		if f := &faults[c.random.IntN(len(faults))]; c.random.IntN(5) < 2 && len(c.ongoing) < atATime && !c.lasts(f.name) {
 			c.begin(f, beat)
 		}
 		c.beat(slow * 300 * time.Millisecond)
@@ -156,10 +151,10 @@ func (c *chaos) begin(f *fault, beat uint64) {
 	}
 	c.note("%s: %s", f.name, detail)
 	if f.costs {
-		c.excuses++
+		c.costlyFaults++
 	}
 	if mend != nil {
-		c.ongoing = append(c.ongoing, ongoing{f.name, beat + 1 + c.lot.Uint64N(longest), mend})
+		c.ongoing = append(c.ongoing, ongoing{f.name, beat + 1 + c.random.Uint64N(longest), mend})
 	}
 }
 
@@ -179,7 +174,7 @@ func (c *chaos) mend(due func(o ongoing) bool) {
 	})
 }
 
-// beat is a block, if any come, and the time that the leader takes to see it, if it does soon.
+// beat mines a block, unless the chain stands still, and lets the people act. Then it waits up to soon for the leader to follow.
 func (c *chaos) beat(soon time.Duration) {
 	c.t.Helper()
 	if !c.standing {
@@ -197,8 +192,8 @@ func (c *chaos) beat(soon time.Duration) {
 	time.Sleep(poll)
 }
 
-// heals ends all faults and waits until everything is final.
-func (c *chaos) heals() {
+// heal ends all faults and waits until everything is final.
+func (c *chaos) heal() {
 	c.t.Helper()
 	c.mend(func(ongoing) bool { return true })
 	const seen = slow * 10 * time.Second // nothing hinders it
@@ -218,8 +213,7 @@ func (c *chaos) heals() {
 	c.t.Logf("healed after %d blocks", c.chain.Head().Number-from)
 }
 
-// healed says whether all heads are where everything is sealed, nothing is halted or on its way, and all deposits are
-// credited.
+// healed says whether every batch is final, nothing is halted or in flight, and all deposits are credited.
 func (c *chaos) healed() bool {
 	leader := c.leading()
 	if leader == nil || !c.idle() {
@@ -235,7 +229,7 @@ func (c *chaos) healed() bool {
 	})
 }
 
-// describe says where everybody stands.
+// describe logs the state of every replica, and the leader's anchors and duties.
 func (c *chaos) describe() {
 	for _, x := range c.replicas {
 		cur := x.machine.Cursor()

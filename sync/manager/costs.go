@@ -22,8 +22,8 @@ import (
 // feeHistory is how many blocks the price of blobs is compared with: half an hour on a chain with slots of 12 s.
 const feeHistory = 150
 
-// sendsAtThisPrice says whether a commit goes out at the prices of the next block.
-func (a *Anchorer) sendsAtThisPrice(ctx context.Context, cur *cursor.Cursor, headers []batch.Header, cargo da.Cargo) (bool, error) {
+// sendsNow says whether a commit goes out at the prices of the next block.
+func (a *Anchorer) sendsNow(ctx context.Context, cur *cursor.Cursor, headers []batch.Header, cargo da.Cargo) (bool, error) {
 	estimate, err := a.commits.EstimateCommit(cur.Epoch().Counter, headers, cargo)
 	if err != nil {
 		return false, err

@@ -71,8 +71,8 @@ func hasRef(refs []cursor.Ref, provider da.ProviderID) bool {
 	return slices.ContainsFunc(refs, func(r cursor.Ref) bool { return da.ProviderID(r.Provider) == provider })
 }
 
-// sealedWithContent returns a batch with its content. A replica releases the payloads of committed batches when they take too much
-// room. They then come from the DA providers, because L1 may take the commits back.
+// sealedWithContent returns a batch with its content. A replica releases the payloads of committed batches when they take too
+// much room. They then come from the DA providers, because L1 may take the commits back.
 func (r *replica) sealedWithContent(ctx context.Context, n uint64) (*fsm.SealedBatch, error) {
 	kept, err := r.parts.Machine.SealedHeader(n)
 	if err != nil {
@@ -117,8 +117,8 @@ func (p *publisher) blobs(ctx context.Context, first, last uint64, hashes [][32]
 	return p.parts.DA.Rebuild(ctx, parcels, hashes)
 }
 
-// confirmReadable fetches the payloads of an included commit's batches from the place that L1 names, and decodes them. It records
-// that place, and has the archive hold the batches.
+// confirmReadable fetches the payloads of an included commit's batches from the place that L1 names, and decodes them. It
+// records that place, and has the archive hold the batches.
 func (p *publisher) confirmReadable(ctx context.Context, a cursor.Anchor) error {
 	if a.Stale || a.First == 0 {
 		return nil // rolled back, or a filler: it moves no head

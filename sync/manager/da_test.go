@@ -15,26 +15,21 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
 
-// Archived before the commit, and fetched and decoded from the primary after inclusion, in every mode.
+// With every primary provider, a batch is archived before its commit, and fetched from the primary after its inclusion.
 func TestEveryPrimaryCarriesBatchesToFinality(t *testing.T) {
 	for _, primary := range []da.ProviderID{da.ProviderBlob, da.ProviderCalldata, da.ProviderAltDA} {
 		t.Run(primary.String(), func(t *testing.T) {
 			t.Parallel()
 			r := newRigOn(t, primary)
 			r.submit(1200)
-			r.drain()
-			r.consistent()
+			r.awaitFinalAndConsistent()
 			leader := r.leader()
-			head, err := r.client.Block(t.Context(), layer1.Latest)
-			r.check(err)
-			events, err := layer1.NewContract(r.client, r.contract).Commits(t.Context(), 0, head.Number)
-			r.check(err)
+			events := r.commitEvents()
 			for _, e := range events {
 				if da.ProviderID(e.Ref.Provider) != primary {
 					t.Errorf("batch %d is committed by a reference of provider %d", e.Number, e.Ref.Provider)
@@ -51,7 +46,7 @@ func TestEveryPrimaryCarriesBatchesToFinality(t *testing.T) {
 			if leader.machine.Cursor().Illegal() != 0 {
 				t.Errorf("%d events were refused", leader.machine.Cursor().Illegal())
 			}
-			r.estimatedWell()
+			r.checkEstimates()
 		})
 	}
 }
@@ -63,57 +58,53 @@ func TestUnreadableBlobsDoNotCountAsCommitted(t *testing.T) {
 	r.chain.SetBeaconFault(embedded.FaultRefuse)
 	r.submit(300)
 	r.eventually("a commit in a block", func() bool {
-		for _, a := range r.leader().machine.Cursor().InFlight() {
+		for _, a := range r.cursor().InFlight() {
 			if a.Kind == cursor.Commit && a.Status == cursor.StatusIncluded {
 				return r.leader().manager.Anchorer.Alarms() > 0
 			}
 		}
 		return false
 	})
-	if h := r.leader().machine.Cursor().Heads(); h.Committed != 0 {
+	if h := r.heads(); h.Committed != 0 {
 		t.Fatalf("committed %d batches whose blobs nobody can read", h.Committed)
 	}
 	r.failover()
 	r.submit(50)
 	r.chain.SetBeaconFault(embedded.FaultNone)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// sync/da README: an alt-DA server that is down keeps nothing from being archived, and nothing is committed before it
-// holds the batch.
+// While the alt-DA server is down, batches are still archived. None is committed before the server holds it.
 func TestNothingIsCommittedWhileTheAltDAServerIsDown(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, da.ProviderAltDA)
 	r.alt.down.Store(true)
 	r.submit(300)
 	r.eventually("archived and executed", func() bool {
-		h := r.leader().machine.Cursor().Heads()
+		h := r.heads()
 		return h.Sealed > 0 && h.Published > 0 && h.Executed == h.Sealed
 	})
-	if a := r.leader().machine.Cursor().InFlight(); len(a) != 0 {
+	if a := r.cursor().InFlight(); len(a) != 0 {
 		t.Fatalf("%d anchors in flight", len(a))
 	}
 	r.failover()
 	r.submit(50)
 	r.alt.down.Store(false)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 	r.chain.Stall(true)
 	r.submit(100)
-	r.published()
+	r.awaitPublished()
 	r.alt.forget() // after that, and before the commit counts
 	r.chain.Stall(false)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// What one provider alone still has is counted, and what the archive lost is archived again.
+// The census archives a batch again that the archive lost, and then counts no batch with one provider only.
 func TestCensusArchivesAgain(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, da.ProviderCalldata)
 	r.submit(300)
-	r.drain()
+	r.awaitFinal()
 	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*.batch"))
 	r.check(err)
 	if len(objects) == 0 {
@@ -132,18 +123,17 @@ func TestPrunedPayloadsAreNotReported(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, da.ProviderArchive)
 	r.submit(100)
-	r.drain()
+	r.awaitFinal()
 	r.submit(100)
-	r.drain()
-	first, err := r.leader().machine.SealedHeader(1)
-	r.check(err)
+	r.awaitFinal()
+	first := r.sealedHeader(1)
 	mark := func(hash [32]byte) {
 		r.check(r.da.Archive().Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 1, hash), []byte("\n")))
 	}
 	mark([32]byte{1})
 	object := filepath.Join(r.archiveDir, fmt.Sprintf("%x.batch", first.Hash))
 	r.check(os.Remove(object))
-	r.eventually("archived again", func() bool { _, err = os.Stat(object); return err == nil })
+	r.eventually("archived again", func() bool { _, err := os.Stat(object); return err == nil })
 
 	mark(first.Hash)
 	marked, leader := time.Now(), r.leader().manager
@@ -155,47 +145,38 @@ func TestPrunedPayloadsAreNotReported(t *testing.T) {
 	r.check(os.Remove(object))
 	from := leader.Checker.Checks()
 	r.eventually("checks", func() bool { return leader.Checker.Checks() >= from+48 })
-	r.consistent()
-	if _, err = os.Stat(object); err == nil {
+	r.awaitConsistent()
+	if _, err := os.Stat(object); err == nil {
 		t.Error("the pruned payload is archived again")
 	}
 }
 
-// A store that cannot be written to leaves what it lost in one place, and that is counted.
+// The census counts the batches that the alt-DA server lost: only the archive has them.
 func TestCensusCountsWhatStandsAlone(t *testing.T) {
 	t.Parallel()
 	r := newRigOn(t, da.ProviderAltDA)
 	r.submit(300)
-	r.drain()
+	r.awaitFinal()
 	r.alt.forget()
-	committed := int(r.leader().machine.Cursor().Heads().Committed)
+	committed := int(r.heads().Committed)
 	r.eventually("found in one place", func() bool { return r.leader().manager.Census.Alone() >= committed })
 }
 
-// An operator's orders about anchors are audited, and what is refused says why and what to do.
+// An operator's orders about anchors go into the audit trail. A refusal names its reason and its exit.
 func TestOrdersAboutAnchors(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(300)
-	r.drain()
-	r.chain.Stall(true) // no blocks: what is sent stays pending
+	r.awaitFinal()
+	r.chain.Stall(true) // no blocks, so every transaction stays pending
 	r.submit(300)
-	var pending cursor.Anchor
-	r.eventually("a pending commit", func() bool {
-		for _, a := range r.leader().machine.Cursor().InFlight() {
-			if a.Kind == cursor.Commit && a.Status == cursor.StatusPending {
-				pending = a
-				return true
-			}
-		}
-		return false
-	})
+	nonce := r.awaitPendingCommit()
 	leader := r.leader()
-	r.check(leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "stuck"))
-	r.check(leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "wrong"))
+	r.check(leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, nonce, "stuck"))
+	r.check(leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, nonce, "wrong"))
 	for what, err := range map[string]error{
-		"cancelled": leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "again"),
-		"never":     leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, pending.Nonce, "after the cancellation"),
+		"cancelled": leader.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, nonce, "again"),
+		"never":     leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, nonce, "after the cancellation"),
 		"in flight": leader.manager.Anchorer.RetryAnchor(t.Context(), cursor.Commit, 1<<20, "unknown"),
 	} {
 		var refused *manager.OrderRefusedError
@@ -207,7 +188,7 @@ func TestOrdersAboutAnchors(t *testing.T) {
 		if x == leader {
 			continue
 		}
-		if err := x.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, pending.Nonce, "follower"); !errors.Is(err, manager.ErrNotAnchoring) {
+		if err := x.manager.Anchorer.CancelAnchor(t.Context(), cursor.Commit, nonce, "follower"); !errors.Is(err, manager.ErrNotAnchoring) {
 			t.Errorf("%s does not lead: %v", x.id, err)
 		}
 	}
@@ -222,33 +203,29 @@ func TestOrdersAboutAnchors(t *testing.T) {
 		t.Errorf("audit trail %q", details)
 	}
 	r.chain.Stall(false)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// The archive is what makes an old batch recoverable. What it has lost since a batch was published, or never
-// had because another leader's was another one, it has again before the batch counts as committed.
+// Only the archive keeps an old batch recoverable. If it lacks a published batch, the leader archives that again before it
+// counts as committed. The archive may have lost the batch, or the earlier leader had another archive.
 func TestNothingCountsAsCommittedWithoutTheArchive(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(50)
-	r.drain()
+	r.awaitFinal()
 	r.chain.Stall(true)
 	r.submit(300)
-	r.published()
+	r.awaitPublished()
 	objects, err := filepath.Glob(filepath.Join(r.archiveDir, "*.batch"))
 	r.check(err)
 	for _, path := range objects {
 		r.check(os.Remove(path))
 	}
-	before := r.leader().machine.Cursor().Heads().Committed
+	before := r.heads().Committed
 	r.failover()
 	r.chain.Stall(false)
-	r.drain()
-	head, err := r.client.Block(t.Context(), layer1.Latest)
-	r.check(err)
-	events, err := layer1.NewContract(r.client, r.contract).Commits(t.Context(), 0, head.Number)
-	r.check(err)
+	r.awaitFinal()
+	events := r.commitEvents()
 	for _, e := range events {
 		if _, err = r.da.Archive().Load(t.Context(), e.HeaderHash); err != nil && e.Number > before {
 			t.Errorf("batch %d: %v", e.Number, err)
@@ -256,34 +233,32 @@ func TestNothingCountsAsCommittedWithoutTheArchive(t *testing.T) {
 	}
 }
 
-// A replica need not keep what was committed, and the chain or the guardian may still take it back. It goes out
-// again from the archive.
+// A replica may release the payload of a committed batch, and a reorganization or the guardian may still take the commit back.
+// The leader then sends the payload again from the archive.
 func TestWhatIsNotRetainedGoesOutAgain(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, primary: da.ProviderBlob, proofs: true, finalized: 400, tune: func(c *cluster.Config) {
+	r := startRig(&rig{t: t, primary: da.ProviderBlob, proofs: true, finalized: 400, tune: func(c *cluster.Config) {
 		c.Genesis.Limits = command.DefaultLimits()
 		c.Genesis.Limits.RetainedBytes = 1
-	}}, nil)
-	r.committed(300)
-	r.committed(100) // with the seal of which the payloads before go
+	}})
+	r.submitAndCommit(300)
+	r.submitAndCommit(100) // this seal releases the earlier payloads
 	machine := r.leader().machine
 	if _, err := machine.Sealed(1); !errors.Is(err, fsm.ErrVersionReleased) {
 		t.Fatalf("the payload of batch 1 is retained: %v", err)
 	}
-	first, err := layer1.NewContract(r.client, r.contract).CommitOf(t.Context(), r.onL1(1))
+	first, err := r.l1Contract().CommitOf(t.Context(), r.onL1(1))
 	r.check(err)
-	r.branch(first.Block)
+	r.reorgAndStall(first.Block)
 	r.chain.DropPending()
 	r.chain.Stall(false)
-	r.settled()
+	r.awaitSettled()
 
 	parent, err := machine.SealedHeader(1)
 	r.check(err)
 	r.guardianReverts(2, &parent.Header)
-	r.halted(command.ScopeAnchoring)
-	if got := r.order(reconcile.Order{Reanchor: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	r.settled()
-	r.consistent()
+	r.awaitHalt(command.ScopeAnchoring)
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitSettled()
+	r.awaitConsistent()
 }

@@ -13,10 +13,10 @@ import (
 // that fails never runs without a pause.
 func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 	const poll = time.Second
-	cases := []struct{ limit, want time.Duration }{
-		{poll, poll},
-		{0, maxDelay},
-		{10 * time.Millisecond, 10 * time.Millisecond},
+	cases := []struct{ limit, outage, want time.Duration }{
+		{poll, time.Hour, poll},
+		{0, time.Hour, maxDelay},
+		{10 * time.Millisecond, time.Minute, 10 * time.Millisecond},
 	}
 	for _, c := range cases {
 		t.Run(c.limit.String(), func(t *testing.T) {
@@ -24,7 +24,7 @@ func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 				b := newDutyRunner(slog.New(slog.DiscardHandler))
 				ctx, cancel := context.WithCancel(t.Context())
 				began, last := time.Now(), time.Now()
-				returned := began.Add(time.Hour)
+				returned := began.Add(c.outage)
 				calls := 0
 				b.run(ctx, duty{name: "follow", idle: poll, limit: c.limit, step: func(context.Context) (bool, error) {
 					calls++

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-// The leader's duties seal what was accepted, archive it, and have the zkVM program execute it again. Without an L1 they
-// end there.
+// The leader's duties seal the accepted transitions, archive the batch, and have the zkVM program execute it again. Without an
+// L1 they end there.
 func Example() {
 	ctx := context.Background()
 	check := func(err error) {

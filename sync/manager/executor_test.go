@@ -50,16 +50,16 @@ func (f *faulty) Execute(ctx context.Context, input []byte) (*zkvm.Result, error
 func newFaulty(t *testing.T, answer func(*zkvm.Result) (*zkvm.Result, error)) (*rig, *faulty) {
 	t.Helper()
 	f := &faulty{answer: answer}
-	r := newRigWith(t, func(working manager.Executor) manager.Executor {
+	r := startRig(&rig{t: t, wrapExecutor: func(working manager.Executor) manager.Executor {
 		f.Executor = working
 		return f
-	})
+	}})
 	return r, f
 }
 
-// givenUp waits until every batch was executed twice with another result. Before that a wrong statement may be on its way, and
-// would halt anchoring again after a resume.
-func (r *rig) givenUp() {
+// awaitSecondMismatch waits until every batch was executed twice with another result. Before that a wrong statement may be on
+// its way, and would halt anchoring again after a resume.
+func (r *rig) awaitSecondMismatch() {
 	r.t.Helper()
 	r.eventually("two mismatches of every batch", func() bool {
 		m := r.leader().machine
@@ -73,15 +73,11 @@ func (r *rig) givenUp() {
 	})
 }
 
-// A zkVM mismatch is never anchored; the batch is executed once more, and if it stays, anchoring halts with
-// a named exit. A refusal is the same. The halt ends the executions, and what ends the halt begins them again.
+// Invariant 4: a batch whose zkVM result differs, or that the guest refuses, is never anchored. It is executed once more, and
+// then anchoring halts with a named exit. Executions stop with the halt, and begin again when an operator ends it.
 func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 	cases := map[string]func(*zkvm.Result) (*zkvm.Result, error){
-		"another root": func(result *zkvm.Result) (*zkvm.Result, error) {
-			wrong := *result
-			wrong.Journal.PostRoot[0] ^= 1
-			return &wrong, &zkvm.DivergenceError{Batch: wrong.Journal.Batch, Fields: []string{"post_root"}, Journal: wrong.Journal}
-		},
+		"another root": wrongRoot,
 		"refusal": func(*zkvm.Result) (*zkvm.Result, error) {
 			return nil, &zkvm.RefusalError{Code: guest.CodeTransition, Message: "not accepted"}
 		},
@@ -91,9 +87,9 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 			t.Parallel()
 			r, executor := newFaulty(t, answer)
 			r.submit(300)
-			halted := func() bool { return r.leader().machine.Cursor().Halted(command.ScopeAnchoring) }
+			halted := func() bool { return r.cursor().Halted(command.ScopeAnchoring) }
 			r.eventually("anchoring halted", halted)
-			if halts := r.leader().machine.Cursor().Halts(); halts[0].Exit == "" {
+			if halts := r.cursor().Halts(); halts[0].Exit == "" {
 				t.Errorf("the halt names no exit: %+v", halts)
 			}
 			r.eventually("who waits for the execution is told what stands in the way", func() bool {
@@ -103,7 +99,7 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 				blocked, ok := errors.AsType[*manager.BlockedError](err)
 				return ok && len(blocked.Halts) > 0
 			})
-			r.givenUp()
+			r.awaitSecondMismatch()
 			before := r.leader().manager.Checker.Checks()
 			r.eventually("some checks later", func() bool { return r.leader().manager.Checker.Checks() > before+5 })
 			most := 2 * int(r.leader().node.Term()) // two per leadership, of which a slow machine has more than one
@@ -114,16 +110,13 @@ func TestZKVMMismatchHaltsAnchoringUntilItIsMended(t *testing.T) {
 				}
 			}
 			executor.mu.Unlock()
-			if h := r.leader().machine.Cursor().Heads(); h.Executed != 0 || h.Committed != 0 {
+			if h := r.heads(); h.Executed != 0 || h.Committed != 0 {
 				t.Errorf("heads moved: %+v", h)
 			}
 			executor.mended.Store(true)
 			resume := command.Resume{Scope: command.ScopeAnchoring, Reason: "mended", TimeMs: time.Now().UnixMilli()}
-			result, err := r.leader().node.Propose(t.Context(), command.TypeResume, resume.Append(nil))
-			r.check(err)
-			r.check(result.Err)
-			r.drain()
-			r.consistent()
+			r.propose(command.TypeResume, resume.Append(nil))
+			r.awaitFinalAndConsistent()
 		})
 	}
 }
@@ -134,15 +127,14 @@ func TestExecutorCrashesAreTriedAgain(t *testing.T) {
 	r, executor := newFaulty(t, func(*zkvm.Result) (*zkvm.Result, error) { return nil, zkvm.ErrCrashed })
 	r.submit(300)
 	r.eventually("three tries", func() bool { return executor.calls.Load() >= 3 })
-	if r.leader().machine.Cursor().Halted(command.ScopeAnchoring) {
+	if r.cursor().Halted(command.ScopeAnchoring) {
 		t.Error("anchoring is halted by a crash")
 	}
 	executor.mended.Store(true)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// wrong spoils what an executor gives: the root and one key of the diff, as long as it is not mended.
+// wrong returns an executor that changes the root and drops one key of the diff, until it is mended.
 func wrong(working manager.Executor) *faulty {
 	return &faulty{Executor: working, answer: func(result *zkvm.Result) (*zkvm.Result, error) {
 		spoilt := *result
@@ -165,12 +157,11 @@ func (s *silent) Execute(ctx context.Context, _ []byte) (*zkvm.Result, error) {
 	return nil, ctx.Err()
 }
 
-// A follower states a wrong result: the batch is executed once more elsewhere, and that is right.
-// The record names the follower and the keys, the follower keeps the evidence, nothing halts, and it says offline that
-// the replica was right.
+// A follower states a wrong result, and another replica executes the batch correctly. The record names the follower and the
+// keys, and nothing halts. The follower's evidence file shows offline that the sealed batch was right.
 func TestAWrongFollowerIsNamedAndHaltsNothing(t *testing.T) {
 	t.Parallel()
-	r := newRigAt(t, 1) // records stay for a while
+	r := startRig(&rig{t: t, depth: 1}) // records stay for a while
 	leader := r.leader()
 	liar := r.replicas[0]
 	if liar == leader {
@@ -179,14 +170,14 @@ func TestAWrongFollowerIsNamedAndHaltsNothing(t *testing.T) {
 	r.restartWith(liar, wrong(r.executor))
 	var mismatch cursor.Execution
 	r.eventually("a mismatch on record, and the batch executed", func() bool {
-		if r.leader() == liar { // a slow machine elects as it likes, and a leader executes what nobody else does
+		if r.leader() == liar { // a slow machine may elect the liar, and a leader seldom executes
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			_ = liar.node.TransferLeadership(ctx, "")
 			return false
 		}
 		r.submit(100)
-		cur := r.leader().machine.Cursor()
+		cur := r.cursor()
 		for n := cur.Heads().Finalized; n <= cur.Heads().Sealed; n++ {
 			if record, _ := cur.Batch(n); len(record.Mismatches) > 0 && record.Execution != nil {
 				mismatch = record.Mismatches[0]
@@ -213,17 +204,17 @@ func TestAWrongFollowerIsNamedAndHaltsNothing(t *testing.T) {
 	}
 	r.submit(100)
 	r.failover() // also to the one that is wrong: others execute for it
-	r.drain()
-	if r.leader().machine.Cursor().Halted(command.ScopeAnchoring) {
+	r.awaitFinal()
+	if r.cursor().Halted(command.ScopeAnchoring) {
 		t.Error("anchoring is halted although the second execution agreed")
 	}
 }
 
-// A follower that is silent holds no batch up: another replica is asked after the patience. The only replica that executes
-// dies in the middle of that, and when it is back the next leader, whose own executor is silent too, asks it.
+// A silent follower holds no batch up: the leader asks another replica after the time limit. Here the only replica with a
+// working executor restarts meanwhile. The next leader, whose own executor is silent too, asks it when it is back.
 func TestASilentFollowerHoldsNothingUp(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, silence: 300 * time.Millisecond}, nil)
+	r := startRig(&rig{t: t, silence: 300 * time.Millisecond})
 	leader := r.leader()
 	mute := &silent{}
 	for _, x := range r.replicas {
@@ -235,11 +226,10 @@ func TestASilentFollowerHoldsNothingUp(t *testing.T) {
 	r.eventually("a follower is asked", func() bool { return mute.asked.Load() > 0 })
 	r.restart(leader)
 	r.submit(100)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// Executions are the followers' while they answer: the leader has more to do.
+// Followers execute the batches as long as they answer, because the leader has more to do.
 func TestFollowersExecute(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)

@@ -1,7 +1,7 @@
 package manager_test
 
-// Every place where a duty may die is walked, and a place that is not in these tables, or is in them and never reached,
-// fails the walk: a new duty brings its places along.
+// These tests end a leadership at every failpoint. A test fails if a duty reaches a place that the tables below lack, or never
+// reaches a listed one. So a new duty must add its places.
 
 import (
 	"context"
@@ -50,7 +50,7 @@ func (d *death) arm(place string) {
 	d.armed, d.died = place, make(chan struct{})
 }
 
-// disarm has nobody die any more, and says whether somebody did.
+// disarm removes the armed place, and says whether a duty died there.
 func (d *death) disarm() (died bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -74,8 +74,8 @@ type walk struct {
 	deaths int
 }
 
-// dieAt brings about that a duty gets to a place, and ends its leadership there: by a transfer, or, every third time, by
-// ending the replica.
+// dieAt calls bringAbout, waits until a duty reaches a place, and ends the leadership there: by a transfer, or every third time
+// by a restart of the replica.
 func (w *walk) dieAt(place string, bringAbout func()) {
 	w.t.Helper()
 	w.dieInTurn([]string{place}, bringAbout)
@@ -136,12 +136,10 @@ func (r *rig) depose(old *replica) {
 	}
 }
 
-// whole checks that everything is final and anchored once, and that these places were reached and none that nobody
-// knows.
-func (w *walk) whole(places []string) {
+// checkPlaces checks that everything is final, that duties reached these places, and that they reached no unlisted one.
+func (w *walk) checkPlaces(places []string) {
 	w.t.Helper()
-	w.drain()
-	w.consistent()
+	w.awaitFinalAndConsistent()
 	w.death.mu.Lock()
 	defer w.death.mu.Unlock()
 	for p := range w.death.seen {
@@ -156,14 +154,11 @@ func (w *walk) whole(places []string) {
 	}
 }
 
-// once checks that L1 took each batch once, in order, with the replicas' headers.
-func (r *rig) once() {
+// checkCommittedOnce checks that L1 took each batch once, in order, with the replicas' headers.
+func (r *rig) checkCommittedOnce() {
 	r.t.Helper()
-	head, err := r.client.Block(r.t.Context(), layer1.Latest)
-	r.check(err)
-	events, err := layer1.NewContract(r.client, r.contract).Commits(r.t.Context(), 0, head.Number)
-	r.check(err)
-	if sealed := r.leader().machine.Cursor().Heads().Sealed; uint64(len(events)) != sealed {
+	events := r.commitEvents()
+	if sealed := r.heads().Sealed; uint64(len(events)) != sealed {
 		r.t.Errorf("%d commits on L1 for %d batches", len(events), sealed)
 	}
 	for i, e := range events {
@@ -178,32 +173,32 @@ func (r *rig) once() {
 	}
 }
 
-// beside are the two places beside a command.
-func beside(facts ...string) (places []string) {
+// placesAround returns the two places before and after each command.
+func placesAround(facts ...string) (places []string) {
 	for _, f := range facts {
 		places = append(places, f+manager.Unrecorded, f+manager.Recorded)
 	}
 	return places
 }
 
-// Places by what gets a duty there.
+// Places, grouped by the event that brings a duty there.
 var (
 	placesOfLoad = slices.Concat(
-		beside("cut", "seal", "published", "executed", "replica_root", "l1_observed", "intent", "included", "at_depth"),
+		placesAround("cut", "seal", "published", "executed", "replica_root", "l1_observed", "intent", "included", "at_depth"),
 		[]string{"commit/chosen", "commit/fenced", "commit/sent", "verify/chosen", "verify/fenced", "verify/sent"},
 	)
-	placesOfLeaders  = beside("epoch")
-	placesOfOutages  = beside("verdict")
-	placesOfReorgs   = beside("l1_reorg")
-	placesOfDeposits = beside("deposited", "credit")
-	placesOfOrders   = beside("ordered", "replaced")
-	placesOfRefusals = beside("failed")
-	placesOfGaps     = beside("filler")
-	placesOfProofs   = beside("proved")
+	placesOfLeaders  = placesAround("epoch")
+	placesOfOutages  = placesAround("verdict")
+	placesOfReorgs   = placesAround("l1_reorg")
+	placesOfDeposits = placesAround("deposited", "credit")
+	placesOfOrders   = placesAround("ordered", "replaced")
+	placesOfRefusals = placesAround("failed")
+	placesOfGaps     = placesAround("filler")
+	placesOfProofs   = placesAround("proved")
 	// In the order in which a foreign batch that an operator accepts gets there.
-	placesOfHalts     = beside("halt")
-	placesOfAdoptions = beside("planned", "stepped", "rollback", "adopt", "resume", "held")
-	placesOfReverts   = beside("taken_back")
+	placesOfHalts     = placesAround("halt")
+	placesOfAdoptions = placesAround("planned", "stepped", "rollback", "adopt", "resume", "held")
+	placesOfReverts   = placesAround("taken_back")
 )
 
 func allPlaces() []string {
@@ -214,11 +209,10 @@ func allPlaces() []string {
 func newWalk(t *testing.T, r *rig) *walk {
 	t.Helper()
 	r.t, r.death = t, &death{seen: map[string]bool{}}
-	return &walk{rig: newRigFrom(r, nil)}
+	return &walk{rig: startRig(r)}
 }
 
-// A crash between any two steps leaves the batch where the cursor says it is; the next
-// leader goes on, and each batch becomes final once.
+// Invariant 5: after a crash between any two steps the next leader goes on from the cursor, and each batch becomes final once.
 func TestLeadersDieAtEveryPlace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a minute")
@@ -240,8 +234,8 @@ func walkLoad(t *testing.T) {
 	for _, p := range placesOfLoad {
 		w.dieAt(p, func() { w.submit(40) })
 	}
-	w.whole(placesOfLoad)
-	w.once()
+	w.checkPlaces(placesOfLoad)
+	w.checkCommittedOnce()
 }
 
 func walkChain(t *testing.T) {
@@ -252,24 +246,24 @@ func walkChain(t *testing.T) {
 	}
 	for _, p := range placesOfOutages {
 		w.eventually("L1 and local agree", func() bool {
-			v, ok := w.leader().machine.Cursor().LastVerdict(cursor.LocalL1)
+			v, ok := w.cursor().LastVerdict(cursor.LocalL1)
 			return ok && v.Finding == cursor.Consistent
 		})
 		w.dieAt(p, func() { w.chain.SetFault(embedded.FaultRefuse) })
 		w.chain.SetFault(embedded.FaultNone)
 	}
-	// One reorganization: the second leader records what the first one saw.
+	// One reorganization serves both places: the first leader dies before it records it.
 	w.dieInTurn(placesOfReorgs, func() {
 		w.submit(40)
 		w.chain.Stall(true)
 		head := w.chain.Head().Number
-		w.eventually("the chain is followed", func() bool { return w.leader().machine.Cursor().Follow().Latest.Number >= head })
+		w.eventually("the chain is followed", func() bool { return w.cursor().Follow().Latest.Number >= head })
 		_, err := w.chain.Reorg(2, 3)
 		w.check(err)
 		w.chain.Stall(false)
 	})
-	w.whole(slices.Concat(placesOfLeaders, placesOfOutages, placesOfReorgs))
-	w.once()
+	w.checkPlaces(slices.Concat(placesOfLeaders, placesOfOutages, placesOfReorgs))
+	w.checkCommittedOnce()
 }
 
 func walkDeposits(t *testing.T) {
@@ -280,13 +274,13 @@ func walkDeposits(t *testing.T) {
 	for i, p := range placesOfDeposits {
 		w.dieAt(p, func() { last, _ = b.deposit(aliceKey, ether, int64(i+1)*gwei) })
 	}
-	b.credited(last)
+	b.awaitCredited(last)
 	if got := b.balance(aliceKey); got != 10*gwei {
 		t.Errorf("alice has %d, deposited 10 gwei in 4 deposits", got)
 	}
-	w.whole(placesOfDeposits)
-	w.once()
-	b.conserved()
+	w.checkPlaces(placesOfDeposits)
+	w.checkCommittedOnce()
+	b.checkConserved()
 }
 
 func walkOrders(t *testing.T) {
@@ -301,8 +295,8 @@ func walkOrders(t *testing.T) {
 	for _, p := range placesOfGaps {
 		w.gapAt(p)
 	}
-	w.whole(slices.Concat(placesOfOrders, placesOfRefusals, placesOfGaps))
-	w.once()
+	w.checkPlaces(slices.Concat(placesOfOrders, placesOfRefusals, placesOfGaps))
+	w.checkCommittedOnce()
 }
 
 func walkProofs(t *testing.T) {
@@ -313,45 +307,45 @@ func walkProofs(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		w.dieAt(p, func() {
 			x, a := w.lease("mortal", byte(10+i))
-			proof := w.proves(a)
+			proof := w.makeProof(a)
 			go func() { _, _, _ = x.manager.Prover.SubmitProof(ctx, a.ID, proof) }() // dies with its leader
 		})
 		cancel()
 	}
 	w.proveAll()
-	w.whole(placesOfProofs)
-	w.once()
+	w.checkPlaces(placesOfProofs)
+	w.checkCommittedOnce()
 }
 
 // walkAdoption has leaders die on the whole way from a foreign batch to its adoption by an operator's order.
 func walkAdoption(t *testing.T) {
 	t.Helper()
 	w := newWalk(t, &rig{strategy: consistency.L1Wins})
-	w.committed(100)
-	before := w.secede(60)
+	w.submitAndCommit(100)
+	before := w.sealUnanchored(60)
 	v := w.rival(before)
 	foreign := []*fsm.SealedBatch{v.seal(50), v.seal(50)}
 	w.dieInTurn(placesOfHalts, func() { w.commit(foreign...) })
-	w.halted(command.ScopeIntake | command.ScopeAnchoring)
+	w.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 	w.dieAt(placesOfAdoptions[0], w.accept) // nothing is recorded: the operator has to say it again
 	w.dieInTurn(placesOfAdoptions[1:], w.accept)
 	w.submitter.down.Store(false)
-	w.settled()
+	w.awaitSettled()
 	for _, b := range foreign {
 		if mine, err := w.leader().machine.SealedHeader(b.Header.Number); err != nil || mine.Hash != b.Hash {
 			t.Errorf("batch %d is %+v, %v", b.Header.Number, mine, err)
 		}
 	}
-	if got := len(w.leader().machine.Cursor().Rollbacks()); got != 1 {
+	if got := len(w.cursor().Rollbacks()); got != 1 {
 		t.Errorf("%d rollbacks", got)
 	}
 	w.accepted = 0 // some of it was rolled back
 	w.submit(50)
-	w.whole(slices.Concat(placesOfHalts, placesOfAdoptions))
-	w.once()
+	w.checkPlaces(slices.Concat(placesOfHalts, placesOfAdoptions))
+	w.checkCommittedOnce()
 }
 
-// accept has an operator accept what L1 holds; whether the leader lives to answer is not waited for.
+// accept has an operator accept L1's batches. It does not wait for the answer, because the leader may die first.
 func (w *walk) accept() { w.orderOnce(reconcile.Order{Who: "walk", AcceptForeign: true}) }
 
 // orderOnce gives the leader an order, again if the order fails while that one leads: L1 may not have answered in time.
@@ -368,22 +362,21 @@ func (w *walk) orderOnce(o reconcile.Order) {
 	}()
 }
 
-// walkRevert has leaders die while what the guardian took back is recorded and sent again.
+// walkRevert has leaders die while they record a revert of the guardian's and anchor the batches again.
 func walkRevert(t *testing.T) {
 	t.Helper()
 	w := newWalk(t, &rig{strategy: consistency.L1Wins, proofs: true})
-	w.committed(100)
-	w.committed(60)
-	keep := w.leader().machine.Cursor().Heads().Sealed - 1
-	parent, err := w.leader().machine.SealedHeader(keep)
-	w.check(err)
+	w.submitAndCommit(100)
+	w.submitAndCommit(60)
+	keep := w.heads().Sealed - 1
+	parent := w.sealedHeader(keep)
 	w.guardianReverts(keep+1, &parent.Header)
-	w.halted(command.ScopeAnchoring)
+	w.awaitHalt(command.ScopeAnchoring)
 	w.dieInTurn(placesOfReverts, func() { w.orderOnce(reconcile.Order{Who: "walk", Reanchor: true}) })
-	w.settled()
+	w.awaitSettled()
 	w.submit(50)
 	w.proveAll()
-	w.whole(placesOfReverts)
+	w.checkPlaces(placesOfReverts)
 }
 
 // resume ends halts as an operator does.
@@ -396,64 +389,14 @@ func (r *rig) resume(scopes command.Scope) {
 	})
 }
 
-// pending waits for a commit that no block holds, while the chain stands still.
-func (r *rig) pending() (nonce uint64) {
-	r.t.Helper()
-	r.eventually("a pending commit", func() bool {
-		for _, a := range r.leader().machine.Cursor().InFlight() {
-			if a.Kind == cursor.Commit && a.Status == cursor.StatusPending {
-				nonce = a.Nonce
-				return true
-			}
-		}
-		return false
-	})
-	return nonce
-}
-
-// standing stops the chain and has one transaction of an account mined: it is in the newest block however slow the machine
-// is, and a reorganization that takes it back is not as deep as finality.
-func (r *rig) standing(key int, send func() error) {
-	r.t.Helper()
-	r.chain.Stall(true)
-	done := make(chan error, 1)
-	go func() { done <- send() }()
-	r.eventually("a transaction in a block", func() bool {
-		r.mineFor(key)
-		select {
-		case err := <-done:
-			r.check(err)
-			return true
-		default:
-			return false
-		}
-	})
-}
-
-// replaced has L1 take another branch from a block on, on which nothing stands yet.
-func (r *rig) replaced(block uint64) {
-	r.t.Helper()
-	r.branch(block)
-	r.chain.Stall(false)
-}
-
-// branch is replaced, but leaves the chain stalled.
-func (r *rig) branch(block uint64) {
-	r.t.Helper()
-	r.chain.Stall(true) // no block comes between the look and the deed
-	deep := r.chain.Head().Number - block + 1
-	_, err := r.chain.Reorg(deep, int(deep)+1)
-	r.check(err)
-}
-
 // cancelAt has an operator cancel a commit, and the leader die at a place of that.
 func (w *walk) cancelAt(place string) {
 	w.t.Helper()
 	w.submit(40)
-	w.drain()
+	w.awaitFinal()
 	w.chain.Stall(true)
 	w.submit(40)
-	nonce := w.pending()
+	nonce := w.awaitPendingCommit()
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var ordering sync.WaitGroup
 	w.dieAt(place, func() {
@@ -465,15 +408,15 @@ func (w *walk) cancelAt(place string) {
 	w.chain.Stall(false)
 }
 
-// refuseAt has the contract refuse a commit that it would have taken when it was sent: on another branch it was paused
-// before.
+// refuseAt has the contract refuse a commit that was valid when it was sent: L1 moves to a branch on which the contract is
+// paused.
 func (w *walk) refuseAt(place string) {
 	w.t.Helper()
 	w.submit(40)
-	w.drain()
-	bank := layer1.NewContract(w.client, w.contract)
-	w.standing(3, func() error {
-		_, err := bank.Send(w.t.Context(), w.signer(3), bank.PauseOrder())
+	w.awaitFinal()
+	bank := w.l1Contract()
+	w.mineAlone(guardianKey, func() error {
+		_, err := bank.Send(w.t.Context(), w.signer(guardianKey), bank.PauseOrder())
 		return err
 	})
 	paused := w.chain.Head()
@@ -481,29 +424,29 @@ func (w *walk) refuseAt(place string) {
 	w.check(err)
 	w.chain.DropPending()
 	w.submit(40)
-	w.pending()
+	w.awaitPendingCommit()
 	w.dieAt(place, func() {
 		w.check(w.chain.Adopt(paused.Hash))
 		w.chain.Stall(false)
 	})
-	_, err = bank.Send(w.t.Context(), w.signer(0), bank.UnpauseOrder())
+	_, err = bank.Send(w.t.Context(), w.signer(ownerKey), bank.UnpauseOrder())
 	w.check(err)
 }
 
-// gapAt has somebody else use a nonce of the submitter, and takes that back by a reorganization once a commit stands
-// above: the nonce must be filled.
+// gapAt uses a nonce of the submitter outside the cluster. Once a commit waits above that nonce, a reorganization takes the
+// transaction back, so the leader must fill the gap.
 func (w *walk) gapAt(place string) {
 	w.t.Helper()
-	w.drain()
-	self := embedded.DevAddress(1)
-	w.standing(1, func() error {
-		_, err := layer1.Transact(w.t.Context(), w.client, w.signer(1), &self, nil, nil)
+	w.awaitFinal()
+	self := embedded.DevAddress(submitterKey)
+	w.mineAlone(submitterKey, func() error {
+		_, err := layer1.Transact(w.t.Context(), w.client, w.signer(submitterKey), &self, nil, nil)
 		return err
 	})
 	_, err := w.chain.Mine(2)
 	w.check(err)
 	w.submit(40)
-	w.pending()
+	w.awaitPendingCommit()
 	_, err = w.chain.Reorg(3, 4)
 	w.check(err)
 	w.chain.DropPending()

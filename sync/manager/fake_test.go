@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// fakeReplica is a cluster of one that applies what is proposed to a cursor.
+// fakeReplica is the machine and the cluster of one replica. It applies each proposed event to a cursor.
 type fakeReplica struct {
 	Machine
 	Cluster

@@ -126,7 +126,8 @@ type Manager struct {
 func New(config Config, parts Parts) (*Manager, error) {
 	r := &replica{config: config, parts: parts, log: parts.Logger}
 	m := &Manager{
-		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r), runner: newDutyRunner(r.log),
+		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r),
+		runner: newDutyRunner(r.log),
 		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}
 	m.Census, m.verdicts = &Census{publisher: m.publisher}, &verdicts{Checker: m.Checker}

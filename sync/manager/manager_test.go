@@ -13,15 +13,14 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-// design README, "a batch": sealed, published, executed, committed, verified and finalized, each with its evidence, and
-// all layers state the same root.
+// ARCHITECTURE.md, "One batch": a batch is sealed, published, executed, committed, verified and finalized, and all layers state
+// the same root.
 func TestBatchesReachFinality(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(2000)
-	r.drain()
-	r.consistent()
-	cur := r.leader().machine.Cursor()
+	r.awaitFinalAndConsistent()
+	cur := r.cursor()
 	if got := len(cur.InFlight()); got != 0 {
 		t.Errorf("%d anchors in flight after everything is final", got)
 	}
@@ -30,78 +29,75 @@ func TestBatchesReachFinality(t *testing.T) {
 	}
 }
 
-// design README, "a failover": the next leader goes on from the cursor with a higher epoch, and nothing is anchored
-// twice.
+// ARCHITECTURE.md, "One failover": the next leader goes on from the cursor with a higher epoch, and anchors nothing twice
+// (invariant 5).
 func TestAnchoringGoesOnUnderTheNextLeader(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	r.included(600)
-	epoch := r.leader().machine.Cursor().Epoch().Counter
+	r.submitUntilIncluded(600)
+	epoch := r.cursor().Epoch().Counter
 	old := r.leader()
 	r.close(old)
 	r.chain.Stall(false)
 	r.submit(600)
 	r.open(old, nil)
-	r.drain()
-	r.consistent()
-	if now := r.leader().machine.Cursor().Epoch().Counter; now <= epoch {
+	r.awaitFinalAndConsistent()
+	if now := r.cursor().Epoch().Counter; now <= epoch {
 		t.Errorf("epoch %d after the failover, %d before", now, epoch)
 	}
 }
 
-// A voter that cannot sign does not lead duties: it promises nothing, batches wait executed, and
-// anchoring begins once it can.
+// A leader that cannot sign records no intent. Batches are executed and wait, and anchoring begins once the signer is back.
 func TestVoterThatCannotSignDoesNotAnchor(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submitter.down.Store(true)
 	r.submit(600)
 	r.eventually("executed, and the anchor duty names the signer", func() bool {
-		h := r.leader().machine.Cursor().Heads()
+		h := r.heads()
 		var down *layer1.SignerError
 		refused := slices.ContainsFunc(r.leader().manager.Status(), func(d manager.DutyStatus) bool {
 			return d.Name == "anchor" && errors.As(d.Err, &down)
 		})
 		return refused && h.Sealed > 0 && h.Executed == h.Sealed && h.Published == h.Sealed
 	})
-	if got := len(r.leader().machine.Cursor().InFlight()); got != 0 {
+	if got := len(r.cursor().InFlight()); got != 0 {
 		t.Fatalf("%d intents without a signature", got)
 	}
 	r.submitter.down.Store(false)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// Members that took over a backlog in a snapshot state none of its batches; with the next one they state all before.
+// Replicas report no roots for batches that they received in a snapshot. Their report of the next batch covers that backlog.
 func TestBacklogThatNobodyStatesGoesOut(t *testing.T) {
 	t.Parallel()
 	r := &rig{t: t}
 	r.unheard.Store(math.MaxUint64)
-	newRigFrom(r, nil)
+	startRig(r)
 	r.submit(300)
 	r.eventually("sealed and executed", func() bool {
 		s := r.leader().machine.Status()
 		return s.AllSealed() && s.Heads.Executed == s.Heads.Sealed
 	})
-	heads := r.leader().machine.Cursor().Heads()
+	heads := r.heads()
 	if heads.Sealed == 0 || heads.Published != 0 {
 		t.Fatalf("heads %+v before a majority said anything", heads)
 	}
 	r.unheard.Store(heads.Sealed)
 	r.submit(10)
-	r.drain()
+	r.awaitFinal()
 }
 
-// Each kind of anchor has an account of its own. While no commit can go out, what is committed is verified.
+// Each kind of anchor has an account of its own. While no commit can go out, committed batches are still verified.
 func TestCommitsThatWaitHoldUpNoVerification(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(600)
-	r.drain()
+	r.awaitFinal()
 	r.chain.Stall(true)
 	r.submit(300)
 	r.eventually("a commit in flight", func() bool {
-		return slices.ContainsFunc(r.leader().machine.Cursor().InFlight(), func(a cursor.Anchor) bool { return a.Status == cursor.StatusPending })
+		return slices.ContainsFunc(r.cursor().InFlight(), func(a cursor.Anchor) bool { return a.Status == cursor.StatusPending })
 	})
 	r.submitter.down.Store(true)
 	r.submit(300)
@@ -111,41 +107,38 @@ func TestCommitsThatWaitHoldUpNoVerification(t *testing.T) {
 			return d.Name == "anchor" && down
 		})
 	})
-	r.failover() // the next leader cannot commit from the first, and what is in flight needs no signature
-	before := r.leader().machine.Cursor().Heads().Proven
+	r.failover() // the next leader cannot sign at all, and the anchors in flight are signed already
+	before := r.heads().Proven
 	r.chain.DropPending()
 	r.chain.Stall(false)
 	r.eventually("proven", func() bool {
-		h := r.leader().machine.Cursor().Heads()
+		h := r.heads()
 		return h.Proven > before && h.Proven == h.Committed
 	})
 	r.submitter.down.Store(false)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// Writes run, batches are sealed, published and executed, and anchoring resumes by
-// itself.
+// While L1 is down, the cluster takes writes, and seals, publishes and executes batches. Anchoring resumes by itself.
 func TestL1DownAtStartAndInBetween(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.chain.SetFault(embedded.FaultRefuse)
 	r.submit(600)
 	r.eventually("executed without L1", func() bool {
-		h := r.leader().machine.Cursor().Heads()
+		h := r.heads()
 		return h.Sealed > 0 && h.Executed == h.Sealed && h.Published == h.Sealed
 	})
-	if h := r.leader().machine.Cursor().Heads(); h.Committed != 0 {
+	if h := r.heads(); h.Committed != 0 {
 		t.Fatalf("committed %d batches without L1", h.Committed)
 	}
 	r.chain.SetFault(embedded.FaultNone)
-	r.drain()
+	r.awaitFinal()
 	r.chain.SetFault(embedded.FaultHang)
 	r.submit(600)
-	r.eventually("sealed without L1", func() bool { return r.leader().machine.Status().AllSealed() })
+	r.awaitSealed()
 	r.chain.SetFault(embedded.FaultNone)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
 // After a reorganization anchors are resent and everything is finalized on the new branch.
@@ -153,14 +146,13 @@ func TestReorgOfUnfinalizedAnchors(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	for range 3 {
-		r.included(300)
+		r.submitUntilIncluded(300)
 		if _, err := r.chain.Reorg(2, 3); err != nil {
 			t.Fatal(err)
 		}
 		r.chain.Stall(false)
 	}
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
 // An L1 batch without our intent is foreign; it stops anchoring, and the halt names its exit.
@@ -168,10 +160,10 @@ func TestForeignBatchHaltsAnchoring(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(300)
-	r.drain()
+	r.awaitFinal()
 	r.foreignCommit()
-	r.eventually("anchoring halted", func() bool { return r.leader().machine.Cursor().Halted(command.ScopeAnchoring) })
-	halts := r.leader().machine.Cursor().Halts()
+	r.eventually("anchoring halted", func() bool { return r.cursor().Halted(command.ScopeAnchoring) })
+	halts := r.cursor().Halts()
 	if len(halts) != 1 || halts[0].Exit == "" || halts[0].Reason == "" {
 		t.Errorf("halts %+v", halts)
 	}

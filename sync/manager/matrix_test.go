@@ -25,9 +25,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// The fault matrix (sync/README.md): each row is a fault on a running cluster, what must be found, what must be done about
-// it, and the same end for all: equal roots on every replica, L1 and the archive hold what the replicas hold, and nothing
-// that was acknowledged is missing unless a rollback reports it. In the middle of each the leader dies.
+// The fault matrix of sync/README.md. Each row injects a fault into a running cluster, and checks the verdict and the action.
+// The leader dies in the middle of each. All rows end alike: every replica has the same root, L1 and the archive hold the
+// replicas' batches, and no acknowledged transition is missing unless a rollback reports it (invariants 1, 5 and 6).
 
 // world is the cluster of a row.
 type world struct {
@@ -44,14 +44,14 @@ func newWorld(t *testing.T, row row) *world {
 	t.Helper()
 	w := &world{executor: &faulty{answer: row.answer}, ended: map[string]error{}}
 	w.executor.mended.Store(row.answer == nil)
-	w.rig = newRigFrom(&rig{t: t, fatal: w.note, tune: row.tune}, func(working manager.Executor) manager.Executor {
+	w.rig = startRig(&rig{t: t, fatal: w.note, tune: row.tune, wrapExecutor: func(working manager.Executor) manager.Executor {
 		w.executor.Executor = working
 		return w.executor
-	})
+	}})
 	return w
 }
 
-// snapshots has replicas write them soon and keep the log behind them, so that an older one serves too.
+// snapshots makes replicas write snapshots soon and keep the log behind them, so that an older one serves too.
 func snapshots(c *cluster.Config) {
 	c.SnapshotThreshold, c.SnapshotInterval = 20, 200*time.Millisecond
 }
@@ -62,8 +62,8 @@ func (w *world) note(id string, err error) {
 	w.ended[id] = err
 }
 
-// forgive takes a replica that ended itself for what the row wants.
-func (w *world) forgive(x *replica) {
+// expectEnd marks a replica's own end as expected.
+func (w *world) expectEnd(x *replica) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.ended, x.id)
@@ -75,12 +75,12 @@ func (w *world) why(x *replica) error {
 	return w.ended[x.id]
 }
 
-// halted waits until anchoring is halted, and checks that the halt names its exit.
-func (w *world) halted() {
+// awaitHalt waits until anchoring is halted, and checks that the halt names its exit.
+func (w *world) awaitHalt() {
 	w.t.Helper()
 	var found cursor.HaltRecord
 	w.eventually("anchoring halted", func() bool {
-		for _, h := range w.leader().machine.Cursor().Halts() {
+		for _, h := range w.cursor().Halts() {
 			if h.Scope&command.ScopeAnchoring != 0 {
 				found = h
 				return true
@@ -93,45 +93,42 @@ func (w *world) halted() {
 	}
 }
 
-// found waits until the leader's cursor holds a verdict with one of these findings.
-func (w *world) found(pair cursor.Pair, findings ...cursor.Finding) {
+// awaitVerdict waits until the leader's cursor holds a verdict with one of these findings.
+func (w *world) awaitVerdict(pair cursor.Pair, findings ...cursor.Finding) {
 	w.t.Helper()
 	w.eventually(fmt.Sprintf("the verdict %s of %s", findings, pair), func() bool {
-		v, ok := w.leader().machine.Cursor().LastVerdict(pair)
+		v, ok := w.cursor().LastVerdict(pair)
 		return ok && slices.Contains(findings, v.Finding)
 	})
 }
 
-// goesOn checks that transitions are taken.
-func (w *world) goesOn() {
+// checkIntake checks that transitions are taken.
+func (w *world) checkIntake() {
 	w.t.Helper()
 	sealed := w.leader().machine.Status().Heads.Sealed
 	w.submit(50)
 	w.eventually("sealing goes on", func() bool { return w.leader().machine.Status().Heads.Sealed > sealed })
 }
 
-// end is the state in which every row must leave the cluster.
+// end checks the state in which every row must leave the cluster.
 func (w *world) end() {
 	w.t.Helper()
 	for id, err := range w.ended {
 		w.t.Errorf("%s ended itself: %v", id, err)
 	}
 	w.submit(50)
-	w.drain()
-	w.consistent()
-	w.held()
+	w.awaitFinalAndConsistent()
+	w.checkNothingLost()
 }
 
-// held checks that each batch was committed once, but for what the row took back, and that nothing acknowledged is missing.
-func (w *world) held() {
+// checkNothingLost checks that each batch was committed once, apart from the row's reverted commits, and that no acknowledged
+// transition is missing.
+func (w *world) checkNothingLost() {
 	w.t.Helper()
-	head, err := w.client.Block(w.t.Context(), layer1.Latest)
-	w.check(err)
-	events, err := layer1.NewContract(w.client, w.contract).Commits(w.t.Context(), 0, head.Number)
-	w.check(err)
+	events := w.commitEvents()
 	kept := 0
-	w.kept(func(_ batch.Header, ts []command.Transition) { kept += len(ts) })
-	if sealed := w.leader().machine.Cursor().Heads().Sealed; len(events) != int(sealed)+w.takenBack {
+	w.eachBatchOnL1(func(_ batch.Header, ts []command.Transition) { kept += len(ts) })
+	if sealed := w.heads().Sealed; len(events) != int(sealed)+w.takenBack {
 		w.t.Errorf("%d batches by %d commits on L1, of which %d were taken back", sealed, len(events), w.takenBack)
 	}
 	if reverted := w.reverted(); uint64(kept)+reverted < w.accepted {
@@ -139,13 +136,13 @@ func (w *world) held() {
 	}
 }
 
-// kept reads every batch that L1 holds back from the archive: it must be the replicas' chain.
-func (r *rig) kept(each func(h batch.Header, ts []command.Transition)) {
+// eachBatchOnL1 reads every batch that L1 holds back from the archive: it must be the replicas' chain.
+func (r *rig) eachBatchOnL1(each func(h batch.Header, ts []command.Transition)) {
 	r.t.Helper()
 	ctx := r.t.Context()
-	history, err := layer1.NewContract(r.client, r.contract).History(ctx, layer1.Latest)
+	history, err := r.l1Contract().History(ctx, layer1.Latest)
 	r.check(err)
-	if sealed := r.leader().machine.Cursor().Heads().Sealed; uint64(len(history.Commits)) != sealed {
+	if sealed := r.heads().Sealed; uint64(len(history.Commits)) != sealed {
 		r.t.Errorf("%d batches, L1 holds %d", sealed, len(history.Commits))
 	}
 	for _, e := range history.Commits {
@@ -204,19 +201,19 @@ var rows = []row{
 		w.submit(100)
 		w.eventually("a wrong execution", w.executor.mended.Load)
 		w.failover()
-		w.drain()
-		if h := w.leader().machine.Cursor().Halts(); len(h) != 0 {
+		w.awaitFinal()
+		if h := w.cursor().Halts(); len(h) != 0 {
 			w.t.Errorf("halts %+v", h)
 		}
 	}},
 	{"zkVM root wrong for ever", wrongRoot, nil, func(w *world) {
 		w.submit(100)
-		w.halted()
+		w.awaitHalt()
 		w.failover()
-		w.found(cursor.LocalZKVM, cursor.Divergent)
-		w.goesOn()
-		w.givenUp()
-		if h := w.leader().machine.Cursor().Heads(); h.Executed != 0 || h.Committed != 0 {
+		w.awaitVerdict(cursor.LocalZKVM, cursor.Divergent)
+		w.checkIntake()
+		w.awaitSecondMismatch()
+		if h := w.heads(); h.Executed != 0 || h.Committed != 0 {
 			w.t.Errorf("heads moved: %+v", h)
 		}
 		w.executor.mended.Store(true)
@@ -229,23 +226,23 @@ var rows = []row{
 	{"snapshot of a replica corrupted", nil, snapshots, (*world).corruptSnapshot},
 	{"foreign batch on L1, invalid", nil, nil, func(w *world) {
 		w.submit(100)
-		w.drain()
+		w.awaitFinal()
 		w.foreignCommit()
 		w.takenBack++
-		w.found(cursor.LocalL1, cursor.Foreign)
-		w.halted()
+		w.awaitVerdict(cursor.LocalL1, cursor.Foreign)
+		w.awaitHalt()
 		w.failover()
-		w.goesOn()
+		w.checkIntake()
 		leader := w.leader()
 		last := leader.machine.Cursor().Heads().Committed
 		parent, err := leader.machine.SealedHeader(last)
 		w.check(err)
 		w.guardianReverts(last+1, &parent.Header)
-		w.found(cursor.LocalL1, cursor.Consistent, cursor.Stalled) // stalled if the halt has lasted for many blocks
+		w.awaitVerdict(cursor.LocalL1, cursor.Consistent, cursor.Stalled) // stalled if the halt has lasted for many blocks
 		w.resume(command.ScopeAnchoring)
 	}},
 	{"L1 reorganization", nil, nil, func(w *world) {
-		w.included(100)
+		w.submitUntilIncluded(100)
 		_, err := w.chain.Reorg(3, 4)
 		w.check(err)
 		w.chain.Stall(false)
@@ -254,9 +251,9 @@ var rows = []row{
 	{"L1 unreachable", nil, nil, func(w *world) {
 		w.chain.SetFault(embedded.FaultRefuse)
 		w.submit(100)
-		w.found(cursor.LocalL1, cursor.Unknown)
+		w.awaitVerdict(cursor.LocalL1, cursor.Unknown)
 		w.failover()
-		w.goesOn()
+		w.checkIntake()
 		w.chain.SetFault(embedded.FaultNone)
 	}},
 	{"L1 unreachable while every replica restarts from a snapshot", nil, snapshots, func(w *world) {
@@ -323,12 +320,12 @@ func TestFaultMatrix(t *testing.T) {
 func (w *world) withoutFinality(do func()) {
 	w.t.Helper()
 	w.submit(50)
-	w.drain()
+	w.awaitFinal()
 	w.chain.Stall(true)
 	w.submit(50)
-	w.published()
+	w.awaitPublished()
 	do()
-	w.found(cursor.LocalDA, cursor.Consistent)
+	w.awaitVerdict(cursor.LocalDA, cursor.Consistent)
 	w.chain.Stall(false)
 }
 
@@ -348,8 +345,8 @@ func (w *world) object() (path string, content []byte) {
 	return found[0], content
 }
 
-// unreadable waits until a leader that has not read the newest batch yet calls it missing. Leadership moves on where the
-// leader had read it in time: a checker does not read again what it has read.
+// unreadable waits until a replica reports the newest batch's payload as missing. A checker reads a payload only once, so the
+// leader is restarted now and then, in case every replica read it in time.
 func (w *world) unreadable() {
 	w.t.Helper()
 	looks := 0
@@ -374,7 +371,7 @@ func (w *world) unreadable() {
 func (w *world) corrupt(leader bool) {
 	w.t.Helper()
 	w.submit(100)
-	w.drain()
+	w.awaitFinal()
 	victim := w.leader()
 	if !leader {
 		for _, x := range w.replicas {
@@ -384,13 +381,13 @@ func (w *world) corrupt(leader bool) {
 			}
 		}
 	}
-	flipBalances(w.t, victim.machine, 1)
+	w.flipBalances(victim.machine, 1)
 	w.eventually("the replica finds itself in the minority", func() bool {
 		w.submit(20)
 		return w.why(victim) != nil
 	})
 	w.quarantined(victim)
-	w.goesOn() // the others are a majority
+	w.checkIntake() // the others are a majority
 	w.replace(victim)
 	w.failover()
 }
@@ -402,26 +399,26 @@ func (w *world) quarantined(x *replica) {
 		w.t.Errorf("%s ended with %v", x.id, w.why(x))
 	}
 	w.close(x)
-	w.eventually("the quarantine is on record", func() bool { return w.leader().machine.Cursor().Quarantined(x.id) })
+	w.eventually("the quarantine is on record", func() bool { return w.cursor().Quarantined(x.id) })
 }
 
-// corruptTwo flips different bits in two replicas, so that no two state the same: nobody can say who is right until one of
-// them has replayed its log.
+// corruptTwo flips different bits in two replicas, so that all three roots differ. There is no majority until one of the two has
+// replayed its log.
 func (w *world) corruptTwo() {
 	w.t.Helper()
 	w.submit(100)
-	w.drain()
+	w.awaitFinal()
 	leader := w.leader()
 	victims := slices.Clone(w.replicas)
 	if victims[2] == leader { // the one that stays whole follows
 		victims[0], victims[2] = victims[2], victims[0]
 	}
 	victims = victims[:2]
-	flipBalances(w.t, victims[0].machine, 1)
-	flipBalances(w.t, victims[1].machine, 2)
-	w.submit(100) // one entry: what comes later is refused
-	w.halted()
-	if !w.leader().machine.Cursor().Halted(command.ScopeIntake) {
+	w.flipBalances(victims[0].machine, 1)
+	w.flipBalances(victims[1].machine, 2)
+	w.submit(100) // one entry, because intake halts after it
+	w.awaitHalt()
+	if !w.cursor().Halted(command.ScopeIntake) {
 		w.t.Error("intake goes on although nobody knows the state")
 	}
 	_, err := w.leader().manager.Synchronize(w.t.Context(), manager.HeadPublished, nil)
@@ -446,15 +443,15 @@ func (w *world) corruptTwo() {
 // replace starts a replica with an empty directory, as its quarantine's exit says.
 func (w *world) replace(x *replica) {
 	w.t.Helper()
-	w.forgive(x)
+	w.expectEnd(x)
 	w.check(os.RemoveAll(x.dir))
 	w.check(os.MkdirAll(x.dir, 0o750))
 	w.open(x, nil)
 	w.votes(x)
 }
 
-// refills starts a replica on a damaged disk: the damage is found and set aside before anything is served, and the others
-// fill what an older snapshot does not.
+// refills starts a replica on a damaged disk. It must find the damage and set it aside before it serves. An older snapshot or
+// the other replicas then fill it.
 func (w *world) refills(x *replica) {
 	w.t.Helper()
 	w.open(x, nil)
@@ -474,9 +471,9 @@ func (w *world) votes(x *replica) {
 	})
 }
 
-// flipBalances flips bits of available balances that have more, in a machine's own state.
-func flipBalances(t *testing.T, m *fsm.Machine, bits uint64) {
-	t.Helper()
+// flipBalances flips bits of the available balances in a machine's memory.
+func (w *world) flipBalances(m *fsm.Machine, bits uint64) {
+	w.t.Helper()
 	err := m.Read(func(r *fsm.Reader) error { // nothing is applied meanwhile
 		store := r.Records().(*state.Native)
 		for account := range uint64(50) {
@@ -489,16 +486,14 @@ func flipBalances(t *testing.T, m *fsm.Machine, bits uint64) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	w.check(err)
 }
 
-// corruptLog changes a letter in the Raft log of a replica that is down: it must be found before that replica's word counts.
+// corruptLog changes a letter in the Raft log of a stopped replica. The replica must find the damage before it votes.
 func (w *world) corruptLog() {
 	w.t.Helper()
 	w.submit(100)
-	w.drain()
+	w.awaitFinal()
 	victim := w.leader()
 	w.close(victim)
 	files, err := filepath.Glob(filepath.Join(victim.dir, "wal", "*.wal"))
@@ -515,7 +510,7 @@ func (w *world) corruptLog() {
 	}
 	w.check(os.WriteFile(path, content, 0o600))
 	w.refills(victim)
-	w.goesOn()
+	w.checkIntake()
 	w.failover()
 }
 

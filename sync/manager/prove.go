@@ -236,8 +236,8 @@ func (p *Prover) check(job queue.Job, submitted []byte) (proof.Statement, error)
 	return s, err
 }
 
-// statement returns the statement that a proof of a job must prove, and the batch's program version: the program that is
-// configured for that version wrote the journal that the contract rebuilds from what it stores.
+// statement returns the statement that a proof of a job must prove, and the batch's program version. The statement is: the
+// program that is configured for that version wrote the journal that the contract rebuilds from its own records.
 func (p *Prover) statement(job queue.Job) (s proof.Statement, version uint32, err error) {
 	sealed, err := p.parts.Machine.SealedHeader(job.Batch)
 	if err != nil {

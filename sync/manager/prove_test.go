@@ -21,11 +21,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
-// developmentProgram is what the contract and the replicas of a rig with proofs want proved.
+// developmentProgram is the program key of the contract and the replicas in a rig with proofs.
 var developmentProgram = develop.Program([32]byte{0xee, 1}) //nolint:gochecknoglobals // a constant
 
-// otherSelector begins proofs of a second version, which the replicas know and the contract's verifier does not: RISC Zero's
-// key is of several.
+// otherSelector begins proofs of a second version, which the replicas know and the contract's verifier does not. That happens
+// with RISC Zero, whose key serves several versions.
 var otherSelector = []byte{0xee, 0, 0, 2} //nolint:gochecknoglobals // a constant
 
 // twoVersions verifies proofs of both.
@@ -50,19 +50,19 @@ func (r *rig) proofsConfig(x *replica) *manager.ProofsConfig {
 	r.check(err)
 	return &manager.ProofsConfig{
 		System: cursor.ProofDevelopment, Programs: map[uint32][32]byte{1: developmentProgram}, Verifier: twoVersions{registry}, Inputs: store,
-		Lease: cmp.Or(r.held, time.Hour),
+		Lease: cmp.Or(r.leaseTime, time.Hour),
 	}
 }
 
-// commits submits until at least n batches are committed on L1, and nothing is open.
-func (r *rig) commits(n uint64) {
+// commitAtLeast submits until at least n batches are committed on L1, and nothing is open.
+func (r *rig) commitAtLeast(n uint64) {
 	r.t.Helper()
-	for r.leader().machine.Cursor().Heads().Sealed < n {
+	for r.heads().Sealed < n {
 		r.submit(200)
-		r.eventually("sealed", func() bool { return r.leader().machine.Status().AllSealed() })
+		r.awaitSealed()
 	}
 	r.eventually("committed", func() bool {
-		h := r.leader().machine.Cursor().Heads()
+		h := r.heads()
 		return h.Committed >= n && h.Committed == h.Sealed
 	})
 }
@@ -79,18 +79,18 @@ func (r *rig) lease(name string, worker byte) (x *replica, a queue.Assignment) {
 	return x, a
 }
 
-// proves makes the proof of a job as a prover does: from the input alone, as any replica gives it out.
-func (r *rig) proves(a queue.Assignment) []byte {
+// makeProof makes the proof of a job as a prover does: from the input alone, as any replica gives it out.
+func (r *rig) makeProof(a queue.Assignment) []byte {
 	r.t.Helper()
 	var input []byte
 	r.eventually("the input of a batch that wants a proof", func() (ok bool) {
 		input, ok = r.input(a)
 		return ok
 	})
-	return r.provesBy(a, input)
+	return r.proveInput(a, input)
 }
 
-// input is that of a job, if a replica has it.
+// input returns the input of a job, if a replica has it.
 func (r *rig) input(a queue.Assignment) (input []byte, ok bool) {
 	ok = slices.ContainsFunc(r.replicas, func(x *replica) bool {
 		if x.node == nil {
@@ -103,7 +103,7 @@ func (r *rig) input(a queue.Assignment) (input []byte, ok bool) {
 	return input, ok
 }
 
-func (r *rig) provesBy(a queue.Assignment, input []byte) []byte {
+func (r *rig) proveInput(a queue.Assignment, input []byte) []byte {
 	r.t.Helper()
 	output, err := guest.Run(input, guest.Host{})
 	r.check(err)
@@ -112,13 +112,13 @@ func (r *rig) provesBy(a queue.Assignment, input []byte) []byte {
 	return p
 }
 
-// proveAll proves whatever waits until everything that is sealed is proved.
+// proveAll proves batches until every sealed one is proven.
 func (r *rig) proveAll() {
 	r.t.Helper()
 	r.eventually("everything proved", func() bool {
 		x := r.leader()
 		if a, err := x.manager.Prover.LeaseProof("honest", queue.Worker{1}, 0); err == nil {
-			_, _, err = x.manager.Prover.SubmitProof(r.t.Context(), a.ID, r.proves(a))
+			_, _, err = x.manager.Prover.SubmitProof(r.t.Context(), a.ID, r.makeProof(a))
 			if !r.late(err) {
 				r.check(err)
 			}
@@ -128,18 +128,18 @@ func (r *rig) proveAll() {
 	})
 }
 
-// late says that a prover's word came after another leader, or after a hold that is short in this rig: on a busy machine
-// any takes that long.
+// late says whether a prover's call failed only because it came late: the leader has changed, or the rig's short lease has
+// expired, as it may on a busy machine.
 func (r *rig) late(err error) bool {
 	if _, unknown := errors.AsType[*cluster.UnknownOutcomeError](err); unknown {
 		return true
 	}
 	lost, ok := errors.AsType[*queue.LeaseError](err)
-	return follows(err) || ok && (lost.End == queue.Stale || lost.End == queue.Expired && r.held > 0)
+	return isNotLeader(err) || ok && (lost.End == queue.Stale || lost.End == queue.Expired && r.leaseTime > 0)
 }
 
 func (r *rig) proof(n uint64) *cursor.Proof {
-	b, _ := r.leader().machine.Cursor().Batch(n)
+	b, _ := r.cursor().Batch(n)
 	return b.Proof
 }
 
@@ -151,17 +151,17 @@ func refusedAs(t *testing.T, err error, want queue.Outcome) {
 	}
 }
 
-// Issue 5, proofs: prove, verify in Go, verifyBatches, finalized. Without a proof nothing is proven; a wrong, slow, dead or malicious
-// prover costs nothing but its own job, and the proof of the next one takes the batch on.
+// A batch is proved, verified in Go, verified on L1 and finalized. Without a proof no batch is proven. A wrong proof costs only
+// its prover's lease, and the next prover gets the batch.
 func TestProofsCarryBatchesToFinality(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true}, nil)
-	r.commits(2)
+	r := startRig(&rig{t: t, proofs: true})
+	r.commitAtLeast(2)
 	x, a := r.lease("liar", 1)
 	if a.Job.Batch != 1 || a.System != cursor.ProofDevelopment || a.Program != developmentProgram {
 		t.Fatalf("leased %+v", a)
 	}
-	good := r.proves(a)
+	good := r.makeProof(a)
 
 	// A valid proof of something else is no proof of this batch.
 	other := slices.Clone(a.Public)
@@ -185,7 +185,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 		_, _, err = x.manager.Prover.SubmitProof(t.Context(), a.ID, junk)
 		refusedAs(t, err, queue.Malformed)
 	}
-	if r.proof(1) != nil || r.leader().machine.Cursor().Heads().Proven != 0 {
+	if r.proof(1) != nil || r.heads().Proven != 0 {
 		t.Fatal("a batch is proven without a proof that holds")
 	}
 
@@ -204,7 +204,7 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 		}
 		if _, err = y.manager.Prover.ExtendProofLease(a.ID); (err == nil) != (y == x) {
 			t.Errorf("%s answers %v about a lease", y.id, err)
-		} else if y != x && !follows(err) {
+		} else if y != x && !isNotLeader(err) {
 			t.Errorf("%s answers %v", y.id, err)
 		}
 	}
@@ -222,10 +222,9 @@ func TestProofsCarryBatchesToFinality(t *testing.T) {
 		t.Errorf("%+v", state.Totals)
 	}
 	r.proveAll()
-	r.drain()
-	r.consistent()
-	r.estimatedWell()
-	for _, y := range r.replicas { // nobody waits for these inputs any more
+	r.awaitFinalAndConsistent()
+	r.checkEstimates()
+	for _, y := range r.replicas { // no prover needs these inputs any more
 		r.eventually("inputs removed on "+y.id, func() bool {
 			_, _, err = y.manager.Prover.ProofInput(k)
 			return errors.Is(err, inputs.ErrAbsent)
@@ -244,26 +243,26 @@ func (r *rig) backsOff(x *replica, name string, worker byte, submitted time.Time
 	}
 }
 
-// Issue 5, proofs: a proof that was recorded and not verified on L1 survives its leader: the next one needs no prover. A
-// lease does not: it is refused as stale, and the prover gets its batch again by naming it.
+// A recorded proof survives its leader: the next one needs no prover for it. A lease does not survive: it is refused as stale,
+// and the prover gets its batch again by naming it.
 func TestProofsSurviveTheirLeader(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true}, nil)
-	r.commits(3)
+	r := startRig(&rig{t: t, proofs: true})
+	r.commitAtLeast(3)
 	halt := command.Halt{Scope: command.ScopeAnchoring, Reason: "test", Exit: "resume", TimeMs: time.Now().UnixMilli()}
 	r.propose(command.TypeHalt, halt.Append(nil))
 	x, first := r.lease("a", 1)
 	_, second := r.lease("b", 2)
 	_, third := r.lease("c", 3)
-	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, r.proves(first))
+	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, r.makeProof(first))
 	r.check(err)
-	late := r.proves(third)
+	late := r.makeProof(third)
 	r.close(x)
 
 	r.eventually("a leader that answers about leases", func() bool {
 		y := r.leader()
 		_, _, err = y.manager.Prover.SubmitProof(t.Context(), third.ID, late)
-		return !follows(err)
+		return !isNotLeader(err)
 	})
 	if lost, ok := errors.AsType[*queue.LeaseError](err); !ok || lost.End != queue.Stale {
 		t.Fatalf("a lease of the last leader: %v", err)
@@ -282,7 +281,7 @@ func TestProofsSurviveTheirLeader(t *testing.T) {
 	if p := r.proof(second.Job.Batch); p != nil {
 		t.Errorf("batch %d has a proof that nobody made: %+v", second.Job.Batch, p)
 	}
-	// A leader that recorded what does not hold: its successor spends nothing on it and asks for another proof.
+	// If a leader recorded an invalid proof, its successor spends no gas on it and asks for another one.
 	wrong := cursor.Proved{
 		Batch: second.Job.Batch, HeaderHash: second.Job.HeaderHash, System: second.System, Program: second.Program,
 		Prover: "unverified", Proof: late,
@@ -292,28 +291,20 @@ func TestProofsSurviveTheirLeader(t *testing.T) {
 	resume := command.Resume{Scope: command.ScopeAnchoring, Reason: "test", TimeMs: time.Now().UnixMilli()}
 	r.propose(command.TypeResume, resume.Append(nil))
 	r.eventually("the recorded proof is verified without a prover", func() bool {
-		return r.leader().machine.Cursor().Heads().Proven >= first.Job.Batch
+		return r.heads().Proven >= first.Job.Batch
 	})
-	if h := r.leader().machine.Cursor().Heads(); h.Proven >= second.Job.Batch {
+	if h := r.heads(); h.Proven >= second.Job.Batch {
 		t.Errorf("proven %d without a proof of batch %d", h.Proven, second.Job.Batch)
 	}
 	r.open(x, nil)
 	r.proveAll()
-	r.drain()
-	r.consistent()
-	if cur := r.leader().machine.Cursor(); cur.Illegal() != 0 {
+	r.awaitFinalAndConsistent()
+	if cur := r.cursor(); cur.Illegal() != 0 {
 		t.Errorf("%d events were refused", cur.Illegal())
 	}
 }
 
-func (r *rig) propose(t command.Type, body []byte) {
-	r.t.Helper()
-	result, err := r.leader().node.Propose(r.t.Context(), t, body)
-	r.check(err)
-	r.check(result.Err)
-}
-
-// Issue 5, proofs: the contract's schedule must say what the configuration says, and the error says what to do.
+// The contract's schedule of programs must agree with the configuration.
 func TestProgramsMustMatch(t *testing.T) {
 	key := [32]byte{1}
 	for _, c := range []struct {

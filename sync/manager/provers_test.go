@@ -23,36 +23,36 @@ func ended(t *testing.T, err error, want queue.End) {
 	}
 }
 
-// spent is how many transactions the prover's account has sent.
-func (r *rig) spent() uint64 {
+// verificationsSent is how many transactions the prover's account has sent.
+func (r *rig) verificationsSent() uint64 {
 	r.t.Helper()
-	n, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(2), layer1.Latest)
+	n, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(proverKey), layer1.Latest)
 	r.check(err)
 	return n
 }
 
-// Who says in time that it is alive keeps its batch however long it
-// takes, also under the next leader, and what is proved behind it waits for it and is not lost.
+// A prover that extends its lease keeps its batch, also under the next leader. The proofs of later batches wait and are not
+// lost.
 func TestASlowProverKeepsItsBatch(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true}, nil)
-	r.commits(3)
+	r := startRig(&rig{t: t, proofs: true})
+	r.commitAtLeast(3)
 	x, slow := r.lease("slow", 1)
-	late := r.proves(slow)
+	late := r.makeProof(slow)
 	for range 2 {
 		_, a := r.lease("quick", 2)
-		_, _, err := x.manager.Prover.SubmitProof(t.Context(), a.ID, r.proves(a))
+		_, _, err := x.manager.Prover.SubmitProof(t.Context(), a.ID, r.makeProof(a))
 		r.check(err)
 	}
-	if h := r.leader().machine.Cursor().Heads(); slow.Job.Batch != 1 || h.Proven != 0 || r.spent() != 0 {
-		t.Fatalf("batch %d is slow, proven %d, %d transactions", slow.Job.Batch, h.Proven, r.spent())
+	if h := r.heads(); slow.Job.Batch != 1 || h.Proven != 0 || r.verificationsSent() != 0 {
+		t.Fatalf("batch %d is slow, proven %d, %d transactions", slow.Job.Batch, h.Proven, r.verificationsSent())
 	}
 	_, err := x.manager.Prover.ExtendProofLease(slow.ID)
 	r.check(err)
 	r.failover()
 	r.eventually("a leader that answers about the lease", func() bool {
 		_, err = r.leader().manager.Prover.ExtendProofLease(slow.ID)
-		return !follows(err)
+		return !isNotLeader(err)
 	})
 	ended(t, err, queue.Stale)
 	r.eventually("its batch again, and its late proof taken", func() bool {
@@ -64,20 +64,18 @@ func TestASlowProverKeepsItsBatch(t *testing.T) {
 		_, _, terr = y.manager.Prover.SubmitProof(t.Context(), again.ID, late)
 		return terr == nil
 	})
-	r.eventually("all three are proven by what was recorded", func() bool { return r.leader().machine.Cursor().Heads().Proven >= 3 })
+	r.eventually("all three are proven by what was recorded", func() bool { return r.heads().Proven >= 3 })
 	r.proveAll()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// Who is silent loses its batch, and the next one gets it; a word that
-// comes after that is refused before anything is verified.
+// A silent prover loses its batch to the next one. Its late proof is refused before any verification.
 func TestADeadProverHoldsNothingUp(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true, held: 2 * time.Second}, nil)
-	r.commits(2)
+	r := startRig(&rig{t: t, proofs: true, leaseTime: 2 * time.Second})
+	r.commitAtLeast(2)
 	x, dead := r.lease("dead", 1)
-	late := r.proves(dead)
+	late := r.makeProof(dead)
 	var heir queue.Assignment
 	r.eventually("its batch is somebody else's", func() bool {
 		y := r.leader()
@@ -100,21 +98,19 @@ func TestADeadProverHoldsNothingUp(t *testing.T) {
 	if r.proof(dead.Job.Batch) != nil {
 		t.Error("the proof of an expired lease is recorded")
 	}
-	r.failover() // whoever held a batch dies with it
+	r.failover() // all leases end with the leader
 	r.proveAll()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// A malicious prover: it neither ends nor takes what others hold, a proof that holds
-// for another batch or was made for another program is refused, it waits longer each time, under every leader, and
-// nothing of that reaches L1.
+// A malicious prover cannot end or use another prover's lease, and a valid proof of another batch is refused. The prover must
+// back off, the next leader refuses its proofs too, and none of them reaches L1.
 func TestAMaliciousProverCostsNothing(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true}, nil)
-	r.commits(3)
+	r := startRig(&rig{t: t, proofs: true})
+	r.commitAtLeast(3)
 	x, first := r.lease("honest", 1)
-	good := r.proves(first)
+	good := r.makeProof(first)
 	_, held := r.lease("thief", 9)
 	forged := first.ID
 	forged.Worker = held.ID.Worker // it guesses numbers, and does not know the worker's bytes
@@ -123,16 +119,16 @@ func TestAMaliciousProverCostsNothing(t *testing.T) {
 	ended(t, err, queue.Unknown)
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), forged, good)
 	ended(t, err, queue.Unknown)
-	// What somebody else proved, under its own lease.
+	// It submits another prover's proof under its own lease.
 	stolen := time.Now()
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), held.ID, good)
 	refusedAs(t, err, queue.Invalid)
 	r.backsOff(x, "thief", 9, stolen)
-	// An input that was never sealed is nobody's.
+	// There is no input for a header that was never sealed.
 	if _, _, err = x.manager.Prover.ProofInput(inputs.Key{Batch: 1, HeaderHash: [32]byte{1}}); !errors.Is(err, inputs.ErrAbsent) {
 		t.Errorf("an input under another header: %v", err)
 	}
-	if r.spent() != 0 || r.proof(first.Job.Batch) != nil || r.proof(held.Job.Batch) != nil {
+	if r.verificationsSent() != 0 || r.proof(first.Job.Batch) != nil || r.proof(held.Job.Batch) != nil {
 		t.Error("something of it was recorded or sent")
 	}
 	r.failover()
@@ -140,35 +136,34 @@ func TestAMaliciousProverCostsNothing(t *testing.T) {
 	y, again := r.lease("thief", 9)
 	_, _, err = y.manager.Prover.SubmitProof(t.Context(), again.ID, make([]byte, len(good)))
 	refusedAs(t, err, queue.Malformed)
-	if h := r.leader().machine.Cursor().Heads(); h.Proven != 0 || r.spent() != 0 {
-		t.Errorf("proven %d, %d transactions", h.Proven, r.spent())
+	if h := r.heads(); h.Proven != 0 || r.verificationsSent() != 0 {
+		t.Errorf("proven %d, %d transactions", h.Proven, r.verificationsSent())
 	}
 	r.proveAll()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 	for n := uint64(1); n <= 3; n++ {
 		if p := r.proof(n); p != nil && p.Prover != "honest" {
 			t.Errorf("batch %d is proved by %s", n, p.Prover)
 		}
 	}
-	cur := r.leader().machine.Cursor()
+	cur := r.cursor()
 	if cur.Illegal() != 0 || len(cur.Halts()) != 0 {
 		t.Errorf("%d events were refused, halts %+v", cur.Illegal(), cur.Halts())
 	}
-	if got := r.spent(); got > cur.Heads().Proven {
+	if got := r.verificationsSent(); got > cur.Heads().Proven {
 		t.Errorf("%d transactions for %d batches", got, cur.Heads().Proven)
 	}
 }
 
-// What holds is not enough, the contract's verifier must take it. A prover of another version costs
-// nothing, and its batch goes to the next one.
+// A valid proof is not enough: the contract's verifier must take it. A proof of another version costs no gas, and its batch goes
+// to the next prover.
 func TestAProofOfAnotherVersionIsNotKept(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true}, nil)
-	r.commits(2)
+	r := startRig(&rig{t: t, proofs: true})
+	r.commitAtLeast(2)
 	x, first := r.lease("old", 1)
-	other := append(slices.Clone(otherSelector), r.proves(first)[4:]...)
-	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, other) // what the contract takes is asked once there is a proof
+	other := append(slices.Clone(otherSelector), r.makeProof(first)[4:]...)
+	_, _, err := x.manager.Prover.SubmitProof(t.Context(), first.ID, other) // the leader asks the contract only once it has a proof
 	r.check(err)
 	var again queue.Assignment
 	r.eventually("its batch wants another proof", func() bool {
@@ -180,25 +175,24 @@ func TestAProofOfAnotherVersionIsNotKept(t *testing.T) {
 	})
 	_, _, err = x.manager.Prover.SubmitProof(t.Context(), again.ID, other)
 	refusedAs(t, err, queue.Invalid)
-	if r.spent() != 0 {
-		t.Errorf("%d transactions for what the contract refuses", r.spent())
+	if r.verificationsSent() != 0 {
+		t.Errorf("%d transactions for what the contract refuses", r.verificationsSent())
 	}
 	r.proveAll()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-func follows(err error) bool {
+func isNotLeader(err error) bool {
 	_, ok := errors.AsType[*cluster.NotLeaderError](err)
 	return ok
 }
 
-// What waits for provers takes bounded room on every replica. At the limit batches wait for their
-// execution, whoever leads, and each proof makes room for another one.
+// The inputs that wait for provers take bounded room on every replica. At the limit batches wait for their execution, under any
+// leader, and each proof makes room for another one.
 func TestInputsThatWaitForProversAreBounded(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, proofs: true, inputs: 1}, nil) // none is taken beside another
-	const beside = 5                                          // but those that are saved at the same time
+	r := startRig(&rig{t: t, proofs: true, inputs: 1}) // there is room for one input,
+	const beside = 5                                   // and for those that are saved at the same time
 	waits := func() bool {
 		return slices.ContainsFunc(r.leader().manager.Status(), func(d manager.DutyStatus) bool {
 			return d.Name == "execute" && d.Err != nil && strings.Contains(d.Err.Error(), inputs.ErrFull.Error())
@@ -214,18 +208,17 @@ func TestInputsThatWaitForProversAreBounded(t *testing.T) {
 	}
 	for range 2 * beside {
 		r.submit(200)
-		r.eventually("sealed", func() bool { return r.leader().machine.Status().AllSealed() })
+		r.awaitSealed()
 	}
 	r.eventually("executions wait for provers", waits)
 	bounded()
 	r.failover()
 	r.eventually("so they do under the next leader", waits)
 	bounded()
-	if h := r.leader().machine.Cursor().Heads(); h.Executed >= h.Sealed || h.Executed > beside*uint64(len(r.replicas)) {
+	if h := r.heads(); h.Executed >= h.Sealed || h.Executed > beside*uint64(len(r.replicas)) {
 		t.Errorf("heads %+v", h)
 	}
 	r.proveAll()
 	bounded()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }

@@ -18,7 +18,7 @@ func refuses(quirk.Ask) quirk.Ask {
 	return func(context.Context, quirk.Request) *quirk.Answer { return nil }
 }
 
-// late answers after a time of at most so much.
+// late delays each answer by a random time up to most.
 func late(most time.Duration) quirk.Quirk {
 	return func(next quirk.Ask) quirk.Ask {
 		return func(ctx context.Context, q quirk.Request) *quirk.Answer {
@@ -31,7 +31,7 @@ func late(most time.Duration) quirk.Quirk {
 	}
 }
 
-// swallows takes transactions and does not say so.
+// swallows passes transactions on and drops the answer.
 func swallows(next quirk.Ask) quirk.Ask {
 	return func(ctx context.Context, q quirk.Request) *quirk.Answer {
 		answer := next(ctx, q)
@@ -42,8 +42,8 @@ func swallows(next quirk.Ask) quirk.Ask {
 	}
 }
 
-// asks states these fees as the market's, in wei.
-func asks(gas, blob uint64) quirk.Quirk {
+// marketFees states these fees as the market's, in wei.
+func marketFees(gas, blob uint64) quirk.Quirk {
 	blobs := quirk.Edited("eth_blobBaseFee", func(quirk.Request, []byte) []byte { return []byte(`"` + hexutil.EncodeUint64(blob) + `"`) })
 	blocks := quirk.Edited("eth_getBlockByNumber", func(_ quirk.Request, result []byte) []byte {
 		var block map[string]any
@@ -57,8 +57,8 @@ func asks(gas, blob uint64) quirk.Quirk {
 	return func(next quirk.Ask) quirk.Ask { return blobs(blocks(next)) }
 }
 
-// stands knows no block but those that are there now, and keeps to their branch when the chain leaves it.
-func stands(chain counterpart.Chain, final uint64) quirk.Quirk {
+// frozen freezes an endpoint at the present head. It keeps to that branch when the chain leaves it.
+func frozen(chain counterpart.Chain, final uint64) quirk.Quirk {
 	const kept = 64
 	head := chain.Head().Number
 	hashes := map[uint64]string{}

@@ -2,5 +2,5 @@
 
 package manager_test
 
-// slow is how much more time everything has under the race detector: heartbeats, blocks, and whoever waits.
+// slow is the factor on all times under the race detector: heartbeats, blocks and timeouts.
 const slow = 2

@@ -1,7 +1,6 @@
 package manager_test
 
 import (
-	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,50 +27,32 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // newReconcilingRig is a rig whose leader acts by the default strategy.
 func newReconcilingRig(t *testing.T, proofs bool) *rig {
 	t.Helper()
-	return newRigFrom(&rig{t: t, strategy: consistency.L1Wins, proofs: proofs}, nil)
+	return startRig(&rig{t: t, strategy: consistency.L1Wins, proofs: proofs})
 }
 
-// committed submits and waits until all of it is on L1 at depth.
-func (r *rig) committed(n int) {
+// submitAndCommit submits and waits until all of it is on L1 at depth.
+func (r *rig) submitAndCommit(n int) {
 	r.t.Helper()
 	r.submit(n)
-	r.settled()
+	r.awaitSettled()
 }
 
-// secede has the cluster seal what it cannot anchor, and returns the batch before.
-func (r *rig) secede(n int) uint64 {
+// sealUnanchored takes the signer down and seals batches that the cluster cannot anchor. It returns the last batch before them.
+func (r *rig) sealUnanchored(n int) uint64 {
 	r.t.Helper()
 	r.submitter.down.Store(true)
-	before := r.leader().machine.Cursor().Heads().Sealed
+	before := r.heads().Sealed
 	r.submit(n)
 	r.eventually("sealed and not anchored", func() bool {
 		status := r.leader().machine.Status()
 		return status.AllSealed() && status.Heads.Sealed > before && status.Heads.Executed == status.Heads.Sealed
 	})
 	return before
-}
-
-func (r *rig) halted(scopes command.Scope) {
-	r.t.Helper()
-	r.eventually("halted", func() bool {
-		for _, s := range []command.Scope{command.ScopeIntake, command.ScopeAnchoring} {
-			if scopes&s != 0 && !r.leader().machine.Cursor().Halted(s) {
-				return false
-			}
-		}
-		return true
-	})
-	for _, h := range r.leader().machine.Cursor().Halts() {
-		if h.Exit == "" || h.Reason == "" {
-			r.t.Errorf("a halt without an exit: %+v", h)
-		}
-	}
 }
 
 // order has the leader reconcile, or say how it would.
@@ -91,8 +71,31 @@ func (r *rig) order(o reconcile.Order, dryRun bool) (got manager.Reconciled) {
 	return got
 }
 
-// adoptsUntil orders the leader to adopt what L1 holds, which gets no further than a place of that. done has what the caller is
-// told.
+// mustReconcile gives the leader an order, whose plan must be carried out to its end.
+func (r *rig) mustReconcile(o reconcile.Order) {
+	r.t.Helper()
+	if got := r.order(o, false); got.Record.Outcome != cursor.Done {
+		r.t.Fatalf("%+v", got)
+	}
+}
+
+// haltByForeignCommit commits a rival's batches on L1, and waits until the cluster has halted intake and anchoring.
+func (r *rig) haltByForeignCommit(batches ...*fsm.SealedBatch) {
+	r.t.Helper()
+	r.commit(batches...)
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+}
+
+// awaitAdopted waits until the leader's batch n has this header hash.
+func (r *rig) awaitAdopted(n uint64, hash [32]byte) {
+	r.t.Helper()
+	r.eventually("the batch of L1 is adopted", func() bool {
+		mine, err := r.leader().machine.SealedHeader(n)
+		return err == nil && mine.Hash == hash
+	})
+}
+
+// adoptsUntil orders the leader to adopt L1's batches, and makes its steps fail at a place. done gets the order's result.
 func (r *rig) adoptsUntil(place string) (leader *replica, done <-chan error) {
 	r.t.Helper()
 	r.failing.Store(new(place + manager.Unrecorded))
@@ -105,17 +108,16 @@ func (r *rig) adoptsUntil(place string) (leader *replica, done <-chan error) {
 	return leader, told
 }
 
-// A foreign batch that nobody vouches for stops intake and anchoring; an operator's acceptance adopts it, from
-// DA, with every root proved, and what the cluster had sealed instead is in the Reverted stream.
+// An unverified foreign batch stops intake and anchoring. On an operator's order the cluster adopts it from DA and checks every
+// root. The batches that it had sealed instead go to the Reverted stream.
 func TestForeignBatchesAreAdoptedOnAnOrder(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(300)
-	n := r.secede(250)
+	r.submitAndCommit(300)
+	n := r.sealUnanchored(250)
 	v := r.rival(n)
 	foreign := []*fsm.SealedBatch{v.seal(150), v.seal(90), v.seal(40)}
-	r.commit(foreign...)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.haltByForeignCommit(foreign...)
 	if got := r.order(reconcile.Order{}, true); got.Decision.Verb != reconcile.Stop || !strings.Contains(got.Decision.Exit, "--accept-foreign") {
 		t.Fatalf("without a word: %+v", got.Decision)
 	}
@@ -124,14 +126,12 @@ func TestForeignBatchesAreAdoptedOnAnOrder(t *testing.T) {
 	if plan.Decision.Verb != reconcile.Act || plan.Decision.First != n+1 || len(plan.Decision.Plan.Adopts) != 3 || plan.Difference == nil || plan.Difference.Total == 0 {
 		t.Fatalf("dry run: %+v, difference %+v", plan.Decision, plan.Difference)
 	}
-	if after := r.leader().machine.Position(); after.Root != before.Root || len(r.leader().machine.Cursor().Rollbacks()) != 0 {
+	if after := r.leader().machine.Position(); after.Root != before.Root || len(r.cursor().Rollbacks()) != 0 {
 		t.Fatal("a dry run changed something")
 	}
-	if got := r.order(reconcile.Order{AcceptForeign: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
+	r.mustReconcile(reconcile.Order{AcceptForeign: true})
 	r.submitter.down.Store(false)
-	r.settled()
+	r.awaitSettled()
 	for _, b := range foreign {
 		if mine, err := r.leader().machine.SealedHeader(b.Header.Number); err != nil || mine.Hash != b.Hash {
 			t.Errorf("batch %d is %+v, %v", b.Header.Number, mine, err)
@@ -145,46 +145,41 @@ func TestForeignBatchesAreAdoptedOnAnOrder(t *testing.T) {
 	}
 	r.accepted = 0 // some of it was rolled back
 	r.submit(200)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// A foreign batch that L1 verified by a proof, from an allow-listed submitter, is adopted without anybody.
+// A foreign batch that L1 verified by a proof, from an allow-listed submitter, is adopted without an operator.
 func TestVerifiedForeignBatchIsAdoptedByTheStrategy(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
-	r.committed(200)
-	n := r.secede(100)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
 	v := r.rival(n)
 	b := v.seal(120)
-	r.commit(b)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring) // not verified yet
+	r.haltByForeignCommit(b) // not verified yet
 	v.verify(1)
 	r.failover()
-	r.eventually("adopted", func() bool {
-		mine, err := r.leader().machine.SealedHeader(n + 1)
-		return err == nil && mine.Hash == b.Hash
-	})
+	r.awaitAdopted(n+1, b.Hash)
 	r.submitter.down.Store(false)
-	r.eventually("intake goes on", func() bool { return !r.leader().machine.Cursor().Halted(command.ScopeIntake) })
+	r.eventually("intake goes on", func() bool { return !r.cursor().Halted(command.ScopeIntake) })
 	r.submit(50)
-	r.settled()
-	if heads := r.leader().machine.Cursor().Heads(); heads.Proven < n+1 {
+	r.awaitSettled()
+	if heads := r.heads(); heads.Proven < n+1 {
 		t.Errorf("L1 verified batch %d, heads %+v", n+1, heads)
 	}
-	record, _ := r.leader().machine.Cursor().Reconciliation()
+	record, _ := r.cursor().Reconciliation()
 	if record.Plan.Who != "strategy l1_wins" || record.Outcome != cursor.Done {
 		t.Errorf("%+v", record)
 	}
 }
 
-// An L1 payload whose execution does not give the anchored root is never adopted, whoever orders it; when the
-// guardian has taken it back, the cluster goes on by itself.
+// An L1 payload whose execution does not give the anchored root is never adopted, not even on an order. When the guardian has
+// taken it back, the cluster goes on by itself.
 func TestWrongPayloadIsNeverAdopted(t *testing.T) {
 	t.Run("another root", func(t *testing.T) {
 		testNeverAdopted(t, "post-root", func(_ *rival, forged *fsm.SealedBatch) { forged.Header.PostRoot[5] ^= 1 })
 	})
-	// What the contract takes and no state of this lineage can: nothing may go back for it.
+	// The contract takes this payload kind, and this lineage cannot. No rollback may begin for it.
 	t.Run("net diffs", func(t *testing.T) {
 		testNeverAdopted(t, "payload kind", func(v *rival, forged *fsm.SealedBatch) {
 			n := forged.Header.Number
@@ -209,71 +204,65 @@ func testNeverAdopted(t *testing.T, why string, forge func(v *rival, forged *fsm
 	t.Helper()
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(200)
-	r.drain()
-	heads := r.leader().machine.Cursor().Heads()
-	parent, err := r.leader().machine.SealedHeader(heads.Sealed)
-	r.check(err)
+	r.submitAndCommit(200)
+	r.awaitFinal()
+	heads := r.heads()
+	parent := r.sealedHeader(heads.Sealed)
 	v := r.rival(heads.Sealed)
 	forged := *v.seal(50)
 	forge(v, &forged)
-	_, err = r.da.Archive().Publish(t.Context(), forged.Header, forged.Payload)
+	_, err := r.da.Archive().Publish(t.Context(), forged.Header, forged.Payload)
 	r.check(err)
-	r.commit(&forged)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.haltByForeignCommit(&forged)
 	r.failover()
 	got := r.order(reconcile.Order{AcceptForeign: true}, false)
 	if got.Decision.Verb != reconcile.Stop || !strings.Contains(got.Decision.Exit, "revert") || !strings.Contains(got.Decision.Reason, why) {
 		t.Fatalf("%+v", got)
 	}
-	if now := r.leader().machine.Position(); now.Root != parent.Header.PostRoot || len(r.leader().machine.Cursor().Rollbacks()) != 0 {
+	if now := r.leader().machine.Position(); now.Root != parent.Header.PostRoot || len(r.cursor().Rollbacks()) != 0 {
 		t.Errorf("something was taken back for it: %+v", now)
 	}
 	r.guardianReverts(heads.Sealed+1, &parent.Header)
-	r.settled() // the cause is gone: the halts end by themselves
+	r.awaitSettled() // the cause is gone: the halts end by themselves
 	r.submit(100)
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// A foreign batch stops intake and anchoring and names its exits, also if it is none: the contract takes headers
-// that no cluster can seal.
+// The contract takes headers that no cluster can seal. Such a header stops intake and anchoring too, and the halt names its
+// exits.
 func TestForeignHeaderOfNoBatch(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(200)
-	parent, err := r.leader().machine.SealedHeader(r.leader().machine.Cursor().Heads().Sealed)
-	r.check(err)
+	r.submitAndCommit(200)
+	parent := r.sealedHeader(r.heads().Sealed)
 	forged := r.rival(parent.Header.Number).seal(50).Header
 	forged.Transitions = 0
-	c, ref := layer1.NewContract(r.client, r.contract), da.ArchiveRef(forged)
-	_, err = c.Send(t.Context(), r.signer(1), layer1.Order{Name: "commit", Data: contract.NewHoldfast().PackCommitBatches(
-		r.leader().machine.Cursor().Epoch().Counter, [][]byte{forged.Append(nil)},
+	c, ref := r.l1Contract(), da.ArchiveRef(forged)
+	_, err := c.Send(t.Context(), r.signer(submitterKey), layer1.Order{Name: "commit", Data: contract.NewHoldfast().PackCommitBatches(
+		r.cursor().Epoch().Counter, [][]byte{forged.Append(nil)},
 		[]contract.DaRef{{Provider: ref.Provider, Codec: ref.Codec, Commitment: ref.Commitment, Size: ref.Bytes, Extra: ref.Extra}},
 	)})
 	r.check(err)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 	r.guardianReverts(forged.Number, &parent.Header)
-	r.settled()
+	r.awaitSettled()
 }
 
-// The duties never undo a guardian; both of the operator's exits lead on.
+// The duties never undo a guardian's revert. Both of the operator's exits work.
 func TestGuardianRevertsAreNotUndoneByDuties(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
-	r.committed(200)
+	r.submitAndCommit(200)
 	for range 3 {
-		r.committed(120)
+		r.submitAndCommit(120)
 	}
-	heads := r.leader().machine.Cursor().Heads()
+	heads := r.heads()
 	keep := heads.Sealed - 2
-	parent, err := r.leader().machine.SealedHeader(keep)
-	r.check(err)
+	parent := r.sealedHeader(keep)
 
 	r.guardianReverts(keep+1, &parent.Header)
-	r.halted(command.ScopeAnchoring)
-	height := r.leader().machine.Cursor().Follow().Latest.Number
-	r.eventually("some blocks later", func() bool { return r.leader().machine.Cursor().Follow().Latest.Number > height+5 })
+	r.awaitHalt(command.ScopeAnchoring)
+	r.followSomeBlocks()
 	if last := r.onL1(0).State.LastCommitted; last != keep {
 		t.Fatalf("a duty sent again what the guardian took back: L1 is at %d", last)
 	}
@@ -281,141 +270,119 @@ func TestGuardianRevertsAreNotUndoneByDuties(t *testing.T) {
 	if got := r.order(reconcile.Order{}, false); got.Decision.Verb != reconcile.Stop || !strings.Contains(got.Decision.Exit, "--re-anchor") {
 		t.Fatalf("%+v", got)
 	}
-	if got := r.order(reconcile.Order{Reanchor: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	r.settled()
-	if now := r.leader().machine.Cursor().Heads(); now.Sealed != heads.Sealed || len(r.leader().machine.Cursor().Rollbacks()) != 0 {
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitSettled()
+	if now := r.heads(); now.Sealed != heads.Sealed || len(r.cursor().Rollbacks()) != 0 {
 		t.Errorf("re-anchored as it is: heads %+v", now)
 	}
 
 	r.guardianReverts(keep+1, &parent.Header)
-	r.halted(command.ScopeAnchoring)
-	if got := r.order(reconcile.Order{To: &keep}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	r.settled()
-	if now := r.leader().machine.Cursor().Heads(); now.Sealed != keep {
+	r.awaitHalt(command.ScopeAnchoring)
+	r.mustReconcile(reconcile.Order{To: &keep})
+	r.awaitSettled()
+	if now := r.heads(); now.Sealed != keep {
 		t.Errorf("back to %d: heads %+v", keep, now)
 	}
-	r.committed(100)
+	r.submitAndCommit(100)
 }
 
-// What the guardian takes back is sent again on an order alone, and then goes on, also if it never counted as
-// committed here: its payload could not be read back.
+// The guardian reverts a batch that never counted as committed here, because its payload could not be read back. That batch too
+// is sent again only on an order.
 func TestTheGuardianTakesBackWhatWasNotReadBack(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, primary: da.ProviderBlob, strategy: consistency.L1Wins, counts: 3}, nil)
-	r.committed(100)
-	last := r.leader().machine.Cursor().Heads().Sealed
-	parent, err := r.leader().machine.SealedHeader(last)
-	r.check(err)
+	r := startRig(&rig{t: t, primary: da.ProviderBlob, strategy: consistency.L1Wins, anchorDepth: 3})
+	r.submitAndCommit(100)
+	last := r.heads().Sealed
+	parent := r.sealedHeader(last)
 	r.chain.SetBeaconFault(embedded.FaultRefuse)
 	r.submit(50)
 	r.eventually("a commit in a block", func() bool {
-		b, _ := r.leader().machine.Cursor().Batch(last + 1)
+		b, _ := r.cursor().Batch(last + 1)
 		return b.Commit != nil
 	})
 	r.guardianReverts(last+1, &parent.Header)
-	r.halted(command.ScopeAnchoring)
+	r.awaitHalt(command.ScopeAnchoring)
 	r.chain.SetBeaconFault(embedded.FaultNone)
-	if got := r.order(reconcile.Order{Reanchor: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	r.drain()
-	r.consistent()
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitFinalAndConsistent()
 }
 
-// L1_wins is automatic for our own: what a rollback removed and L1 holds all the same is adopted again.
+// Under l1_wins the cluster needs no order to adopt its own batch, which a rollback removed and L1 still holds.
 func TestOwnContentOnL1IsAdoptedAgain(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
-	r.committed(200)
-	r.committed(150)
-	heads := r.leader().machine.Cursor().Heads()
-	b, err := r.leader().machine.SealedHeader(heads.Sealed)
-	r.check(err)
+	r.submitAndCommit(200)
+	r.submitAndCommit(150)
+	heads := r.heads()
+	b := r.sealedHeader(heads.Sealed)
 	r.rollBackTo(heads.Sealed - 1)
 	r.failover()
-	r.eventually("adopted again", func() bool {
-		mine, err := r.leader().machine.SealedHeader(heads.Sealed)
-		return err == nil && mine.Hash == b.Hash
-	})
-	r.settled()
-	r.committed(100)
+	r.awaitAdopted(heads.Sealed, b.Hash)
+	r.awaitSettled()
+	r.submitAndCommit(100)
 }
 
-// A batch that was adopted has no anchor of ours. When a reorganization takes it back and its transaction lands
-// again, nothing but L1 itself says so, and anchoring goes on behind it.
+// An adopted batch has no anchor of this cluster. If a reorganization takes it back and its transaction lands again, only the
+// contract shows that. Anchoring goes on behind it.
 func TestAdoptedBatchesAreFoundAgainAfterAReorg(t *testing.T) {
 	t.Parallel()
-	r := newRigFrom(&rig{t: t, strategy: consistency.L1Wins, finalized: 1000}, nil)
-	r.committed(200)
-	n := r.secede(100)
+	r := startRig(&rig{t: t, strategy: consistency.L1Wins, finalized: 1000})
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
 	foreign := r.rival(n).seal(100)
-	r.commit(foreign)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
-	if got := r.order(reconcile.Order{AcceptForeign: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	adopted, _ := r.leader().machine.Cursor().Batch(n + 1)
+	r.haltByForeignCommit(foreign)
+	r.mustReconcile(reconcile.Order{AcceptForeign: true})
+	adopted, _ := r.cursor().Batch(n + 1)
 	if adopted.HeaderHash != foreign.Hash || adopted.Commit == nil {
 		t.Fatalf("%+v", adopted)
 	}
 	r.submitter.down.Store(false)
-	r.replaced(adopted.Commit.Block.Number)
+	r.reorgFrom(adopted.Commit.Block.Number)
 	r.eventually("committed elsewhere", func() bool {
-		again, _ := r.leader().machine.Cursor().Batch(n + 1)
+		again, _ := r.cursor().Batch(n + 1)
 		return again.Commit != nil && again.Commit.Block != adopted.Commit.Block
 	})
-	r.settled()
-	r.committed(60)
+	r.awaitSettled()
+	r.submitAndCommit(60)
 }
 
 func (r *rig) rollBackTo(n uint64) {
 	r.t.Helper()
-	result, err := r.leader().node.Propose(r.t.Context(), command.TypeRollback, command.Rollback{ToBatch: n, Reason: "test", TimeMs: now()}.Append(nil))
-	r.check(err)
-	r.check(result.Err)
+	r.propose(command.TypeRollback, command.Rollback{ToBatch: n, Reason: "test", TimeMs: now()}.Append(nil))
 }
 
 // The next leader goes on with a plan from wherever the one before died: here in the middle of the adoption.
 func TestNextLeaderGoesOnWithAPlan(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(200)
-	n := r.secede(100)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
 	v := r.rival(n)
 	foreign := []*fsm.SealedBatch{v.seal(60), v.seal(60), v.seal(60)}
-	r.commit(foreign...)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.haltByForeignCommit(foreign...)
 	old, done := r.adoptsUntil("adopt")
 	r.eventually("rolled back", func() bool { return len(old.machine.Cursor().Rollbacks()) == 1 })
 	r.depose(old)
 	r.failing.Store(nil)
-	r.eventually("adopted by the next leader", func() bool {
-		mine, err := r.leader().machine.SealedHeader(n + 3)
-		return err == nil && mine.Hash == foreign[2].Hash
-	})
+	r.awaitAdopted(n+3, foreign[2].Hash)
 	t.Logf("the old leader's caller was told: %v", <-done)
 	r.submitter.down.Store(false)
-	r.settled()
-	if got := len(r.leader().machine.Cursor().Rollbacks()); got != 1 {
+	r.awaitSettled()
+	if got := len(r.cursor().Rollbacks()); got != 1 {
 		t.Errorf("%d rollbacks", got)
 	}
 }
 
-// A plan to adopt what no provider gives back ends when the guardian takes that back, also under a leader that did not make it.
+// A plan to adopt a batch that no provider has ends when the guardian reverts the batch, also under a leader that did not make
+// the plan.
 func TestNextLeaderLeavesWhatIsTakenBack(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(200)
-	n := r.secede(100)
-	parent, err := r.leader().machine.SealedHeader(n)
-	r.check(err)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	parent := r.sealedHeader(n)
 	foreign := r.rival(n).seal(60)
-	r.commit(foreign)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.haltByForeignCommit(foreign)
 	old, done := r.adoptsUntil("adopt")
 	r.eventually("rolled back", func() bool { return len(old.machine.Cursor().Rollbacks()) == 1 })
 	objects, err := filepath.Glob(filepath.Join(r.archiveDir, fmt.Sprintf("%x*", foreign.Hash)))
@@ -433,14 +400,14 @@ func TestNextLeaderLeavesWhatIsTakenBack(t *testing.T) {
 	})
 	r.guardianReverts(n+1, &parent.Header)
 	r.eventually("the plan has ended", func() bool {
-		_, running := r.leader().machine.Cursor().Reconciling()
+		_, running := r.cursor().Reconciling()
 		return !running
 	})
 	t.Logf("the old leader's caller was told: %v", <-done)
 	r.submitter.down.Store(false)
-	r.eventually("intake goes on", func() bool { return !r.leader().machine.Cursor().Halted(command.ScopeIntake) })
+	r.eventually("intake goes on", func() bool { return !r.cursor().Halted(command.ScopeIntake) })
 	r.submit(50)
-	r.settled()
+	r.awaitSettled()
 }
 
 // After any sequence of reconciliations local, L1 and DA hold the same.
@@ -451,8 +418,8 @@ func TestAfterAnyReconciliationsTheLayersAgree(t *testing.T) {
 	}
 	t.Parallel()
 	r := newReconcilingRig(t, true)
-	r.committed(150)
-	r.committed(50) // two batches at least: one can be reverted and one stays
+	r.submitAndCommit(150)
+	r.submitAndCommit(50) // two batches at least: one can be reverted and one stays
 	seed, _, failed := seeds.Chosen(1)
 	if failed != nil {
 		t.Fatal(failed)
@@ -464,25 +431,23 @@ func TestAfterAnyReconciliationsTheLayersAgree(t *testing.T) {
 		order = append(order, random.Perm(4)...) // every seed has every kind
 	}
 	for step, what := range order[:steps] {
-		heads := r.leader().machine.Cursor().Heads()
+		heads := r.heads()
 		keep := heads.Sealed - min(heads.Sealed-heads.Finalized-1, uint64(random.IntN(2)))
 		t.Logf("step %d: %d at batch %d", step, what, keep)
 		switch what {
 		case 0:
-			n := r.secede(60)
+			n := r.sealUnanchored(60)
 			v := r.rival(n)
-			r.commit(v.seal(50), v.seal(30))
-			r.halted(command.ScopeIntake | command.ScopeAnchoring)
+			r.haltByForeignCommit(v.seal(50), v.seal(30))
 			r.order(reconcile.Order{AcceptForeign: true}, false)
 			r.submitter.down.Store(false)
 		case 1, 2:
 			if keep == heads.Sealed {
 				keep--
 			}
-			parent, err := r.leader().machine.SealedHeader(keep)
-			r.check(err)
+			parent := r.sealedHeader(keep)
 			r.guardianReverts(keep+1, &parent.Header)
-			r.halted(command.ScopeAnchoring)
+			r.awaitHalt(command.ScopeAnchoring)
 			order := reconcile.Order{Reanchor: true}
 			if what == 2 {
 				order = reconcile.Order{To: &keep}
@@ -491,8 +456,8 @@ func TestAfterAnyReconciliationsTheLayersAgree(t *testing.T) {
 		default:
 			r.rollBackTo(keep)
 		}
-		r.settled()
-		r.committed(60)
+		r.awaitSettled()
+		r.submitAndCommit(60)
 	}
 }
 
@@ -501,7 +466,7 @@ func TestAnOrderBeforeL1IsFollowed(t *testing.T) {
 	t.Parallel()
 	r := &rig{t: t, strategy: consistency.L1Wins}
 	r.failing.Store(new(cursor.Name(cursor.L1Observed{}) + manager.Unrecorded))
-	newRigFrom(r, nil)
+	startRig(r)
 	if got := r.order(reconcile.Order{}, true).Decision; got.Verb != reconcile.Wait || got.Exit == "" {
 		t.Errorf("%+v", got)
 	}
@@ -511,7 +476,7 @@ func TestAnOrderBeforeL1IsFollowed(t *testing.T) {
 	}
 }
 
-// The four operations answer, and Synchronize says what stands in the way.
+// The four operations answer, and Synchronize names the halt that blocks it.
 func TestOperations(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
@@ -544,116 +509,56 @@ func TestOperations(t *testing.T) {
 	if got := r.order(reconcile.Order{}, false); got.Decision.Verb != reconcile.Nothing {
 		t.Errorf("%+v", got.Decision)
 	}
-	if !r.leader().machine.Cursor().Halted(command.ScopeAnchoring) {
+	if !r.cursor().Halted(command.ScopeAnchoring) {
 		t.Error("a reconciliation ended a halt that somebody made for another reason")
 	}
 }
 
-// clocked adds up what executing takes.
-type clocked struct {
-	manager.Executor
-	took atomic.Int64 // nanoseconds
-}
-
-func (c *clocked) Execute(ctx context.Context, input []byte) (*zkvm.Result, error) {
-	start := time.Now()
-	defer func() { c.took.Add(int64(time.Since(start))) }()
-	return c.Executor.Execute(ctx, input)
-}
-
-// A divergence of 10 batches with 20,000 transitions each, from the halt to consistent layers.
-// HOLDFAST_FIGURES=1 go test ./sync/manager -run TestFigureOfADivergence -v -count 1
-func TestFigureOfADivergence(t *testing.T) {
-	if os.Getenv("HOLDFAST_FIGURES") == "" {
-		t.Skip("HOLDFAST_FIGURES says that figures are wanted")
-	}
-	const batches, transitions = 10, 24_300 // of which some are rejected: 20,000 in each batch
-	executor := &clocked{}
-	r := newRigFrom(&rig{t: t, strategy: consistency.L1Wins}, func(e manager.Executor) manager.Executor {
-		executor.Executor = e
-		return executor
-	})
-	r.committed(200)
-	n := r.secede(100)
-	v := r.rival(n)
-	var foreign []*fsm.SealedBatch
-	var bytes, accepted int
-	for range batches {
-		b := v.seal(transitions)
-		foreign = append(foreign, b)
-		bytes, accepted = bytes+len(b.Payload), accepted+int(b.Header.Transitions)
-	}
-	r.commit(foreign...)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
-	executor.took.Store(0)
-	start := time.Now()
-	var told []string
-	got, err := r.leader().manager.Reconcile(t.Context(), reconcile.Order{Who: "test", AcceptForeign: true}, false, func(stage string, done, total uint64, text string) {
-		told = append(told, fmt.Sprintf("%8s %s %d/%d %s", time.Since(start).Round(time.Millisecond), stage, done, total, text))
-	})
-	r.check(err)
-	took := time.Since(start)
-	for _, line := range told {
-		t.Log(line)
-	}
-	executed := time.Duration(executor.took.Load())
-	t.Logf("%d batches, %d transitions, %d bytes: %s from detection to %s; %s are the sum of the zkVM's executions, which run side by side",
-		batches, accepted, bytes, took.Round(time.Millisecond), got.Record.Outcome, executed.Round(time.Millisecond))
-}
-
-// The duties never undo a guardian, not even one that takes back what is just being adopted.
+// The duties never undo a guardian's revert, not even of a batch that they are just adopting.
 func TestGuardianRevertsWhatIsAdopted(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, false)
-	r.committed(200)
-	n := r.secede(100)
-	parent, err := r.leader().machine.SealedHeader(n)
-	r.check(err)
+	r.submitAndCommit(200)
+	n := r.sealUnanchored(100)
+	parent := r.sealedHeader(n)
 	foreign := r.rival(n).seal(60)
-	r.commit(foreign)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
+	r.haltByForeignCommit(foreign)
 	_, done := r.adoptsUntil("held")
 	r.eventually("adopted", func() bool {
-		record, ok := r.leader().machine.Cursor().Reconciliation()
+		record, ok := r.cursor().Reconciliation()
 		return ok && record.Step == "adopted"
 	})
 	r.guardianReverts(n+1, &parent.Header)
-	later := func() {
-		height := r.leader().machine.Cursor().Follow().Latest.Number
-		r.eventually("some blocks later", func() bool { return r.leader().machine.Cursor().Follow().Latest.Number > height+5 })
-	}
-	later()
+	r.followSomeBlocks()
 	r.submitter.down.Store(false)
 	r.failing.Store(nil)
 	r.check(<-done)
-	r.halted(command.ScopeAnchoring)
-	later()
+	r.awaitHalt(command.ScopeAnchoring)
+	r.followSomeBlocks()
 	if last := r.onL1(0).State.LastCommitted; last != n {
 		t.Fatalf("a duty sent again what the guardian took back: L1 is at %d, was at %d", last, n)
 	}
-	if got := r.order(reconcile.Order{Reanchor: true}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got)
-	}
-	r.settled()
+	r.mustReconcile(reconcile.Order{Reanchor: true})
+	r.awaitSettled()
 	if mine, err := r.leader().machine.SealedHeader(n + 1); err != nil || mine.Hash != foreign.Hash {
 		t.Errorf("re-anchored %+v, %v", mine, err)
 	}
 }
 
-// A halt outlasts what shows nothing of its cause: the block at depth, or an endpoint that is behind.
+// A halt stays although the block at depth, or an endpoint that is behind, does not show its cause yet.
 func TestHaltsStandWhileTheirCauseDoes(t *testing.T) {
 	t.Parallel()
 	for name, cause := range map[string]func(r *rig, e *quirk.Endpoint, last, parent *fsm.SealedBatch){
 		"handed on": func(r *rig, _ *quirk.Endpoint, last, _ *fsm.SealedBatch) {
-			c := layer1.NewContract(r.client, r.contract)
-			_, err := c.Send(t.Context(), r.signer(3), c.TakeOverOrder([16]byte{0xee}, last.Header.Number, last.Hash))
+			c := r.l1Contract()
+			_, err := c.Send(t.Context(), r.signer(guardianKey), c.TakeOverOrder([16]byte{0xee}, last.Header.Number, last.Hash))
 			r.check(err)
-			r.halted(command.ScopeIntake | command.ScopeAnchoring)
+			r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 		},
 		"reverted, endpoint behind": func(r *rig, e *quirk.Endpoint, last, parent *fsm.SealedBatch) {
-			before := stands(r.chain, r.finalized)
+			before := frozen(r.chain, r.finalized)
 			r.guardianReverts(last.Header.Number, &parent.Header)
-			r.halted(command.ScopeAnchoring)
+			r.awaitHalt(command.ScopeAnchoring)
 			defer e.With(before)()
 			asked := e.Asked("eth_call")
 			r.eventually("many looks at an old chain", func() bool { return e.Asked("eth_call") > asked+50 })
@@ -661,31 +566,21 @@ func TestHaltsStandWhileTheirCauseDoes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var e *quirk.Endpoint
-			r := &rig{t: t, strategy: consistency.L1Wins, proofs: true, counts: 8, finalized: 40}
-			r.clientOf = func(string) *layer1.Client {
-				if e == nil {
-					e = quirk.Before(t, r.chain.URL())
-				}
-				c, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{e.URL}, ChainID: r.chain.ChainID(), Timeout: 5 * time.Second})
-				r.check(err)
-				t.Cleanup(c.Close)
-				return c
-			}
-			newRigFrom(r, nil)
-			r.committed(200)
-			r.committed(100)
-			_, err := r.chain.Mine(int(r.counts)) // the newest batch is no news at depth
+			r := &rig{t: t, strategy: consistency.L1Wins, proofs: true, anchorDepth: 8, finalized: 40}
+			e := r.startBehindOneEndpoint()
+			r.submitAndCommit(200)
+			r.submitAndCommit(100)
+			_, err := r.chain.Mine(int(r.anchorDepth)) // the block at depth has the newest batch
 			r.check(err)
-			heads := r.leader().machine.Cursor().Heads()
+			heads := r.heads()
 			last, err := r.leader().machine.Sealed(heads.Sealed)
 			r.check(err)
 			parent, err := r.leader().machine.Sealed(heads.Sealed - 1)
 			r.check(err)
 			cause(r, e, last, parent)
 			height := r.chain.Head().Number
-			r.eventually("the cause is at depth", func() bool { return r.leader().machine.Cursor().Follow().Latest.Number > height+r.counts })
-			entries, _, _ := r.leader().machine.Cursor().Audit()
+			r.eventually("the cause is at depth", func() bool { return r.cursor().Follow().Latest.Number > height+r.anchorDepth })
+			entries, _, _ := r.cursor().Audit()
 			for _, entry := range entries {
 				if entry.Kind == cursor.AuditResume {
 					t.Errorf("%+v", entry)

@@ -44,19 +44,19 @@ import (
 const poll = 50 * time.Millisecond
 
 const (
-	// sideBySide is how many rigs run at a time: they wait more than they work.
-	sideBySide = 4 / slow
-	// patience is how long a rig waits for anything: much longer than a machine takes that has other things to do.
+	// parallelRigs is how many rigs run at a time: they wait more than they work.
+	parallelRigs = 4 / slow
+	// patience is how long a rig waits for anything: much longer than a busy machine takes.
 	patience = slow * 4 * time.Minute
 )
 
-// TestMain lets more tests run at a time than there are processors, unless somebody says otherwise.
+// TestMain lets more tests run at a time than there are processors, unless -parallel is given.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	said := false
 	flag.Visit(func(f *flag.Flag) { said = said || f.Name == "test.parallel" })
 	if !said {
-		if err := flag.Set("test.parallel", strconv.Itoa(sideBySide)); err != nil {
+		if err := flag.Set("test.parallel", strconv.Itoa(parallelRigs)); err != nil {
 			panic(err)
 		}
 	}
@@ -70,6 +70,17 @@ func pace(kind counterpart.Kind) int {
 	}
 	return 4
 }
+
+// The chain's development accounts, by their roles.
+const (
+	ownerKey     = iota
+	submitterKey // signs commits
+	proverKey    // signs verifications
+	guardianKey
+	strangerKey // has funds and no role
+	aliceKey
+	bobKey
+)
 
 // flowOwner owns the session of the flow.
 const flowOwner = "owner of the flow"
@@ -87,7 +98,7 @@ type replica struct {
 
 // rig is three replicas on real disks and TCP, an archive, an executor, and a chain with real RPC.
 type rig struct {
-	t         *testing.T
+	t         testing.TB
 	chain     counterpart.Chain
 	client    *layer1.Client // the test's own: a busy machine may take its time
 	contract  [20]byte
@@ -98,27 +109,29 @@ type rig struct {
 	replicasClient *layer1.Client
 	clientOf       func(id string) *layer1.Client
 	depth          uint32 // at which deposits are credited; 0: at finality
-	counts         uint64 // depth at which an anchor counts; 0: 1
+	anchorDepth    uint64 // depth at which an anchor counts; 0: 1
 	archiveDir     string
 	prover         *kzg.Prover
-	alt            *switched // the alt-DA server, if that is the primary
+	alt            *flakyAltDA // the alt-DA server, if that is the primary
 	// submitter signs the commits of every replica.
-	submitter *moody
+	submitter *flakySigner
 	proofs    bool                        // finality wants development proofs
-	held      time.Duration               // how long a prover keeps a job without a word; 0: longer than a test takes
-	inputs    int64                       // bytes of what waits for provers; 0: no limit
+	leaseTime time.Duration               // length of a prover's lease; 0: longer than a test takes
+	inputs    int64                       // limit of the inputs that wait for provers, in bytes; 0: no limit
 	interval  time.Duration               // between checks; 0: 100 ms
-	silence   time.Duration               // of a replica that executes, until another is asked; 0: the manager's own
-	strategy  consistency.Strategy        // what follows a divergence; empty: nothing
+	silence   time.Duration               // Config.ExecutionPatience; 0: the manager's default
+	strategy  consistency.Strategy        // empty: the leader does not reconcile by itself
 	failing   atomic.Pointer[string]      // place at which a duty's steps end; nil for none
 	executor  manager.Executor            // an *zkvm.Executor unless the test says otherwise
 	executors map[string]manager.Executor // of single replicas instead
 	death     *death                      // of leaders, by place; nil for none
 	fatal     func(id string, err error)  // of a replica that ends itself; nil: the test fails
 	tune      func(*cluster.Config)       // nil for none
-	unheard   atomic.Uint64               // of batches up to this one no replica states anything
+	unheard   atomic.Uint64               // no replica reports a root of batches up to this one
 	peers     []cluster.Peer
 	replicas  []*replica
+	// wrapExecutor, if not nil, makes the rig's executor out of the real one.
+	wrapExecutor func(manager.Executor) manager.Executor
 
 	session  uint64
 	sequence uint64
@@ -128,32 +141,21 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	return newRigWith(t, nil)
-}
-
-// newRigAt is newRig with deposits credited at a depth.
-func newRigAt(t *testing.T, depth uint32) *rig {
-	t.Helper()
-	return newRigFrom(&rig{t: t, depth: depth}, nil)
-}
-
-// newRigWith is newRig with an executor that wrap makes of the real one.
-func newRigWith(t *testing.T, wrap func(manager.Executor) manager.Executor) *rig {
-	t.Helper()
-	return newRigFrom(&rig{t: t}, wrap)
+	return startRig(&rig{t: t})
 }
 
 // newRigOn is newRig with a primary DA provider.
 func newRigOn(t *testing.T, primary da.ProviderID) *rig {
 	t.Helper()
-	return newRigFrom(&rig{t: t, primary: primary}, nil)
+	return startRig(&rig{t: t, primary: primary})
 }
 
-func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
+// startRig starts the chain and the replicas, with the settings in r.
+func startRig(r *rig) *rig {
 	t := r.t
 	t.Helper()
 	r.archiveDir, r.primary = cmp.Or(r.archiveDir, t.TempDir()), cmp.Or(r.primary, da.ProviderArchive)
-	r.submitter = &moody{Signer: r.signer(1)}
+	r.submitter = &flakySigner{Signer: r.signer(submitterKey)}
 	if r.depth > 0 { // deposits are credited long before they are final
 		r.finalized = cmp.Or(r.finalized, 24)
 	}
@@ -164,22 +166,16 @@ func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	r.chain, err = counterpart.Start(ctx, kind, embedded.Config{Interval: time.Duration(pace(kind)) * slow * 150 * time.Millisecond, SafeDepth: 2, FinalizedDepth: r.finalized, AllStates: true})
 	r.check(err)
 	t.Cleanup(func() { r.check(r.chain.Close()) })
-	client := func(timeout time.Duration) *layer1.Client {
-		c, failed := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{r.chain.URL()}, ChainID: r.chain.ChainID(), Timeout: timeout})
-		r.check(failed)
-		t.Cleanup(c.Close)
-		return c
-	}
-	r.client, r.replicasClient = client(patience), client(5*time.Second)
+	r.client, r.replicasClient = r.dialL1(patience, r.chain.URL()), r.dialL1(5*time.Second, r.chain.URL())
 	params := layer1.DeployParams{
-		Owner: embedded.DevAddress(0), Submitter: embedded.DevAddress(1), Prover: embedded.DevAddress(2),
-		Guardian: embedded.DevAddress(3), ProgramVersion: 1,
+		Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
+		Guardian: embedded.DevAddress(guardianKey), ProgramVersion: 1,
 	}
 	if r.proofs {
-		params.Verifier, err = layer1.DeployDevelopmentVerifier(ctx, r.client, r.signer(0), developmentProgram)
+		params.Verifier, err = layer1.DeployDevelopmentVerifier(ctx, r.client, r.signer(ownerKey), developmentProgram)
 		r.check(err)
 	}
-	deployed, err := layer1.Deploy(ctx, r.client, r.signer(0), params)
+	deployed, err := layer1.Deploy(ctx, r.client, r.signer(ownerKey), params)
 	r.check(err)
 	r.contract = deployed.Contract
 	config := da.Config{Primary: r.primary, Codec: da.CodecZstd, ArchiveURL: "file://" + r.archiveDir}
@@ -194,8 +190,8 @@ func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	executor, err := compiled()
 	r.check(err)
 	r.executor = executor
-	if wrap != nil {
-		r.executor = wrap(executor)
+	if r.wrapExecutor != nil {
+		r.executor = r.wrapExecutor(executor)
 	}
 
 	var listeners []net.Listener
@@ -220,17 +216,18 @@ func newRigFrom(r *rig, wrap func(manager.Executor) manager.Executor) *rig {
 	return r
 }
 
-// compiled is the executor of all rigs: to compile the guest takes longer than all else that a short test does. It is
-// released with the process.
+// compiled is the executor of all rigs, because compiling the guest takes longer than a short test. It is released with the
+// process.
 var compiled = sync.OnceValues(func() (*zkvm.Executor, error) { //nolint:gochecknoglobals // made once
-	return zkvm.Open(context.Background(), zkvm.Config{Concurrency: sideBySide, CacheDir: zkvm.SharedCache(context.Background())})
+	ctx := context.Background()
+	return zkvm.Open(ctx, zkvm.Config{Concurrency: parallelRigs, CacheDir: zkvm.SharedCache(ctx)})
 })
 
 // rigs counts those of this process.
 var rigs atomic.Uint32 //nolint:gochecknoglobals // a counter
 
-// ownHost is a loopback address that no other rig has, where there are such: the port of a replica that is closed is
-// then nobody else's before it is back.
+// ownHost returns a loopback address that no other rig has, if the system has several. So no other test takes the port of a
+// stopped replica.
 func ownHost() string {
 	id, n := os.Getpid(), rigs.Add(1)
 	host := net.IPv4(127, byte(1+id>>8%128), byte(id), byte(1+n%254)).String()
@@ -249,28 +246,28 @@ func (r *rig) check(err error) {
 	}
 }
 
-// moody is a signer that can be down.
-type moody struct {
+// flakySigner is a signer that can be down.
+type flakySigner struct {
 	layer1.Signer
 	down atomic.Bool
 }
 
-func (s *moody) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
+func (s *flakySigner) Sign(ctx context.Context, tx *types.Transaction, chainID uint64) (*types.Transaction, error) {
 	if s.down.Load() {
 		return nil, errors.New("the signer is down")
 	}
 	return s.Signer.Sign(ctx, tx, chainID)
 }
 
-// switched is an alt-DA server that can be taken down and loses its memory.
-type switched struct {
+// flakyAltDA is an alt-DA server that can be down, or lose its objects.
+type flakyAltDA struct {
 	server atomic.Pointer[altserver.Server]
 	down   atomic.Bool
 }
 
-func (s *switched) forget() { s.server.Store(altserver.New(altserver.Options{})) }
+func (s *flakyAltDA) forget() { s.server.Store(altserver.New(altserver.Options{})) }
 
-func (s *switched) ServeHTTP(w http.ResponseWriter, q *http.Request) {
+func (s *flakyAltDA) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	if s.down.Load() {
 		http.Error(w, "down", http.StatusServiceUnavailable)
 		return
@@ -279,7 +276,7 @@ func (s *switched) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 }
 
 func (r *rig) altURL() string {
-	r.alt = &switched{}
+	r.alt = &flakyAltDA{}
 	r.alt.forget()
 	server := httptest.NewServer(r.alt)
 	r.t.Cleanup(server.Close)
@@ -292,13 +289,8 @@ func (r *rig) signer(key int) layer1.Signer {
 	return s
 }
 
+// open starts a replica. Without a listener it binds its address itself.
 func (r *rig) open(x *replica, listener net.Listener) {
-	r.t.Helper()
-	r.check(r.tryOpen(x, listener))
-}
-
-// tryOpen is open for a replica that may refuse its disk.
-func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	r.t.Helper()
 	out := io.Discard
 	if os.Getenv("MANAGER_TEST_LOG") != "" {
@@ -332,7 +324,7 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 	node, err := cluster.Open(ctx, config, x.machine, logger)
 	if err != nil {
 		stop()
-		return err
+		r.t.Fatal(err)
 	}
 	x.node = node
 	client := r.replicasClient
@@ -346,12 +338,12 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 		Interval: cmp.Or(r.interval, time.Duration(slower)*100*time.Millisecond), CensusInterval: time.Duration(slower*slower) * 20 * time.Millisecond, ExecutionPatience: r.silence,
 		Proofs: r.proofsConfig(x), Strategy: r.strategy, Submitters: allowed,
 		L1: &manager.L1Config{
-			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(2),
-			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.counts, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
+			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(proverKey),
+			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.anchorDepth, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
 			Wait: cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
 		},
 	}, manager.Parts{
-		Machine: x.machine, Cluster: hearing{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),
+		Machine: x.machine, Cluster: deafNode{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),
 		Evidence: evidence.NewStore(filepath.Join(x.dir, "evidence"), evidence.Limits{}),
 		DA:       r.da, Logger: logger, Failpoint: r.failpoint,
 	})
@@ -363,23 +355,22 @@ func (r *rig) tryOpen(x *replica, listener net.Listener) error {
 		defer close(x.watched)
 		x.manager.Watch(ctx)
 	}()
-	return nil
 }
 
-// hearing is a node that heard nothing of batches up to one, as where the others took them over in a snapshot.
-type hearing struct {
+// deafNode is a node that has no reported roots up to a batch, as if the others had received those batches in a snapshot.
+type deafNode struct {
 	*cluster.Node
 	unheard *atomic.Uint64
 }
 
-func (h hearing) Roots(batch uint64) map[string]cluster.Root {
+func (h deafNode) Roots(batch uint64) map[string]cluster.Root {
 	if batch <= h.unheard.Load() {
 		return nil
 	}
 	return h.Node.Roots(batch)
 }
 
-func (h hearing) MajorityRoot(batch uint64) (cluster.Root, bool) {
+func (h deafNode) MajorityRoot(batch uint64) (cluster.Root, bool) {
 	if batch <= h.unheard.Load() {
 		return cluster.Root{}, false
 	}
@@ -455,6 +446,33 @@ func (r *rig) leader() *replica {
 	return found
 }
 
+// cursor returns the leader's cursor.
+func (r *rig) cursor() *cursor.Cursor {
+	r.t.Helper()
+	return r.leader().machine.Cursor()
+}
+
+// heads returns the leader's heads.
+func (r *rig) heads() cursor.Heads {
+	r.t.Helper()
+	return r.cursor().Heads()
+}
+
+// sealedHeader returns a batch of the leader's, perhaps without its payload.
+func (r *rig) sealedHeader(n uint64) *fsm.SealedBatch {
+	r.t.Helper()
+	b, err := r.leader().machine.SealedHeader(n)
+	r.check(err)
+	return b
+}
+
+func (r *rig) propose(t command.Type, body []byte) {
+	r.t.Helper()
+	result, err := r.leader().node.Propose(r.t.Context(), t, body)
+	r.check(err)
+	r.check(result.Err)
+}
+
 // leading returns the replica that leads and runs the duties; nil if none does.
 func (r *rig) leading() *replica {
 	for _, x := range r.replicas {
@@ -463,29 +481,6 @@ func (r *rig) leading() *replica {
 		}
 	}
 	return nil
-}
-
-// eventually waits for the outside world: chains, disks and sockets have no fake clock.
-func (r *rig) eventually(what string, ok func() bool) {
-	r.t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			for _, x := range r.replicas {
-				if x.node != nil {
-					r.t.Logf("%s: leader %v heads %+v duties %+v halts %+v", x.id, x.node.IsLeader(), x.machine.Cursor().Heads(), x.manager.Status(), x.machine.Cursor().Halts())
-					for _, a := range x.machine.Cursor().InFlight() {
-						r.t.Logf("%s: %s at nonce %d is %s after %d attempts", x.id, a.Kind, a.Nonce, a.Status, len(a.Attempts))
-					}
-				}
-			}
-			r.t.Fatalf("timed out at L1 block %d: %s", r.chain.Head().Number, what)
-		}
-	}
 }
 
 // submit sends n transitions of the flow, the setup first, through one session.
@@ -558,108 +553,33 @@ func (r *rig) sendGroup(subs []command.Submission) []session.Receipt {
 	return receipts
 }
 
-// drain waits until everything that was submitted is finalized on every replica, and all layers state the same.
-func (r *rig) drain() {
-	r.t.Helper()
-	r.eventually("everything finalized", func() bool {
-		for _, x := range r.replicas {
-			if x.node == nil {
-				continue
-			}
-			status := x.machine.Status()
-			if h := status.Heads; !status.AllSealed() || h.Finalized == 0 || h.Finalized != h.Sealed || h.Sealed != r.leader().machine.Cursor().Heads().Sealed {
-				return false
-			}
-		}
-		return true
-	})
-	first := r.leader()
-	heads := first.machine.Cursor().Heads()
-	held, err := layer1.NewContract(r.client, r.contract).Inspect(r.t.Context(), heads.Sealed, layer1.Finalized)
-	r.check(err)
-	if held.State.LastCommitted != heads.Sealed || held.State.LastVerified != heads.Sealed {
-		r.t.Fatalf("sealed %d, L1 committed %d, verified %d", heads.Sealed, held.State.LastCommitted, held.State.LastVerified)
-	}
-	for _, x := range r.replicas {
-		if x.node != nil && x.machine.Position().Root != held.State.LastRoot {
-			r.t.Fatalf("%s: root %x, L1 %x", x.id, x.machine.Position().Root, held.State.LastRoot)
-		}
-	}
-	if reverted := r.reverted(); heads.Applied+reverted < r.accepted {
-		r.t.Fatalf("%d transitions accepted, %d applied, %d reported reverted", r.accepted, heads.Applied, reverted)
-	}
-}
-
-// published waits until everything is sealed and published, and some of it is not committed.
-func (r *rig) published() {
-	r.t.Helper()
-	r.eventually("published", func() bool {
-		s := r.leader().machine.Status()
-		return s.AllSealed() && s.Heads.Published == s.Heads.Sealed && s.Heads.Sealed > s.Heads.Committed
-	})
-}
-
-// included submits, and leaves the chain stalled with an anchor in a block that is not final. On a chain that runs, a late
-// poll would find the block and its finality at once.
-func (r *rig) included(n int) {
+// submitUntilIncluded submits, and leaves the chain stalled with an anchor in a block that is not final. On a chain that runs, a
+// late poll would find the block and its finality at once.
+func (r *rig) submitUntilIncluded(n int) {
 	r.t.Helper()
 	r.eventually("the contract is final", func() bool { // no reorganization takes it back
-		_, err := layer1.NewContract(r.client, r.contract).Inspect(r.t.Context(), 0, layer1.Finalized)
+		_, err := r.l1Contract().Inspect(r.t.Context(), 0, layer1.Finalized)
 		return err == nil
 	})
 	r.chain.Stall(true)
 	before := r.chain.Head().Number
 	r.submit(n)
 	r.eventually("an anchor in a block", func() bool {
-		r.mineFor(1)
-		r.mineFor(2)
-		return slices.ContainsFunc(r.leader().machine.Cursor().InFlight(), func(a cursor.Anchor) bool {
+		r.mineFor(submitterKey)
+		r.mineFor(proverKey)
+		return slices.ContainsFunc(r.cursor().InFlight(), func(a cursor.Anchor) bool {
 			return (a.Status == cursor.StatusIncluded || a.Status == cursor.StatusAtDepth) && a.Block.Number > before
 		})
 	})
 }
 
-// mineFor mines a block if a transaction of an account waits for one.
-func (r *rig) mineFor(key int) {
-	r.t.Helper()
-	next := func(at layer1.Tag) uint64 {
-		n, err := r.client.Nonce(r.t.Context(), embedded.DevAddress(key), at)
-		r.check(err)
-		return n
-	}
-	if next("pending") > next(layer1.Latest) {
-		_, err := r.chain.Mine(1)
-		r.check(err)
-	}
-}
-
-func (r *rig) consistent() {
-	r.t.Helper()
-	for _, x := range r.replicas {
-		if x.node == nil {
-			continue
-		}
-		before := x.manager.Checker.Checks()
-		r.eventually("all layers the same", func() bool {
-			if x.manager.Checker.Checks() < before+2 {
-				return false
-			}
-			report, _ := x.manager.Checker.Report()
-			if report.Worst().Finding.Stops() {
-				r.t.Fatalf("%s: %+v", x.id, report.Verdicts)
-			}
-			return len(report.Verdicts) == 5 && !slices.ContainsFunc(report.Verdicts, func(v cursor.Verdict) bool { return v.Finding != cursor.Consistent })
-		})
-	}
-}
-
-// estimatedWell checks that the estimate of each kind of anchor is within a tenth of what it used.
-func (r *rig) estimatedWell() {
+// checkEstimates checks that the estimated gas of each kind of anchor is within a tenth of the used gas.
+func (r *rig) checkEstimates() {
 	r.t.Helper()
 	sums := map[cursor.Kind]manager.Cost{}
 	r.eventually("a receipt of each kind is measured", func() bool {
 		clear(sums)
-		for _, x := range r.replicas { // each measures what landed while it led
+		for _, x := range r.replicas { // each measures the anchors that landed while it led
 			for _, c := range x.manager.Anchorer.Costs() {
 				sum := sums[c.Kind]
 				sum.Receipts, sum.EstimatedGas, sum.Gas = sum.Receipts+c.Receipts, sum.EstimatedGas+c.EstimatedGas, sum.Gas+c.Gas
@@ -673,24 +593,4 @@ func (r *rig) estimatedWell() {
 			r.t.Errorf("%s: estimated %d gas, used %d in %d receipts", kind, c.EstimatedGas, c.Gas, c.Receipts)
 		}
 	}
-}
-
-// foreignCommit commits one more batch on L1 that this cluster knows nothing of, with the submitter's key.
-func (r *rig) foreignCommit() {
-	r.t.Helper()
-	leader := r.leader()
-	heads := leader.machine.Cursor().Heads()
-	last, err := leader.machine.Sealed(heads.Sealed)
-	r.check(err)
-	h := last.Header
-	h.Number, h.ParentHash, h.PreRoot = h.Number+1, last.Hash, h.PostRoot
-	h.PostRoot[31] ^= 1
-	h.FirstSequence, h.LastSequence = h.LastSequence+1, h.LastSequence+uint64(h.Transitions)
-	foreign := cursor.New()
-	record := func(context.Context, cursor.Event) error { return nil }
-	m, err := layer1.NewTxManager(layer1.TxConfig{Kind: cursor.Commit, Contract: r.contract}, r.client, r.signer(1),
-		func() *cursor.Cursor { return foreign }, record, func(context.Context) error { return nil })
-	r.check(err)
-	r.check(m.Commit(r.t.Context(), leader.machine.Cursor().Epoch().Counter,
-		[]batch.Header{h}, da.Cargo{Refs: []cursor.Ref{{Provider: uint8(da.ProviderArchive), Commitment: h.PayloadHash}}}))
 }

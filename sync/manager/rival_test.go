@@ -1,8 +1,6 @@
 package manager_test
 
 import (
-	"context"
-	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -11,8 +9,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/sync/da"
-	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -20,8 +16,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// rival is somebody else who holds the cluster's keys and a copy of its state: it seals batches of the same lineage that
-// the cluster knows nothing of.
+// rival is a second sequencer with the cluster's keys and a copy of its state. It seals batches of the same lineage that the
+// cluster does not know.
 type rival struct {
 	r        *rig
 	m        *fsm.Machine
@@ -87,45 +83,7 @@ func (v *rival) seal(n int) *fsm.SealedBatch {
 	return b
 }
 
-// sender sends anchors that nobody has an intent for.
-func (r *rig) sender(kind cursor.Kind, key int) *layer1.TxManager {
-	r.t.Helper()
-	foreign := cursor.New()
-	m, err := layer1.NewTxManager(layer1.TxConfig{Kind: kind, Contract: r.contract}, r.client, r.signer(key),
-		func() *cursor.Cursor { return foreign },
-		func(context.Context, cursor.Event) error { return nil }, func(context.Context) error { return nil })
-	r.check(err)
-	return m
-}
-
-// commit brings batches to L1 with the submitter's key.
-func (r *rig) commit(batches ...*fsm.SealedBatch) {
-	r.t.Helper()
-	headers, cargo := make([]batch.Header, len(batches)), da.Cargo{}
-	for i, b := range batches {
-		headers[i] = b.Header
-		cargo.Refs = append(cargo.Refs, da.ArchiveRef(b.Header))
-	}
-	r.check(r.sender(cursor.Commit, 1).Commit(r.t.Context(), r.leader().machine.Cursor().Epoch().Counter, headers, cargo))
-	last := headers[len(headers)-1]
-	r.eventually("L1 holds the batches", func() bool { return r.onL1(last.Number).HeaderHash == last.Hash() })
-}
-
-func (r *rig) onL1(n uint64) (seen layer1.Inspection) {
-	r.t.Helper()
-	r.eventually("an answer of L1", func() bool {
-		var err error
-		seen, err = layer1.NewContract(r.client, r.contract).Inspect(r.t.Context(), n, layer1.Latest)
-		if _, silent := errors.AsType[*layer1.TransportError](err); silent {
-			return false
-		}
-		r.check(err)
-		return true
-	})
-	return seen
-}
-
-// verify verifies on L1 what the rival has from a batch on, with development proofs.
+// verify verifies the rival's batches on L1, from one on, with development proofs.
 func (v *rival) verify(first uint64) {
 	v.r.t.Helper()
 	var headers []batch.Header
@@ -142,49 +100,8 @@ func (v *rival) verify(first uint64) {
 		v.r.check(err)
 		headers, proofs = append(headers, b.Header), append(proofs, p)
 	}
-	v.r.check(v.r.sender(cursor.Verify, 2).Verify(v.r.t.Context(), v.r.leader().machine.Cursor().Epoch().Counter, headers, proofs))
+	v.r.check(v.r.sender(cursor.Verify, proverKey).Verify(v.r.t.Context(), v.r.cursor().Epoch().Counter, headers, proofs))
 	v.r.eventually("L1 has verified the batches", func() bool { return v.r.onL1(last).Verified() })
 }
 
-// guardianReverts has the contract's guardian take back everything from a batch on.
-func (r *rig) guardianReverts(from uint64, parent *batch.Header) {
-	r.t.Helper()
-	c := layer1.NewContract(r.client, r.contract)
-	_, err := c.Send(r.t.Context(), r.signer(3), c.RevertOrder(from, parent))
-	r.check(err)
-}
-
-// settled waits until every replica's newest sealed root is L1's and nothing is halted, open or under way.
-func (r *rig) settled() {
-	r.t.Helper()
-	r.eventually("local and L1 the same, nothing halted", func() bool {
-		for _, x := range r.replicas {
-			cur := x.machine.Cursor()
-			if _, running := cur.Reconciling(); running || len(cur.Halts()) > 0 || !x.machine.Status().AllSealed() {
-				return false
-			}
-			heads := cur.Heads()
-			seen := r.onL1(heads.Sealed)
-			if heads.Committed != heads.Sealed || seen.State.LastCommitted != heads.Sealed || seen.State.LastRoot != x.machine.Position().Root {
-				return false
-			}
-			record, ok := cur.Batch(heads.Sealed)
-			if !ok || record.HeaderHash != seen.HeaderHash {
-				return false
-			}
-		}
-		return true
-	})
-	heads := r.leader().machine.Cursor().Heads() // and DA has them
-	for n := heads.Finalized + 1; n <= heads.Sealed; n++ {
-		b, err := r.leader().machine.SealedHeader(n)
-		r.check(err)
-		object, err := r.da.Archive().Load(r.t.Context(), b.Hash)
-		r.check(err)
-		if object.Header.PostRoot != b.Header.PostRoot {
-			r.t.Errorf("batch %d: the archive has another root", n)
-		}
-	}
-}
-
-var allowed = [][20]byte{embedded.DevAddress(1)} //nolint:gochecknoglobals // a constant
+var allowed = [][20]byte{embedded.DevAddress(submitterKey)} //nolint:gochecknoglobals // a constant

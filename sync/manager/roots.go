@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// reportedRoots returns the roots that replicas reported for local batch n, and the batch's header hash. Right after a seal the newest
-// reports may be of a batch that a rollback removed; they are left out.
+// reportedRoots returns the roots that replicas reported for local batch n, and the batch's header hash. Right after a seal the
+// newest reports may be of a batch that a rollback removed; they are left out.
 func (r *replica) reportedRoots(n uint64) (roots map[string]cluster.Root, sealed [32]byte) {
 	b, err := r.parts.Machine.SealedHeader(n)
 	if err != nil {
@@ -49,9 +49,9 @@ func (r *replica) reportStep(ctx context.Context) (bool, error) {
 	return progress, nil
 }
 
-// newestAgreed returns the newest batch whose root here a majority of the replicas reported too. That covers the earlier batches: a
-// root commits to the whole state, and headers are chained. They may lack a majority of their own, because a replica does not
-// report on batches that it received in a snapshot.
+// newestAgreed returns the newest batch whose root here a majority of the replicas reported too. That covers the earlier
+// batches: a root commits to the whole state, and headers are chained. They may lack a majority of their own, because a replica
+// does not report on batches that it received in a snapshot.
 func (r *replica) newestAgreed(cur *cursor.Cursor) uint64 {
 	heads := cur.Heads()
 	for n := heads.Sealed; n > heads.Committed; n-- {

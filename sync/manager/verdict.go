@@ -88,8 +88,8 @@ func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curs
 	return nil
 }
 
-// shouldRecord says whether to record a finding. A fatal one, and the end of one, are recorded at once, any other after it has lasted
-// for an interval.
+// shouldRecord says whether to record a finding. A fatal one, and the end of one, are recorded at once, any other after it has
+// lasted for an interval.
 func (d *verdicts) shouldRecord(v cursor.Verdict) bool {
 	if v.Cause == cursor.CauseNone || v.Cause.Fatal() {
 		delete(d.since, v.Pair)

@@ -13,23 +13,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// The whole cluster lost, under load, with every directory. L1 and DA bring it back at the anchored root;
-// the nodes start normally; trading, executing and anchoring go on under the new lineage.
+// Invariant 9: the whole cluster is lost under load, with every directory. L1 and DA bring it back at the anchored root. The
+// nodes start normally, and trade, execute and anchor under the new lineage.
 func TestWholeClusterLost(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	r.submit(400)
-	r.eventually("batches on L1", func() bool { return r.leader().machine.Cursor().Heads().Committed >= 1 })
+	r.eventually("batches on L1", func() bool { return r.heads().Committed >= 1 })
 
 	load := r.underLoad()
-	r.eventually("more batches under load", func() bool { return r.leader().machine.Cursor().Heads().Committed >= 3 })
+	r.eventually("more batches under load", func() bool { return r.heads().Committed >= 3 })
 	survivor := filepath.Join(t.TempDir(), "old")
 	for i, x := range r.replicas {
 		r.close(x)
@@ -40,8 +39,8 @@ func TestWholeClusterLost(t *testing.T) {
 	}
 	load.Wait()
 
-	report := r.recovered(recovery.Target{Kind: recovery.ToLatest}, survivor, r.signer(3))
-	contract := layer1.NewContract(r.client, r.contract)
+	report := r.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, survivor, r.signer(guardianKey))
+	contract := r.l1Contract()
 	held, err := contract.Inspect(t.Context(), report.Batch, layer1.Finalized)
 	r.check(err)
 	if held.State.LastCommitted != report.Batch || report.Lost.Basis != "evidence" || report.Lost.LastSequence < report.Sequence {
@@ -58,24 +57,23 @@ func TestWholeClusterLost(t *testing.T) {
 	}
 	r.submit(300)
 	r.eventually("anchored under the new lineage", func() bool {
-		return r.leader().machine.Cursor().Heads().Committed > report.Batch
+		return r.heads().Committed > report.Batch
 	})
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 
 	// The same happens to this one: the contract is handed on, and it finds itself superseded within its term.
-	head := r.leader().machine.Cursor().Heads().Sealed
+	head := r.heads().Sealed
 	last, err := contract.Inspect(t.Context(), head, layer1.Latest)
 	r.check(err)
-	_, err = contract.Send(t.Context(), r.signer(3), contract.TakeOverOrder([16]byte{0xee}, head, last.HeaderHash))
+	_, err = contract.Send(t.Context(), r.signer(guardianKey), contract.TakeOverOrder([16]byte{0xee}, head, last.HeaderHash))
 	r.check(err)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
-	for _, h := range r.leader().machine.Cursor().Halts() {
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+	for _, h := range r.cursor().Halts() {
 		if !strings.Contains(h.Reason, "superseded") || !strings.Contains(h.Exit, "stop this cluster") {
 			t.Errorf("%+v", h)
 		}
 	}
-	// What it accepted now would be lost.
+	// It refuses transitions, because they could never reach L1.
 	late := command.Submission{Session: r.session, Sequence: r.sequence + 1, Transition: command.Transition{Kind: command.CancelAll, Account: 1}}
 	receipts, _, err := r.leader().node.Submit(t.Context(), []command.Submission{late}, nil)
 	if err != nil || receipts[0].Status != session.Halted {
@@ -83,23 +81,19 @@ func TestWholeClusterLost(t *testing.T) {
 	}
 }
 
-// Without the guardian's key the contract stays the lost cluster's, whose last anchors may still land. Nothing
-// is accepted before it is handed over as the halts' exit says; then everything goes on by itself.
+// Without the guardian's key the contract stays the lost cluster's, whose last anchors may still land. The recovered cluster
+// accepts nothing until the guardian follows the halt's exit and hands the contract over. Then it goes on by itself.
 func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	t.Parallel()
 	r := newReconcilingRig(t, true)
-	r.committed(200)
-	r.committed(200)
-	head := r.leader().machine.Cursor().Heads().Sealed
-	parent, err := r.leader().machine.SealedHeader(head - 1)
-	r.check(err)
-	for _, x := range r.replicas {
-		r.close(x)
-		r.check(os.RemoveAll(x.dir))
-	}
-	r.recovered(recovery.Target{Kind: recovery.ToBatch, Number: head - 1}, "", nil)
-	r.halted(command.ScopeIntake | command.ScopeAnchoring)
-	exit := r.leader().machine.Cursor().Halts()[0].Exit
+	r.submitAndCommit(200)
+	r.submitAndCommit(200)
+	head := r.heads().Sealed
+	parent := r.sealedHeader(head - 1)
+	r.loseAllReplicas()
+	r.recoverFromL1(recovery.Target{Kind: recovery.ToBatch, Number: head - 1}, "", nil)
+	r.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
+	exit := r.cursor().Halts()[0].Exit
 	if !strings.Contains(exit, fmt.Sprintf("revert --from %d`", head)) {
 		t.Errorf("L1 holds batch %d, exit %q", head, exit)
 	}
@@ -107,66 +101,67 @@ func TestARecoveredClusterWaitsForTheContract(t *testing.T) {
 	var lineage, hash []byte
 	var last uint64
 	_, order, _ := strings.Cut(exit, "`holdfast contract take-over ")
-	if _, err = fmt.Sscanf(order, "--lineage %x --last %d --header-hash %x`", &lineage, &last, &hash); err != nil {
+	if _, err := fmt.Sscanf(order, "--lineage %x --last %d --header-hash %x`", &lineage, &last, &hash); err != nil {
 		t.Fatalf("exit %q: %v", exit, err)
 	}
-	contract := layer1.NewContract(r.client, r.contract)
-	_, err = contract.Send(t.Context(), r.signer(3), contract.TakeOverOrder([16]byte(lineage), last, [32]byte(hash)))
+	contract := r.l1Contract()
+	_, err := contract.Send(t.Context(), r.signer(guardianKey), contract.TakeOverOrder([16]byte(lineage), last, [32]byte(hash)))
 	r.check(err)
-	r.eventually("nothing halted", func() bool { return len(r.leader().machine.Cursor().Halts()) == 0 })
+	r.eventually("nothing halted", func() bool { return len(r.cursor().Halts()) == 0 })
 	r.submit(100)
 	r.proveAll()
-	r.drain()
-	r.consistent()
+	r.awaitFinalAndConsistent()
 }
 
-// Every halt has an exit that is one. After a recovery the contract takes no header of the lineage before, so
-// that what the guardian takes back of it cannot go out again as it is. The deposits that it had credited are credited
-// again.
+// After a recovery the contract takes no header of the old lineage. So if the guardian reverts a recovered batch, that batch
+// cannot be anchored again, and the exit is a rollback. Its deposits are credited again (invariant 10).
 func TestGuardianRevertsWhatWasRecovered(t *testing.T) {
 	t.Parallel()
 	b := newBridgeOn(newReconcilingRig(t, true))
-	b.settled()
+	b.awaitSettled()
 	index, _ := b.deposit(aliceKey, ether, 5*gwei)
-	b.credited(index)
-	b.settled()
-	for _, x := range b.replicas {
-		b.close(x)
-		b.check(os.RemoveAll(x.dir))
-	}
-	head := b.recovered(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(3)).Batch
-	parent, err := b.leader().machine.SealedHeader(head - 1)
-	b.check(err)
+	b.awaitCredited(index)
+	b.awaitSettled()
+	b.loseAllReplicas()
+	head := b.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(guardianKey)).Batch
+	parent := b.sealedHeader(head - 1)
 	b.guardianReverts(head, &parent.Header)
-	b.halted(command.ScopeAnchoring)
+	b.awaitHalt(command.ScopeAnchoring)
 	got := b.order(reconcile.Order{Reanchor: true}, false).Decision
 	var to uint64
-	if _, err = fmt.Sscanf(got.Exit, "`holdfast reconcile --to %d --reason WHY`", &to); err != nil || got.Verb != reconcile.Stop {
+	if _, err := fmt.Sscanf(got.Exit, "`holdfast reconcile --to %d --reason WHY`", &to); err != nil || got.Verb != reconcile.Stop {
 		t.Fatalf("%+v", got)
 	}
-	if got := b.order(reconcile.Order{To: &to}, false); got.Record.Outcome != cursor.Done {
-		t.Fatalf("%+v", got.Record)
-	}
-	b.credited(index)
+	b.mustReconcile(reconcile.Order{To: &to})
+	b.awaitCredited(index)
 	if have := b.balance(aliceKey); have != 5*gwei {
 		t.Errorf("alice has %d, deposited %d", have, 5*gwei)
 	}
 	b.proveAll()
-	b.drain()
-	b.conserved()
-	b.consistent()
+	b.awaitFinal()
+	b.checkConserved()
+	b.awaitConsistent()
 }
 
-// recovered brings the state back from L1 into a directory for each replica, and starts them. Without a guardian the
+// loseAllReplicas stops every replica and removes its directory.
+func (r *rig) loseAllReplicas() {
+	r.t.Helper()
+	for _, x := range r.replicas {
+		r.close(x)
+		r.check(os.RemoveAll(x.dir))
+	}
+}
+
+// recoverFromL1 brings the state back from L1 into a directory for each replica, and starts them. Without a guardian the
 // contract is not taken over.
-func (r *rig) recovered(to recovery.Target, evidence string, guardian layer1.Signer) (report *recovery.Report) {
+func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1.Signer) (report *recovery.Report) {
 	r.t.Helper()
 	seed := filepath.Join(r.t.TempDir(), "seed")
 	genesis := command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, Limits: command.DefaultLimits(), DepositDepth: r.depth}
 	err := recovery.ErrMoved
 	for errors.Is(err, recovery.ErrMoved) { // as long as anchors of the lost cluster are mined
 		plan, perr := recovery.PlanL1(r.t.Context(), recovery.Config{
-			Contract: layer1.NewContract(r.client, r.contract), Client: r.client, Set: r.da, Machine: fsm.Config{NodeID: "recovery"}, Directory: seed,
+			Contract: r.l1Contract(), Client: r.client, Set: r.da, Machine: fsm.Config{NodeID: "recovery"}, Directory: seed,
 			Cluster: storage.SeedConfig{Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: r.peers},
 			Genesis: genesis, TakeOver: guardian, Evidence: evidence, Poll: poll,
 		}, to, "")
@@ -212,32 +207,29 @@ func (r *rig) underLoad() *sync.WaitGroup {
 	return load
 }
 
-// Invariant 7, across a recovery: what the lost cluster had credited beyond L1 is credited again, once; what it had
-// withdrawn there is back on its account; what was paid is not paid again.
+// Invariant 7, across a recovery. A deposit that the lost cluster credited beyond L1 is credited again, once. A withdrawal
+// beyond L1 is back on its account. A paid withdrawal is not paid again.
 func TestARecoveryConservesValue(t *testing.T) {
 	t.Parallel()
 	b := newBridgeOn(newReconcilingRig(t, false))
 	b.deposit(aliceKey, ether, 5_000_000_000)
 	index, _ := b.deposit(bobKey, coin, 70_000_000)
-	b.credited(index)
+	b.awaitCredited(index)
 	b.trade(20_000, 1_000_000_000)
 	paid := b.withdraw(bobKey, ether, 400_000_000)
-	b.drain()
+	b.awaitFinal()
 	b.claim(paid)
 	alice, bob := b.balance(aliceKey), b.balance(bobKey)
 
 	b.submitter.down.Store(true)
 	index, _ = b.deposit(aliceKey, ether, 3_000_000_000)
-	b.credited(index)
+	b.awaitCredited(index)
 	lost := b.withdraw(bobKey, ether, 100_000_000)
-	b.eventually("sealed and not anchored", func() bool { return b.leader().machine.Status().AllSealed() })
-	for _, x := range b.replicas {
-		b.close(x)
-		b.check(os.RemoveAll(x.dir))
-	}
+	b.awaitSealed()
+	b.loseAllReplicas()
 	b.submitter.down.Store(false)
-	b.recovered(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(3))
-	b.credited(index)
+	b.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(guardianKey))
+	b.awaitCredited(index)
 	if a, o := b.balance(aliceKey), b.balance(bobKey); a != alice+3_000_000_000 || o != bob {
 		t.Errorf("alice has %d, had %d and deposited 3,000,000,000; bob has %d, had %d", a, alice, o, bob)
 	}
@@ -245,8 +237,8 @@ func TestARecoveryConservesValue(t *testing.T) {
 	if again := b.withdraw(bobKey, ether, 200_000_000); again != lost {
 		t.Errorf("withdrawal %d after the recovery, the lost one was %d", again, lost)
 	}
-	b.drain()
-	b.conserved()
+	b.awaitFinal()
+	b.checkConserved()
 	b.claim(lost)
-	b.conserved()
+	b.checkConserved()
 }
