@@ -16,9 +16,9 @@ func Expected(header batch.Header, deployment guest.Deployment) guest.Journal {
 	}
 }
 
-// Compare compares a journal with the sealed header of its batch and the deployment that it should be for. It returns
-// nil or a *DivergenceError that names every field that differs. The header hash covers what the journal does not
-// repeat: sequences and the number of transitions.
+// Compare compares a journal with the sealed header of its batch and the deployment that it should be for. It returns nil or a
+// *DivergenceError that names every field that differs. The header hash covers the fields that the journal does not repeat:
+// sequences and the number of transitions.
 func Compare(journal *guest.Journal, header batch.Header, deployment guest.Deployment) error {
 	var differ []string
 	field := func(name string, same bool) {

@@ -60,8 +60,8 @@
 // On Linux a process runs with the policy for idle work and in a session of its own. An execution that gets too little processor
 // time is begun again in a process of normal priority, and those of the next minute begin there.
 //
-// The replica makes the tasks itself, from the versions that it keeps, in a thread of low priority (sync/aside). It takes only the
-// output from a process, and judges that itself.
+// The replica makes the tasks itself, from the versions that it keeps, in a thread of low priority (sync/aside). It takes only
+// the output from a process, and judges that itself.
 //
 // # Memory and time
 //

@@ -9,5 +9,8 @@ func (p *Processes) RenewBusySpell() {
 	}
 }
 
+// SetPatience replaces basePatience.
+func (p *Processes) SetPatience(d time.Duration) { p.patience = d }
+
 // IDs returns the hash that a process sends in its hello.
 func IDs() ([32]byte, error) { return ids() }

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ownSession gives a process a session of its own. So a terminal's signals reach only the replica, which then ends the process. Where
-// the kernel divides processor time among sessions, executions do not use up the replica's share.
+// ownSession gives a process a session of its own. So a terminal's signals reach only the replica, which then ends the process.
+// Where the kernel divides processor time among sessions, executions do not use up the replica's share.
 func ownSession(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
 
 // idlePolicy is Linux's SCHED_IDLE. Such a thread yields at once to every other thread that wakes up; one with the lowest nice

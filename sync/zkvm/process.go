@@ -24,11 +24,11 @@ const (
 	reapTimeout = 10 * time.Second
 )
 
-// An execution in the background may take patience, and so much more for each transition and each byte of input. Then it
+// An execution in the background may take basePatience, and so much more for each transition and each byte of input. Then it
 // is begun again in a process of normal priority: on a machine that is always busy it might never end. At full speed a
 // batch takes a seventh of that time.
 const (
-	patience              = 3 * time.Second
+	basePatience          = 3 * time.Second
 	patiencePerTransition = 100 * time.Microsecond
 	patiencePerByte       = 3 * time.Microsecond
 )
@@ -60,12 +60,13 @@ const backgroundFlag = "--back"
 // batch whose guest needs more than Config.MemoryBytes waits until no other batch is being executed, and then gets a
 // process with LargeMemoryBytes.
 type Processes struct {
-	command []string
-	config  Config
-	ids     [32]byte // of the guests that every process must run
-	log     *slog.Logger
-	slots   chan struct{}
-	alone   chan struct{} // held by the execution that takes all slots
+	command  []string
+	config   Config
+	ids      [32]byte // of the guests that every process must run
+	log      *slog.Logger
+	patience time.Duration // basePatience, except in tests
+	slots    chan struct{}
+	alone    chan struct{} // held by the execution that takes all slots
 
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	idle    []*process
@@ -94,7 +95,10 @@ func OpenProcesses(command []string, config Config, log *slog.Logger) (*Processe
 	if config.MemoryBytes == 0 {
 		config.MemoryBytes = DefaultProcessMemoryBytes
 	}
-	p := &Processes{command: command, config: config.withDefaults(), ids: id, log: log, alone: make(chan struct{}, 1)}
+	p := &Processes{
+		command: command, config: config.withDefaults(), ids: id, log: log, patience: basePatience,
+		alone: make(chan struct{}, 1),
+	}
 	p.slots = make(chan struct{}, p.config.Concurrency)
 	first, err := p.start(context.Background(), p.config.MemoryBytes, true)
 	if err != nil {
@@ -113,7 +117,7 @@ func (p *Processes) Execute(ctx context.Context, input []byte) (*Result, error) 
 	if err != nil {
 		return nil, err
 	}
-	inBackground := patience + time.Duration(c.header.Transitions)*patiencePerTransition + time.Duration(len(input))*patiencePerByte
+	inBackground := p.patience + time.Duration(c.header.Transitions)*patiencePerTransition + time.Duration(len(input))*patiencePerByte
 	x, outcome, err := p.runShared(ctx, input, inBackground)
 	if ctx.Err() == nil && (err != nil || errors.Is(outcome, ErrMemory)) && p.config.MemoryBytes < LargeMemoryBytes {
 		p.log.WarnContext(ctx, "batch needs an executor of its own", slog.Uint64("batch", c.header.Number), slog.Any("error", cmp.Or(err, outcome)))
@@ -142,7 +146,7 @@ func (p *Processes) runShared(ctx context.Context, input []byte, patience time.D
 	busy := time.Since(p.starved) < busySpell
 	p.mu.Unlock()
 	if !busy {
-		x, outcome, err := p.runInProcess(ctx, input, p.config.MemoryBytes, patience)
+		x, outcome, err := p.runOnce(ctx, input, p.config.MemoryBytes, patience)
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return x, outcome, err
 		}
@@ -150,7 +154,7 @@ func (p *Processes) runShared(ctx context.Context, input []byte, patience time.D
 		p.starved = time.Now()
 		p.mu.Unlock()
 	}
-	return p.runInProcess(ctx, input, p.config.MemoryBytes, 0)
+	return p.runOnce(ctx, input, p.config.MemoryBytes, 0)
 }
 
 // runAlone executes input once no other execution is under way, with all the memory that a guest can have.
@@ -169,12 +173,12 @@ func (p *Processes) runAlone(ctx context.Context, input []byte) (*execution, err
 			return nil, nil, ctx.Err()
 		}
 	}
-	return p.runInProcess(ctx, input, LargeMemoryBytes, 0)
+	return p.runOnce(ctx, input, LargeMemoryBytes, 0)
 }
 
-// runInProcess executes input in one process: in the background for at most patience, or with normal priority if patience is 0.
+// runOnce executes input in one process: in the background for at most patience, or with normal priority if patience is 0.
 // The process is gone afterwards unless it can execute the next input.
-func (p *Processes) runInProcess(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
+func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, patience time.Duration) (*execution, error, error) {
 	background := patience > 0
 	c, err := p.take(ctx, memoryBytes, background)
 	if err != nil {

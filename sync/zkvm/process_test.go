@@ -217,6 +217,7 @@ func TestStarvedExecutionIsBegunAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p.SetPatience(time.Millisecond) // the process in the background never answers
 	result, err := p.Execute(t.Context(), in.Append(nil))
 	if err != nil || result.Journal.HeaderHash != l.batches[n].Hash {
 		t.Fatalf("%v %+v", err, result)

@@ -16,19 +16,15 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// cacheDir saves every test but the first the compilation of the guest.
+// cacheDir saves the tests, and later runs of them, the compilation of the guest.
 var cacheDir string
 
 func TestMain(m *testing.M) {
 	if kind := os.Getenv(childEnv); kind != "" {
 		os.Exit(child(kind))
 	}
-	dir, err := os.MkdirTemp("", "holdfast-zkvm-")
-	check(err)
-	cacheDir = dir
-	status := m.Run()
-	check(os.RemoveAll(dir))
-	os.Exit(status)
+	cacheDir = zkvm.SharedCache(context.Background())
+	os.Exit(m.Run())
 }
 
 func executor(tb testing.TB, config zkvm.Config) *zkvm.Executor {

@@ -12,8 +12,8 @@
 //
 // # Duties of the caller
 //
-// Compare the journal with the sealed header (zkvm.Compare). Run states its own result, and returns no error if that differs from
-// the header's.
+// Compare the journal with the sealed header (zkvm.Compare). Run states its own result, and returns no error if that differs
+// from the header's.
 //
 // # What a journal proves
 //

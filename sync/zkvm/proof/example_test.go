@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
 )
 
-// A proof holds for its own statement and for no other. The development system stands in for SP1, whose key is an operator's file.
+// A proof holds for its own statement and for no other. The development system stands in for SP1, whose key is an operator's
+// file.
 func Example() {
 	registry, err := proof.NewRegistry(1337, develop.Key())
 	if err != nil {

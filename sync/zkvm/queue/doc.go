@@ -43,7 +43,7 @@
 //
 // # Why the queue is not replicated
 //
-// A [Queue] holds the leases and a record of each prover, and nothing else. It asks the caller each time which batches wait for a
-// proof, and that follows from replicated state. So a new leader begins with an empty queue, and the leases of the earlier leader
-// end by themselves.
+// A [Queue] holds the leases and a record of each prover, and nothing else. It asks the caller each time which batches wait for
+// a proof, and that follows from replicated state. So a new leader begins with an empty queue, and the leases of the earlier
+// leader end by themselves.
 package queue
