@@ -106,7 +106,7 @@ func (c *Checker) checkL1DA(ctx context.Context, cur *cursor.Cursor) cursor.Verd
 	heads := cur.Heads()
 	budget := fetchesPerCheck
 	newest := heads.Finalized
-	commitsByBlock := map[uint64][]Committed{} // by block
+	byBlock := map[uint64][]Committed{}
 	for n := heads.Finalized + 1; n <= heads.Sealed && budget > 0; n++ {
 		record, ok := cur.Batch(n)
 		if !ok || record.Commit == nil {
@@ -120,7 +120,7 @@ func (c *Checker) checkL1DA(ctx context.Context, cur *cursor.Cursor) cursor.Verd
 			}
 		}
 		budget--
-		if v, ok := c.readNamed(ctx, record, commitsByBlock); !ok {
+		if v, ok := c.readNamed(ctx, record, byBlock); !ok {
 			return v
 		}
 	}
@@ -131,17 +131,17 @@ func (c *Checker) checkL1DA(ctx context.Context, cur *cursor.Cursor) cursor.Verd
 }
 
 // readNamed reads back one batch from the place that L1 names.
-func (c *Checker) readNamed(ctx context.Context, record cursor.Batch, commitsByBlock map[uint64][]Committed) (v cursor.Verdict, ok bool) {
+func (c *Checker) readNamed(ctx context.Context, record cursor.Batch, byBlock map[uint64][]Committed) (v cursor.Verdict, ok bool) {
 	n, at := record.Number, record.Commit.Block
-	if _, asked := commitsByBlock[at.Number]; !asked {
+	if _, asked := byBlock[at.Number]; !asked {
 		commits, err := c.config.L1.Commits(ctx, at.Number)
 		if err != nil {
 			return unknown(cursor.L1DA, n, cursor.CauseUnreachable, err), false
 		}
-		commitsByBlock[at.Number] = commits
+		byBlock[at.Number] = commits
 	}
 	commit, found := Committed{}, false
-	for _, x := range commitsByBlock[at.Number] {
+	for _, x := range byBlock[at.Number] {
 		if x.Number == n {
 			commit, found = x, true // the last commit in a block counts
 		}
