@@ -47,8 +47,8 @@ type Config struct {
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
 	Pruned   func(context.Context) (uint64, error)
 	Replicas Replicas
-	// Barrier returns when this replica has applied all that was committed before the call. Without it, a replica that
-	// is behind would call a batch foreign that it has not applied yet.
+	// Barrier returns when this replica has applied all entries that were committed before the call. It must be set if L1 is: it
+	// keeps a replica that is behind from calling a batch foreign that it has not applied yet.
 	Barrier   func(ctx context.Context) error
 	Tolerance Tolerance // zero: 64 batches, 32 blocks
 	// Seed chooses which old batches are sampled first: replicas with different seeds sample different ones.

@@ -30,7 +30,7 @@ type people struct {
 	halted  uint64               // block at which the operator saw a halt, or acted on it; 0 for none
 
 	running sync.WaitGroup
-	mu      sync.Mutex // guards errands
+	mu      sync.Mutex // guards tasks
 	tasks   map[string]bool
 }
 
