@@ -1,7 +1,7 @@
 package consistency
 
-// What must hold here: a verdict never says more than was compared. A layer that could not be read is unknown, data
-// that is absent is missing, a head behind is lagging; divergent is said only of two statements about one batch.
+// What must hold here: a verdict never says more than was compared. An unreadable layer is unknown, absent data is missing, and
+// a head that is behind is lagging. Only two different statements about one batch are divergent.
 
 import (
 	"cmp"
@@ -47,8 +47,8 @@ type Config struct {
 	// Pruned gives the batch up to which payloads may have been removed on purpose; nil: none were.
 	Pruned   func(context.Context) (uint64, error)
 	Replicas Replicas
-	// Barrier returns when this replica has applied all that was committed before the call. Without it, a replica that
-	// is behind would call a batch foreign that it has not applied yet.
+	// Barrier returns when this replica has applied all entries that were committed before the call. It must be set if L1 is: it
+	// keeps a replica that is behind from calling a batch foreign that it has not applied yet.
 	Barrier   func(ctx context.Context) error
 	Tolerance Tolerance // zero: 64 batches, 32 blocks
 	// Seed chooses which old batches are sampled first: replicas with different seeds sample different ones.
@@ -68,12 +68,12 @@ func (r Report) Worst() cursor.Verdict {
 		return cursor.Verdict{Finding: cursor.Consistent, Cause: cursor.CauseNone}
 	}
 	return slices.MaxFunc(r.Verdicts, func(a, b cursor.Verdict) int {
-		return cmp.Compare(gravity(a.Finding), gravity(b.Finding))
+		return cmp.Compare(severity(a.Finding), severity(b.Finding))
 	})
 }
 
-// gravity orders findings from harmless to grave.
-func gravity(f cursor.Finding) int {
+// severity orders findings from harmless to grave.
+func severity(f cursor.Finding) int {
 	return slices.Index([]cursor.Finding{
 		cursor.Consistent, cursor.Lagging, cursor.Unknown, cursor.Stalled, cursor.Missing,
 		cursor.Reverted, cursor.Foreign, cursor.Divergent,

@@ -16,19 +16,15 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// cacheDir saves every test but the first the compilation of the guest.
+// cacheDir saves the tests, and later runs of them, the compilation of the guest.
 var cacheDir string
 
 func TestMain(m *testing.M) {
 	if kind := os.Getenv(childEnv); kind != "" {
 		os.Exit(child(kind))
 	}
-	dir, err := os.MkdirTemp("", "holdfast-zkvm-")
-	check(err)
-	cacheDir = dir
-	status := m.Run()
-	check(os.RemoveAll(dir))
-	os.Exit(status)
+	cacheDir = zkvm.SharedCache(context.Background())
+	os.Exit(m.Run())
 }
 
 func executor(tb testing.TB, config zkvm.Config) *zkvm.Executor {
@@ -55,10 +51,10 @@ func TestExecutorStatesTheLocalRoot(t *testing.T) {
 		t.Run(kind.String(), func(t *testing.T) {
 			l, f := newLedger(kind), newTraders(1, 40, 2)
 			l.applyAll(t, f.setup())
-			l.seal(t)
+			l.seal()
 			for range 6 {
 				l.fill(f, 700)
-				l.seal(t)
+				l.seal()
 			}
 			for n := uint64(1); n < uint64(len(l.batches)); n++ {
 				input, err := zkvm.InputOf(l, n, deployment)
@@ -87,10 +83,10 @@ func TestExecutorFollowsTheGeneratedFlow(t *testing.T) {
 	e := executor(t, zkvm.Config{})
 	l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(11, workload.Options{Accounts: 300, Live: 1000}))
 	l.applyAll(t, f.Setup())
-	l.seal(t)
+	l.seal()
 	for range 4 {
 		l.play(f, 3000)
-		n := l.seal(t).Header.Number
+		n := l.seal().Header.Number
 		input, err := zkvm.InputOf(l, n, deployment)
 		if err != nil {
 			t.Fatal(err)
@@ -116,7 +112,7 @@ func TestGuestAgreesOnRandomFlows(t *testing.T) {
 			if len(l.normalized) == 0 {
 				continue
 			}
-			sealed := l.seal(t)
+			sealed := l.seal()
 			output, err := guest.Run(must(zkvm.InputOf(l, sealed.Header.Number, deployment)), guest.Host{})
 			if err != nil {
 				rt.Fatal(err)
