@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -89,11 +91,19 @@ func TestCompilationCacheServesTheNextExecutor(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
 	dir := t.TempDir()
-	for range 2 {
-		e := executor(t, zkvm.Config{CacheDir: dir})
-		if _, err := e.Execute(t.Context(), in.Append(nil)); err != nil {
+	compiledBy := func(which string) os.FileInfo {
+		t.Helper()
+		if _, err := executor(t, zkvm.Config{CacheDir: dir}).Execute(t.Context(), in.Append(nil)); err != nil {
 			t.Fatal(err)
 		}
+		files, err := filepath.Glob(filepath.Join(dir, "*", "*"))
+		if err != nil || len(files) != 1 {
+			t.Fatalf("the %s executor left %v: %v", which, files, err)
+		}
+		return must(os.Stat(files[0]))
+	}
+	if first, second := compiledBy("first"), compiledBy("second"); !second.ModTime().Equal(first.ModTime()) {
+		t.Error("the second executor compiled the guest again")
 	}
 }
 

@@ -57,7 +57,7 @@ func TestRunRefusesWhatSP1Refuses(t *testing.T) {
 	}{
 		"unaligned":          {[]uint32{lui(1, 0x20), addi(1, 1, 4), sd(0, 1)}, "not aligned"},
 		"registers":          {[]uint32{addi(1, 0, 8), load(1)}, "outside of memory"},
-		"beyond 40 bits":     {[]uint32{addi(1, 0, 0xfff), sd(0, 1)}, "not aligned"},
+		"beyond 40 bits":     {[]uint32{addi(1, 0, 0xff8), sd(0, 1)}, "outside of memory"},
 		"EBREAK":             {[]uint32{ebreak}, "gave up"},
 		"end of code":        {[]uint32{addi(1, 0, 0)}, "outside of the program's code"},
 		"unknown call":       {[]uint32{addi(5, 0, 1), ecall}, "call 0x1"},
