@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 )
 
-// The other bench commands need no cluster. Package figures measures, and this file defines the flags.
+// These bench commands need no cluster: package figures measures in this process.
 
 // figure runs a measurement and prints its report.
 func figure[O any, R interface{ WriteTable(w io.Writer) }](a *app, measure func(context.Context, O, figures.Progress) (R, error), o *O) func(*cobra.Command, []string) error {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/bench"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -80,7 +81,7 @@ func exitCode(err error) int {
 	switch own, named := errors.AsType[*exitError](err); {
 	case named:
 		return own.code
-	case is[*config.FaultsError](err):
+	case is[*config.FaultsError](err), is[*bench.OptionError](err):
 		return exitUsage
 	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err):
 		return exitUnknown

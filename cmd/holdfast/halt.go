@@ -4,8 +4,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -145,4 +147,18 @@ func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb
 		}
 		return a.synchronize(ctx, c, until)
 	})
+}
+
+// haltsIntake reports whether the text of a halt is about intake.
+func haltsIntake(halt string) bool { return strings.HasPrefix(halt, "intake") }
+
+// intakeHalts asks some replica for the halts of intake.
+func intakeHalts(ctx context.Context, c *client.Client) ([]string, error) {
+	resp, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	return slices.DeleteFunc(resp.GetHalts(), func(h string) bool { return !haltsIntake(h) }), err
+}
+
+// haltedError returns the error of a command that cannot submit because of these halts of intake.
+func haltedError(halts []string) error {
+	return errors.New("the cluster takes no transitions: " + strings.Join(halts, "; "))
 }

@@ -59,7 +59,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 		return nil, err
 	}
 	if len(halts) > 0 {
-		return nil, &haltedError{halts}
+		return nil, haltedError(halts)
 	}
 	session, err := c.OpenSession(ctx, wire.CommandLine)
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"bytes"
@@ -26,12 +26,12 @@ const provedRecords = 10_000
 type crowd struct {
 	name    string
 	clients int
-	// step is what a client does again and again. If it returns errShown, the client is gone.
-	step func(ctx context.Context, c visitor) error
+	// A client repeats step. If step returns errDisconnected, the client ends without an error.
+	step func(ctx context.Context, c crowdClient) error
 }
 
-// visitor is one client of a crowd.
-type visitor struct {
+// crowdClient is one client of a crowd.
+type crowdClient struct {
 	at     devnet.Endpoint
 	conn   *grpc.ClientConn
 	served *atomic.Int64
@@ -39,56 +39,57 @@ type visitor struct {
 
 func crowds() []crowd {
 	return []crowd{
-		{"slow-watchers", 2000, func(ctx context.Context, c visitor) error {
+		{"slow-watchers", 2000, func(ctx context.Context, c crowdClient) error {
 			return c.listen(ctx, pb.SequencerService_WatchFills_FullMethodName, &pb.WatchFillsRequest{}, time.Second)
 		}},
-		{"book-watchers", 2000, func(ctx context.Context, c visitor) error {
+		{"book-watchers", 2000, func(ctx context.Context, c crowdClient) error {
 			return c.listen(ctx, pb.SequencerService_WatchBook_FullMethodName, &pb.WatchBookRequest{Market: 1}, 0)
 		}},
-		{"proofs", 10, func(ctx context.Context, c visitor) error {
+		{"proofs", 10, func(ctx context.Context, c crowdClient) error {
 			_, err := pb.NewVerifyServiceClient(c.conn).Prove(ctx, largeProof())
 			return err
 		}},
-		{"depths", 10, func(ctx context.Context, c visitor) error {
+		{"depths", 10, func(ctx context.Context, c crowdClient) error {
 			_, err := pb.NewStateServiceClient(c.conn).GetDepth(ctx, &pb.GetDepthRequest{Market: 1, Levels: 1000})
 			return err
 		}},
-		{"scrapes", 10, func(ctx context.Context, c visitor) error {
+		{"scrapes", 10, func(ctx context.Context, c crowdClient) error {
 			return fetch(ctx, "http://"+c.at.HTTP+"/metrics", io.Discard)
 		}},
-		{"checkpoints", 1, func(ctx context.Context, c visitor) error {
+		{"checkpoints", 1, func(ctx context.Context, c crowdClient) error {
 			return c.listen(ctx, pb.RecoveryService_CreateCheckpoint_FullMethodName, &pb.CreateCheckpointRequest{}, time.Second)
 		}},
 		{"long-lists", 10, longestList()},
-		{"half-requests", 200, func(ctx context.Context, c visitor) error {
-			return errors.Join(errShown, halfRequest(ctx, c.at, 3_900_000))
+		{"half-requests", 200, func(ctx context.Context, c crowdClient) error {
+			return errors.Join(errDisconnected, halfRequest(ctx, c.at, 3_900_000))
 		}},
-		{"unread-proofs", 1, func(ctx context.Context, c visitor) error { return unreadProofs(ctx, c.conn, 1000) }},
-		{"unread-receipts", 25, func(ctx context.Context, c visitor) error { return unreadAnswers(ctx, c.conn) }},
+		{"unread-proofs", 1, func(ctx context.Context, c crowdClient) error { return unreadProofs(ctx, c.conn, 1000) }},
+		{"unread-receipts", 25, func(ctx context.Context, c crowdClient) error { return unreadAnswers(ctx, c.conn) }},
 	}
 }
 
-func crowdNames() (names []string) {
+// CrowdNames returns the names of the crowds of Beside.
+func CrowdNames() (names []string) {
 	for _, c := range crowds() {
 		names = append(names, c.name)
 	}
 	return names
 }
 
-// stay is one client of the crowd, until ctx ends.
-func (c crowd) stay(ctx context.Context, at devnet.Endpoint, served *atomic.Int64) error {
-	conn, err := stranger(at)
+// runClient runs one client of the crowd, until ctx ends.
+func (c crowd) runClient(ctx context.Context, at devnet.Endpoint, served *atomic.Int64) error {
+	conn, err := dialPlain(at)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
 	for err == nil {
-		if err = c.step(ctx, visitor{at, conn, served}); ctx.Err() != nil {
+		if err = c.step(ctx, crowdClient{at, conn, served}); ctx.Err() != nil {
 			return nil // the slice is over
 		}
 		served.Add(1)
 	}
-	if errors.Is(err, errShown) {
+	if errors.Is(err, errDisconnected) {
 		return nil
 	}
 	return err
@@ -103,8 +104,8 @@ func request(ctx context.Context, conn *grpc.ClientConn, method string, req any)
 	return stream, stream.SendMsg(req)
 }
 
-// listen reads a stream to its end, and rests after each message.
-func (c visitor) listen(ctx context.Context, method string, req any, rest time.Duration) error {
+// listen reads a stream to its end, and pauses after each message.
+func (c crowdClient) listen(ctx context.Context, method string, req any, rest time.Duration) error {
 	stream, err := request(ctx, c.conn, method, req)
 	for err == nil && ctx.Err() == nil {
 		if err = stream.RecvMsg(new(wire.Raw)); err == nil {
@@ -127,20 +128,20 @@ func largeProof() *pb.ProveRequest {
 func unreadProofs(ctx context.Context, conn *grpc.ClientConn, n int) error {
 	for range n {
 		if _, err := request(ctx, conn, pb.VerifyService_Prove_FullMethodName, largeProof()); err != nil {
-			return errors.Join(errShown, err)
+			return errors.Join(errDisconnected, err)
 		}
 	}
-	return linger(ctx, conn)
+	return awaitDisconnect(ctx, conn)
 }
 
 // longestList returns a step that asks for a proof of two million empty keys.
-func longestList() func(context.Context, visitor) error {
+func longestList() func(context.Context, crowdClient) error {
 	list := sync.OnceValue(func() *wire.Raw {
 		one, _ := proto.Marshal(&pb.ProveRequest{Keys: []*pb.RecordKey{{}}}) // cannot fail
 		return new(wire.Raw(bytes.Repeat(one, 2_000_000)))
 	})
-	return func(ctx context.Context, c visitor) error {
-		if end := carelessEnd(c.listen(ctx, pb.VerifyService_Prove_FullMethodName, list(), 0)); end != string(wire.ReasonInvalid) {
+	return func(ctx context.Context, c crowdClient) error {
+		if end := outcomeOf(c.listen(ctx, pb.VerifyService_Prove_FullMethodName, list(), 0)); end != string(wire.ReasonInvalid) {
 			return fmt.Errorf("a list of two million keys ended as %q, and must be refused as invalid", end)
 		}
 		return nil

@@ -1,25 +1,26 @@
-package main
+package bench
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// bench_halt.go: a load ends when intake stays halted and nothing is acknowledged; neither a halt that is over soon nor one
-// beside which something is acknowledged ends it.
+// A load ends when intake stays halted and nothing is acknowledged. It goes on after a short halt, and while acknowledgements
+// still arrive.
 func TestAwaitHalt(t *testing.T) {
 	for name, c := range map[string]struct {
-		looks        []bool // whether intake is halted when it is asked
-		acknowledges int    // looks before which something is acknowledged
+		checks       []bool // whether intake is halted at each check
+		acknowledges int    // number of checks that see new acknowledgements
 		want         time.Duration
 	}{
-		"halted":               {[]bool{true, true, true}, 0, haltPatience * haltPoll},
+		"halted":               {[]bool{true, true, true}, 0, haltChecks * haltPoll},
 		"not halted":           {nil, 0, 0},
 		"halted for a moment":  {[]bool{true, true, false, true, true}, 0, 0},
-		"halted later":         {[]bool{false, false, true, true, true}, 0, (2 + haltPatience) * haltPoll},
-		"acknowledged at last": {[]bool{true, true, true}, 4, (4 + haltPatience) * haltPoll},
+		"halted later":         {[]bool{false, false, true, true, true}, 0, (2 + haltChecks) * haltPoll},
+		"acknowledged at last": {[]bool{true, true, true}, 4, (4 + haltChecks) * haltPoll},
 		"always acknowledged":  {[]bool{true, true, true}, 1000, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -32,14 +33,14 @@ func TestAwaitHalt(t *testing.T) {
 						acknowledged++
 					}
 					return uint64(acknowledged)
-				}, func(context.Context) []string {
-					if len(c.looks) == 0 {
+				}, func(context.Context) error {
+					if len(c.checks) == 0 {
 						return nil
 					}
-					halted := c.looks[0]
-					c.looks = c.looks[1:]
+					halted := c.checks[0]
+					c.checks = c.checks[1:]
 					if halted {
-						return []string{"intake halted"}
+						return errors.New("intake halted")
 					}
 					return nil
 				})

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -19,20 +19,20 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A change's delay runs from the first acknowledgement of its command to its arrival at a watcher. It is 0 if the watcher
+// A change's delay runs from the first acknowledgement of its Raft entry to its arrival at a watcher. It is 0 if the watcher
 // has it first. Watchers decode only marks, because they share the processors with the cluster that they measure.
 
 const watchedMarket = 1
 
-// ackSlots is for how many commands the time of the acknowledgement is kept.
+// ackSlots is the number of Raft entries whose time of acknowledgement is kept.
 const ackSlots = 1 << 18
 
-// watchReport is the JSON of the watchers of bench submit.
-type watchReport struct {
+// WatchReport has the figures of the watchers of a load.
+type WatchReport struct {
 	Watchers int         `json:"watchers"`
 	Updates  uint64      `json:"updates"` // that all watchers got together
 	TooSlow  uint64      `json:"too_slow"`
-	Delay    percentiles `json:"delay_ms"`
+	Delay    Percentiles `json:"delay_ms"`
 }
 
 type ack struct {
@@ -40,8 +40,8 @@ type ack struct {
 	at    time.Time
 }
 
-// audience is the watchers of one run. A nil audience has none.
-type audience struct {
+// watchers are the clients that watch the book during one run. A run without them has a nil *watchers.
+type watchers struct {
 	measuring        *atomic.Bool
 	acks             []atomic.Pointer[ack] // by Raft index, modulo ackSlots
 	delays           []latency.Histogram   // of each watcher
@@ -51,26 +51,22 @@ type audience struct {
 }
 
 // watch starts the watchers, each with a connection of its own, at all replicas in turn. It returns once all have the book.
-func (b *bench) watch(ctx context.Context, measuring *atomic.Bool) (*audience, error) {
-	dial, err := b.app.dialOptions()
-	if err != nil || b.flags.watchers == 0 {
+func (g *generator) watch(ctx context.Context, measuring *atomic.Bool) (*watchers, error) {
+	dial, err := g.env.Dial(g.env.Credentials)
+	if err != nil || g.options.Watchers == 0 {
 		return nil, err
 	}
 	dial = append([]grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, dial...)
-	endpoints := b.app.endpoints
-	if b.rig != nil {
-		endpoints = b.rig.cluster.Endpoints()
-	}
-	x := &audience{measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, b.flags.watchers)}
+	x := &watchers{measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, g.options.Watchers)}
 	ctx, x.stop = context.WithCancel(ctx)
 	for i := range x.delays {
 		ready := make(chan bool, 2)
 		x.running.Go(func() error {
 			defer func() { ready <- false }()
-			address := endpoints[i%len(endpoints)]
+			address := g.env.Endpoints[i%len(g.env.Endpoints)]
 			failed := x.follow(ctx, address, dial, &x.delays[i], sync.OnceFunc(func() { ready <- true }))
 			if ctx.Err() == nil {
 				return fmt.Errorf("watcher %d at %s: %w", i+1, address, failed)
@@ -87,7 +83,7 @@ func (b *bench) watch(ctx context.Context, measuring *atomic.Bool) (*audience, e
 }
 
 // follow is one watcher. It begins again if the replica finds it too slow.
-func (x *audience) follow(ctx context.Context, address string, dial []grpc.DialOption, delays *latency.Histogram, ready func()) error {
+func (x *watchers) follow(ctx context.Context, address string, dial []grpc.DialOption, delays *latency.Histogram, ready func()) error {
 	conn, err := grpc.NewClient("passthrough:///"+address, dial...)
 	if err != nil {
 		return err
@@ -130,7 +126,7 @@ func markedIndex(message []byte) uint64 {
 	}
 }
 
-func (x *audience) acknowledged(index uint64) {
+func (x *watchers) acknowledged(index uint64) {
 	if x == nil {
 		return
 	}
@@ -140,7 +136,7 @@ func (x *audience) acknowledged(index uint64) {
 	}
 }
 
-func (x *audience) arrived(index uint64, delays *latency.Histogram) {
+func (x *watchers) arrived(index uint64, delays *latency.Histogram) {
 	if index == 0 || !x.measuring.Load() {
 		return
 	}
@@ -153,7 +149,7 @@ func (x *audience) arrived(index uint64, delays *latency.Histogram) {
 }
 
 // end stops the watchers, and returns their figures.
-func (x *audience) end() (*watchReport, error) {
+func (x *watchers) end() (*WatchReport, error) {
 	if x == nil {
 		return nil, nil //nolint:nilnil // a run without watchers
 	}
@@ -163,5 +159,5 @@ func (x *audience) end() (*watchReport, error) {
 	for i := range x.delays {
 		all.Merge(&x.delays[i])
 	}
-	return &watchReport{Watchers: len(x.delays), Updates: x.updates.Load(), TooSlow: x.tooSlow.Load(), Delay: percentilesOf(&all)}, err
+	return &WatchReport{Watchers: len(x.delays), Updates: x.updates.Load(), TooSlow: x.tooSlow.Load(), Delay: percentilesOf(&all)}, err
 }

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -21,17 +21,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// carelessStay is how long a careless client stays at most. A replica loses patience before.
-const carelessStay = time.Minute
+// carelessLifetime is how long a careless client stays at most. The timeouts of a replica are shorter.
+const carelessLifetime = time.Minute
 
-// The ends of a client that a replica gave no reason.
+// Outcomes of a client for which the replica named no reason.
 var (
-	errStayed = errors.New("left by itself")
-	errShown  = errors.New("connection closed by the replica")
+	errLeft         = errors.New("left by itself")
+	errDisconnected = errors.New("connection closed by the replica")
 )
 
-// carelessKinds are the ways to be careless. One such client comes each time that `every` has passed, to each replica in
-// turn, and says how it ended.
+// carelessKinds are the ways to be careless. A new client of a kind starts at the interval every, at each replica in turn.
+// The error of run is the client's outcome.
 var carelessKinds = []struct {
 	name  string
 	every time.Duration
@@ -43,14 +43,22 @@ var carelessKinds = []struct {
 	{"watcher that reads slowly", 2 * time.Second, connected(slowWatcher)},
 	{"watcher that does not read", 2 * time.Second, connected(idleWatcher)},
 	{"list that is too long", time.Second, connected(longList)},
-	{"connection for nothing", 500 * time.Millisecond, vainConnection},
-	{"session for nothing", time.Second, connected(vainSession)},
+	{"connection for nothing", 500 * time.Millisecond, unusedConnection},
+	{"session for nothing", time.Second, connected(unusedSession)},
 	{"ten large proofs at once", 10 * time.Second, connected(manyProofs)},
 	{"proofs that nobody reads", 10 * time.Second, connected(func(ctx context.Context, conn *grpc.ClientConn) error { return unreadProofs(ctx, conn, 10) })},
 	{"session of two programs", 2 * time.Second, sharedSession},
 }
 
-// carelessClients sends clients until ctx ends, and counts how they ended.
+// CarelessKinds returns the names of the kinds of clients, which are the keys of CarelessReport.Clients.
+func CarelessKinds() (names []string) {
+	for _, kind := range carelessKinds {
+		names = append(names, kind.name)
+	}
+	return names
+}
+
+// carelessClients starts clients until ctx ends, and counts how they ended.
 func carelessClients(ctx context.Context, replicas []devnet.Endpoint) map[string]map[string]int {
 	var (
 		wg   sync.WaitGroup
@@ -62,9 +70,9 @@ func carelessClients(ctx context.Context, replicas []devnet.Endpoint) map[string
 		wg.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				wg.Go(func() {
-					stay, leave := context.WithTimeout(ctx, carelessStay)
+					lifetime, leave := context.WithTimeout(ctx, carelessLifetime)
 					defer leave()
-					end := carelessEnd(kind.run(stay, replicas[n%len(replicas)]))
+					end := outcomeOf(kind.run(lifetime, replicas[n%len(replicas)]))
 					if ctx.Err() == nil {
 						mu.Lock()
 						defer mu.Unlock()
@@ -79,8 +87,8 @@ func carelessClients(ctx context.Context, replicas []devnet.Endpoint) map[string
 	return ends
 }
 
-// carelessEnd names the end of a client.
-func carelessEnd(err error) string {
+// outcomeOf names the outcome of a client.
+func outcomeOf(err error) string {
 	if reason := wire.ErrorDetails(err).Reason; reason != "" {
 		return string(reason)
 	}
@@ -89,21 +97,21 @@ func carelessEnd(err error) string {
 		return "answered"
 	case errors.Is(err, client.ErrSessionLost):
 		return client.ErrSessionLost.Error()
-	case errors.Is(err, errStayed), errors.Is(err, errShown):
+	case errors.Is(err, errLeft), errors.Is(err, errDisconnected):
 		return err.Error()
 	}
 	return status.Code(err).String()
 }
 
-// stranger is a connection with the default windows of other clients.
-func stranger(at devnet.Endpoint, options ...grpc.DialOption) (*grpc.ClientConn, error) {
+// dialPlain returns a connection with gRPC's default windows, as clients in other languages have.
+func dialPlain(at devnet.Endpoint, options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+at.RPC, append(options, grpc.WithTransportCredentials(insecure.NewCredentials()))...)
 }
 
 // connected runs a client on a connection of its own.
 func connected(run func(ctx context.Context, conn *grpc.ClientConn) error) func(context.Context, devnet.Endpoint) error {
 	return func(ctx context.Context, at devnet.Endpoint) error {
-		conn, err := stranger(at)
+		conn, err := dialPlain(at)
 		if err != nil {
 			return err
 		}
@@ -112,23 +120,23 @@ func connected(run func(ctx context.Context, conn *grpc.ClientConn) error) func(
 	}
 }
 
-// linger waits until the replica closes the connection.
-func linger(ctx context.Context, conn *grpc.ClientConn) error {
+// awaitDisconnect waits until the replica closes the connection.
+func awaitDisconnect(ctx context.Context, conn *grpc.ClientConn) error {
 	if conn.WaitForStateChange(ctx, connectivity.Ready) {
-		return errShown
+		return errDisconnected
 	}
-	return errStayed
+	return errLeft
 }
 
-func strangerSession(ctx context.Context, conn grpc.ClientConnInterface) (uint64, error) {
+func openSession(ctx context.Context, conn grpc.ClientConnInterface) (uint64, error) {
 	nonce := fmt.Appendf(nil, "%016x", time.Now().UnixNano())
 	resp, err := pb.NewSequencerServiceClient(conn).OpenSession(ctx, &pb.OpenSessionRequest{Nonce: nonce, Owner: "careless"})
 	return resp.GetReference(), err
 }
 
-// unreadAnswers submits until the replica takes no more.
+// unreadAnswers submits, and reads no answer, until the replica takes no more.
 func unreadAnswers(ctx context.Context, conn *grpc.ClientConn) error {
-	session, err := strangerSession(ctx, conn)
+	session, err := openSession(ctx, conn)
 	if err != nil {
 		return err
 	}
@@ -148,19 +156,19 @@ func unreadAnswers(ctx context.Context, conn *grpc.ClientConn) error {
 		}
 	}
 	if ctx.Err() != nil {
-		return errStayed
+		return errLeft
 	}
-	return errShown
+	return errDisconnected
 }
 
-// mute is a connection that sends the first bytes only.
-type mute struct {
+// truncatedConn is a connection that sends the first bytes only.
+type truncatedConn struct {
 	net.Conn
 
 	left int
 }
 
-func (m *mute) Write(b []byte) (int, error) {
+func (m *truncatedConn) Write(b []byte) (int, error) {
 	n := min(m.left, len(b))
 	m.left -= n
 	if _, err := m.Conn.Write(b[:n]); err != nil {
@@ -169,11 +177,11 @@ func (m *mute) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// halfRequest sends only so many bytes of a longer request.
+// halfRequest sends only the first bytes of a request.
 func halfRequest(ctx context.Context, at devnet.Endpoint, sent int) error {
-	conn, err := stranger(at, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := dialPlain(at, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		return &mute{Conn: c, left: sent}, err
+		return &truncatedConn{Conn: c, left: sent}, err
 	}))
 	if err != nil {
 		return err
@@ -195,9 +203,9 @@ func halfHTTP(ctx context.Context, at devnet.Endpoint) error {
 		_, err = io.Copy(io.Discard, conn)
 	}
 	if ctx.Err() != nil {
-		return errStayed
+		return errLeft
 	}
-	return errors.Join(errShown, err)
+	return errors.Join(errDisconnected, err)
 }
 
 func slowWatcher(ctx context.Context, conn *grpc.ClientConn) error {
@@ -208,7 +216,7 @@ func slowWatcher(ctx context.Context, conn *grpc.ClientConn) error {
 		}
 	}
 	if ctx.Err() != nil {
-		return errStayed
+		return errLeft
 	}
 	return err
 }
@@ -217,7 +225,7 @@ func idleWatcher(ctx context.Context, conn *grpc.ClientConn) error {
 	if _, err := pb.NewSequencerServiceClient(conn).WatchBook(ctx, &pb.WatchBookRequest{Market: 1}); err != nil {
 		return err
 	}
-	return linger(ctx, conn)
+	return awaitDisconnect(ctx, conn)
 }
 
 func longList(ctx context.Context, conn *grpc.ClientConn) error {
@@ -225,7 +233,7 @@ func longList(ctx context.Context, conn *grpc.ClientConn) error {
 	return err
 }
 
-func vainConnection(ctx context.Context, at devnet.Endpoint) error {
+func unusedConnection(ctx context.Context, at devnet.Endpoint) error {
 	for _, address := range []string{at.RPC, at.HTTP} {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 		if err != nil {
@@ -233,11 +241,11 @@ func vainConnection(ctx context.Context, at devnet.Endpoint) error {
 		}
 		_ = conn.Close()
 	}
-	return errStayed
+	return errLeft
 }
 
-func vainSession(ctx context.Context, conn *grpc.ClientConn) error {
-	_, err := strangerSession(ctx, conn)
+func unusedSession(ctx context.Context, conn *grpc.ClientConn) error {
+	_, err := openSession(ctx, conn)
 	return err
 }
 

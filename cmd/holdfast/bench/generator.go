@@ -1,0 +1,374 @@
+package bench
+
+// Each client has a session and a flow of its own, because a flow depends on its order. The figures count the
+// transitions that are acknowledged between the end of the warm-up and the end of the duration.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// clientGCPercent is the GOGC of the clients. Their heap is small and their garbage short-lived.
+const clientGCPercent = 400
+
+// generator is the clients of one load, with the cluster that was started for them.
+type generator struct {
+	env      Env
+	options  LoadOptions
+	rig      *rig
+	flows    []*workload.Market // one for each client
+	conns    []*client.Client
+	sessions []*client.Session
+	streams  []*client.Stream // in ModeStream
+}
+
+// newGenerator splits the flow among the clients, and starts a cluster if the options ask for one. It also returns the
+// transitions that set up the flow's assets, markets and accounts. The caller must close the generator.
+func newGenerator(ctx context.Context, env Env, o LoadOptions) (_ *generator, setup []command.Transition, err error) {
+	setup, flows, err := workload.Split(o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets}, o.Clients)
+	if err != nil {
+		return nil, nil, badOption("%v", err)
+	}
+	rig, err := startRig(ctx, env, o.Rig)
+	if err != nil {
+		return nil, nil, err
+	}
+	if rig != nil {
+		env.Endpoints, env.Credentials = rig.cluster.Endpoints(), rig.cluster.Credentials()
+		env.Timeout = max(env.Timeout, rigStartLimit)
+	}
+	return &generator{env: env, options: o, rig: rig, flows: flows}, setup, nil
+}
+
+// startGenerator is newGenerator for a new cluster: it also connects the clients and imports the setup.
+func startGenerator(ctx context.Context, env Env, o LoadOptions) (*generator, error) {
+	g, setup, err := newGenerator(ctx, env, o)
+	if err != nil {
+		return nil, err
+	}
+	if err = g.connect(ctx); err == nil {
+		err = g.submitAll(ctx, setup)
+	}
+	if err != nil {
+		return nil, errors.Join(err, g.rig.failure(), g.close())
+	}
+	return g, nil
+}
+
+// close ends the clients, and the cluster if the run has started one.
+func (g *generator) close() error {
+	var errs []error
+	for _, c := range g.conns {
+		errs = append(errs, c.Close())
+	}
+	return errors.Join(append(errs, g.rig.close())...)
+}
+
+// connect finds the leader and opens a session for each client.
+func (g *generator) connect(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, g.env.Timeout)
+	defer cancel()
+	dial, err := g.env.Dial(g.env.Credentials)
+	if err != nil {
+		return err
+	}
+	for range g.options.Connections {
+		c, err := client.New(client.Config{Endpoints: g.env.Endpoints, DialOptions: dial, SeparateCalls: g.options.SeparateCalls})
+		if err != nil {
+			return badOption("%v", err)
+		}
+		g.conns = append(g.conns, c)
+		if _, _, err := c.FindLeader(ctx); err != nil {
+			return err
+		}
+	}
+	g.sessions = make([]*client.Session, g.options.Clients)
+	opening, ctx := errgroup.WithContext(ctx)
+	opening.SetLimit(64)
+	for i := range g.sessions {
+		opening.Go(func() (err error) {
+			g.sessions[i], err = g.conns[i%len(g.conns)].OpenSession(ctx, "holdfast bench")
+			return err
+		})
+	}
+	return opening.Wait()
+}
+
+// submitAll submits the setup through the first session. The cluster must accept all of it.
+func (g *generator) submitAll(ctx context.Context, ts []command.Transition) error {
+	t := &tally{}
+	err := g.untilHalted(ctx, []*tally{t}, func(ctx context.Context) error {
+		st := g.sessions[0].Stream(ctx, client.StreamConfig{}, t.add)
+		var sendErr error
+		for chunk := range slices.Chunk(ts, 1024) {
+			if sendErr = st.Send(ctx, chunk); sendErr != nil {
+				break
+			}
+		}
+		if err := st.Close(ctx); err != nil {
+			return err
+		}
+		return sendErr
+	})
+	if err != nil {
+		return err
+	}
+	if n := t.rejected.Load(); n > 0 {
+		return fmt.Errorf("%d of %d transitions of the import were rejected: the cluster is not new; use --setup=false with the --accounts, --clients and --markets of the first run", n, len(ts))
+	}
+	return nil
+}
+
+// run makes all clients submit, and returns the report.
+func (g *generator) run(ctx context.Context) (*LoadReport, error) {
+	var measuring atomic.Bool
+	watching, err := g.watch(ctx, &measuring)
+	if err != nil {
+		return nil, err
+	}
+	tallies := make([]*tally, len(g.flows))
+	for i := range tallies {
+		tallies[i] = &tally{measuring: &measuring, watchers: watching}
+	}
+	var s *measurement
+	err = g.untilHalted(ctx, tallies, func(ctx context.Context) (err error) {
+		s, err = g.load(ctx, &measuring, tallies)
+		return err
+	})
+	watched, watchErr := watching.end()
+	if err = errors.Join(err, watchErr, g.rig.measureFloorAgain()); err != nil {
+		return nil, err
+	}
+	report := g.report(s, tallies)
+	report.Watch = watched
+	return report, nil
+}
+
+// load submits all flows until their time is over, and waits for all answers.
+func (g *generator) load(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
+	g.streams = nil // the streams of an earlier run are closed
+	if g.options.Mode == ModeStream {
+		for i, s := range g.sessions {
+			g.streams = append(g.streams, s.Stream(ctx, client.StreamConfig{Window: g.options.Window}, tallies[i].add))
+		}
+	}
+	sendCtx, stop := context.WithTimeout(ctx, g.options.Warmup+g.options.Duration)
+	defer stop()
+	pace := g.options.pace()
+	var clients errgroup.Group
+	for i, flow := range g.flows {
+		clients.Go(func() error {
+			if g.options.Mode == ModeUnary {
+				return unaryFlow(ctx, sendCtx, g.sessions[i], flow, pace, tallies[i])
+			}
+			return errors.Join(streamFlow(sendCtx, g.streams[i], g.options.Group, flow, pace), g.streams[i].Close(ctx))
+		})
+	}
+	s, err := g.measure(sendCtx, measuring, tallies)
+	stop()
+	return s, errors.Join(err, clients.Wait())
+}
+
+// measurement has the totals of the measured time.
+type measurement struct {
+	took     time.Duration
+	accepted uint64
+	rejected uint64
+	cpu      *CPUReport
+}
+
+// measure waits for the end of the warm-up, and then measures until ctx ends.
+func (g *generator) measure(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
+	pause(ctx, g.options.Warmup)
+	before, err := g.rig.processorTime()
+	if err != nil {
+		return nil, err
+	}
+	profiles := g.rig.profile(ctx, g.options.Rig.Profile, g.options.Duration)
+	start := time.Now()
+	measuring.Store(true)
+	g.watchProgress(ctx, tallies, start)
+	measuring.Store(false)
+	s := &measurement{took: time.Since(start)}
+	for _, t := range tallies {
+		s.accepted += t.accepted.Load()
+		s.rejected += t.rejected.Load()
+	}
+	after, err := g.rig.processorTime()
+	if err != nil {
+		return nil, err
+	}
+	s.cpu = after.since(before, s.accepted+s.rejected)
+	return s, profiles()
+}
+
+func (g *generator) report(s *measurement, tallies []*tally) *LoadReport {
+	o := g.options
+	var all latency.Histogram
+	for _, t := range tallies {
+		all.Merge(&t.latencies)
+	}
+	r := &LoadReport{
+		Mode: o.Mode, Clients: o.Clients, Connections: o.Connections, Group: o.Group, Window: o.Window, Seed: o.Seed,
+		Seconds: s.took.Seconds(), Acknowledged: s.accepted + s.rejected, Accepted: s.accepted, Rejected: s.rejected,
+		Latency: percentilesOf(&all),
+		Started: g.rig.report(), CPU: s.cpu,
+	}
+	if o.Mode == ModeUnary {
+		r.Group, r.Window = 1, 1
+	}
+	for _, st := range g.streams {
+		r.Reconnects += st.Reconnects()
+	}
+	r.TransitionsPerSecond = float64(r.Acknowledged) / s.took.Seconds()
+	return r
+}
+
+// unaryFlow submits one transition at a time until sendCtx or the flow ends.
+func unaryFlow(ctx, sendCtx context.Context, s *client.Session, flow workload.Flow, pace *rate.Limiter, t *tally) error {
+	var next command.Transition
+	for pace.Wait(sendCtx) == nil && flow.Next(&next) {
+		start := time.Now()
+		receipt, err := s.Submit(ctx, next)
+		if err != nil {
+			return err
+		}
+		t.count(time.Since(start), receipt)
+	}
+	return nil
+}
+
+// streamFlow sends groups until ctx or the flow ends.
+func streamFlow(ctx context.Context, st *client.Stream, size int, flow workload.Flow, pace *rate.Limiter) error {
+	chunk := make([]command.Transition, size)
+	for {
+		n := 0
+		for n < size && flow.Next(&chunk[n]) {
+			n++
+		}
+		if n == 0 || pace.WaitN(ctx, n) != nil {
+			return nil //nolint:nilerr // the flow or the time has ended
+		}
+		if err := st.Send(ctx, chunk[:n]); err != nil {
+			if ctx.Err() != nil {
+				return nil //nolint:nilerr // the time is up
+			}
+			return err
+		}
+	}
+}
+
+// pace limits the rate of all clients together. Its burst is one request.
+func (o *LoadOptions) pace() *rate.Limiter {
+	limit, burst := rate.Inf, o.Group
+	if o.Rate > 0 {
+		limit = rate.Limit(o.Rate)
+	}
+	if o.Mode == ModeUnary {
+		burst = 1
+	}
+	return rate.NewLimiter(limit, burst)
+}
+
+// watchProgress prints the progress every second until ctx ends. On a terminal it rewrites one line; elsewhere it
+// prints new lines.
+func (g *generator) watchProgress(ctx context.Context, tallies []*tally, start time.Time) {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	live := g.env.Terminal != nil
+	for {
+		select {
+		case <-ctx.Done():
+			if live {
+				g.env.Progress("")
+			}
+			return
+		case <-tick.C:
+		}
+		n := acknowledgedBy(tallies)
+		took := time.Since(start)
+		line := fmt.Sprintf("%4.0fs  %d transitions  %.0f/s", took.Seconds(), n, float64(n)/took.Seconds())
+		if live {
+			_, _ = fmt.Fprintf(g.env.Terminal, "\r%s", line)
+		} else {
+			g.env.Progress("%s", line)
+		}
+	}
+}
+
+// tally counts the results of one client. One goroutine writes it, and others may read the counters.
+type tally struct {
+	measuring          *atomic.Bool // if nil, all results count
+	watchers           *watchers
+	accepted, rejected atomic.Uint64
+	latencies          latency.Histogram // no other goroutine reads it until the client has ended
+}
+
+func (t *tally) add(r client.Result) { t.count(r.Latency, r.Receipts...) }
+
+func (t *tally) count(took time.Duration, receipts ...*pb.Receipt) {
+	if len(receipts) > 0 {
+		t.watchers.acknowledged(receipts[0].GetIndex())
+	}
+	if t.measuring != nil && !t.measuring.Load() {
+		return
+	}
+	accepted := uint64(0)
+	for _, receipt := range receipts {
+		if client.Accepted(receipt) {
+			accepted++
+		}
+	}
+	t.accepted.Add(accepted)
+	t.rejected.Add(uint64(len(receipts)) - accepted)
+	t.latencies.Add(took)
+}
+
+// acknowledgedBy returns the number of acknowledged transitions so far.
+func acknowledgedBy(tallies []*tally) (n uint64) {
+	for _, t := range tallies {
+		n += t.accepted.Load() + t.rejected.Load()
+	}
+	return n
+}
+
+// settle waits until every transition is sealed and every sealed batch is final. A batch may have to reach its
+// maximum age before it is sealed.
+func (g *generator) settle(ctx context.Context, limit time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not everything was final after %v (--settle)", limit))
+	defer cancel()
+	age := config.Default().Batches.MaxAge
+	pause(ctx, 2*age)
+	for {
+		heads, err := g.heads(ctx)
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if err != nil {
+			return errors.Join(err, g.rig.failure())
+		}
+		if heads.GetSealed() > 0 && heads.GetFinalized() == heads.GetSealed() {
+			return nil
+		}
+		pause(ctx, age)
+	}
+}
+
+func (g *generator) heads(ctx context.Context) (*pb.Heads, error) {
+	resp, err := client.Ask(ctx, g.conns[0], pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	return resp.GetHeads(), err
+}

@@ -1,0 +1,135 @@
+package bench
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
+)
+
+// A rig is a cluster that a load starts for itself. Its replicas are processes of this binary. A nil rig stands for
+// a cluster that already runs, and all methods of a nil rig do nothing.
+
+// rigStartLimit bounds the start of the replicas and the first election. The replicas compile the guest program during
+// this time.
+const rigStartLimit = time.Minute
+
+// RigOptions describe the cluster to start.
+type RigOptions struct {
+	Replicas  int // 0 to start none
+	LogStore  string
+	Executor  string // the value of zkvm.executor
+	Dir       string // for the cluster's files, which are kept; empty for a temporary directory
+	Profile   string // directory for profiles; empty to take none
+	TLS       bool
+	BlockTime time.Duration // of an L1 in this process; 0 for no L1
+}
+
+func (o *RigOptions) validate() error {
+	switch {
+	case o.Replicas == 0 && o.Profile != "":
+		return badOption("--profile needs --replicas")
+	case o.Replicas == 0 && o.TLS:
+		return badOption("--tls needs --replicas; for a running cluster use --credentials")
+	case o.Replicas == 0:
+		return nil
+	case !slices.Contains([]int{1, 3, 5}, o.Replicas):
+		return badOption("--replicas is %d; must be 1, 3 or 5", o.Replicas)
+	case !slices.Contains([]string{"boltdb", "wal"}, o.LogStore):
+		return badOption("--log-store is %q; must be boltdb or wal", o.LogStore)
+	case !slices.Contains([]string{config.ExecutorRun, config.ExecutorPaused, config.ExecutorNone}, o.Executor):
+		return badOption("--executor is %q; must be run, paused or none", o.Executor)
+	}
+	return nil
+}
+
+// RigReport describes a cluster that a load started, and the machine under it.
+type RigReport struct {
+	Replicas    int     `json:"replicas"`
+	LogStore    string  `json:"log_store"`
+	Executor    string  `json:"executor"`
+	TLS         bool    `json:"tls"`
+	FdatasyncMs float64 `json:"fdatasync_ms"`  // median of 4 KiB appends; the lower of the values before and after the load
+	RoundTripMs float64 `json:"round_trip_ms"` // median for one byte over TCP on loopback; likewise
+}
+
+type rig struct {
+	cluster *devnet.Cluster
+	options RigOptions
+	facts   RigReport
+}
+
+// startRig starts a cluster if the options ask for one. Otherwise it returns nil.
+func startRig(ctx context.Context, env Env, o RigOptions) (*rig, error) {
+	if o.Replicas == 0 {
+		return nil, nil //nolint:nilnil // the cluster runs already
+	}
+	r := &rig{options: o, facts: RigReport{Replicas: o.Replicas, LogStore: o.LogStore, Executor: o.Executor, TLS: o.TLS}}
+	var err error
+	if r.facts.FdatasyncMs, r.facts.RoundTripMs, err = o.floor(); err != nil {
+		return nil, err
+	}
+	exe, err := env.Executable()
+	if err != nil {
+		return nil, err
+	}
+	env.Progress("starting %d replicas, log store %s, executor %s", o.Replicas, o.LogStore, o.Executor)
+	r.cluster, err = devnet.StartCluster(ctx, devnet.ClusterOptions{
+		Replicas: o.Replicas, LogStore: o.LogStore, Dir: o.Dir, Executable: exe,
+		Executor: o.Executor, BlockTime: o.BlockTime, Profiles: o.Profile != "", TLS: o.TLS,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// floor measures the disk and the loopback. It writes next to the cluster's directory, to use the same disk.
+func (o *RigOptions) floor() (fdatasyncMs, roundTripMs float64, err error) {
+	beside := ""
+	if o.Dir != "" {
+		beside = filepath.Dir(filepath.Clean(o.Dir))
+	}
+	if fdatasyncMs, err = floor.Fdatasync(beside); err != nil {
+		return 0, 0, err
+	}
+	roundTripMs, err = floor.RoundTrip()
+	return fdatasyncMs, roundTripMs, err
+}
+
+// measureFloorAgain measures the floor once more after the load, and keeps the lower values. Otherwise a disk that was slow during
+// the first measurement would make all latencies look good.
+func (r *rig) measureFloorAgain() error {
+	if r == nil {
+		return nil
+	}
+	fdatasync, roundTrip, err := r.options.floor()
+	r.facts.FdatasyncMs = min(r.facts.FdatasyncMs, fdatasync)
+	r.facts.RoundTripMs = min(r.facts.RoundTripMs, roundTrip)
+	return err
+}
+
+func (r *rig) close() error {
+	if r == nil {
+		return nil
+	}
+	return r.cluster.Close()
+}
+
+func (r *rig) failure() error {
+	if r == nil {
+		return nil
+	}
+	return r.cluster.Failure()
+}
+
+func (r *rig) report() *RigReport {
+	if r == nil {
+		return nil
+	}
+	return &r.facts
+}

@@ -1,0 +1,113 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
+)
+
+// Modes of a load.
+const (
+	ModeStream = "stream" // groups on a pipelined stream
+	ModeUnary  = "unary"  // one transition per call, one call at a time
+)
+
+// LoadOptions describe a load, and the cluster that it runs on.
+type LoadOptions struct {
+	Duration      time.Duration // of the measurement
+	Warmup        time.Duration // of the load before the measurement
+	Clients       int           // sessions
+	Connections   int           // shared by the clients
+	Mode          string        // ModeStream or ModeUnary
+	Group         int           // ModeStream: transitions in one request
+	Window        int           // ModeStream: unanswered requests of a client
+	SeparateCalls bool          // ModeUnary: one gRPC call for each transition
+	Rate          int           // most transitions per second of all clients together; 0 for no limit
+	Seed          uint64
+	Accounts      int
+	Markets       int
+	Watchers      int  // clients that watch the book of market 1
+	Setup         bool // whether Submit imports assets, markets and accounts first; the other loads always do
+	Rig           RigOptions
+}
+
+func (o *LoadOptions) validate() error {
+	switch {
+	case o.Mode != ModeStream && o.Mode != ModeUnary:
+		return badOption("--mode is %q; must be %s or %s", o.Mode, ModeStream, ModeUnary)
+	case o.Clients < 1 || o.Connections < 1 || o.Connections > o.Clients:
+		return badOption("--clients must be at least 1, and --connections 1 to --clients")
+	case o.Group < 1 || o.Group > 2048 || o.Window < 1:
+		return badOption("--group must be 1 to 2048 and --window at least 1")
+	case o.Duration <= 0 || o.Warmup < 0 || o.Rate < 0 || o.Watchers < 0:
+		return badOption("--duration must be positive, --warmup, --rate and --watchers not negative")
+	}
+	return o.Rig.validate()
+}
+
+// LoadReport has the figures of one load.
+type LoadReport struct {
+	Mode                 string       `json:"mode"`
+	Clients              int          `json:"clients"`
+	Connections          int          `json:"connections"`
+	Group                int          `json:"group"`  // transitions in a request
+	Window               int          `json:"window"` // unanswered requests of a client
+	Seed                 uint64       `json:"seed"`
+	Seconds              float64      `json:"seconds"`
+	Acknowledged         uint64       `json:"transitions_acknowledged"`
+	Accepted             uint64       `json:"transitions_accepted"`
+	Rejected             uint64       `json:"transitions_rejected"`
+	TransitionsPerSecond float64      `json:"transitions_per_second"`
+	Latency              Percentiles  `json:"latency_ms"` // of a request
+	Reconnects           int          `json:"reconnects"`
+	Started              *RigReport   `json:"started,omitempty"` // nil for a cluster that already ran
+	CPU                  *CPUReport   `json:"cpu_us_per_transition,omitempty"`
+	Watch                *WatchReport `json:"watch,omitempty"`
+}
+
+// Percentiles are latencies in milliseconds.
+type Percentiles struct {
+	P50 float64 `json:"p50"`
+	P90 float64 `json:"p90"`
+	P99 float64 `json:"p99"`
+	Max float64 `json:"max"`
+}
+
+func percentilesOf(h *latency.Histogram) Percentiles {
+	return Percentiles{P50: h.Percentile(50), P90: h.Percentile(90), P99: h.Percentile(99), Max: h.Percentile(100)}
+}
+
+func (p Percentiles) String() string {
+	return fmt.Sprintf("%.2f / %.2f / %.2f / %.2f ms", p.P50, p.P90, p.P99, p.Max)
+}
+
+// Submit runs a generated order flow against the cluster of env, or against one that it starts.
+func Submit(ctx context.Context, env Env, o LoadOptions, show func(*LoadReport) error) (err error) {
+	if err = o.validate(); err != nil {
+		return err
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(clientGCPercent)) // so that the clients' garbage collection does not distort the figures
+	g, setup, err := newGenerator(ctx, env, o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, g.close()) }()
+	if err = g.connect(ctx); err != nil {
+		return errors.Join(err, g.rig.failure())
+	}
+	if o.Setup {
+		env.Progress("importing %d markets and at least %d accounts", o.Markets, o.Accounts)
+		if err = g.submitAll(ctx, setup); err != nil {
+			return err
+		}
+	}
+	report, err := g.run(ctx)
+	if err != nil {
+		return errors.Join(err, g.rig.failure())
+	}
+	return show(report)
+}
