@@ -14,7 +14,7 @@ import (
 )
 
 // findAccount reads the account that a command line names by its id or by its L1 address.
-func (a *app) findAccount(ctx context.Context, name string) (*pb.GetAccountResponse, error) {
+func findAccount(ctx context.Context, rem *remote, name string) (*pb.GetAccountResponse, error) {
 	req := &pb.GetAccountRequest{}
 	var err error
 	if strings.HasPrefix(name, "0x") {
@@ -25,22 +25,22 @@ func (a *app) findAccount(ctx context.Context, name string) (*pb.GetAccountRespo
 	} else if req.Account, err = strconv.ParseUint(name, 10, 64); err != nil {
 		return nil, usage("%q is neither an account's id nor an L1 address (0x and 40 hexadecimal digits)", name)
 	}
-	return ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
+	return ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
 }
 
-func (a *app) balancesOf(ctx context.Context, account uint64) (*pb.ListBalancesResponse, error) {
-	return ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: account})
+func listBalances(ctx context.Context, rem *remote, account uint64) (*pb.ListBalancesResponse, error) {
+	return ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, &pb.ListBalancesRequest{Account: account})
 }
 
 func newAccount(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "account ID|ADDRESS", Short: "Show an account's id, L1 address and balances", Args: exactArgs("ID|ADDRESS"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := a.findAccount(cmd.Context(), args[0])
+			found, err := findAccount(cmd.Context(), a.remote, args[0])
 			if err != nil {
 				return err
 			}
-			balances, err := a.balancesOf(cmd.Context(), found.GetAccount().GetId())
+			balances, err := listBalances(cmd.Context(), a.remote, found.GetAccount().GetId())
 			if err != nil {
 				return err
 			}
@@ -62,13 +62,13 @@ func newBalances(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id := state.FeeAccount // it has balances, and no record of an account
 			if args[0] != "0" {
-				found, err := a.findAccount(cmd.Context(), args[0])
+				found, err := findAccount(cmd.Context(), a.remote, args[0])
 				if err != nil {
 					return err
 				}
 				id = found.GetAccount().GetId()
 			}
-			balances, err := a.balancesOf(cmd.Context(), id)
+			balances, err := listBalances(cmd.Context(), a.remote, id)
 			if err != nil {
 				return err
 			}

@@ -26,16 +26,16 @@ func newAnchor(a *app) *cobra.Command {
 		newAnchorList(a), newAnchorShow(a), newAnchorRetry(a), newAnchorCancel(a))
 }
 
-// anchors asks any replica, because all replicas have the same anchors in flight.
-func (a *app) anchors(ctx context.Context) (*pb.ListAnchorsResponse, error) {
-	return ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListAnchors, &pb.ListAnchorsRequest{})
+// listAnchors asks any replica, because all replicas have the same anchors in flight.
+func listAnchors(ctx context.Context, rem *remote) (*pb.ListAnchorsResponse, error) {
+	return ask(ctx, rem, pb.NewAdminServiceClient, pb.AdminServiceClient.ListAnchors, &pb.ListAnchorsRequest{})
 }
 
 func newAnchorList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List L1 transactions whose block is not finalized", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := a.anchors(cmd.Context())
+			resp, err := listAnchors(cmd.Context(), a.remote)
 			if err != nil {
 				return err
 			}
@@ -103,7 +103,7 @@ func newAnchorShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			resp, err := a.anchors(cmd.Context())
+			resp, err := listAnchors(cmd.Context(), a.remote)
 			if err != nil {
 				return err
 			}
@@ -111,16 +111,16 @@ func newAnchorShow(a *app) *cobra.Command {
 			if i < 0 {
 				return notFound("no %s anchor in flight has nonce %d: it is final already or never existed; see `holdfast anchor list`", args[0], nonce)
 			}
-			return a.printAnchor(resp.GetAnchors()[i])
+			return printAnchor(a.output, resp.GetAnchors()[i])
 		},
 	}
 }
 
-func (a *app) printAnchor(x *pb.InFlightAnchor) error {
+func printAnchor(out *output, x *pb.InFlightAnchor) error {
 	doc := document(x)
 	gas := estimated(x)
 	doc["estimated_gas"] = gas
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "anchor", fmt.Sprintf("%s of batches %s, nonce %d", nameOf(x.GetKind()), anchorBatches(x), x.GetNonce()))
 		row(w, "account", "0x"+hex.EncodeToString(x.GetAccount()))
 		row(w, "epoch", x.GetEpoch())
@@ -204,13 +204,13 @@ func newAnchorOrder(a *app, use, short, long string,
 			if strings.TrimSpace(reason) == "" {
 				return usage("--reason must say why; the audit trail keeps it")
 			}
-			x, err := obtain(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*pb.InFlightAnchor, error) {
+			x, err := obtain(cmd.Context(), a.remote, func(ctx context.Context, c *client.Client) (*pb.InFlightAnchor, error) {
 				return call(ctx, c, kind, nonce, reason)
 			})
 			if err != nil {
 				return err
 			}
-			return a.printAnchor(x)
+			return printAnchor(a.output, x)
 		},
 	}
 	c.Flags().StringVar(&reason, "reason", "", "why; kept in the audit trail")

@@ -28,9 +28,9 @@ func newAudit(a *app) *cobra.Command {
 			"is interrupted. As JSON these are one entry a line.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if follow {
-				return a.followAudit(cmd.Context(), after)
+				return followAudit(cmd.Context(), a, after)
 			}
-			resp, err := a.audit(cmd.Context(), after, limit)
+			resp, err := readAudit(cmd.Context(), a.remote, after, limit)
 			if err != nil {
 				return err
 			}
@@ -47,21 +47,21 @@ func newAudit(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) audit(ctx context.Context, after uint64, limit uint32) (*pb.AuditResponse, error) {
-	return ask(ctx, a, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{After: after, Limit: limit})
+func readAudit(ctx context.Context, rem *remote, after uint64, limit uint32) (*pb.AuditResponse, error) {
+	return ask(ctx, rem, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{After: after, Limit: limit})
 }
 
 // followAudit returns nil when its context ends.
-func (a *app) followAudit(ctx context.Context, after uint64) error {
+func followAudit(ctx context.Context, a *app, after uint64) error {
 	for first := true; ; first = false {
-		resp, err := a.audit(ctx, after, 0)
+		resp, err := readAudit(ctx, a.remote, after, 0)
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // an interrupt is how following ends
 		}
 		if err != nil {
 			return err
 		}
-		if err := a.auditLines(resp.GetEntries(), first); err != nil {
+		if err := printAuditLines(a.output, resp.GetEntries(), first); err != nil {
 			return err
 		}
 		if n := len(resp.GetEntries()); n > 0 {
@@ -71,9 +71,9 @@ func (a *app) followAudit(ctx context.Context, after uint64) error {
 	}
 }
 
-func (a *app) auditLines(entries []*pb.AuditEntry, heading bool) error {
-	if a.format == "json" {
-		lines := a.documents()
+func printAuditLines(out *output, entries []*pb.AuditEntry, heading bool) error {
+	if out.format == "json" {
+		lines := out.documents()
 		for _, e := range entries {
 			if err := lines.Encode(document(e)); err != nil {
 				return err
@@ -81,7 +81,7 @@ func (a *app) auditLines(entries []*pb.AuditEntry, heading bool) error {
 		}
 		return nil
 	}
-	return tabulate(a.out, func(w io.Writer) { auditRows(w, entries, heading) })
+	return tabulate(out.stdout, func(w io.Writer) { auditRows(w, entries, heading) })
 }
 
 func auditRows(w io.Writer, entries []*pb.AuditEntry, heading bool) {

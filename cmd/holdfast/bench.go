@@ -35,8 +35,8 @@ func benchEnv(a *app) bench.Env {
 			return nil
 		},
 	}
-	if terminal(a.err) {
-		env.Terminal = a.err
+	if terminal(a.stderr) {
+		env.Terminal = a.stderr
 	}
 	return env
 }

@@ -64,13 +64,13 @@ func (d *bookDocument) rows(w io.Writer) {
 }
 
 // readBook imports a book file into a state of its own, which no replica runs.
-func (a *app) readBook(path string) (*fsm.Replayer, fsm.Imported, error) {
+func readBook(out *output, path string) (*fsm.Replayer, fsm.Imported, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fsm.Imported{}, fmt.Errorf("open the book: %w", err)
 	}
 	defer f.Close() //nolint:errcheck // read only
-	a.progress("importing %s", path)
+	out.progress("importing %s", path)
 	state, what, err := fsm.ImportBook(machineConfig(), f)
 	if _, wrong := errors.AsType[*book.LineError](err); wrong {
 		err = usage("%s: %w; nothing was imported: correct that line and begin again", path, err)
@@ -105,7 +105,7 @@ includes the amount that its account's orders lock. A SUPPLY is the sum of its a
 balances. Among orders at the same price the first has priority. The number of an
 order's record becomes the order's id.`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			_, what, err := a.readBook(args[0])
+			_, what, err := readBook(a.output, args[0])
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ created with this book's root.`,
 			if err != nil {
 				return err
 			}
-			state, what, err := a.readBook(args[0])
+			state, what, err := readBook(a.output, args[0])
 			if err != nil {
 				return err
 			}

@@ -45,7 +45,7 @@ queue stay behind with the old history. Collected fees go to the account of --fe
 			if err != nil {
 				return recoveryError(err)
 			}
-			_, what, err := a.readBook(to)
+			_, what, err := readBook(a.output, to)
 			if err != nil {
 				return err
 			}

@@ -124,9 +124,9 @@ func newDeposit(a *app) *cobra.Command {
 				if account == "" {
 					to = x.signer.Address()
 				}
-				return a.deposit(ctx, x, asset, units, to, func() (*uint64, string) {
+				return sendDeposit(ctx, a.output, x, asset, units, to, func() (*uint64, string) {
 					// Not ctx: the wait may go beyond the time limit of L1.
-					return a.depositAccount(cmd.Context(), addressText(to), x.now.State.Lineage, wait)
+					return depositAccount(cmd.Context(), a.remote, addressText(to), x.now.State.Lineage, wait)
 				})
 			})
 		},
@@ -138,7 +138,7 @@ func newDeposit(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string)) error {
+func sendDeposit(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string)) error {
 	token, err := x.contract.Token(ctx, asset, layer1.Latest)
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64
 	if err != nil {
 		return err
 	}
-	if err = a.allowPayment(ctx, x, asset, units, amount, token.Address); err != nil {
+	if err = allowPayment(ctx, out, x, asset, units, amount, token.Address); err != nil {
 		return err
 	}
 	index, receipt, err := x.contract.Deposit(ctx, x.signer, token.Address, to, amount)
@@ -161,10 +161,10 @@ func (a *app) deposit(ctx context.Context, x *wallet, asset uint32, units uint64
 		return err
 	}
 	doc := map[string]any{"index": index, "block": receipt.Block, "transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "account": addressText(to)}
-	a.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
+	out.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
 	var accountText string
 	doc["account_id"], accountText = account()
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "deposit", index)
 		row(w, "L1 block", receipt.Block)
 		row(w, "transaction", doc["transaction"])
@@ -194,14 +194,14 @@ func newClaim(a *app) *cobra.Command {
 				}
 			}
 			return w.run(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				claim, err := a.proveWithdrawal(ctx, index, batch)
+				claim, err := proveWithdrawal(ctx, a.remote, index, batch)
 				if err != nil {
 					return err
 				}
 				if recipient == nil {
 					recipient = (*[20]byte)(&claim.Withdrawal.Address)
 				}
-				return a.claim(ctx, x, &claim, *recipient)
+				return sendClaim(ctx, a.output, x, &claim, *recipient)
 			})
 		},
 	}
@@ -211,7 +211,7 @@ func newClaim(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]byte) error {
+func sendClaim(ctx context.Context, out *output, x *wallet, claim *client.Claim, to [20]byte) error {
 	paid, err := x.contract.IsClaimed(ctx, claim.Withdrawal.Index, layer1.Latest)
 	if err != nil {
 		return err
@@ -219,7 +219,7 @@ func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]
 	if paid {
 		return fmt.Errorf("withdrawal %d: it is paid already", claim.Withdrawal.Index)
 	}
-	a.progress("withdrawal %d: %d units of asset %d to %s", claim.Withdrawal.Index, claim.Withdrawal.Amount, claim.Withdrawal.Asset, addressText(to))
+	out.progress("withdrawal %d: %d units of asset %d to %s", claim.Withdrawal.Index, claim.Withdrawal.Amount, claim.Withdrawal.Asset, addressText(to))
 	receipt, err := x.contract.Claim(ctx, x.signer, claim.Header, claim.Withdrawal, claim.Proof, to)
 	if err != nil {
 		return err
@@ -228,7 +228,7 @@ func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]
 		"index": claim.Withdrawal.Index, "batch": claim.Header.Number, "block": receipt.Block,
 		"transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "paid_to": addressText(to),
 	}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "withdrawal", claim.Withdrawal.Index)
 		row(w, "batch", claim.Header.Number)
 		row(w, "asset", claim.Withdrawal.Asset)
@@ -239,8 +239,8 @@ func (a *app) claim(ctx context.Context, x *wallet, claim *client.Claim, to [20]
 	})
 }
 
-func (a *app) proveWithdrawal(ctx context.Context, index, batch uint64) (client.Claim, error) {
-	return obtain(ctx, a, func(ctx context.Context, c *client.Client) (client.Claim, error) {
+func proveWithdrawal(ctx context.Context, rem *remote, index, batch uint64) (client.Claim, error) {
+	return obtain(ctx, rem, func(ctx context.Context, c *client.Client) (client.Claim, error) {
 		return c.ProveWithdrawal(ctx, index, batch)
 	})
 }
@@ -271,7 +271,7 @@ func newWithdrawalsList(a *app) *cobra.Command {
 					return err
 				}
 			}
-			resp, err := ask(cmd.Context(), a, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
+			resp, err := ask(cmd.Context(), a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
 			if err != nil {
 				return err
 			}
@@ -298,40 +298,40 @@ func newWithdrawalsProve(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			claim, err := a.proveWithdrawal(cmd.Context(), index, batch)
+			claim, err := proveWithdrawal(cmd.Context(), a.remote, index, batch)
 			if err != nil {
 				return err
 			}
-			return a.printClaim(&claim)
+			return printClaim(a.output, &claim)
 		},
 	}
 	c.Flags().Uint64Var(&batch, "batch", 0, "batch of the withdrawal, from its receipt; needed only if the replica does not know it")
 	return c
 }
 
-func (a *app) printClaim(claim *client.Claim) error {
-	header, w, p := hex.EncodeToString(claim.Header.Append(nil)), &claim.Withdrawal, &claim.Proof
+func printClaim(out *output, claim *client.Claim) error {
+	header, x, p := hex.EncodeToString(claim.Header.Append(nil)), &claim.Withdrawal, &claim.Proof
 	siblings := make([]string, len(p.Siblings))
 	for i := range p.Siblings {
 		siblings[i] = hex.EncodeToString(p.Siblings[i][:])
 	}
 	doc := map[string]any{
 		"batch": claim.Header.Number, "head": nameOf(claim.Head), "header": header,
-		"withdrawal": map[string]any{"index": w.Index, "asset": w.Asset, "account": hex.EncodeToString(w.Address[:]), "amount": w.Amount},
+		"withdrawal": map[string]any{"index": x.Index, "asset": x.Asset, "account": hex.EncodeToString(x.Address[:]), "amount": x.Amount},
 		"proof":      map[string]any{"position": p.Position, "count": p.Count, "siblings": siblings},
 	}
-	return a.print(doc, func(out io.Writer) {
-		row(out, "withdrawal", w.Index)
-		row(out, "asset", w.Asset)
-		row(out, "amount", w.Amount)
-		row(out, "account", hex.EncodeToString(w.Address[:]))
-		row(out, "batch", claim.Header.Number)
-		row(out, "head", nameOf(claim.Head))
-		row(out, "header", header)
-		row(out, "position", fmt.Sprintf("%d of %d", p.Position, p.Count))
+	return out.print(doc, func(w io.Writer) {
+		row(w, "withdrawal", x.Index)
+		row(w, "asset", x.Asset)
+		row(w, "amount", x.Amount)
+		row(w, "account", hex.EncodeToString(x.Address[:]))
+		row(w, "batch", claim.Header.Number)
+		row(w, "head", nameOf(claim.Head))
+		row(w, "header", header)
+		row(w, "position", fmt.Sprintf("%d of %d", p.Position, p.Count))
 		for _, s := range siblings {
-			row(out, "sibling", s)
+			row(w, "sibling", s)
 		}
-		row(out, "the contract pays the withdrawal once the batch is verified on L1")
+		row(w, "the contract pays the withdrawal once the batch is verified on L1")
 	})
 }

@@ -18,11 +18,11 @@ const (
 
 // depositAccount finds the account of an address in the cluster of a lineage, and waits for a first deposit to open it.
 // The id is nil if the account is not known. text says the result in words.
-func (a *app) depositAccount(ctx context.Context, address string, lineage [16]byte, wait time.Duration) (id *uint64, text string) {
+func depositAccount(ctx context.Context, rem *remote, address string, lineage [16]byte, wait time.Duration) (id *uint64, text string) {
 	later := "; `holdfast account " + address + "` shows it"
-	brief := a.within(min(a.timeout, lookupLimit))
+	brief := rem.within(min(rem.timeout, lookupLimit))
 	for end := time.Now().Add(wait); ; pause(ctx, lookupInterval) {
-		found, err := brief.findAccount(ctx, address)
+		found, err := findAccount(ctx, brief, address)
 		switch {
 		case err == nil && lineage != [16]byte{} && !bytes.Equal(found.GetPosition().GetLineage(), lineage[:]):
 			return nil, "unknown, because the cluster at --endpoints does not anchor in this contract"

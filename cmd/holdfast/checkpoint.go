@@ -25,7 +25,7 @@ func newCheckpoint(a *app) *cobra.Command {
 }
 
 // withCheckpoints runs fn on the archive of a configuration.
-func (a *app) withCheckpoints(ctx context.Context, file string, fn func(*config.Config, *recovery.Checkpoints) error) (err error) {
+func withCheckpoints(ctx context.Context, a *app, file string, fn func(*config.Config, *recovery.Checkpoints) error) (err error) {
 	if file == "" {
 		return usage("--config must name a replica's configuration: its section da names the archive")
 	}
@@ -49,7 +49,7 @@ the archive. It does not write chunks again that the archive has already, from a
 checkpoint or from an interrupted transfer. A large state may need a longer --timeout.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var made *pb.CreateCheckpointResponse
-			err := a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				return c.CreateCheckpoint(ctx, func(next *pb.CreateCheckpointResponse) error {
 					made = next
 					a.progress("%d bytes are in the archive", next.GetDoneBytes())
@@ -74,7 +74,7 @@ func newCheckpointList(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the archive's checkpoints, newest first", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withCheckpoints(cmd.Context(), file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 				list, err := cs.List(cmd.Context())
 				if err != nil {
 					return err
@@ -113,7 +113,7 @@ func newCheckpointInspect(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "inspect NAME", Short: "Show a checkpoint's manifest", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.withCheckpoints(cmd.Context(), file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 				m, err := cs.Load(cmd.Context(), args[0])
 				if err != nil {
 					return err
@@ -147,8 +147,8 @@ func newCheckpointVerify(a *app) *cobra.Command {
 every root and digest, and compares the batch's header hash with the contract's
 (--no-l1 leaves that out).`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.withCheckpoints(cmd.Context(), file, func(cfg *config.Config, cs *recovery.Checkpoints) error {
-				return a.verifyCheckpoint(cmd.Context(), cs, args[0], file, cfg.Anchoring() && !noL1)
+			return withCheckpoints(cmd.Context(), a, file, func(cfg *config.Config, cs *recovery.Checkpoints) error {
+				return verifyCheckpoint(cmd.Context(), a, cs, args[0], file, cfg.Anchoring() && !noL1)
 			})
 		},
 	}
@@ -157,7 +157,7 @@ every root and digest, and compares the batch's header hash with the contract's
 	return c
 }
 
-func (a *app) verifyCheckpoint(ctx context.Context, cs *recovery.Checkpoints, name, file string, askL1 bool) error {
+func verifyCheckpoint(ctx context.Context, a *app, cs *recovery.Checkpoints, name, file string, askL1 bool) error {
 	m, err := cs.Load(ctx, name)
 	if err != nil {
 		return err
@@ -207,7 +207,7 @@ interrupted export goes on after the last whole chunk when it is run again.`,
 			if out == "" {
 				return usage("--out must name a file")
 			}
-			return a.withCheckpoints(cmd.Context(), file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 				m, err := cs.Load(cmd.Context(), args[0])
 				if err != nil {
 					return err
@@ -238,7 +238,7 @@ func newCheckpointPrune(a *app) *cobra.Command {
 			if r.Keep < 1 {
 				return usage("--keep must be at least 1")
 			}
-			return a.withCheckpoints(cmd.Context(), file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 				p, err := cs.Prune(cmd.Context(), r, time.Now(), dry)
 				if err != nil {
 					return err

@@ -104,12 +104,12 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 }
 
 // completeMembers completes the names of the cluster's members.
-func (a *app) completeMembers(c *cobra.Command, args []string, _ string) (names []cobra.Completion, d cobra.ShellCompDirective) {
+func (rem *remote) completeMembers(c *cobra.Command, args []string, _ string) (names []cobra.Completion, d cobra.ShellCompDirective) {
 	d = cobra.ShellCompDirectiveNoFileComp
 	if len(args) > 0 {
 		return nil, d
 	}
-	_ = a.within(completionPatience).withClient(c.Context(), nil, func(ctx context.Context, c *client.Client) error {
+	_ = rem.within(completionPatience).withClient(c.Context(), func(ctx context.Context, c *client.Client) error {
 		resp, err := listMembers(ctx, c)
 		for _, m := range resp.GetMembers() {
 			if textfile.Printable(m.GetId()) != m.GetId() {
@@ -135,7 +135,7 @@ func (a *app) completeCheckpoints(c *cobra.Command, args []string, _ string) (na
 	}
 	ctx, cancel := context.WithTimeout(c.Context(), completionPatience)
 	defer cancel()
-	_ = a.withCheckpoints(ctx, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+	_ = withCheckpoints(ctx, a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 		list, err := cs.List(ctx)
 		for _, m := range list {
 			if textfile.Printable(m.Name) == m.Name {

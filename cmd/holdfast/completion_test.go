@@ -12,7 +12,7 @@ import (
 // issue "CLI: completion": each row of the table is of a place that there is, and where words are offered the default is one
 // of them: what is typed by hand and what is completed are the same.
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
-	a := &app{out: io.Discard, err: io.Discard}
+	a := newApp(nil, nil, io.Discard, io.Discard)
 	root := newRoot(a)
 	used := addCompletions(a, newBare(a))
 	for place := range completions(a) {
@@ -56,7 +56,7 @@ func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 
 // No command is beside the headings of the help, and each says what it is for.
 func TestEveryCommandHasItsHeading(t *testing.T) {
-	for _, c := range newRoot(&app{}).Commands() {
+	for _, c := range allCommands().Commands() {
 		if c.GroupID == "" && c.Name() != "completion" && c.Name() != "help" {
 			t.Errorf("%s is under no heading", c.Name())
 		}
@@ -78,5 +78,5 @@ func TestHelpOfFlagsNamesNoCommandAsAValue(t *testing.T) {
 			walk(sub)
 		}
 	}
-	walk(newRoot(&app{}))
+	walk(allCommands())
 }

@@ -4,8 +4,6 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
-
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 )
 
 func newConfig(a *app) *cobra.Command {
@@ -22,13 +20,6 @@ type configFlags struct {
 func (f *configFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.file, "config", "", "YAML file; without one, the defaults of a single replica")
 	c.Flags().StringArrayVar(&f.set, "set", nil, "override one key, as path=value (repeatable)")
-}
-
-// loadConfig reads a replica's configuration file, and applies the environment and the overrides to it.
-func (a *app) loadConfig(file string, set []string) (*config.Config, error) {
-	return config.Load(config.Sources{
-		File: file, Env: a.env, Set: set, Arguments: a.args, Warn: func(w config.Fault) { a.progress("warning: %s", w) },
-	})
 }
 
 func newConfigCheck(a *app) *cobra.Command {
@@ -57,20 +48,20 @@ func newConfigPrint(a *app) *cobra.Command {
 			}
 			inForce := cfg.InForce()
 			if a.format == "json" {
-				return printed(a, inForce.JSON)
+				return printed(a.output, inForce.JSON)
 			}
-			return printed(a, inForce.YAML)
+			return printed(a.output, inForce.YAML)
 		},
 	}
 	flags.add(c)
 	return c
 }
 
-func printed[T string | []byte](a *app, encode func() (T, error)) error {
+func printed[T string | []byte](out *output, encode func() (T, error)) error {
 	text, err := encode()
 	if err != nil {
 		return err
 	}
-	_, err = a.out.Write([]byte(text))
+	_, err = out.stdout.Write([]byte(text))
 	return err
 }

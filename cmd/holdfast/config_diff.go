@@ -22,8 +22,8 @@ func newConfigDiff(a *app) *cobra.Command {
 		Long: "Diff compares the configurations that the replicas started with. It leaves out addresses, directories and other\n" +
 			"keys of a host. It ends with status 1 if a key differs, and with 3 if a replica does not answer.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
-				of, silent, err := a.runningValues(ctx, c)
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				of, silent, err := runningValues(ctx, a.remote, c)
 				if err != nil {
 					return err
 				}
@@ -45,9 +45,9 @@ func newConfigDiff(a *app) *cobra.Command {
 }
 
 // runningValues returns the configuration of each replica by its name, and the endpoints that do not answer.
-func (a *app) runningValues(ctx context.Context, c *client.Client) (of map[string]config.Values, silent []string, err error) {
+func runningValues(ctx context.Context, rem *remote, c *client.Client) (of map[string]config.Values, silent []string, err error) {
 	of = map[string]config.Values{}
-	for _, rs := range a.collectStatus(ctx, c).Replicas {
+	for _, rs := range collectStatus(ctx, rem, c).Replicas {
 		if rs.Error != "" {
 			silent = append(silent, rs.Endpoint)
 			continue

@@ -20,7 +20,7 @@ func newConfigLogLevel(a *app) *cobra.Command {
 			"restarts. `config set log.level` changes the level of the whole cluster, and lasts.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			before := map[string]string{}
-			err := a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) (err error) {
+			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
 				for _, endpoint := range a.endpoints {
 					resp, failed := client.AskAt(ctx, c, endpoint, pb.NewAdminServiceClient, pb.AdminServiceClient.SetLogLevel, &pb.SetLogLevelRequest{Level: args[0]})
 					if failed != nil {

@@ -19,7 +19,7 @@ func newConfigList(a *app) *cobra.Command {
 		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
 			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
 			if err != nil {
 				return err
 			}
@@ -49,7 +49,7 @@ func newConfigSet(a *app) *cobra.Command {
 			if value == "" {
 				return usage("the value is empty; `holdfast config unset %s` takes a value back", args[0])
 			}
-			return a.changeSetting(cmd.Context(), args[0], value)
+			return changeSetting(cmd.Context(), a, args[0], value)
 		},
 	}
 }
@@ -61,7 +61,7 @@ func newConfigUnset(a *app) *cobra.Command {
 			if err := liveKey(args[0]); err != nil {
 				return err
 			}
-			return a.changeSetting(cmd.Context(), args[0], "")
+			return changeSetting(cmd.Context(), a, args[0], "")
 		},
 	}
 }
@@ -74,8 +74,8 @@ func liveKey(key string) error {
 	return usage("%q is not a key that can be changed while the cluster runs; those are %s", key, strings.Join(cursor.SettingKeys(), ", "))
 }
 
-func (a *app) changeSetting(ctx context.Context, key, value string) error {
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Name: key, Value: value})
+func changeSetting(ctx context.Context, a *app, key, value string) error {
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Name: key, Value: value})
 	if err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ needs nonces of its own. Owner and guardian default to the account that deploys.
 				return usage("%v", err)
 			}
 			return chain.withChain(cmd.Context(), a, false, func(ctx context.Context, client *layer1.Client, _ *layer1.Contract) error {
-				return a.deploy(ctx, client, signer, p, dry)
+				return deployContract(ctx, a.output, client, signer, p, dry)
 			})
 		},
 	}
@@ -177,21 +177,21 @@ type deployed struct {
 	Block    uint64 `json:"block"`
 }
 
-func (a *app) deploy(ctx context.Context, client *layer1.Client, signer layer1.Signer, p layer1.DeployParams, dry bool) error {
+func deployContract(ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer, p layer1.DeployParams, dry bool) error {
 	if dry {
 		o, e, prices, err := layer1.EstimateDeploy(ctx, client, signer.Address(), p)
 		if err != nil {
 			return err
 		}
-		return a.printOrder(o, "", signer.Address(), e, prices)
+		return printDryRun(out, o, "", signer.Address(), e, prices)
 	}
-	a.progress("deploying from %s", addressText(signer.Address()))
+	out.progress("deploying from %s", addressText(signer.Address()))
 	d, err := layer1.Deploy(ctx, client, signer, p)
 	if err != nil {
 		return err
 	}
 	doc := deployed{addressText(d.Contract), addressText(d.Verifier), d.Block}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
 		row(w, "verifier", doc.Verifier)
 		row(w, "block", doc.Block)
@@ -209,9 +209,9 @@ type orderDocument struct {
 	Wei      string `json:"wei"`
 }
 
-func (a *app) printOrder(o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices) error {
+func printDryRun(out *output, o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices) error {
 	doc := orderDocument{o.Name, to, addressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, e.Wei(prices).String()}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "order", doc.Order+" (dry run, nothing was sent)")
 		row(w, "from", doc.From)
 		row(w, "to", doc.To)
@@ -257,7 +257,7 @@ root.`,
 			if at != layer1.Latest && at != layer1.Safe && at != layer1.Finalized {
 				return usage("--level is %q; must be latest, safe or finalized", level)
 			}
-			book, err := a.readGenesis(path)
+			book, err := readGenesis(a.output, path)
 			if err != nil {
 				return err
 			}
@@ -277,7 +277,7 @@ root.`,
 				if err != nil {
 					return err
 				}
-				return a.printContract(c, seen, book, assets)
+				return printContract(a.output, c, seen, book, assets)
 			})
 		},
 	}
@@ -287,7 +287,7 @@ root.`,
 	return c
 }
 
-func (a *app) printContract(c *layer1.Contract, seen layer1.Inspection, book *genesisBook, assets []holdingDocument) error {
+func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, book *genesisBook, assets []holdingDocument) error {
 	s := seen.State
 	doc := contractDocument{
 		Contract: addressText(c.Address()), Block: seen.Block.Number, GenesisRoot: hex.EncodeToString(book.root[:]), Lineage: hex.EncodeToString(s.Lineage[:]), Epoch: s.Epoch,
@@ -296,7 +296,7 @@ func (a *app) printContract(c *layer1.Contract, seen layer1.Inspection, book *ge
 		Owner: addressText(s.Owner), Submitter: addressText(s.Submitter), Prover: addressText(s.Prover), Guardian: addressText(s.Guardian),
 		Assets: assets,
 	}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
 		row(w, "L1 block", doc.Block)
 		if book.root != ([32]byte{}) {

@@ -26,11 +26,11 @@ type genesisBook struct {
 }
 
 // readGenesis reads --book. Commands call it before they ask or send anything.
-func (a *app) readGenesis(path string) (*genesisBook, error) {
+func readGenesis(out *output, path string) (*genesisBook, error) {
 	if path == "" {
 		return &genesisBook{}, nil
 	}
-	_, what, err := a.readBook(path)
+	_, what, err := readBook(out, path)
 	return &genesisBook{known: true, what: what}, err
 }
 
@@ -176,12 +176,12 @@ Without the book's file both are needed, and fund does not check that so much is
 			if f.units != 0 && f.asset == 0 || f.book == "" && f.units == 0 {
 				return usage("name the book that the history began with (--book FILE), or the asset and the amount to fund (--asset ID --amount UNITS)")
 			}
-			book, err := a.readGenesis(f.book)
+			book, err := readGenesis(a.output, f.book)
 			if err != nil {
 				return err
 			}
 			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				return a.fund(ctx, &f, x, book)
+				return fundAssets(ctx, a.output, &f, x, book)
 			})
 		},
 	}
@@ -213,21 +213,21 @@ type fundingDocument struct {
 	GasUsed  uint64 `json:"gas_used,omitempty"`
 }
 
-// fund pays for one asset after the other.
-func (a *app) fund(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook) error {
+// fundAssets pays for one asset after the other.
+func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book *genesisBook) error {
 	plan, err := planFunding(ctx, f, x, book)
 	if err != nil {
 		return err
 	}
 	docs := []fundingDocument{}
 	for i := range plan {
-		doc, err := a.fundOne(ctx, f.dry, x, &plan[i])
+		doc, err := fundAsset(ctx, out, f.dry, x, &plan[i])
 		if err != nil {
 			return err
 		}
 		docs = append(docs, doc)
 	}
-	return a.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
+	return out.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
 		if len(docs) == 0 {
 			row(w, "nothing is missing: the whole book is funded")
 		}
@@ -296,15 +296,15 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook
 }
 
 // allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
-func (a *app) allowPayment(ctx context.Context, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
-	a.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
+func allowPayment(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
+	out.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
 	if token == ([20]byte{}) {
 		return nil
 	}
 	return x.contract.Approve(ctx, x.signer, token, amount)
 }
 
-func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fundingDocument, error) {
+func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding) (fundingDocument, error) {
 	o := x.contract.FundOrder(p.Listing, p.units)
 	doc := fundingDocument{Asset: p.Asset, Token: tokenText(p.Address), Units: p.units, Amount: p.amount.String()}
 	if dry {
@@ -315,10 +315,10 @@ func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fun
 		}
 		return doc, err
 	}
-	if err := a.allowPayment(ctx, x, p.Asset, p.units, p.amount, p.Address); err != nil {
+	if err := allowPayment(ctx, out, x, p.Asset, p.units, p.amount, p.Address); err != nil {
 		return doc, err
 	}
-	r, err := a.send(ctx, x, o)
+	r, err := sendOrder(ctx, out, x, o)
 	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed
 	return doc, err
 }

@@ -44,43 +44,43 @@ func (f *orderFlags) run(ctx context.Context, a *app, build func(context.Context
 			return err
 		}
 		if f.dry {
-			return a.rehearse(ctx, x, o)
+			return dryRunOrder(ctx, a.output, x, o)
 		}
-		r, err := a.send(ctx, x, o)
+		r, err := sendOrder(ctx, a.output, x, o)
 		if err != nil {
 			return err
 		}
-		return a.printSent(o, r)
+		return printSent(a.output, o, r)
 	})
 }
 
-// rehearse estimates an order and prints it.
-func (a *app) rehearse(ctx context.Context, x *wallet, o layer1.Order) error {
+// dryRunOrder estimates an order and prints it.
+func dryRunOrder(ctx context.Context, out *output, x *wallet, o layer1.Order) error {
 	estimate, prices, err := x.contract.Estimate(ctx, x.signer.Address(), o)
 	if err != nil {
 		return err
 	}
-	return a.printOrder(o, addressText(x.contract.Address()), x.signer.Address(), estimate, prices)
+	return printDryRun(out, o, addressText(x.contract.Address()), x.signer.Address(), estimate, prices)
 }
 
-// send estimates an order, reports its cost, sends it, and waits until it is in a block.
-func (a *app) send(ctx context.Context, x *wallet, o layer1.Order) (layer1.Receipt, error) {
+// sendOrder estimates an order, reports its cost, sends it, and waits until it is in a block.
+func sendOrder(ctx context.Context, out *output, x *wallet, o layer1.Order) (layer1.Receipt, error) {
 	estimate, prices, err := x.contract.Estimate(ctx, x.signer.Address(), o)
 	if err != nil {
 		return layer1.Receipt{}, err
 	}
-	a.progress("%s from %s: %d gas, %s ether", o.Name, addressText(x.signer.Address()), estimate.Gas, cost.Ether(estimate.Wei(prices)))
+	out.progress("%s from %s: %d gas, %s ether", o.Name, addressText(x.signer.Address()), estimate.Gas, cost.Ether(estimate.Wei(prices)))
 	return x.contract.Send(ctx, x.signer, o)
 }
 
-func (a *app) printSent(o layer1.Order, r layer1.Receipt) error {
+func printSent(out *output, o layer1.Order, r layer1.Receipt) error {
 	doc := struct {
 		Order string `json:"order"`
 		Tx    string `json:"transaction"`
 		Block uint64 `json:"block"`
 		Gas   uint64 `json:"gas_used"`
 	}{o.Name, "0x" + hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "order", doc.Order)
 		row(w, "transaction", doc.Tx)
 		row(w, "block", fmt.Sprintf("%d (not final yet: `holdfast contract inspect --level finalized` shows when)", doc.Block))

@@ -71,7 +71,7 @@ a deposit that they cannot credit would hold up all later ones.`,
 				return err
 			}
 			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
-				if err := a.canList(ctx, x, asset, token, scale); err != nil {
+				if err := checkListing(ctx, a.remote, x, asset, token, scale); err != nil {
 					return layer1.Order{}, err
 				}
 				return x.contract.ListTokenOrder(asset, token, scale), nil
@@ -111,8 +111,8 @@ func newContractOpenDeposits(a *app, use, short string, open bool) *cobra.Comman
 	return c
 }
 
-// canList returns the reason why an asset cannot be listed with this token and scale, or nil.
-func (a *app) canList(ctx context.Context, x *wallet, id uint32, token [20]byte, scale uint8) error {
+// checkListing returns the reason why an asset cannot be listed with this token and scale, or nil.
+func checkListing(ctx context.Context, rem *remote, x *wallet, id uint32, token [20]byte, scale uint8) error {
 	now, err := x.contract.Token(ctx, id, layer1.Latest)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (a *app) canList(ctx context.Context, x *wallet, id uint32, token [20]byte,
 		return fmt.Errorf("asset %d is listed already, with token %s and units of %s: a listing cannot be changed; deposit, or register another asset",
 			id, tokenText(now.Address), now.Unit)
 	}
-	asset, err := a.registered(ctx, id)
+	asset, err := registeredAsset(ctx, rem, id)
 	if err != nil {
 		return err
 	}
@@ -142,9 +142,9 @@ func (a *app) canList(ctx context.Context, x *wallet, id uint32, token [20]byte,
 	}
 }
 
-// registered asks the replicas for an asset.
-func (a *app) registered(ctx context.Context, id uint32) (*pb.Asset, error) {
-	resp, err := ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.GetAsset, &pb.GetAssetRequest{Asset: id})
+// registeredAsset asks the replicas for an asset.
+func registeredAsset(ctx context.Context, rem *remote, id uint32) (*pb.Asset, error) {
+	resp, err := ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAsset, &pb.GetAssetRequest{Asset: id})
 	if status.Code(err) == codes.NotFound {
 		return nil, notFound("the cluster has no asset %d: register it first with `holdfast asset register`", id)
 	}

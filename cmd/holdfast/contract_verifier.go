@@ -37,7 +37,7 @@ and the adapter for --program. Give the adapter's address to --verifier of
 				if err := f.configure(&config.ZKVM{}, client.ChainID()); err != nil {
 					return err
 				}
-				doc, _, err := f.deploy(ctx, a, client, signer)
+				doc, _, err := f.deploy(ctx, a.output, client, signer)
 				if err != nil {
 					return err
 				}

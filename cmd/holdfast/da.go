@@ -172,7 +172,7 @@ func (e *evidence) count(ctx context.Context, h *holdings, header batch.Header, 
 
 // askEvidence asks L1 and the DA providers about batch n, which a replica showed. If no replica keeps the batch, it fills
 // in shown from L1 and the archive.
-func (a *app) askEvidence(ctx context.Context, file string, n uint64, shown *pb.GetBatchResponse) (*evidence, error) {
+func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.GetBatchResponse) (*evidence, error) {
 	ctx, cancel := context.WithTimeout(ctx, max(a.timeout, daTimeout))
 	defer cancel()
 	h, err := openHoldings(ctx, a, file)
@@ -224,7 +224,7 @@ status is 5 if no provider has a batch.`,
 			if to != 0 && from > to {
 				return usage("--from %d is above --to %d", from, to)
 			}
-			return a.daCheck(cmd.Context(), file, from, to)
+			return runDACheck(cmd.Context(), a, file, from, to)
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose sections l1 and da are used")
@@ -236,7 +236,7 @@ status is 5 if no provider has a batch.`,
 // checkedByDefault is how many batches the command checks without --from.
 const checkedByDefault = 10
 
-func (a *app) daCheck(ctx context.Context, file string, from, to uint64) error {
+func runDACheck(ctx context.Context, a *app, file string, from, to uint64) error {
 	h, err := openHoldings(ctx, a, file)
 	if err != nil {
 		return err
@@ -321,7 +321,7 @@ columns, whose SHA-256 is the header's payload hash.`,
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), max(a.timeout, daTimeout))
 			defer cancel()
-			return a.daFetch(ctx, file, n, provider, out)
+			return runDAFetch(ctx, a, file, n, provider, out)
 		},
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose sections l1 and da are used")
@@ -330,7 +330,7 @@ columns, whose SHA-256 is the header's payload hash.`,
 	return c
 }
 
-func (a *app) daFetch(ctx context.Context, file string, n uint64, provider, out string) error {
+func runDAFetch(ctx context.Context, a *app, file string, n uint64, provider, out string) error {
 	h, err := openHoldings(ctx, a, file)
 	if err != nil {
 		return err

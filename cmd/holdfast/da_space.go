@@ -37,7 +37,7 @@ func newDASpace(a *app) *cobra.Command {
 			if file == "" {
 				return usage("--config must name a replica's configuration: its key da.archive names the archive")
 			}
-			r, err := a.archiveSpace(cmd.Context(), file)
+			r, err := archiveSpace(cmd.Context(), a, file)
 			if err != nil {
 				return err
 			}
@@ -48,7 +48,7 @@ func newDASpace(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) archiveSpace(ctx context.Context, file string) (_ *spaceReport, err error) {
+func archiveSpace(ctx context.Context, a *app, file string) (_ *spaceReport, err error) {
 	cfg, err := a.loadConfig(file, nil)
 	if err != nil {
 		return nil, err

@@ -133,7 +133,7 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 
 // unknown says what of a command line does not exist.
 func unknown(args []string) string {
-	c, rest, err := newRoot(&app{}).Find(args)
+	c, rest, err := allCommands().Find(args)
 	if err != nil {
 		return err.Error()
 	}

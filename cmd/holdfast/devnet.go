@@ -54,7 +54,7 @@ says where.`,
 				return err
 			}
 			o.Speed = perSecond
-			return a.devnet(cmd.Context(), o, book, logLevel)
+			return runDevnet(cmd.Context(), a.output, o, book, logLevel)
 		},
 	}
 	f := c.Flags()
@@ -102,7 +102,7 @@ func parseSpeed(speed, flow string) (int, error) {
 	return n, nil
 }
 
-func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel string) error {
+func runDevnet(ctx context.Context, out *output, o devnet.Options, book, logLevel string) error {
 	if err := errors.Join(namesKey("--submitter-key", o.SubmitterKey), namesKey("--prover-key", o.ProverKey)); err != nil {
 		return err
 	}
@@ -110,13 +110,13 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 		return usage("%v; see `holdfast devnet --help`", err)
 	}
 	if book != "" {
-		state, what, err := a.readBook(book)
+		state, what, err := readBook(out, book)
 		if err != nil {
 			return err
 		}
 		o.Beginning = &devnet.Beginning{Root: what.Root, Write: (&beginning{state, what}).write}
 	}
-	log, err := a.shownLog(logLevel)
+	log, err := optionalLogger(out, logLevel)
 	if err != nil {
 		return err
 	}
@@ -126,14 +126,14 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 			return err
 		}
 	}
-	view := &liveView{painter: painter{w: a.err}, live: terminal(a.err)}
+	view := &liveView{painter: painter{w: out.stderr}, live: terminal(out.stderr)}
 	o.View = view.show
-	o.Ready = func(opening *devnet.Opening) { _ = opening.Write(a.err) } // an error is ignored here as for all progress output
-	a.progress("starting %d replicas and an L1", o.Replicas)
+	o.Ready = func(opening *devnet.Opening) { _ = opening.Write(out.stderr) } // an error is ignored here as for all progress output
+	out.progress("starting %d replicas and an L1", o.Replicas)
 	stop := context.AfterFunc(ctx, func() {
 		text := fmt.Sprintf("interrupted: ending the flow and draining, at most %v (interrupt again to stop at once)", o.Drain)
 		if view.note.Store(&text); !view.live {
-			a.progress("%s", text)
+			out.progress("%s", text)
 		}
 		signal.Reset(os.Interrupt, syscall.SIGTERM)
 	})
@@ -145,15 +145,15 @@ func (a *app) devnet(ctx context.Context, o devnet.Options, book, logLevel strin
 	if err != nil {
 		return err
 	}
-	return a.audited(summary, o.Drain)
+	return printSummary(out, summary, o.Drain)
 }
 
-// shownLog returns the logger of --log-level, which shows nothing without a level.
-func (a *app) shownLog(level string) (*slog.Logger, error) {
+// optionalLogger returns the logger of --log-level, which shows nothing without a level.
+func optionalLogger(out *output, level string) (*slog.Logger, error) {
 	if level == "" {
 		return slog.New(slog.DiscardHandler), nil
 	}
-	log, _, err := newLogger(a.err, config.Log{Level: level, Format: "text"})
+	log, _, err := newLogger(out.stderr, config.Log{Level: level, Format: "text"})
 	if err != nil {
 		return nil, usage("--log-level: %v", err)
 	}
@@ -169,13 +169,13 @@ func replicaProgram() (string, error) {
 	return exe, nil
 }
 
-// audited prints the summary of a run, and returns the error that it stands for.
-func (a *app) audited(summary *devnet.Summary, drain time.Duration) error {
+// printSummary prints the summary of a run, and returns the error that it stands for.
+func printSummary(out *output, summary *devnet.Summary, drain time.Duration) error {
 	var err error
-	if a.format == "json" {
-		err = a.documents().Encode(summary) // on one line
+	if out.format == "json" {
+		err = out.documents().Encode(summary) // on one line
 	} else {
-		err = tabulate(a.out, summary.WriteTable)
+		err = tabulate(out.stdout, summary.WriteTable)
 	}
 	if err != nil {
 		return err

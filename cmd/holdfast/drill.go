@@ -34,9 +34,9 @@ The exit status is 5 if an invariant broke.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Name = args[0]
 			if named {
-				return a.namedDrill(cmd.Context(), o)
+				return runNamedDrill(cmd.Context(), a, o)
 			}
-			return a.drill(cmd.Context(), o, logLevel)
+			return runDrill(cmd.Context(), a.output, o, logLevel)
 		},
 	}
 	f := c.Flags()
@@ -52,28 +52,28 @@ The exit status is 5 if an invariant broke.`,
 	return c
 }
 
-func (a *app) drill(ctx context.Context, o devnet.DrillOptions, logLevel string) error {
+func runDrill(ctx context.Context, out *output, o devnet.DrillOptions, logLevel string) error {
 	if err := o.Validate(); err != nil {
 		return usage("%v; see `holdfast drill --help`", err)
 	}
-	log, err := a.shownLog(logLevel)
+	log, err := optionalLogger(out, logLevel)
 	if err != nil {
 		return err
 	}
 	if o.Executable, err = replicaProgram(); err != nil {
 		return err
 	}
-	o.Logger, o.Version, o.Event = log, programVersion(), a.drillEvent
-	a.progress("starting %d replicas and an L1", o.Replicas)
+	o.Logger, o.Version, o.Event = log, programVersion(), drillEvents(out)
+	out.progress("starting %d replicas and an L1", o.Replicas)
 	report, err := devnet.Drill(ctx, o)
 	if err != nil {
 		return err
 	}
-	return a.drilled(report)
+	return printDrill(out, report)
 }
 
-// namedDrill drills a running cluster, which this command did not start.
-func (a *app) namedDrill(ctx context.Context, o devnet.DrillOptions) error {
+// runNamedDrill drills a running cluster, which this command did not start.
+func runNamedDrill(ctx context.Context, a *app, o devnet.DrillOptions) error {
 	if o.Rounds < 1 {
 		return usage("%d rounds: want 1 or more", o.Rounds)
 	}
@@ -85,20 +85,24 @@ func (a *app) namedDrill(ctx context.Context, o devnet.DrillOptions) error {
 		return err
 	}
 	report, err := devnet.DrillNamed(ctx, devnet.NamedOptions{
-		Endpoints: a.endpoints, Dial: dial, Rounds: o.Rounds, Settle: o.Settle, Event: a.drillEvent,
+		Endpoints: a.endpoints, Dial: dial, Rounds: o.Rounds, Settle: o.Settle, Event: drillEvents(a.output),
 	})
 	if err != nil {
 		return err
 	}
-	return a.drilled(report)
+	return printDrill(a.output, report)
 }
 
-func (a *app) drillEvent(e devnet.DrillEvent) {
-	a.progress("%8.3f s  round %d: %s", float64(e.AtMs)/1000, e.Round, e.Event)
+// drillEvents returns a function that prints the events of a drill.
+func drillEvents(out *output) func(devnet.DrillEvent) {
+	return func(e devnet.DrillEvent) {
+		out.progress("%8.3f s  round %d: %s", float64(e.AtMs)/1000, e.Round, e.Event)
+	}
 }
 
-func (a *app) drilled(report *devnet.DrillReport) error {
-	if err := a.print(report, report.WriteTable); err != nil {
+// printDrill prints the report, and returns an error if an invariant broke.
+func printDrill(out *output, report *devnet.DrillReport) error {
+	if err := out.print(report, report.WriteTable); err != nil {
 		return err
 	}
 	if len(report.Broken) > 0 {

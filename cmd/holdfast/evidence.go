@@ -44,14 +44,14 @@ func newEvidenceList(a *app) *cobra.Command {
 				}
 				dir = cfg.EvidenceDir()
 			}
-			return a.evidenceList(dir)
+			return runEvidenceList(a.output, dir)
 		},
 	}
 	flags.add(c)
 	return c
 }
 
-func (a *app) evidenceList(dir string) error {
+func runEvidenceList(out *output, dir string) error {
 	files, err := mismatch.List(dir)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (a *app) evidenceList(dir string) error {
 	for _, f := range files {
 		items = append(items, item{f.Path, f.Batch, f.Bytes, f.Written.UTC().Format(time.RFC3339)})
 	}
-	return a.print(map[string]any{"files": items}, func(w io.Writer) {
+	return out.print(map[string]any{"files": items}, func(w io.Writer) {
 		row(w, "BATCH", "BYTES", "WRITTEN", "FILE")
 		for _, i := range items {
 			row(w, i.Batch, i.Bytes, i.Written, i.File)
@@ -226,17 +226,17 @@ right: guest    the execution gives the stated result again. The replica had ano
                 or another program (exit status 5)
 right: neither  the execution gives a third result (exit status 5)`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.evidenceReplay(cmd.Context(), args[0])
+			return runEvidenceReplay(cmd.Context(), a.output, args[0])
 		},
 	}
 }
 
-func (a *app) evidenceReplay(ctx context.Context, path string) error {
+func runEvidenceReplay(ctx context.Context, out *output, path string) error {
 	m, task, err := readEvidence(path)
 	if err != nil {
 		return err
 	}
-	a.progress("compiling the guest")
+	out.progress("compiling the guest")
 	executor, err := zkvm.Open(ctx, zkvm.Config{CacheDir: zkvm.SharedCache(ctx)})
 	if err != nil {
 		return err
@@ -254,7 +254,7 @@ func (a *app) evidenceReplay(ctx context.Context, path string) error {
 		SameProgram bool            `json:"same_program"`
 		NativeSame  bool            `json:"native_agrees"`
 	}{documentOf(m, task), outcomeOf(task.Header, r.Again), r.Right, r.SameProgram, r.Native}
-	err = a.print(doc, func(w io.Writer) {
+	err = out.print(doc, func(w io.Writer) {
 		doc.rows(w)
 		doc.Again.rows(w, "again")
 		row(w, "right", doc.Right)

@@ -35,7 +35,7 @@ func newExecutor(a *app) *cobra.Command {
 				}
 			}
 			// Ignore interrupts: the replica handles them, and this process ends when its standard input ends.
-			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready, cmd.InOrStdin(), a.out)
+			return zkvm.Serve(context.WithoutCancel(cmd.Context()), config, ready, cmd.InOrStdin(), a.stdout)
 		},
 	}
 	flags := c.Flags()

@@ -70,9 +70,9 @@ func (a *app) exit(err error) int {
 			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
 		}
 	}
-	_, _ = fmt.Fprintf(a.err, "holdfast: %s\n", textfile.PrintableLines(msg)) // the message may quote text from elsewhere
-	if hint := a.hint(err, code); hint != "" {
-		_, _ = fmt.Fprintf(a.err, "  %s\n", textfile.PrintableLines(hint))
+	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(msg)) // the message may quote text from elsewhere
+	if hint := nextStep(a.remote, err, code); hint != "" {
+		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
 	}
 	return code
 }
@@ -116,8 +116,8 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// hint returns the next step for an error, or "" if the error names it.
-func (a *app) hint(err error, code int) string {
+// nextStep returns the next step for an error, or "" if the error names it.
+func nextStep(rem *remote, err error, code int) string {
 	switch wire.ErrorDetails(err).Reason { //nolint:exhaustive // the messages of the other errors name the next step
 	case wire.ReasonNotSealed:
 		return "see `holdfast status` for how far each head is"
@@ -149,8 +149,8 @@ func (a *app) hint(err error, code int) string {
 		return "check --l1, or l1.endpoints in the configuration"
 	}
 	switch {
-	case code == exitUnreachable && *a.asked:
-		return a.unreachable()
+	case code == exitUnreachable && *rem.asked:
+		return rem.unreachable()
 	case code == exitUnknown:
 		return "check the state before you try again"
 	case errors.Is(err, client.ErrProofFailed):
@@ -158,20 +158,4 @@ func (a *app) hint(err error, code int) string {
 	default:
 		return ""
 	}
-}
-
-// unreachable lists the endpoints that the command asked, and why it could not reach each.
-func (a *app) unreachable() string {
-	lines := []string{"asked " + strings.Join(a.endpoints, ", ")}
-	if a.credentials != "" {
-		lines[0] += " with " + a.credentials
-	}
-	causes := a.diagnose(a.endpoints)
-	if len(causes) == 0 {
-		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
-		if a.credentials != "" {
-			causes = []string{"the replica accepts connections: `holdfast tls inspect` shows your certificate, and the replica's log says what it refused"}
-		}
-	}
-	return strings.Join(append(lines, causes...), "\n  ")
 }

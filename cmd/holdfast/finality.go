@@ -34,9 +34,9 @@ rollback has removed the subject, or after --timeout.`,
 			if err != nil {
 				return err
 			}
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := c.WaitFor(ctx, of, head)
-				return a.printFinality(args[0], head, resp, err)
+				return printFinality(a.output, args[0], head, resp, err)
 			})
 		},
 	}
@@ -75,10 +75,10 @@ func subjectNamed(name string) (*pb.FinalityRequest, error) {
 }
 
 // printFinality prints the known finality, even if the wait failed.
-func (a *app) printFinality(name string, head pb.Head, resp *pb.FinalityResponse, err error) error {
+func printFinality(out *output, name string, head pb.Head, resp *pb.FinalityResponse, err error) error {
 	f := resp.GetFinality()
 	if f != nil {
-		perr := a.print(document(resp), func(w io.Writer) {
+		perr := out.print(document(resp), func(w io.Writer) {
 			row(w, name, nameOf(f.GetOutcome()))
 			row(w, "head", nameOf(f.GetHead()))
 			row(w, "batch", dashZero(f.GetBatch()))

@@ -59,7 +59,7 @@ not the halt. ` + "`holdfast resume`" + ` ends the halt.`,
 			if err != nil {
 				return err
 			}
-			return a.halt(cmd.Context(), which, reason, until, wait)
+			return runHalt(cmd.Context(), a, which, reason, until, wait)
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "all", "part to halt: intake, anchoring or all")
@@ -89,14 +89,14 @@ func drainTo(text string) (pb.Head, error) {
 	return head, nil
 }
 
-func (a *app) halt(ctx context.Context, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration) error {
+func runHalt(ctx context.Context, a *app, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration) error {
 	r := haltReport{Halted: []string{}}
 	for _, scope := range which {
-		if err := a.haltScope(ctx, scope, reason, &r); err != nil {
+		if err := haltScope(ctx, a, scope, reason, &r); err != nil {
 			return err
 		}
 		if scope == pb.HaltScope_HALT_SCOPE_INTAKE && until != drainNone {
-			heads, err := a.drain(ctx, until, wait)
+			heads, err := drainLayers(ctx, a, until, wait)
 			if err != nil {
 				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas go on draining: run the same command to wait again, or `holdfast resume --scope intake --reason WHY` to end the halt", err)
 			}
@@ -118,9 +118,9 @@ func (a *app) halt(ctx context.Context, which []pb.HaltScope, reason string, unt
 	})
 }
 
-func (a *app) haltScope(ctx context.Context, scope pb.HaltScope, reason string, r *haltReport) error {
+func haltScope(ctx context.Context, a *app, scope pb.HaltScope, reason string, r *haltReport) error {
 	// A repeated halt is harmless, so any replica may answer.
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, &pb.HaltRequest{Scope: scope, Reason: reason})
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, &pb.HaltRequest{Scope: scope, Reason: reason})
 	if err != nil {
 		return err
 	}
@@ -132,8 +132,8 @@ func (a *app) haltScope(ctx context.Context, scope pb.HaltScope, reason string, 
 	return nil
 }
 
-// drain waits until the accepted transitions have reached a head.
-func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb.Heads, error) {
+// drainLayers waits until the accepted transitions have reached a head.
+func drainLayers(ctx context.Context, a *app, until pb.Head, wait time.Duration) (*pb.Heads, error) {
 	return obtain(ctx, a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
 		if until == drainAuto {
 			layers, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
@@ -145,7 +145,7 @@ func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb
 				until = pb.Head_HEAD_EXECUTED
 			}
 		}
-		return a.synchronize(ctx, c, until)
+		return awaitHead(ctx, a.output, c, until)
 	})
 }
 

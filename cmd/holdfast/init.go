@@ -71,7 +71,7 @@ With --book the cluster begins with an existing order book, in the form that
 ` + "`holdfast book check --help`" + ` describes. Init writes the book to each replica's data directory
 and creates the contract with its root. The archive keeps the book as the checkpoint of
 batch 0. Without this checkpoint a cluster cannot be recovered from L1.`,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.initCluster(cmd.Context(), f) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runInit(cmd.Context(), a, f) },
 	}
 	c.Flags().StringVar(&f.dir, "dir", "holdfast", "directory to write to; must not hold a cluster yet")
 	c.Flags().IntVar(&f.replicas, "replicas", 3, "number of replicas: 1, 3 or 5")
@@ -131,7 +131,7 @@ func (f *initFlags) validate() error {
 	return f.proofs.validate(f.l1, f.contract, f.chainID)
 }
 
-func (a *app) initCluster(ctx context.Context, f initFlags) error {
+func runInit(ctx context.Context, a *app, f initFlags) error {
 	if err := f.validate(); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (a *app) initCluster(ctx context.Context, f initFlags) error {
 		}
 	}
 	report := &initReport{}
-	begin, err := a.readBeginning(&f, dir, report)
+	begin, err := readInitialBook(a.output, &f, dir, report)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (a *app) initCluster(ctx context.Context, f initFlags) error {
 	if f.l1 != "" {
 		deployCtx, cancel := context.WithTimeout(ctx, max(a.timeout, initTimeout)+f.wait)
 		defer cancel()
-		if err := a.initL1(deployCtx, f, dir, begin, &base, report); err != nil {
+		if err := initL1(deployCtx, a.output, f, dir, begin, &base, report); err != nil {
 			return err
 		}
 	}
@@ -188,7 +188,7 @@ func (a *app) initCluster(ctx context.Context, f initFlags) error {
 	if err := f.writeConfigs(dir, base, report); err != nil {
 		return err
 	}
-	return a.printInit(f, dir, report)
+	return printInit(a.output, f, dir, report)
 }
 
 // foreign returns the name of a file in dir that init did not write, or "" if there is none.
@@ -205,8 +205,8 @@ func foreign(dir string) string {
 	return ""
 }
 
-func (a *app) printInit(f initFlags, dir string, report *initReport) error {
-	return a.print(report, func(w io.Writer) {
+func printInit(out *output, f initFlags, dir string, report *initReport) error {
+	return out.print(report, func(w io.Writer) {
 		for i, path := range report.Configs {
 			row(w, "replica", i+1, "holdfast node --config "+path)
 		}
@@ -276,7 +276,7 @@ func (f *initFlags) writeConfigs(dir string, base config.Config, report *initRep
 }
 
 // initL1 reads or makes the keys, reads or deploys the contract, and writes both into base.
-func (a *app) initL1(ctx context.Context, f initFlags, dir string, begin *beginning, base *config.Config, report *initReport) error {
+func initL1(ctx context.Context, out *output, f initFlags, dir string, begin *beginning, base *config.Config, report *initReport) error {
 	endpoint := config.Endpoint(f.l1)
 	u, err := endpoint.Resolve()
 	if err != nil {
@@ -307,10 +307,10 @@ func (a *app) initL1(ctx context.Context, f initFlags, dir string, begin *beginn
 		return err
 	}
 	if f.contract == "" {
-		err = a.initContract(ctx, &f, client, begin, base, submitter, prover.Address(), report)
+		err = initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
 	} else {
 		base.L1.Contract = f.contract
-		err = a.joinContract(ctx, client, begin, base, submitter.Address(), prover.Address())
+		err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address())
 	}
 	report.Contract = base.L1.Contract
 	return err
@@ -349,17 +349,17 @@ func funded(ctx context.Context, client *layer1.Client, accounts ...[20]byte) er
 }
 
 // initContract deploys the contract.
-func (a *app) initContract(ctx context.Context, f *initFlags, client *layer1.Client, begin *beginning, base *config.Config,
+func initContract(ctx context.Context, out *output, f *initFlags, client *layer1.Client, begin *beginning, base *config.Config,
 	submitter layer1.Signer, prover [20]byte, report *initReport,
 ) error {
-	a.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
+	out.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
 	owner := submitter.Address()
 	err := addressFlag("--owner", f.owner, &owner)
 	if err != nil {
 		return err
 	}
 	var adapter [20]byte
-	if report.Verifier, adapter, err = f.proofs.deploy(ctx, a, client, submitter); err != nil {
+	if report.Verifier, adapter, err = f.proofs.deploy(ctx, out, client, submitter); err != nil {
 		return err
 	}
 	d, err := layer1.Deploy(ctx, client, submitter, layer1.DeployParams{
@@ -371,7 +371,7 @@ func (a *app) initContract(ctx context.Context, f *initFlags, client *layer1.Cli
 }
 
 // joinContract checks an existing contract. It only reports other roles, because the owner can still change them.
-func (a *app) joinContract(ctx context.Context, client *layer1.Client, begin *beginning, base *config.Config, submitter, prover [20]byte) error {
+func joinContract(ctx context.Context, out *output, client *layer1.Client, begin *beginning, base *config.Config, submitter, prover [20]byte) error {
 	if _, err := config.ParseAddress(base.L1.Contract); err != nil {
 		return usage("--contract %v", err)
 	}
@@ -381,7 +381,7 @@ func (a *app) joinContract(ctx context.Context, client *layer1.Client, begin *be
 		return err
 	}
 	if now.State.Submitter != submitter || now.State.Prover != prover {
-		a.progress("the contract has another submitter or prover; before this cluster can anchor, the contract's owner must run `holdfast contract roles --submitter %s --prover %s`",
+		out.progress("the contract has another submitter or prover; before this cluster can anchor, the contract's owner must run `holdfast contract roles --submitter %s --prover %s`",
 			addressText(submitter), addressText(prover))
 	}
 	if begin == nil {

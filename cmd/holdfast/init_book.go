@@ -23,8 +23,8 @@ type beginning struct {
 	what  fsm.Imported
 }
 
-// readBeginning reads --book. Init calls it before it writes or sends anything.
-func (a *app) readBeginning(f *initFlags, dir string, report *initReport) (*beginning, error) {
+// readInitialBook reads --book. Init calls it before it writes or sends anything.
+func readInitialBook(out *output, f *initFlags, dir string, report *initReport) (*beginning, error) {
 	if f.book == "" {
 		return nil, nil
 	}
@@ -33,7 +33,7 @@ func (a *app) readBeginning(f *initFlags, dir string, report *initReport) (*begi
 			return nil, usage("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)
 		}
 	}
-	state, what, err := a.readBook(f.book)
+	state, what, err := readBook(out, f.book)
 	if err != nil {
 		return nil, err
 	}

@@ -145,7 +145,7 @@ type verifierDocument struct {
 
 // deploy deploys the adapter that the contract is created with. It returns nil under the execution policy, for which
 // Deploy makes the adapter.
-func (f *policyFlags) deploy(ctx context.Context, a *app, client *layer1.Client, signer layer1.Signer) (*verifierDocument, [20]byte, error) {
+func (f *policyFlags) deploy(ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer) (*verifierDocument, [20]byte, error) {
 	v, program, ok, err := f.choose(client.ChainID())
 	if err != nil || !ok {
 		return nil, [20]byte{}, err
@@ -154,7 +154,7 @@ func (f *policyFlags) deploy(ctx context.Context, a *app, client *layer1.Client,
 	if err = addressFlag("--verifier", f.verifier, &at); err != nil {
 		return nil, at, err
 	}
-	a.progress("deploying the verifier of %s", v.Version)
+	out.progress("deploying the verifier of %s", v.Version)
 	d, err := layer1.DeployVerifier(ctx, client, signer, v, program, at)
 	return &verifierDocument{
 		Version: v.String(), Selector: "0x" + hex.EncodeToString(v.Selector[:]), Program: "0x" + hex.EncodeToString(program[:]),

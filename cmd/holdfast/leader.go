@@ -35,7 +35,7 @@ func newLeaderShow(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "show", Short: "Show the leader", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) (err error) {
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
 				var r leaderReport
 				if r.Leader, r.Address, err = c.FindLeader(ctx); err != nil {
 					return err
@@ -55,7 +55,7 @@ func newLeaderTransfer(a *app) *cobra.Command {
 			"Pending writes get their outcome first. New ones are refused for a moment, and clients retry them.\n" +
 			"With --if-leader it does nothing unless the replica of --endpoints leads. Use this before you stop that replica.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				if ifLeader {
 					st, err := client.AskAt(ctx, c, a.endpoints[0], pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 					if err != nil {

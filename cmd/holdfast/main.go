@@ -37,7 +37,7 @@ func main() {
 
 // run is the whole program. It returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	a := &app{out: stdout, err: stderr, env: os.Environ(), args: args}
+	a := newApp(args, os.Environ(), stdout, stderr)
 	cmd := newRoot(a)
 	cmd.SetArgs(args)
 	cmd.SetOut(stdout)

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -18,6 +19,7 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -57,6 +59,9 @@ func TestScripts(t *testing.T) {
 		},
 	})
 }
+
+// allCommands returns the tree of commands, for a test that reads it and runs none.
+func allCommands() *cobra.Command { return newRoot(newApp(nil, nil, io.Discard, io.Discard)) }
 
 // freeAddress is one where nobody answers while the test runs.
 func freeAddress(tb testing.TB) string {

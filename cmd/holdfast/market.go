@@ -57,7 +57,7 @@ func newMarketUpdate(a *app) *cobra.Command {
 			if t.Market, err = marketID(args[0]); err != nil {
 				return err
 			}
-			now, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: t.Market})
+			now, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: t.Market})
 			if err != nil {
 				return err
 			}
@@ -87,7 +87,7 @@ func newMarketList(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			all, req := &pb.ListMarketsResponse{More: true}, &pb.ListMarketsRequest{Limit: fullPage}
 			for all.GetMore() {
-				page, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
+				page, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
 				if err != nil {
 					return err
 				}
@@ -116,11 +116,11 @@ func newMarketShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			market, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: id})
+			market, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: id})
 			if err != nil {
 				return err
 			}
-			depth, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: levels})
+			depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: levels})
 			if err != nil {
 				return err
 			}
@@ -185,7 +185,7 @@ contract pay the amount to the address.`,
 				return usage("--account and --asset must name the balance to debit")
 			}
 			if to == "" {
-				to, err = ownAddress(cmd.Context(), a, t.Account)
+				to, err = ownAddress(cmd.Context(), a.remote, t.Account)
 			}
 			if err != nil {
 				return err
@@ -209,7 +209,7 @@ contract pay the amount to the address.`,
 }
 
 // ownAddress returns the L1 address of an account.
-func ownAddress(ctx context.Context, a *app, account uint64) (string, error) {
-	resp, err := ask(ctx, a, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, &pb.GetAccountRequest{Account: account})
+func ownAddress(ctx context.Context, rem *remote, account uint64) (string, error) {
+	resp, err := ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, &pb.GetAccountRequest{Account: account})
 	return "0x" + hex.EncodeToString(resp.GetAccount().GetAddress()), err
 }

@@ -43,9 +43,9 @@ func showsBook(a *app, c *cobra.Command) *cobra.Command {
 			return err
 		}
 		if byOrder {
-			return a.showOrders(cmd.Context(), id, limit)
+			return showOrders(cmd.Context(), a, id, limit)
 		}
-		depth, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: limit})
+		depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: limit})
 		if err != nil {
 			return err
 		}
@@ -61,8 +61,8 @@ func numeric(text string) bool {
 	return err == nil
 }
 
-func (a *app) showOrders(ctx context.Context, market, limit uint32) error {
-	depth, err := ask(ctx, a, pb.NewMarketServiceClient, pb.MarketServiceClient.GetOrderDepth, &pb.GetOrderDepthRequest{Market: market, Limit: limit})
+func showOrders(ctx context.Context, a *app, market, limit uint32) error {
+	depth, err := ask(ctx, a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.GetOrderDepth, &pb.GetOrderDepthRequest{Market: market, Limit: limit})
 	if err != nil {
 		return err
 	}
@@ -80,13 +80,13 @@ func newTrades(a *app) *cobra.Command {
 				return err
 			}
 			if cmd.Flags().Changed("account") {
-				found, err := a.findAccount(cmd.Context(), account)
+				found, err := findAccount(cmd.Context(), a.remote, account)
 				if err != nil {
 					return err
 				}
 				req.Account = found.GetAccount().GetId()
 			}
-			resp, err := ask(cmd.Context(), a, pb.NewMarketServiceClient, pb.MarketServiceClient.ListTrades, req)
+			resp, err := ask(cmd.Context(), a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.ListTrades, req)
 			if err != nil {
 				return err
 			}
@@ -130,7 +130,7 @@ func newMarketCandles(a *app) *cobra.Command {
 				return usage("--interval is %s; must be whole seconds, from 1s to 24h", interval)
 			}
 			req.IntervalMs = interval.Milliseconds()
-			resp, err := ask(cmd.Context(), a, pb.NewMarketServiceClient, pb.MarketServiceClient.ListCandles, req)
+			resp, err := ask(cmd.Context(), a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.ListCandles, req)
 			if err != nil {
 				return err
 			}

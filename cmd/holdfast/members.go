@@ -48,10 +48,10 @@ func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse
 	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
 }
 
-// look returns the configuration index that a change names. It waits for a leader for --timeout only: the longer --wait is for a
+// baseIndex returns the configuration index that a change names. It waits for a leader for --timeout only: the longer --wait is for a
 // replica that catches up.
-func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+func baseIndex(ctx context.Context, rem *remote, c *client.Client, f *memberFlags) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
 	for answered := false; ; answered = true {
 		resp, err := listMembers(ctx, c)
@@ -63,17 +63,17 @@ func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint6
 		case errors.Is(ctx.Err(), context.Canceled):
 			return 0, ctx.Err()
 		case ctx.Err() != nil:
-			*a.asked = false // the endpoints have answered
-			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", a.timeout)}
+			*rem.asked = false // the endpoints have answered
+			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", rem.timeout)}
 		}
 		pause(ctx, healthPoll)
 	}
 }
 
 // changeMember runs one change within the timeout, or within wait if that is longer.
-func (a *app) changeMember(ctx context.Context, f *memberFlags, said string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
+func changeMember(ctx context.Context, a *app, f *memberFlags, said string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
 	index, err := obtain(ctx, a.patient(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
-		seen, err := a.look(ctx, c, f)
+		seen, err := baseIndex(ctx, a.remote, c, f)
 		if err != nil {
 			return 0, err
 		}
@@ -96,10 +96,10 @@ func newMembersList(a *app) *cobra.Command {
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
-			return a.patient(wait).withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			return a.patient(wait).withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := listMembers(ctx, c)
 				if err == nil && wait > 0 {
-					resp, err = a.awaitHealth(ctx, c, began, wait, resp)
+					resp, err = awaitHealth(ctx, c, began, wait, resp)
 				}
 				if resp == nil {
 					return err
@@ -117,7 +117,7 @@ const healthPoll = 250 * time.Millisecond
 
 // awaitHealth repeats the request until every member is healthy and there is a leader. It ignores reports that members
 // made before the command began, because a member may have restarted since.
-func (a *app) awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse) (*pb.ListMembersResponse, error) {
+func awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse) (*pb.ListMembersResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
@@ -175,18 +175,18 @@ func contactText(ms int64) string {
 	return (time.Duration(ms) * time.Millisecond).String()
 }
 
-func (a *app) promote(ctx context.Context, c *client.Client, req *pb.PromoteMemberRequest) (index uint64, err error) {
+func promoteMember(ctx context.Context, out *output, c *client.Client, req *pb.PromoteMemberRequest) (index uint64, err error) {
 	err = c.PromoteMember(ctx, req, func(m *pb.PromoteMemberResponse) error {
-		a.catchUp(m.GetProgress())
+		printCatchUp(out, m.GetProgress())
 		index = m.GetConfigurationIndex()
 		return nil
 	})
 	return index, err
 }
 
-func (a *app) catchUp(c *pb.CatchUp) {
+func printCatchUp(out *output, c *pb.CatchUp) {
 	if c != nil {
-		a.progress("%s", c.GetText())
+		out.progress("%s", c.GetText())
 	}
 }
 
@@ -195,8 +195,8 @@ func newMembersPromote(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "promote NAME", Short: "Wait until a member has caught up, and give it its vote", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" votes", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
-				return a.promote(ctx, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
+			return changeMember(cmd.Context(), a, &f, args[0]+" votes", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+				return promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
 			})
 		},
 	}
@@ -210,7 +210,7 @@ func newMembersDemote(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "demote NAME", Short: "Take a member's vote; it stays a member", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" does not vote", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" does not vote", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
 				req := &pb.DemoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force}
 				resp, err := client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.DemoteMember, req)
 				return resp.GetConfigurationIndex(), err
@@ -227,7 +227,7 @@ func newMembersRemove(a *app) *cobra.Command {
 		Use: "remove NAME", Short: "Remove a member from the cluster", Args: exactArgs("NAME"),
 		Long: "Remove takes NAME out of the cluster. Stop its process as well, and take it out of raft.peers of the others.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" is not a member", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" is not a member", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
 				req := &pb.RemoveMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force}
 				resp, err := client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.RemoveMember, req)
 				return resp.GetConfigurationIndex(), err
@@ -251,11 +251,11 @@ data. After an interruption run the same command again: it goes on where it stop
 			if f.id != "" && f.address == "" {
 				return usage("--with needs --address: the Raft address of the replica that replaces %s", args[0])
 			}
-			return a.changeMember(cmd.Context(), &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
 				err = c.ReplaceMember(ctx, &pb.ReplaceMemberRequest{
 					Id: args[0], NewId: f.id, NewAddress: f.address, ConfigurationIndex: seen, Force: f.force,
 				}, func(m *pb.ReplaceMemberResponse) error {
-					a.catchUp(m.GetProgress())
+					printCatchUp(a.output, m.GetProgress())
 					index = m.GetConfigurationIndex()
 					return nil
 				})

@@ -39,7 +39,7 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 				f.wait = 0
 			}
 			done, err := obtain(cmd.Context(), a.patient(f.wait), func(ctx context.Context, c *client.Client) (added, error) {
-				return a.addMember(ctx, c, &f, args[0], args[1])
+				return addMember(ctx, a, c, &f, args[0], args[1])
 			})
 			if err != nil {
 				return err
@@ -64,8 +64,8 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 	return c
 }
 
-func (a *app) addMember(ctx context.Context, c *client.Client, f *addFlags, name, address string) (done added, err error) {
-	seen, err := a.look(ctx, c, &f.memberFlags)
+func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name, address string) (done added, err error) {
+	seen, err := baseIndex(ctx, a.remote, c, &f.memberFlags)
 	if err != nil {
 		return done, err
 	}
@@ -77,17 +77,17 @@ func (a *app) addMember(ctx context.Context, c *client.Client, f *addFlags, name
 	done.Index = resp.GetConfigurationIndex()
 	if done.Configuration, err = joining(ctx, c, name, address); err != nil {
 		a.progress("%s is a member, but its configuration could not be made: %v; copy another member's configuration and set node.id, the addresses and raft.join: true", name, err)
-	} else if err = f.tell(a, done.Configuration); err != nil {
+	} else if err = f.tell(a.output, done.Configuration); err != nil {
 		return done, fmt.Errorf("%s is a member; write its configuration: %w", name, err)
 	}
 	if f.promote {
-		done.Index, err = a.promote(ctx, c, &pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
+		done.Index, err = promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
 	}
 	return done, err
 }
 
 // tell writes the configuration to --write, or prints it if the command goes on to wait for the replica.
-func (f *addFlags) tell(a *app, text string) error {
+func (f *addFlags) tell(out *output, text string) error {
 	switch {
 	case f.write != "":
 		file, err := os.OpenFile(f.write, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -96,10 +96,10 @@ func (f *addFlags) tell(a *app, text string) error {
 		}
 		_, err = file.WriteString(text)
 		err = cmp.Or(err, file.Close())
-		a.progress("start the replica with `holdfast node --config %s`", f.write)
+		out.progress("start the replica with `holdfast node --config %s`", f.write)
 		return err
 	case f.promote:
-		a.progress("start the replica with this configuration:\n%s", text)
+		out.progress("start the replica with this configuration:\n%s", text)
 	}
 	return nil
 }

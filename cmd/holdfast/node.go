@@ -26,7 +26,7 @@ func newNode(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			log, level, err := newLogger(a.err, cfg.Log)
+			log, level, err := newLogger(a.stderr, cfg.Log)
 			if err != nil {
 				return err
 			}

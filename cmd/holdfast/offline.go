@@ -226,12 +226,12 @@ func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error)
 }
 
 // printLog reads a log as readLog does, and prints it.
-func (a *app) printLog(dir string, from, to uint64, entries bool) error {
+func printLog(out *output, dir string, from, to uint64, entries bool) error {
 	doc, err := readLog(dir, from, to, entries)
 	if err != nil {
 		return recoveryError(err)
 	}
-	err = a.print(doc, func(w io.Writer) {
+	err = out.print(doc, func(w io.Writer) {
 		row(w, "node", fmt.Sprintf("%s of %s, lineage %s", doc.Node, doc.Cluster, doc.Lineage))
 		row(w, "log", fmt.Sprintf("%d to %d in %s, term %d, known committed %d", doc.First, doc.Last, doc.Store, doc.Term, doc.Committed))
 		row(w, "read", fmt.Sprintf("%d records of %d bytes", doc.Records, doc.Bytes))
@@ -265,7 +265,7 @@ func newLogInspect(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "inspect", Short: "List the records of the log", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return a.printLog(dir, from, to, true)
+			return printLog(a.output, dir, from, to, true)
 		},
 	}
 	dataDirFlag(c, &dir)
@@ -279,7 +279,7 @@ func newLogVerify(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "verify", Short: "Read every record and compare its checksum", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return a.printLog(dir, 0, 0, false)
+			return printLog(a.output, dir, 0, 0, false)
 		},
 	}
 	dataDirFlag(c, &dir)
@@ -300,7 +300,7 @@ configuration names raft.log_store, change it there as well.`,
 			if err := storage.MoveLog(dir, to); err != nil {
 				return recoveryError(err)
 			}
-			return a.printLog(dir, 0, 0, false)
+			return printLog(a.output, dir, 0, 0, false)
 		},
 	}
 	dataDirFlag(c, &dir)

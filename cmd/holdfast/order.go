@@ -140,13 +140,13 @@ func newOrderList(a *app) *cobra.Command {
 			if account == "" {
 				return usage("--account must name the owner; `holdfast book MARKET --by-order` shows a market's orders")
 			}
-			found, err := a.findAccount(cmd.Context(), account)
+			found, err := findAccount(cmd.Context(), a.remote, account)
 			if err != nil {
 				return err
 			}
 			all, req := &pb.ListOrdersResponse{More: true}, &pb.ListOrdersRequest{Account: found.GetAccount().GetId(), Limit: fullPage}
 			for all.GetMore() {
-				page, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.ListOrders, req)
+				page, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListOrders, req)
 				if err != nil {
 					return err
 				}
@@ -183,7 +183,7 @@ func newOrderShow(a *app) *cobra.Command {
 					return err
 				}
 			}
-			resp, err := ask(cmd.Context(), a, pb.NewStateServiceClient, pb.StateServiceClient.GetOrder,
+			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetOrder,
 				&pb.GetOrderRequest{OrderId: t.Order, Account: t.Account, ClientOrderId: t.ClientID})
 			if err != nil {
 				return err

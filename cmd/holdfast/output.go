@@ -5,23 +5,32 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"text/tabwriter"
 
+	"golang.org/x/term"
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
+// output is where a command prints: results go to stdout in the form of --output, progress and errors to stderr.
+type output struct {
+	stdout, stderr io.Writer
+	format         string // "table" or "json"
+}
+
 // print writes v as JSON, or calls table to print it for people.
-func (a *app) print(v any, table func(w io.Writer)) error {
-	if a.format == "json" {
-		enc := a.documents()
+func (out *output) print(v any, table func(w io.Writer)) error {
+	if out.format == "json" {
+		enc := out.documents()
 		enc.SetIndent("", "  ")
 		return enc.Encode(v)
 	}
-	return tabulate(a.out, table)
+	return tabulate(out.stdout, table)
 }
 
 // tabulate aligns the cells of the rows that table writes.
@@ -33,7 +42,7 @@ func tabulate(out io.Writer, table func(w io.Writer)) error {
 
 // documents returns an encoder that writes JSON to standard output. It escapes control characters, because standard
 // output may be a terminal.
-func (a *app) documents() *json.Encoder { return json.NewEncoder(textfile.Escape(a.out)) }
+func (out *output) documents() *json.Encoder { return json.NewEncoder(textfile.Escape(out.stdout)) }
 
 // row writes one line of a table.
 func row(w io.Writer, cells ...any) {
@@ -103,4 +112,33 @@ func short(b []byte) string {
 		return "-"
 	}
 	return hex.EncodeToString(b[:min(len(b), 6)])
+}
+
+// printReport prints a report in the form of --output.
+func (out *output) printReport(v any, text func(io.Writer) error) error {
+	if out.format == "json" {
+		return out.print(v, nil)
+	}
+	return text(out.stdout)
+}
+
+// printLine prints a message as one line of JSON.
+func (out *output) printLine(m proto.Message) error {
+	b, err := protojson.Marshal(m)
+	if err != nil {
+		return fmt.Errorf("encode entry: %w", err)
+	}
+	_, err = fmt.Fprintf(textfile.Escape(out.stdout), "%s\n", b)
+	return err
+}
+
+// progress prints a line for people on standard error.
+func (out *output) progress(format string, args ...any) {
+	_, _ = fmt.Fprintln(out.stderr, textfile.PrintableLines(fmt.Sprintf(format, args...)))
+}
+
+// terminal reports whether w is a terminal.
+func terminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -17,7 +17,7 @@ import (
 // Text of others stays in its cell: nothing in it ends a line, a cell or a colour, or turns the direction of what follows.
 func TestCellsStayCells(t *testing.T) {
 	var out bytes.Buffer
-	a := &app{out: &out}
+	a := &output{stdout: &out}
 	if err := a.print(nil, func(w io.Writer) { row(w, 1, "operator", "x\n2\toperator\tforged") }); err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,8 @@ func TestCellsStayCells(t *testing.T) {
 func TestForeignTextIsShownEscaped(t *testing.T) {
 	const foreign = "x\x1b[2J\u202e\u009b\x7f"
 	var out bytes.Buffer
-	a := &app{format: "json", out: &out, err: &out}
+	a := newApp(nil, nil, &out, &out)
+	a.format = "json"
 	log := func(format string) error {
 		l, _, err := newLogger(&out, config.Log{Level: "info", Format: format})
 		if err == nil {
@@ -45,7 +46,7 @@ func TestForeignTextIsShownEscaped(t *testing.T) {
 	}
 	for name, show := range map[string]func() error{
 		"document":    func() error { return a.print(map[string]string{foreign: foreign}, nil) },
-		"message":     func() error { return a.line(&pb.HaltRequest{Reason: foreign}) },
+		"message":     func() error { return a.printLine(&pb.HaltRequest{Reason: foreign}) },
 		"progress":    func() error { a.progress("at %s", foreign); return nil },
 		"error":       func() error { a.exit(errors.New(foreign)); return nil },
 		"log in JSON": func() error { return log("json") },

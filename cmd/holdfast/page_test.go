@@ -41,7 +41,7 @@ const commandsPageHead = "# Command line\n\n" +
 // cmd/README.md is the program's own help.
 func TestCommandsPage(t *testing.T) {
 	var page bytes.Buffer
-	program := newRoot(&app{})
+	program := allCommands()
 	page.WriteString(commandsPageHead + strings.TrimSpace(program.UsageString()) + "\n```\n")
 	var describe func(c *cobra.Command)
 	describe = func(c *cobra.Command) {

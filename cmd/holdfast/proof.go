@@ -55,7 +55,7 @@ func newProofVerify(a *app) *cobra.Command {
 					return usage("--%s must be given; see `%s --help`", name, c.CommandPath())
 				}
 			}
-			return a.proofVerify(f)
+			return runProofVerify(a.output, f)
 		},
 	}
 	c.Flags().StringVar(&f.system, "system", "", "sp1, risc0 or ziren")
@@ -81,7 +81,7 @@ type proofResult struct {
 	Reason    string `json:"reason,omitempty"`
 }
 
-func (a *app) proofVerify(f proofFlags) error {
+func runProofVerify(out *output, f proofFlags) error {
 	system, err := proof.ParseSystem(f.system)
 	if err != nil || system == proof.Development {
 		return usage("--system is %q; must be sp1, risc0 or ziren", f.system)
@@ -103,7 +103,7 @@ func (a *app) proofVerify(f proofFlags) error {
 		Program: hex.EncodeToString(s.Program[:]), Public: len(s.Public), Bytes: len(raw),
 	}
 	if err != nil {
-		return a.printProof(r, err)
+		return printProof(out, r, err)
 	}
 	if v, verr := proof.Identify(system, raw); verr == nil {
 		r.Version = v.Name
@@ -114,7 +114,7 @@ func (a *app) proofVerify(f proofFlags) error {
 	if errors.Is(err, proof.ErrNoKey) {
 		err = fmt.Errorf("%w: --vk is the key of %s", err, versionNames(keys.Versions()))
 	}
-	return a.printProof(r, err)
+	return printProof(out, r, err)
 }
 
 func versionNames(versions []proof.Version) string {
@@ -126,7 +126,7 @@ func versionNames(versions []proof.Version) string {
 }
 
 // printProof prints the result of a verification that returned err, and returns the command's error.
-func (a *app) printProof(r proofResult, err error) error {
+func printProof(out *output, r proofResult, err error) error {
 	var malformed *proof.MalformedError
 	r.Valid, r.Malformed = err == nil, errors.As(err, &malformed)
 	verdict := "the proof holds"
@@ -137,7 +137,7 @@ func (a *app) printProof(r proofResult, err error) error {
 			verdict = "this is no proof"
 		}
 	}
-	perr := a.print(r, func(w io.Writer) {
+	perr := out.print(r, func(w io.Writer) {
 		row(w, "result", verdict)
 		row(w, "system", strings.TrimSpace(r.System+" "+r.Version))
 		row(w, "selector", r.Selector)

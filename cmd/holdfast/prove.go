@@ -61,7 +61,7 @@ func newProve(a *app) *cobra.Command {
 			for _, key := range s.keys {
 				req.Keys = append(req.Keys, &pb.RecordKey{Record: &pb.RecordKey_Raw{Raw: key}})
 			}
-			return a.prove(cmd.Context(), req, file)
+			return runProve(cmd.Context(), a, req, file)
 		},
 	}
 	at.add(c, "sealed")
@@ -69,8 +69,8 @@ func newProve(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) prove(ctx context.Context, req *pb.ProveRequest, file string) error {
-	resp, err := ask(ctx, a, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Prove, req)
+func runProve(ctx context.Context, a *app, req *pb.ProveRequest, file string) error {
+	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Prove, req)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ It gets SIGTERM when its job is lost, and SIGKILL 10 s later.
 If the leader changes, the worker takes its leases anew, and does not make a finished
 proof again. When it is interrupted, it gives its jobs back and ends. With -o json each
 event is one line of JSON.`,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.proveWorker(cmd.Context(), f) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runProveWorker(cmd.Context(), a, f) },
 	}
 	c.Flags().StringVar(&f.name, "name", proverName(os.Hostname()), "name of the prover, for which the leader counts refusals and back-offs (default: the name of this host)")
 	c.Flags().Lookup("name").DefValue = "" // so that the help is the same on every host
@@ -73,11 +73,11 @@ func proverName(host string, err error) string {
 	return name[:min(len(name), 64)]
 }
 
-func (f workerFlags) make(a *app) (prover.Prover, error) {
+func (f workerFlags) make(out *output) (prover.Prover, error) {
 	switch {
 	case f.sp1 && f.prover == "" && f.exec == "":
 		path, err := prover.FindSP1()
-		return prover.SP1{Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: a.err, ExecuteOnly: f.dry}, err
+		return prover.SP1{Path: path, Flags: strings.Fields(f.sp1Flags), Stderr: out.stderr, ExecuteOnly: f.dry}, err
 	case f.sp1 || (f.prover == "") == (f.exec == ""):
 		return nil, usage("give one of --prover and --exec, or --sp1 alone; see `holdfast prove-worker --help`")
 	case f.dry || f.sp1Flags != "":
@@ -87,7 +87,7 @@ func (f workerFlags) make(a *app) (prover.Prover, error) {
 		if len(command) == 0 {
 			return nil, usage("--exec names no program")
 		}
-		return prover.Exec{Command: command, Stderr: a.err}, nil
+		return prover.Exec{Command: command, Stderr: out.stderr}, nil
 	case f.prover != "development":
 		return nil, usage("--prover is %q; must be development; attach other provers with --sp1 or --exec", f.prover)
 	default:
@@ -95,29 +95,29 @@ func (f workerFlags) make(a *app) (prover.Prover, error) {
 	}
 }
 
-func (a *app) proveWorker(ctx context.Context, f workerFlags) (err error) {
-	p, err := f.make(a)
+func runProveWorker(ctx context.Context, a *app, f workerFlags) (err error) {
+	p, err := f.make(a.output)
 	if err != nil {
 		return err
 	}
 	if f.parallel < 1 || f.parallel > 16 || f.jobs < 0 {
 		return usage("--parallel must be 1 to 16, and --jobs not negative")
 	}
-	c, err := a.client(nil)
+	c, err := a.newClient()
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, c.Close()) }()
 	_, err = prover.Run(ctx, c, prover.Config{
-		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry, Report: a.proverEvent,
+		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry,
+		Report: func(e prover.Event) { printProverEvent(a.output, e) },
 	})
 	return err
 }
 
-// proverEvent prints one event.
-func (a *app) proverEvent(e prover.Event) {
-	if a.format == "json" {
-		_ = a.documents().Encode(e) // if standard output is closed, no reader is left for an error
+func printProverEvent(out *output, e prover.Event) {
+	if out.format == "json" {
+		_ = out.documents().Encode(e) // if standard output is closed, no reader is left for an error
 		return
 	}
 	line := e.Event
@@ -133,5 +133,5 @@ func (a *app) proverEvent(e prover.Event) {
 	if e.Detail != "" {
 		line += ": " + e.Detail
 	}
-	_, _ = fmt.Fprintln(a.out, textfile.Printable(line))
+	_, _ = fmt.Fprintln(out.stdout, textfile.Printable(line))
 }

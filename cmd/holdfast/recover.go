@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"strconv"
 	"strings"
@@ -104,8 +103,8 @@ func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*stores, erro
 	c := &s.config
 	c.Set, c.Machine, c.Directory, c.Evidence, c.Unfinal = s.set, machineConfig(), f.dir, f.evidence, f.unfinal
 	c.Genesis, c.Cluster = node.Genesis(cfg), seedConfig(cfg)
-	c.Progress = a.recovering()
-	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.err), &slog.HandlerOptions{Level: slog.LevelWarn}))
+	c.Progress = recoveryProgress(a.output)
+	c.Logger = slog.New(slog.NewTextHandler(textfile.Escape(a.stderr), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if f.sign.key.Given() {
 		if c.TakeOver, err = f.sign.open(); err != nil {
 			return nil, errors.Join(err, s.close())
@@ -143,8 +142,8 @@ func seedConfig(cfg *config.Config) storage.SeedConfig {
 	return c
 }
 
-// recovering returns a function that prints the progress of a recovery, at most once a second.
-func (a *app) recovering() func(recovery.Progress) {
+// recoveryProgress returns a function that prints the progress of a recovery, at most once a second.
+func recoveryProgress(out *output) func(recovery.Progress) {
 	var last time.Time
 	var stage recovery.Stage
 	var began time.Time
@@ -170,29 +169,21 @@ func (a *app) recovering() func(recovery.Progress) {
 		if p.Transitions > 0 {
 			text += fmt.Sprintf(", %d transitions", p.Transitions)
 		}
-		a.progress("%s", text)
+		out.progress("%s", text)
 	}
-}
-
-// printReport prints a report in the form of --output.
-func (a *app) printReport(v any, text func(io.Writer) error) error {
-	if a.format == "json" {
-		return a.print(v, nil)
-	}
-	return text(a.out)
 }
 
 // refusing refuses a recovery that may lose data, unless --accept-data-loss is given. It prints the plan first.
-func (f *recoverFlags) refusing(a *app, r *recovery.Report) error {
+func (f *recoverFlags) refusing(out *output, r *recovery.Report) error {
 	if f.accept {
 		return nil
 	}
-	_ = r.Text(a.err)
+	_ = r.Text(out.stderr)
 	return usage("the data that the plan calls lost may be lost for good: give --accept-data-loss to accept that, or bring back a replica that still has it")
 }
 
 // runPlan prints a plan or carries it out.
-func (f *recoverFlags) runPlan(ctx context.Context, a *app, plan *recovery.Plan) error {
+func (f *recoverFlags) runPlan(ctx context.Context, out *output, plan *recovery.Plan) error {
 	if f.dry || !f.accept {
 		failed := plan.Check(ctx)
 		dry := plan.DryRun()
@@ -200,19 +191,19 @@ func (f *recoverFlags) runPlan(ctx context.Context, a *app, plan *recovery.Plan)
 		case failed != nil && len(dry.Missing) == 0:
 			return recoveryError(failed)
 		case f.dry || failed != nil:
-			return errors.Join(a.printReport(dry, dry.Text), failed)
+			return errors.Join(out.printReport(dry, dry.Text), failed)
 		}
-		return f.refusing(a, dry)
+		return f.refusing(out, dry)
 	}
 	r, err := plan.Run(ctx)
 	if err != nil {
 		return recoveryError(err)
 	}
 	if r.TakeOver == "" && !f.sign.key.Given() && plan.Report.L1Block > 0 {
-		a.progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
+		out.progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
 			r.Lineage, r.Batch, r.HeaderHash)
 	}
-	return a.printReport(r, r.Text)
+	return out.printReport(r, r.Text)
 }
 
 // recoveryError gives an error of a recovery its exit status.
@@ -288,7 +279,7 @@ func (f *recoverFlags) fromL1(ctx context.Context, a *app, to, from string) (err
 	if err != nil {
 		return recoveryError(err)
 	}
-	return f.runPlan(ctx, a, plan)
+	return f.runPlan(ctx, a.output, plan)
 }
 
 func newRecoverDA(a *app) *cobra.Command {
@@ -319,7 +310,7 @@ reading only. When L1 answers, recover from L1 into a new directory.
 			if err != nil {
 				return recoveryError(err)
 			}
-			return f.runPlan(cmd.Context(), a, plan)
+			return f.runPlan(cmd.Context(), a.output, plan)
 		},
 	}
 	f.add(c, false)
@@ -374,7 +365,7 @@ func (f *recoverFlags) quorum(ctx context.Context, a *app, survivor string) (err
 		plan.Report.DryRun = true
 		return a.printReport(plan.Report, plan.Report.Text)
 	}
-	if err = f.refusing(a, &plan.Report); err != nil {
+	if err = f.refusing(a.output, &plan.Report); err != nil {
 		return err
 	}
 	r, err := plan.Run(ctx)

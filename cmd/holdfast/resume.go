@@ -26,7 +26,7 @@ func newResume(a *app) *cobra.Command {
 			if strings.TrimSpace(reason) == "" {
 				return usage("--reason must say why the cluster may go on; the audit trail keeps it")
 			}
-			return a.resume(cmd.Context(), which, reason)
+			return runResume(cmd.Context(), a, which, reason)
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "", "part that goes on: intake, anchoring or all")
@@ -34,14 +34,14 @@ func newResume(a *app) *cobra.Command {
 	return c
 }
 
-// resume ends the halts of the given scopes, and prints the last answer.
-func (a *app) resume(ctx context.Context, which []pb.HaltScope, reason string) error {
+// runResume ends the halts of the given scopes, and prints the last answer.
+func runResume(ctx context.Context, a *app, which []pb.HaltScope, reason string) error {
 	var resp *pb.ResumeResponse
 	ended := false
 	for _, scope := range which {
 		// A repeated resume is harmless, so any replica may answer.
 		var err error
-		resp, err = ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, &pb.ResumeRequest{Scope: scope, Reason: reason})
+		resp, err = ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, &pb.ResumeRequest{Scope: scope, Reason: reason})
 		if err != nil {
 			return err
 		}

@@ -3,14 +3,10 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
 
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -28,12 +24,12 @@ func newRevertedWatch(a *app) *cobra.Command {
 			"are not part of the history: their submissions answer REVERTED. Submit them again under new numbers.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := false
-			err := a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				return c.WatchReverted(ctx, nil, func() { began = true }, func(m *pb.WatchRevertedResponse) error {
 					if m.GetMark().GetRollback() < rollback {
 						return nil
 					}
-					return a.line(m)
+					return a.printLine(m)
 				})
 			})
 			if began && errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
@@ -46,16 +42,6 @@ func newRevertedWatch(a *app) *cobra.Command {
 	return c
 }
 
-// line prints a message as one line of JSON.
-func (a *app) line(m proto.Message) error {
-	b, err := protojson.Marshal(m)
-	if err != nil {
-		return fmt.Errorf("encode entry: %w", err)
-	}
-	_, err = fmt.Fprintf(textfile.Escape(a.out), "%s\n", b)
-	return err
-}
-
 func newRevertedAck(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "ack ROLLBACK", Short: "Acknowledge all rollbacks up to this one; the cluster then stops keeping their transitions", Args: exactArgs("ROLLBACK"),
@@ -64,7 +50,7 @@ func newRevertedAck(a *app) *cobra.Command {
 			if err != nil || n == 0 {
 				return usage("%q is not a rollback's number", args[0])
 			}
-			err = a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error { return c.AcknowledgeReverted(ctx, n) })
+			err = a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error { return c.AcknowledgeReverted(ctx, n) })
 			if wire.ErrorDetails(err).Reason == wire.ReasonRefused {
 				return notFound("there was no rollback %d: `holdfast reverted watch` prints the rollbacks to acknowledge", n)
 			}

@@ -1,47 +1,16 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
-	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
-	"google.golang.org/grpc"
-
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
-// app holds the outputs, the environment and the global flags, which all commands share.
-type app struct {
-	out, err io.Writer
-	env      []string
-	args     []string // of the command line
-
-	format    string // "table" or "json"
-	endpoints []string
-	// credentials is the directory of the client's certificate. It is empty for plaintext.
-	credentials string
-	timeout     time.Duration
-	// refuseUsed is for how long the command's session refuses used client ids.
-	refuseUsed time.Duration
-	// asked is set once the command has asked the endpoints. Copies of the app share it.
-	asked *bool
-
-	stage  string // the stage that the last progress line named
-	toldAt time.Time
-}
-
 func newRoot(a *app) *cobra.Command {
-	a.asked = new(bool)
 	root := newBare(a)
 	strictDefaults(root)
 	addCompletions(a, root)
@@ -132,23 +101,6 @@ func strictDefaults(root *cobra.Command) {
 	}
 }
 
-func defaultEndpoints(env []string) []string {
-	if v := environmentValue(env, "HOLDFAST_ENDPOINTS"); v != "" {
-		return strings.Split(v, ",")
-	}
-	return []string{config.Default().RPC.Bind}
-}
-
-// environmentValue returns the first value of a variable.
-func environmentValue(env []string, name string) string {
-	for _, kv := range env {
-		if v, ok := strings.CutPrefix(kv, name+"="); ok {
-			return v
-		}
-	}
-	return ""
-}
-
 // noArgs is cobra.NoArgs with the exit status of a wrong command line.
 func noArgs(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
@@ -204,65 +156,6 @@ func needsCommand(c *cobra.Command, args []string) error {
 	return usage("%s needs one of %s", c.CommandPath(), strings.Join(names, ", "))
 }
 
-// client returns a client of the endpoints.
-func (a *app) client(l1 client.AnchorReader) (*client.Client, error) {
-	dial, err := a.dialOptions()
-	if err != nil {
-		return nil, err
-	}
-	c, err := client.New(client.Config{Endpoints: a.endpoints, DialOptions: dial, L1: l1, TryTimeout: max(a.timeout/3, time.Second), RefuseUsedIDs: a.refuseUsed})
-	if err != nil {
-		return nil, usage("%v; give --endpoints host:port", err)
-	}
-	return c, nil
-}
-
-// withClient runs fn with a client of the endpoints, within the timeout.
-func (a *app) withClient(ctx context.Context, l1 client.AnchorReader, fn func(ctx context.Context, c *client.Client) error) (err error) {
-	c, err := a.client(l1)
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, c.Close()) }()
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	return fn(ctx, c)
-}
-
-// obtain is withClient for a function with a result.
-func obtain[T any](ctx context.Context, a *app, fn func(ctx context.Context, c *client.Client) (T, error)) (result T, err error) {
-	err = a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) (err error) {
-		result, err = fn(ctx, c)
-		return err
-	})
-	return result, err
-}
-
-// within returns a copy of the app whose calls have another timeout.
-func (a *app) within(timeout time.Duration) *app {
-	other := *a
-	other.timeout = timeout
-	return &other
-}
-
-// patient returns a copy of the app whose calls may take as long as wait, or --timeout if that is longer.
-func (a *app) patient(wait time.Duration) *app { return a.within(max(a.timeout, wait)) }
-
-// ask calls a method on some replica of the endpoints, within the timeout. The call may be repeated, so it must be safe
-// to repeat.
-func ask[S, Q, A any](
-	ctx context.Context, a *app, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q,
-) (*A, error) {
-	return obtain(ctx, a, func(ctx context.Context, c *client.Client) (*A, error) {
-		return client.Ask(ctx, c, service, method, req)
-	})
-}
-
-// progress prints a line for people on standard error.
-func (a *app) progress(format string, args ...any) {
-	_, _ = fmt.Fprintln(a.err, textfile.PrintableLines(fmt.Sprintf(format, args...)))
-}
-
 // pause waits for d, or until ctx ends.
 func pause(ctx context.Context, d time.Duration) {
 	if d <= 0 {
@@ -272,10 +165,4 @@ func pause(ctx context.Context, d time.Duration) {
 	case <-ctx.Done():
 	case <-time.After(d):
 	}
-}
-
-// terminal reports whether w is a terminal.
-func terminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -45,7 +45,7 @@ func newSessionsList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSessions,
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSessions,
 				&pb.ListSessionsRequest{Filter: filter, First: first, Limit: limit})
 			if err != nil {
 				return err
@@ -99,7 +99,7 @@ has an unknown outcome for it.`,
 			if filter.GetSession() == 0 && f.owner == "" && f.idle == 0 {
 				return usage("name a session, --owner or --idle")
 			}
-			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, &pb.EndSessionsRequest{Filter: filter})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, &pb.EndSessionsRequest{Filter: filter})
 			if err != nil {
 				return err
 			}

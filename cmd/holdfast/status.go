@@ -39,19 +39,19 @@ func newStatus(a *app) *cobra.Command {
 		Use: "status", Short: "Show the replicas, the heads of all layers and their lags", Args: noArgs,
 		Long: "Status asks the replicas of --endpoints, and those that they name, for their state.\nIt ends with status 3 if no replica answers or none knows a leader.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
-				r := a.collectStatus(ctx, c)
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				r := collectStatus(ctx, a.remote, c)
 				if err := a.print(r, func(w io.Writer) { statusTable(w, r) }); err != nil {
 					return err
 				}
-				return a.explain(r)
+				return explainStatus(a, r)
 			})
 		},
 	}
 }
 
 // collectStatus asks all endpoints at the same time, and then the replicas that they name.
-func (a *app) collectStatus(ctx context.Context, c *client.Client) *statusReport {
+func collectStatus(ctx context.Context, rem *remote, c *client.Client) *statusReport {
 	r := &statusReport{}
 	asked := map[string]bool{}
 	ask := func(addrs []string) {
@@ -67,7 +67,7 @@ func (a *app) collectStatus(ctx context.Context, c *client.Client) *statusReport
 		}
 		all.Wait()
 	}
-	ask(a.endpoints)
+	ask(rem.endpoints)
 	var named []string
 	for _, rs := range r.Replicas {
 		for _, p := range rs.reply.GetPeers() {
@@ -98,8 +98,8 @@ func askStatus(ctx context.Context, c *client.Client, rs *replicaStatus) {
 	rs.Status = document(rs.reply)
 }
 
-// explain returns the report's error, and says why single replicas do not answer. If none answers, the error's hint says it.
-func (a *app) explain(r *statusReport) error {
+// explainStatus returns the report's error, and says why single replicas do not answer. If none answers, the error's hint says it.
+func explainStatus(a *app, r *statusReport) error {
 	var silent []string
 	for _, rs := range r.Replicas {
 		if rs.Error != "" {

@@ -21,9 +21,10 @@ func resultOf[M interface {
 	GetProgress() *pb.Progress
 	GetResult() *R
 }, R any](ctx context.Context, a *app, wait time.Duration, run func(*client.Client, context.Context, func(M) error) error) (result *R, err error) {
-	err = a.patient(wait).withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
+	stages := stagePrinter{out: a.output}
+	err = a.patient(wait).withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		return run(c, ctx, func(m M) error {
-			a.told(m.GetProgress())
+			stages.print(m.GetProgress())
 			if r := m.GetResult(); r != nil {
 				result = r
 			}
@@ -36,22 +37,28 @@ func resultOf[M interface {
 // progressInterval is the time between two lines about one stage.
 const progressInterval = 10 * time.Second
 
-// told prints the progress of an operation on standard error: the beginning and the end of each stage, and a line every
-// progressInterval between them.
-func (a *app) told(p *pb.Progress) {
+// stagePrinter prints the progress of one operation on standard error: the beginning and the end of each stage, and a line
+// every progressInterval between them.
+type stagePrinter struct {
+	out     *output
+	stage   string // of the last line
+	printed time.Time
+}
+
+func (s *stagePrinter) print(p *pb.Progress) {
 	if p == nil {
 		return
 	}
 	ended := p.GetTotal() > 0 && p.GetDone() >= p.GetTotal()
-	if p.GetStage() == a.stage && !ended && time.Since(a.toldAt) < progressInterval {
+	if p.GetStage() == s.stage && !ended && time.Since(s.printed) < progressInterval {
 		return
 	}
-	a.stage, a.toldAt = p.GetStage(), time.Now()
+	s.stage, s.printed = p.GetStage(), time.Now()
 	if p.GetTotal() > 0 {
-		a.progress("%s %d/%d: %s", p.GetStage(), p.GetDone(), p.GetTotal(), p.GetText())
+		s.out.progress("%s %d/%d: %s", p.GetStage(), p.GetDone(), p.GetTotal(), p.GetText())
 		return
 	}
-	a.progress("%s: %s", p.GetStage(), p.GetText())
+	s.out.progress("%s: %s", p.GetStage(), p.GetText())
 }
 
 func newSynchronize(a *app) *cobra.Command {
@@ -67,10 +74,10 @@ func newSynchronize(a *app) *cobra.Command {
 				return usage("--until is %q; must be sealed, executed, published, committed, proven or finalized", until)
 			}
 			heads, err := obtain(cmd.Context(), a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
-				return a.synchronize(ctx, c, head)
+				return awaitHead(ctx, a.output, c, head)
 			})
 			if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
-				return a.notSynchronized(cmd.Context(), until, wait)
+				return notSynchronized(cmd.Context(), a.remote, until, wait)
 			}
 			if err != nil {
 				return err
@@ -84,9 +91,9 @@ func newSynchronize(a *app) *cobra.Command {
 }
 
 // notSynchronized reports how far the layers came, and which of the leader's duties fail.
-func (a *app) notSynchronized(ctx context.Context, until string, wait time.Duration) error {
-	now, err := obtain(ctx, a, func(ctx context.Context, c *client.Client) (*statusReport, error) {
-		r := a.collectStatus(ctx, c)
+func notSynchronized(ctx context.Context, rem *remote, until string, wait time.Duration) error {
+	now, err := obtain(ctx, rem, func(ctx context.Context, c *client.Client) (*statusReport, error) {
+		r := collectStatus(ctx, rem, c)
 		return r, r.judge()
 	})
 	if err != nil {
@@ -110,10 +117,11 @@ func layerFlag(text string) (pb.Head, bool) {
 	return head, ok && head != pb.Head_HEAD_APPLIED
 }
 
-// synchronize waits until all accepted transitions have reached a head, and prints the progress.
-func (a *app) synchronize(ctx context.Context, c *client.Client, until pb.Head) (heads *pb.Heads, err error) {
+// awaitHead waits until all accepted transitions have reached a head, and prints the progress.
+func awaitHead(ctx context.Context, out *output, c *client.Client, until pb.Head) (heads *pb.Heads, err error) {
+	stages := stagePrinter{out: out}
 	err = c.Synchronize(ctx, &pb.SynchronizeRequest{Until: until}, func(m *pb.SynchronizeResponse) error {
-		a.told(m.GetProgress())
+		stages.print(m.GetProgress())
 		if m.GetHeads() != nil {
 			heads = m.GetHeads()
 		}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -28,19 +27,6 @@ const (
 )
 
 func days(n int) time.Duration { return time.Duration(n) * 24 * time.Hour }
-
-// dialOptions returns the client's credentials for the endpoints, from --credentials.
-func (a *app) dialOptions() ([]grpc.DialOption, error) {
-	*a.asked = true
-	if a.credentials == "" {
-		return nil, nil
-	}
-	store, err := mtls.Open(a.credentials)
-	if err != nil {
-		return nil, usage("--credentials: %v", err)
-	}
-	return []grpc.DialOption{grpc.WithTransportCredentials(store.ClientCredentials(mtls.IsAnyNode))}, nil
-}
 
 func newTLS(a *app) *cobra.Command {
 	return group("tls", "Issue, inspect and rotate certificates",
@@ -104,7 +90,7 @@ func newTLSIssue(a *app) *cobra.Command {
 		Use: "issue", Short: "Sign a new certificate for a replica or a client", Args: noArgs,
 		Long: "Issue makes a key and signs its certificate with a development authority. The directory then holds tls.crt,\n" +
 			"tls.key and ca.crt. Name it in tls.directory of a replica, or in --credentials of a command.",
-		RunE: func(*cobra.Command, []string) error { return a.issue(f) },
+		RunE: func(*cobra.Command, []string) error { return runTLSIssue(a.output, f) },
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.authority, "authority", "", "directory of the authority")
@@ -144,7 +130,7 @@ func (f *issueFlags) request(now time.Time) (mtls.Request, error) {
 	return r, nil
 }
 
-func (a *app) issue(f issueFlags) error {
+func runTLSIssue(out *output, f issueFlags) error {
 	r, err := f.request(time.Now())
 	if err != nil {
 		return err
@@ -156,7 +142,7 @@ func (a *app) issue(f issueFlags) error {
 	if err := issueTo(authority, r, f.out); err != nil {
 		return err
 	}
-	return a.inspectAll([]string{f.out})
+	return printCredentials(out, []string{f.out})
 }
 
 // issueTo writes new credentials to dir. It overwrites none.
@@ -186,7 +172,7 @@ type tlsDirectory struct {
 func newTLSInspect(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "inspect DIR...", Short: "Show the identity and the expiry of certificates, and whether a replica would accept them",
-		Args: someArgs, RunE: func(_ *cobra.Command, args []string) error { return a.inspectAll(args) },
+		Args: someArgs, RunE: func(_ *cobra.Command, args []string) error { return printCredentials(a.output, args) },
 	}
 }
 
@@ -198,7 +184,7 @@ func someArgs(c *cobra.Command, args []string) error {
 	return nil
 }
 
-func (a *app) inspectAll(dirs []string) error {
+func printCredentials(out *output, dirs []string) error {
 	reports := make([]tlsDirectory, 0, len(dirs))
 	var bad []string
 	for _, dir := range dirs {
@@ -211,7 +197,7 @@ func (a *app) inspectAll(dirs []string) error {
 		}
 		reports = append(reports, r)
 	}
-	err := a.print(reports, func(w io.Writer) {
+	err := out.print(reports, func(w io.Writer) {
 		row(w, "DIRECTORY", "IDENTITY", "ROLES", "DAYS LEFT", "AUTHORITIES", "")
 		for _, r := range reports {
 			note := r.Problem
@@ -266,7 +252,7 @@ func newTLSRotate(a *app) *cobra.Command {
 					return err
 				}
 			}
-			return a.inspectAll(args)
+			return printCredentials(a.output, args)
 		},
 	}
 	c.Flags().StringVar(&from, "authority", "", "directory of the authority that signs")
@@ -294,7 +280,7 @@ func newTLSTrust(a *app) *cobra.Command {
 					return err
 				}
 			}
-			return a.inspectAll(args)
+			return printCredentials(a.output, args)
 		},
 	}
 	c.Flags().StringVar(&from, "authority", "", "directory of the authority")

@@ -11,12 +11,12 @@ import (
 // A long wait is a few lines: each stage as it begins and as it ends.
 func TestToldOnceAStage(t *testing.T) {
 	var out bytes.Buffer
-	a := &app{err: &out}
+	stages := stagePrinter{out: &output{stderr: &out}}
 	for i := range uint64(200) {
-		a.told(&pb.Progress{Stage: "committed", Done: i, Total: 200, Text: "waits"})
+		stages.print(&pb.Progress{Stage: "committed", Done: i, Total: 200, Text: "waits"})
 	}
-	a.told(&pb.Progress{Stage: "committed", Done: 200, Total: 200, Text: "is there"})
-	a.told(&pb.Progress{Stage: "finalized", Text: "waits"})
+	stages.print(&pb.Progress{Stage: "committed", Done: 200, Total: 200, Text: "is there"})
+	stages.print(&pb.Progress{Stage: "finalized", Text: "waits"})
 	if got := strings.Count(out.String(), "\n"); got != 3 || !strings.Contains(out.String(), "committed 200/200: is there") {
 		t.Errorf("%d lines:\n%s", got, &out)
 	}

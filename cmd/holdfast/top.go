@@ -55,7 +55,7 @@ With --count it ends with status 3 if at the last look no replica answered or no
 			if count < 0 {
 				return usage("--count is %d; must not be negative (0: until it is interrupted)", count)
 			}
-			return a.top(cmd.Context(), every, count)
+			return runTop(cmd.Context(), a, every, count)
 		},
 	}
 	c.Flags().DurationVar(&every, "interval", time.Second, "time from one look to the next")
@@ -66,18 +66,18 @@ With --count it ends with status 3 if at the last look no replica answered or no
 // minInterval keeps the looks themselves from becoming the load of the cluster.
 const minInterval = 100 * time.Millisecond
 
-func (a *app) top(ctx context.Context, every time.Duration, count int) (err error) {
-	c, err := a.client(nil)
+func runTop(ctx context.Context, a *app, every time.Duration, count int) (err error) {
+	c, err := a.newClient()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	show := a.topWriter()
+	show := topWriter(a.output)
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	var last *topSample
 	for n := 1; ; n++ {
-		s := a.sample(ctx, c, last)
+		s := takeSample(ctx, a.remote, c, last)
 		if ctx.Err() != nil {
 			return nil // the look was interrupted, so its gaps mean nothing
 		}
@@ -96,11 +96,11 @@ func (a *app) top(ctx context.Context, every time.Duration, count int) (err erro
 	}
 }
 
-// sample takes one look at the cluster.
-func (a *app) sample(ctx context.Context, c *client.Client, last *topSample) *topSample {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+// takeSample takes one look at the cluster.
+func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSample) *topSample {
+	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
-	s := &topSample{statusReport: a.collectStatus(ctx, c), TimeMs: time.Now().UnixMilli()}
+	s := &topSample{statusReport: collectStatus(ctx, rem, c), TimeMs: time.Now().UnixMilli()}
 	for _, r := range s.leaderFirst() { // the first replica that answers all questions
 		if r.Error != "" {
 			continue
@@ -152,17 +152,17 @@ func perSecond(now, then uint64, seconds float64) float64 {
 }
 
 // topWriter returns a function that prints samples in the form of --output.
-func (a *app) topWriter() func(*topSample) error {
-	if a.format == "json" {
-		lines := a.documents() // a document a line
+func topWriter(out *output) func(*topSample) error {
+	if out.format == "json" {
+		lines := out.documents() // a document a line
 		return func(s *topSample) error { return lines.Encode(s) }
 	}
-	if terminal(a.out) {
-		p := &painter{w: a.out}
+	if terminal(out.stdout) {
+		p := &painter{w: out.stdout}
 		return func(s *topSample) error { p.paint(s.picture()); return nil }
 	}
 	return func(s *topSample) error {
-		_, err := fmt.Fprintf(a.out, "%s\n\n", strings.Join(s.picture(), "\n"))
+		_, err := fmt.Fprintf(out.stdout, "%s\n\n", strings.Join(s.picture(), "\n"))
 		return err
 	}
 }

@@ -35,7 +35,7 @@ func (s *submission) run(ctx context.Context, a *app, t command.Transition, show
 	if err != nil {
 		return err
 	}
-	return a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
+	return a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		r, err := s.submit(ctx, c, t, head)
 		if err != nil {
 			return err

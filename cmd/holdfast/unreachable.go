@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -15,14 +14,14 @@ import (
 const diagnosisLimit = 2 * time.Second
 
 // diagnose returns, for each endpoint that a client cannot reach, the cause and the next step.
-func (a *app) diagnose(endpoints []string) []string {
+func (rem *remote) diagnose(endpoints []string) []string {
 	ctx, cancel := context.WithTimeout(context.Background(), diagnosisLimit)
 	defer cancel()
 	causes := make([]string, len(endpoints))
 	var all sync.WaitGroup
 	for i, addr := range endpoints {
 		all.Go(func() {
-			if problem, next := doctor.Connection(ctx, addr, a.credentials != ""); problem != "" {
+			if problem, next := doctor.Connection(ctx, addr, rem.credentials != ""); problem != "" {
 				causes[i] = addr + " " + problem + "; " + next
 			}
 		})
@@ -31,21 +30,18 @@ func (a *app) diagnose(endpoints []string) []string {
 	return slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
 }
 
-// checkEndpoints refuses values that cannot be addresses, before the command waits for an answer.
-func checkEndpoints(endpoints []string) ([]string, error) {
-	var out []string
-	for _, e := range endpoints {
-		e = strings.TrimSpace(e)
-		if e == "" {
-			continue
-		}
-		if _, rest, ok := strings.Cut(e, "://"); ok {
-			return nil, usage("--endpoints has %q; write host:port alone, such as %s", e, strings.TrimRight(rest, "/"))
-		}
-		if _, _, err := net.SplitHostPort(e); err != nil {
-			return nil, usage("--endpoints has %q; write host:port, with the port of the replica's rpc.bind", e)
-		}
-		out = append(out, e)
+// unreachable lists the endpoints that the command asked, and why it could not reach each.
+func (rem *remote) unreachable() string {
+	lines := []string{"asked " + strings.Join(rem.endpoints, ", ")}
+	if rem.credentials != "" {
+		lines[0] += " with " + rem.credentials
 	}
-	return out, nil
+	causes := rem.diagnose(rem.endpoints)
+	if len(causes) == 0 {
+		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
+		if rem.credentials != "" {
+			causes = []string{"the replica accepts connections: `holdfast tls inspect` shows your certificate, and the replica's log says what it refused"}
+		}
+	}
+	return strings.Join(append(lines, causes...), "\n  ")
 }

@@ -20,7 +20,7 @@ func newUpgradeStatus(a *app) *cobra.Command {
 		Long: "Status shows the versions in use, and those that the program of the answering replica has. `holdfast members list` shows the\n" +
 			"version of every member.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions, &pb.VersionsRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Versions, &pb.VersionsRequest{})
 			if err != nil {
 				return err
 			}
@@ -54,7 +54,7 @@ and run a program that has the version, and the contract must verify the version
 (` + "`holdfast contract program schedule`" + `). Otherwise activate is refused, and the error names the obstacle.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			// A repeated call changes nothing more, so any replica may answer.
-			resp, err := ask(cmd.Context(), a, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, &req)
+			resp, err := ask(cmd.Context(), a.remote, pb.NewUpgradeServiceClient, pb.UpgradeServiceClient.Activate, &req)
 			if err != nil {
 				return err
 			}

@@ -69,12 +69,12 @@ func (f *l1Flags) check(
 		return err
 	}
 	defer reader.Close()
-	return a.withClient(ctx, reader, func(ctx context.Context, c *client.Client) error {
+	return a.trusting(reader).withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		v, err := fn(ctx, c, level)
 		if err != nil {
 			return err
 		}
-		return a.printVerified(v)
+		return printVerified(a.output, v)
 	})
 }
 
@@ -148,12 +148,12 @@ func newVerifyProof(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printVerified(v *client.Verified) error {
+func printVerified(out *output, v *client.Verified) error {
 	doc := map[string]any{"verified": true, "anchor": anchorDocument(v.Anchor), "records": recordDocuments(v.Records)}
 	if v.Range != nil {
 		doc["range"] = document(v.Range)
 	}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "verified against L1", fmt.Sprintf("block %d (%s)", v.Anchor.BlockNumber, v.Anchor.Level))
 		row(w, "batch", v.Anchor.Number)
 		row(w, "root on L1", hex.EncodeToString(v.Anchor.PostRoot[:]))
@@ -180,7 +180,7 @@ func newVerifyBatch(a *app) *cobra.Command {
 				return err
 			}
 			if len(l1.urls) == 0 {
-				return a.askAnchor(cmd.Context(), n)
+				return askAnchor(cmd.Context(), a, n)
 			}
 			if n == 0 {
 				return usage("name the batch by number: with --l1 the command does not ask for the newest one")
@@ -190,7 +190,7 @@ func newVerifyBatch(a *app) *cobra.Command {
 				return err
 			}
 			defer reader.Close()
-			return a.compareBatch(cmd.Context(), reader, level, n)
+			return compareBatch(cmd.Context(), a, reader, level, n)
 		},
 	}
 	l1.add(c)
@@ -198,8 +198,8 @@ func newVerifyBatch(a *app) *cobra.Command {
 }
 
 // askAnchor has a replica compare a batch with its own L1.
-func (a *app) askAnchor(ctx context.Context, n uint64) error {
-	resp, err := ask(ctx, a, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor, &pb.VerifyAnchorRequest{Batch: n})
+func askAnchor(ctx context.Context, a *app, n uint64) error {
+	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor, &pb.VerifyAnchorRequest{Batch: n})
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func askBatch(ctx context.Context, c *client.Client, addr string, onL1 anchor.Ba
 	return out, err
 }
 
-func (a *app) compareBatch(ctx context.Context, reader *anchor.Reader, level anchor.Level, n uint64) error {
+func compareBatch(ctx context.Context, a *app, reader *anchor.Reader, level anchor.Level, n uint64) error {
 	onL1, err := reader.Batch(ctx, n, level)
 	if err != nil {
 		return err
@@ -252,7 +252,7 @@ func (a *app) compareBatch(ctx context.Context, reader *anchor.Reader, level anc
 	}{Anchor: anchorDocument(onL1)}
 	differs, silent := 0, 0
 	var why error // the error of the last silent replica
-	err = a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
+	err = a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		for _, addr := range a.endpoints {
 			r, askErr := askBatch(ctx, c, addr, onL1)
 			switch {
