@@ -1,6 +1,6 @@
 package main
 
-// Each alert has the name, the meaning and the runbook of its Prometheus rule, as far as one look at the replicas can
+// Each alert has the name, the meaning and the runbook of its Prometheus rule, as far as one sample of the replicas can
 // tell. Rules that need the past (a head that does not move, a rate) are left to Prometheus. The console has the same
 // alerts, in rpc/console/src/alerts.ts.
 
@@ -22,15 +22,15 @@ type alert struct {
 
 // Limits of the rules.
 const (
-	layerLag  = 30 * time.Second // executed, published
-	anchorLag = 3 * time.Minute  // committed, proven
-	finalLag  = time.Hour
-	behind    = 5000 // Raft entries
-	failing   = 5    // failures of a duty in a row
+	layerLag      = 30 * time.Second // executed, published
+	anchorLag     = 3 * time.Minute  // committed, proven
+	finalLag      = time.Hour
+	behindEntries = 5000 // Raft entries
+	dutyFailures  = 5    // failures of a duty in a row
 )
 
-// silence is the time without an answer after which a member's own figures are out of date.
-const silence = 2 * time.Second
+// silenceLimit is the time without an answer after which a member's own figures are out of date.
+const silenceLimit = 2 * time.Second
 
 // alerts returns the alerts that hold in this sample.
 func (s *topSample) alerts() (out []alert) {
@@ -39,7 +39,7 @@ func (s *topSample) alerts() (out []alert) {
 			out = append(out, x)
 		}
 	}
-	if err := s.judge(); err != nil {
+	if err := s.checkLeader(); err != nil {
 		add("HoldfastNoLeader", "%v", err)
 	}
 	for _, r := range s.Replicas {
@@ -51,7 +51,7 @@ func (s *topSample) alerts() (out []alert) {
 			add("HoldfastDiskFull", "%s: %s", r.reply.GetId(), why)
 		}
 		for _, d := range r.reply.GetFailing() {
-			if d.GetFailures() >= failing {
+			if d.GetFailures() >= dutyFailures {
 				add("HoldfastDutyFailing", "duty %s failed %d times in a row: %s", d.GetName(), d.GetFailures(), d.GetError())
 			}
 		}
@@ -82,11 +82,11 @@ func (s *topSample) memberAlerts(add func(name, format string, args ...any)) {
 		newest = max(newest, m.GetAppliedIndex())
 	}
 	for _, m := range s.members.GetMembers() {
-		lag := m.GetLag() // when it was last heard of
-		if m.GetLastContactMs() > silence.Milliseconds() {
+		lag := m.GetLag() // as of its last contact
+		if m.GetLastContactMs() > silenceLimit.Milliseconds() {
 			lag = newest - m.GetAppliedIndex()
 		}
-		if lag > behind {
+		if lag > behindEntries {
 			add("HoldfastReplicaBehind", "%s has yet to apply %d entries", m.GetId(), lag)
 		}
 	}

@@ -43,7 +43,7 @@ func newAnchorList(a *app) *cobra.Command {
 				row(w, "KIND", "NONCE", "BATCHES", "STATUS", "ATTEMPTS", "AGE", "L1 BLOCK", "TRANSACTION")
 				for _, x := range resp.GetAnchors() {
 					row(w, nameOf(x.GetKind()), x.GetNonce(), anchorBatches(x), anchorStatus(x), len(x.GetAttempts()),
-						time.Since(time.UnixMilli(x.GetIntentTimeMs())).Round(time.Second), dashZero(x.GetBlock()), short(anchorTx(x)))
+						time.Since(time.UnixMilli(x.GetIntentTimeMs())).Round(time.Second), dashZero(x.GetBlock()), shortHash(anchorTx(x)))
 				}
 				if len(resp.GetAnchors()) == 0 {
 					row(w, "nothing is in flight")
@@ -118,14 +118,14 @@ func newAnchorShow(a *app) *cobra.Command {
 
 func printAnchor(out *output, x *pb.InFlightAnchor) error {
 	doc := document(x)
-	gas := estimated(x)
+	gas := estimatedGas(x)
 	doc["estimated_gas"] = gas
 	return out.print(doc, func(w io.Writer) {
 		row(w, "anchor", fmt.Sprintf("%s of batches %s, nonce %d", nameOf(x.GetKind()), anchorBatches(x), x.GetNonce()))
 		row(w, "account", "0x"+hex.EncodeToString(x.GetAccount()))
 		row(w, "epoch", x.GetEpoch())
 		row(w, "status", anchorStatus(x))
-		row(w, "intent", clock(x.GetIntentTimeMs()))
+		row(w, "intent", timeText(x.GetIntentTimeMs()))
 		row(w, "estimated gas", dashZero(gas))
 		if x.GetBlock() > 0 {
 			row(w, "L1 block", fmt.Sprintf("%d %s", x.GetBlock(), hex.EncodeToString(x.GetBlockHash())))
@@ -146,8 +146,8 @@ func printAnchor(out *output, x *pb.InFlightAnchor) error {
 	})
 }
 
-// estimated returns the gas estimate of the newest attempt that carries batches, or 0 if there is none.
-func estimated(x *pb.InFlightAnchor) uint64 {
+// estimatedGas returns the gas estimate of the newest attempt that carries batches, or 0 if there is none.
+func estimatedGas(x *pb.InFlightAnchor) uint64 {
 	kind := cursor.Commit
 	if x.GetKind() == pb.AnchorKind_ANCHOR_KIND_VERIFY {
 		kind = cursor.Verify

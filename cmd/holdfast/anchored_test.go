@@ -114,7 +114,7 @@ func refusesOtherProofs(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), scriptPatience)
+	ctx, cancel := context.WithTimeout(t.Context(), scriptTimeout)
 	defer cancel()
 	err = node.Run(ctx, node.Options{Config: cfg, Version: "test", Logger: slog.New(slog.DiscardHandler)})
 	if _, mismatch := errors.AsType[*manager.ProgramMismatchError](err); !mismatch || !strings.Contains(err.Error(), "zkvm.program") {

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 )
@@ -35,4 +37,15 @@ func environmentValue(env []string, name string) string {
 		}
 	}
 	return ""
+}
+
+// pause waits for d, or until ctx ends.
+func pause(ctx context.Context, d time.Duration) {
+	if d <= 0 {
+		return
+	}
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }

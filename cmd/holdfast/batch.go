@@ -6,7 +6,6 @@ import (
 	"io"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -33,8 +32,8 @@ func newBatchList(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "BATCH", "HEAD", "TRANSITIONS", "SEQUENCES", "SEALED", "ROOT", "HEADER", "L1 BLOCK")
 				for _, b := range resp.GetBatches() {
-					row(w, b.GetNumber(), nameOf(b.GetHead()), b.GetTransitions(), span(b), clock(b.GetSealTimeMs()),
-						short(b.GetPostRoot()), short(b.GetHeaderHash()), dashZero(b.GetCommitBlock()))
+					row(w, b.GetNumber(), nameOf(b.GetHead()), b.GetTransitions(), sequencesText(b), timeText(b.GetSealTimeMs()),
+						shortHash(b.GetPostRoot()), shortHash(b.GetHeaderHash()), dashZero(b.GetCommitBlock()))
 				}
 			})
 		},
@@ -66,7 +65,7 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 			case err != nil:
 				return err
 			}
-			var found *evidence
+			var found *batchEvidence
 			if file != "" {
 				if found, err = askEvidence(cmd.Context(), a, file, n, resp); err != nil {
 					return err
@@ -100,9 +99,9 @@ func batchTable(w io.Writer, b *pb.Batch) {
 	row(w, "root after", hex.EncodeToString(b.GetPostRoot()))
 	row(w, "payload hash", hex.EncodeToString(b.GetPayloadHash()))
 	row(w, "transitions", b.GetTransitions())
-	row(w, "sequences", span(b))
-	row(w, "first transition", clock(b.GetFirstTimeMs()))
-	row(w, "sealed", clock(b.GetSealTimeMs()))
+	row(w, "sequences", sequencesText(b))
+	row(w, "first transition", timeText(b.GetFirstTimeMs()))
+	row(w, "sealed", timeText(b.GetSealTimeMs()))
 	for _, d := range b.GetDa() {
 		row(w, "published", fmt.Sprintf("%s, %d bytes (%s), %s", da.ProviderID(d.GetProvider()), d.GetLength(), da.Codec(d.GetCodec()),
 			hex.EncodeToString(d.GetCommitment())))
@@ -112,7 +111,7 @@ func batchTable(w io.Writer, b *pb.Batch) {
 		row(w, "commit block", fmt.Sprintf("%d %s", b.GetCommitBlock(), hex.EncodeToString(b.GetCommitBlockHash())))
 	}
 	if p := b.GetProof(); p != nil {
-		text := fmt.Sprintf("%s, program %s, by %s at %s", p.GetSystem(), hex.EncodeToString(p.GetProgram()), p.GetProver(), clock(p.GetRecordedTimeMs()))
+		text := fmt.Sprintf("%s, program %s, by %s at %s", p.GetSystem(), hex.EncodeToString(p.GetProgram()), p.GetProver(), timeText(p.GetRecordedTimeMs()))
 		if p.GetSystem() == config.ProofsDevelopment {
 			text += " (" + config.Caveat(p.GetSystem()) + ")"
 		}
@@ -127,26 +126,6 @@ func batchTable(w io.Writer, b *pb.Batch) {
 	}
 }
 
-func batchNumber(s string) (uint64, error) {
-	if s == "latest" {
-		return 0, nil
-	}
-	n, err := strconv.ParseUint(s, 10, 64)
-	if err != nil {
-		return 0, usage("%q is not a batch number", s)
-	}
-	return n, nil
-}
-
-func span(b *pb.Batch) string {
+func sequencesText(b *pb.Batch) string {
 	return strconv.FormatUint(b.GetFirstSequence(), 10) + "-" + strconv.FormatUint(b.GetLastSequence(), 10)
-}
-
-func clock(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
-
-func dashZero(n uint64) string {
-	if n == 0 {
-		return "-"
-	}
-	return strconv.FormatUint(n, 10)
 }

@@ -35,7 +35,7 @@ func benchEnv(a *app) bench.Env {
 			return nil
 		},
 	}
-	if terminal(a.stderr) {
+	if isTerminal(a.stderr) {
 		env.Terminal = a.stderr
 	}
 	return env

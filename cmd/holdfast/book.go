@@ -21,10 +21,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// Order books are compared by their roots: on L1, in the archive and in files.
+// A book is the text form of a whole order book (fsm/book). Its root identifies it on L1, in the archive and in a file.
 
 func newBook(a *app) *cobra.Command {
-	return showsBook(a, group("book MARKET", "Show a market's book; export all books, check them for a new cluster, or archive them",
+	return addBookView(a, group("book MARKET", "Show a market's book; export all books, check them for a new cluster, or archive them",
 		newBookExport(a), newBookCheck(a), newBookArchive(a)))
 }
 
@@ -44,9 +44,9 @@ type assetDocument struct {
 	Supply uint64 `json:"supply"`
 }
 
-func bookDocumentOf(what fsm.Imported) bookDocument {
-	doc := bookDocument{hex.EncodeToString(what.Root[:]), what.Records, what.Accounts, what.Markets, what.Orders, []assetDocument{}}
-	for _, x := range what.Assets {
+func bookDocumentOf(imported fsm.Imported) bookDocument {
+	doc := bookDocument{hex.EncodeToString(imported.Root[:]), imported.Records, imported.Accounts, imported.Markets, imported.Orders, []assetDocument{}}
+	for _, x := range imported.Assets {
 		doc.Assets = append(doc.Assets, assetDocument{x.ID, tokenText(x.Token), x.Supply})
 	}
 	return doc
@@ -71,11 +71,11 @@ func readBook(out *output, path string) (*fsm.Replayer, fsm.Imported, error) {
 	}
 	defer f.Close() //nolint:errcheck // read only
 	out.progress("importing %s", path)
-	state, what, err := fsm.ImportBook(machineConfig(), f)
+	state, imported, err := fsm.ImportBook(machineConfig(), f)
 	if _, wrong := errors.AsType[*book.LineError](err); wrong {
 		err = usage("%s: %w; nothing was imported: correct that line and begin again", path, err)
 	}
-	return state, what, err
+	return state, imported, err
 }
 
 func newBookCheck(a *app) *cobra.Command {
@@ -105,11 +105,11 @@ includes the amount that its account's orders lock. A SUPPLY is the sum of its a
 balances. Among orders at the same price the first has priority. The number of an
 order's record becomes the order's id.`,
 		RunE: func(_ *cobra.Command, args []string) error {
-			_, what, err := readBook(a.output, args[0])
+			_, imported, err := readBook(a.output, args[0])
 			if err != nil {
 				return err
 			}
-			doc := bookDocumentOf(what)
+			doc := bookDocumentOf(imported)
 			return a.print(doc, doc.rows)
 		},
 	}
@@ -123,7 +123,7 @@ func newBookArchive(a *app) *cobra.Command {
 Use it when the archive has lost the book. The contract of --config must have been
 created with this book's root.`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			h, err := openHoldings(cmd.Context(), a, file)
+			h, err := openDAReader(cmd.Context(), a, file)
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ created with this book's root.`,
 			if err != nil {
 				return err
 			}
-			state, what, err := readBook(a.output, args[0])
+			state, imported, err := readBook(a.output, args[0])
 			if err != nil {
 				return err
 			}
@@ -140,8 +140,8 @@ created with this book's root.`,
 			if err != nil {
 				return err
 			}
-			if root != what.Root {
-				return inconsistent("the contract was created with root %x, the book has %x: it is another book", root, what.Root)
+			if root != imported.Root {
+				return inconsistent("the contract was created with root %x, the book has %x: it is another book", root, imported.Root)
 			}
 			m, err := archiveBook(cmd.Context(), recovery.NewCheckpoints(h.set.Archive()), state, newGenesis(cfg))
 			if err != nil {

@@ -45,11 +45,11 @@ queue stay behind with the old history. Collected fees go to the account of --fe
 			if err != nil {
 				return recoveryError(err)
 			}
-			_, what, err := readBook(a.output, to)
+			_, imported, err := readBook(a.output, to)
 			if err != nil {
 				return err
 			}
-			doc := exportDocument{at.Batch, hex.EncodeToString(at.Root[:]), bookDocumentOf(what)}
+			doc := exportDocument{at.Batch, hex.EncodeToString(at.Root[:]), bookDocumentOf(imported)}
 			return a.print(doc, func(w io.Writer) {
 				row(w, "exported", fmt.Sprintf("batch %d with root %s", doc.Batch, doc.AtRoot))
 				row(w, "as a book of its own")

@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// completionPatience bounds the requests of completion to replicas or an archive.
-const completionPatience = 2 * time.Second
+// completionTimeout bounds the requests of completion to replicas or an archive.
+const completionTimeout = 2 * time.Second
 
 // completions returns the completion function of each place. A place is "--flag" (in every command that has this flag
 // with a text value), "command --flag", or "command" for its arguments. The more specific place has priority.
@@ -109,7 +109,7 @@ func (rem *remote) completeMembers(c *cobra.Command, args []string, _ string) (n
 	if len(args) > 0 {
 		return nil, d
 	}
-	_ = rem.within(completionPatience).withClient(c.Context(), func(ctx context.Context, c *client.Client) error {
+	_ = rem.within(completionTimeout).withClient(c.Context(), func(ctx context.Context, c *client.Client) error {
 		resp, err := listMembers(ctx, c)
 		for _, m := range resp.GetMembers() {
 			if textfile.Printable(m.GetId()) != m.GetId() {
@@ -133,7 +133,7 @@ func (a *app) completeCheckpoints(c *cobra.Command, args []string, _ string) (na
 	if err != nil || file == "" || len(args) > 0 {
 		return nil, d
 	}
-	ctx, cancel := context.WithTimeout(c.Context(), completionPatience)
+	ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 	defer cancel()
 	_ = withCheckpoints(ctx, a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 		list, err := cs.List(ctx)

@@ -14,7 +14,7 @@ import (
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	a := newApp(nil, nil, io.Discard, io.Discard)
 	root := newRoot(a)
-	used := addCompletions(a, newBare(a))
+	used := addCompletions(a, newCommandTree(a))
 	for place := range completions(a) {
 		if !used[place] {
 			t.Errorf("no command has %s", place)

@@ -48,16 +48,16 @@ func newConfigPrint(a *app) *cobra.Command {
 			}
 			inForce := cfg.InForce()
 			if a.format == "json" {
-				return printed(a.output, inForce.JSON)
+				return writeEncoded(a.output, inForce.JSON)
 			}
-			return printed(a.output, inForce.YAML)
+			return writeEncoded(a.output, inForce.YAML)
 		},
 	}
 	flags.add(c)
 	return c
 }
 
-func printed[T string | []byte](out *output, encode func() (T, error)) error {
+func writeEncoded[T string | []byte](out *output, encode func() (T, error)) error {
 	text, err := encode()
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -100,17 +99,4 @@ func driftTable(w io.Writer, ids []string, drift map[string]map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(drift)) {
 		line(key, func(id string) string { return orDash(drift[key][id]) })
 	}
-}
-
-// drifted returns two replicas of one release whose configurations differ; ok is false if there are none.
-func (r *statusReport) drifted() (one, other string, ok bool) {
-	for i, x := range r.Replicas {
-		for _, y := range r.Replicas[:i] {
-			p, q := y.reply, x.reply
-			if p != nil && q != nil && p.GetVersion() == q.GetVersion() && !bytes.Equal(p.GetConfigDigest(), q.GetConfigDigest()) {
-				return p.GetId(), q.GetId(), true
-			}
-		}
-	}
-	return "", "", false
 }

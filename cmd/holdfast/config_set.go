@@ -39,7 +39,7 @@ func newConfigSet(a *app) *cobra.Command {
 		Long: "Set gives a key of `config list` a replicated value. It holds at once on every replica, goes over their files, and\n" +
 			"outlasts restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := liveKey(args[0]); err != nil {
+			if err := checkLiveKey(args[0]); err != nil {
 				return err
 			}
 			value, err := config.PlainValue(args[0], args[1])
@@ -58,7 +58,7 @@ func newConfigUnset(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "unset KEY", Short: "Take back a value that config set gave", Args: exactArgs("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := liveKey(args[0]); err != nil {
+			if err := checkLiveKey(args[0]); err != nil {
 				return err
 			}
 			return changeSetting(cmd.Context(), a, args[0], "")
@@ -66,8 +66,8 @@ func newConfigUnset(a *app) *cobra.Command {
 	}
 }
 
-// liveKey refuses a key that cannot be changed while the cluster runs.
-func liveKey(key string) error {
+// checkLiveKey refuses a key that cannot be changed while the cluster runs.
+func checkLiveKey(key string) error {
 	if slices.Contains(cursor.SettingKeys(), key) {
 		return nil
 	}

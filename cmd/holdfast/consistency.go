@@ -22,7 +22,7 @@ func newConsistency(a *app) *cobra.Command {
 				row(w, "LAYERS", "BATCH", "VERDICT", "CAUSE", "SINCE", "DETAIL")
 				for _, v := range resp.GetVerdicts() {
 					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()),
-						causeName(v), clock(v.GetSinceMs()), v.GetDetail())
+						causeName(v), timeText(v.GetSinceMs()), v.GetDetail())
 				}
 				if len(resp.GetVerdicts()) == 0 {
 					row(w, "no verdict yet")

@@ -1,8 +1,8 @@
 package main
 
-// For each asset the contract owes the deposits that are not claimed yet, and the supply in the book that the history
-// began with, which nobody deposited. So the missing amount of an asset is its supply in the book less the funded amount.
-// Trades, withdrawals and claims do not change it.
+// The balances of an imported book were never deposited, but the contract owes them like deposits. So an account must fund
+// them. The missing amount of an asset is its supply in the book less the funded amount. Trades, withdrawals and claims do
+// not change that amount.
 
 import (
 	"context"
@@ -20,9 +20,9 @@ import (
 
 // genesisBook is the book that the contract's history began with. Without its file the content is not known.
 type genesisBook struct {
-	root  [32]byte // zero if the history began empty
-	known bool
-	what  fsm.Imported
+	root     [32]byte // zero if the history began empty
+	known    bool
+	imported fsm.Imported
 }
 
 // readGenesis reads --book. Commands call it before they ask or send anything.
@@ -30,8 +30,8 @@ func readGenesis(out *output, path string) (*genesisBook, error) {
 	if path == "" {
 		return &genesisBook{}, nil
 	}
-	_, what, err := readBook(out, path)
-	return &genesisBook{known: true, what: what}, err
+	_, imported, err := readBook(out, path)
+	return &genesisBook{known: true, imported: imported}, err
 }
 
 // check compares the book with the root that the contract was created with.
@@ -43,8 +43,8 @@ func (b *genesisBook) check(ctx context.Context, c *layer1.Contract, at layer1.B
 	switch {
 	case b.known && empty:
 		return usage("the contract's history began empty: leave out --book")
-	case b.known && b.root != b.what.Root:
-		return inconsistent("the contract was created with root %x, the book has %x: it is another book", b.root, b.what.Root)
+	case b.known && b.root != b.imported.Root:
+		return inconsistent("the contract was created with root %x, the book has %x: it is another book", b.root, b.imported.Root)
 	}
 	b.known = b.known || empty
 	return nil
@@ -64,7 +64,7 @@ func (b *genesisBook) holdings(listings []layer1.Listing) ([]holding, error) {
 		at[l.Asset] = len(all)
 		all = append(all, holding{Listing: l})
 	}
-	for _, x := range b.what.Assets {
+	for _, x := range b.imported.Assets {
 		i, listed := at[x.ID]
 		switch {
 		case !listed:
@@ -232,16 +232,16 @@ func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book 
 			row(w, "nothing is missing: the whole book is funded")
 		}
 		for _, d := range docs {
-			what := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
+			text := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
 			switch {
 			case !f.dry:
-				what += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
+				text += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
 			case d.Gas == 0:
-				what += " (dry run, nothing was sent; the contract would first get an allowance for them)"
+				text += " (dry run, nothing was sent; the contract would first get an allowance for them)"
 			default:
-				what += fmt.Sprintf(", %d gas (dry run, nothing was sent)", d.Gas)
+				text += fmt.Sprintf(", %d gas (dry run, nothing was sent)", d.Gas)
 			}
-			row(w, fmt.Sprintf("asset %d", d.Asset), what)
+			row(w, fmt.Sprintf("asset %d", d.Asset), text)
 		}
 	})
 }
@@ -293,15 +293,6 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook
 		return nil, notListed(f.asset)
 	}
 	return plan, nil
-}
-
-// allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
-func allowPayment(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
-	out.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
-	if token == ([20]byte{}) {
-		return nil
-	}
-	return x.contract.Approve(ctx, x.signer, token, amount)
 }
 
 func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding) (fundingDocument, error) {

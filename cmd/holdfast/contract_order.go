@@ -1,5 +1,8 @@
 package main
 
+// An order is a transaction that one of the contract's roles signs. A command first has L1 estimate it. So the command
+// reports an order that the contract would refuse, and signs nothing.
+
 import (
 	"context"
 	"encoding/hex"
@@ -8,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
@@ -88,164 +90,24 @@ func printSent(out *output, o layer1.Order, r layer1.Receipt) error {
 	})
 }
 
-// fixed is a command for an order without parameters.
-func fixed(a *app, use, short, long string, order func(*layer1.Contract) layer1.Order) *cobra.Command {
-	var f orderFlags
-	c := &cobra.Command{
-		Use: use, Short: short, Long: long, Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
-				return order(x.contract), nil
-			})
-		},
-	}
-	f.add(c)
-	return c
+// orderDocument is an order of a dry run, which was not sent.
+type orderDocument struct {
+	Order    string `json:"order"`
+	To       string `json:"to"` // empty for a creation
+	From     string `json:"from"`
+	CallData string `json:"call_data"`
+	Gas      uint64 `json:"gas"`
+	Wei      string `json:"wei"`
 }
 
-func newContractPause(a *app) *cobra.Command {
-	return fixed(a, "pause", "Stop commits, verifications and deposits (the guardian)",
-		"Pause stops commits, verifications, deposits and, for a bounded time, claims.\nThe guardian signs; `holdfast contract unpause` by the owner ends it.", (*layer1.Contract).PauseOrder)
-}
-
-func newContractUnpause(a *app) *cobra.Command {
-	return fixed(a, "unpause", "End a pause (the owner)", "Unpause ends a pause. The owner signs.", (*layer1.Contract).UnpauseOrder)
-}
-
-// setRoles changes the roles whose addresses are given: submitter, prover and guardian.
-func setRoles(given [3]string, s *layer1.State) error {
-	for i, into := range []*[20]byte{&s.Submitter, &s.Prover, &s.Guardian} {
-		if err := addressFlag([]string{"--submitter", "--prover", "--guardian"}[i], given[i], into); err != nil {
-			return err
-		}
-	}
-	if s.Submitter == s.Prover && s.Submitter != ([20]byte{}) {
-		return usage("%v", layer1.ErrSharedAccount)
-	}
-	return nil
-}
-
-func newContractRoles(a *app) *cobra.Command {
-	var f orderFlags
-	var roles [3]string
-	var offer string
-	var accept bool
-	c := &cobra.Command{
-		Use: "roles", Short: "Change the submitter, prover, guardian or owner (the owner)", Args: noArgs,
-		Long: `Roles changes the accounts of the named roles and keeps the others. The
-owner signs. Ownership moves in two steps: --offer-ownership by the owner, then
---accept-ownership by the new one. ` + "`holdfast contract inspect`" + ` shows the roles.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if countGiven(roles != [3]string{}, offer != "", accept) != 1 {
-				return usage("name roles to change (--submitter, --prover, --guardian), or --offer-ownership, or --accept-ownership: one of the three")
-			}
-			var next [20]byte
-			if err := addressFlag("--offer-ownership", offer, &next); err != nil {
-				return err
-			}
-			if err := setRoles(roles, &layer1.State{}); err != nil { // checked before L1 is asked
-				return err
-			}
-			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
-				switch s := x.now.State; {
-				case accept:
-					return x.contract.AcceptOwnershipOrder(), nil
-				case offer != "":
-					return x.contract.OfferOwnershipOrder(next), nil
-				default:
-					err := setRoles(roles, &s)
-					return x.contract.RolesOrder(s.Submitter, s.Prover, s.Guardian), err
-				}
-			})
-		},
-	}
-	f.add(c)
-	for i, role := range []string{"submitter", "prover", "guardian"} {
-		c.Flags().StringVar(&roles[i], role, "", "new address of the "+role)
-	}
-	c.Flags().StringVar(&offer, "offer-ownership", "", "address to offer ownership to")
-	c.Flags().BoolVar(&accept, "accept-ownership", false, "take ownership that was offered to the signing account")
-	return c
-}
-
-func newContractTakeOver(a *app) *cobra.Command {
-	var f orderFlags
-	var lineage, hash string
-	var last uint64
-	c := &cobra.Command{
-		Use: "take-over", Short: "Hand the contract to a recovered cluster's lineage (the guardian)", Args: noArgs,
-		Long: `Take-over hands the contract to another lineage. After that the contract refuses the
-transactions that the old cluster still has in flight, and the old cluster halts as
-superseded. The guardian signs, and names the last batch on L1 that the new cluster has.
-If L1 has moved on since, the contract refuses.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			to, ok := hexOf(lineage, 16)
-			if !ok {
-				return usage("--lineage must be 32 hexadecimal digits, as `holdfast status -o json` of the new cluster shows it")
-			}
-			h, ok := hexOf(hash, 32)
-			if !ok {
-				return usage("--header-hash must be 64 hexadecimal digits: the last batch's hash, as `holdfast contract inspect` shows it")
-			}
-			if !cmd.Flags().Changed("last") {
-				return usage("--last must name the last batch that L1 holds, as `holdfast contract inspect` shows it")
-			}
-			return f.run(cmd.Context(), a, func(_ context.Context, x *wallet) (layer1.Order, error) {
-				return x.contract.TakeOverOrder([16]byte(to), last, [32]byte(h)), nil
-			})
-		},
-	}
-	f.add(c)
-	c.Flags().StringVar(&lineage, "lineage", "", "lineage of the new cluster")
-	c.Flags().Uint64Var(&last, "last", 0, "number of the last batch on L1, which the new cluster has; 0 for none")
-	c.Flags().StringVar(&hash, "header-hash", "", "header hash of that batch; zeros for none")
-	return c
-}
-
-func newContractRevert(a *app) *cobra.Command {
-	var f orderFlags
-	var from uint64
-	c := &cobra.Command{
-		Use: "revert", Short: "Take back unverified batches (the guardian)", Args: noArgs,
-		Long: `Revert takes back every committed batch from --from on. None of them may be verified.
-The guardian signs. The cluster then finds its batches reverted, and stops anchoring
-until an operator says how to go on. The command needs L1 alone: no replica has to run.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if from == 0 {
-				return usage("--from must name the first batch to take back")
-			}
-			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
-				if from == 1 {
-					return x.contract.RevertOrder(1, nil), nil
-				}
-				parent, err := headerOf(ctx, x.contract, from-1)
-				if err != nil {
-					return layer1.Order{}, err
-				}
-				return x.contract.RevertOrder(from, &parent), nil
-			})
-		},
-	}
-	f.add(c)
-	c.Flags().Uint64Var(&from, "from", 0, "first batch to take back")
-	return c
-}
-
-// headerOf reads the header of a batch from the call data of its commit on L1, so it needs no replica.
-func headerOf(ctx context.Context, c *layer1.Contract, n uint64) (batch.Header, error) {
-	seen, err := c.Inspect(ctx, n, layer1.Latest)
-	if err != nil {
-		return batch.Header{}, err
-	}
-	if !seen.Committed() {
-		return batch.Header{}, notFound("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)
-	}
-	held, err := c.Committal(ctx, seen)
-	if err != nil {
-		return batch.Header{}, err
-	}
-	if held.Header == nil {
-		return batch.Header{}, notFound("the call data of the commit of batch %d has no header: another contract sent it", n)
-	}
-	return *held.Header, nil
+func printDryRun(out *output, o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices) error {
+	doc := orderDocument{o.Name, to, addressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, e.Wei(prices).String()}
+	return out.print(doc, func(w io.Writer) {
+		row(w, "order", doc.Order+" (dry run, nothing was sent)")
+		row(w, "from", doc.From)
+		row(w, "to", doc.To)
+		row(w, "gas", doc.Gas)
+		row(w, "cost", cost.Ether(e.Wei(prices))+" ether at the next block's prices")
+		row(w, "call data", doc.CallData)
+	})
 }

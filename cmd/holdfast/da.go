@@ -18,115 +18,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
 func newDA(a *app) *cobra.Command {
 	return group("da", "Check payloads at their DA providers, fetch one, and keep the archive small", newDACheck(a), newDAFetch(a), newDASpace(a), newDAPrune(a))
 }
 
-// holdings are L1 and the DA providers of a configuration.
-type holdings struct {
-	client   *layer1.Client
-	contract *layer1.Contract
-	set      *da.Set
-	final    uint64 // L1's finalized block
-}
-
-// openHoldings opens L1 and the DA providers. It creates nothing.
-func openHoldings(ctx context.Context, a *app, file string) (*holdings, error) {
-	if file == "" {
-		return nil, usage("--config must name a replica's configuration: its sections l1 and da name the L1 and the DA providers")
-	}
-	cfg, err := a.loadConfig(file, nil)
-	if err != nil {
-		return nil, err
-	}
-	if err = archiveIsThere(cfg); err != nil {
-		return nil, err
-	}
-	chain := chainFlags{config: file}
-	h := &holdings{}
-	if h.client, h.contract, err = chain.open(ctx, a, true); err != nil {
-		return nil, err
-	}
-	final, err := h.client.Block(ctx, layer1.Finalized)
-	h.final = final.Number
-	var providers da.Config
-	if err == nil || errors.Is(err, layer1.ErrNoFinality) {
-		providers, err = node.DAConfig(cfg)
-	}
-	if err == nil {
-		h.set, err = da.Open(ctx, providers, h.contract, kzg.NewProver().Hash)
-	}
-	if err != nil {
-		h.client.Close()
-		return nil, err
-	}
-	h.contract = h.contract.Hinted(h.set.Archive().SealTime)
-	return h, nil
-}
-
-// archiveIsThere refuses an archive directory that does not exist, because opening the archive would create it.
-func archiveIsThere(cfg *config.Config) error {
-	dir := cfg.ArchiveDirectory()
-	if dir == "" {
-		return nil
-	}
-	if _, err := os.Stat(dir); err != nil {
-		return notFound("da.archive: %w; mount it, or if it is lost, make an empty directory: payloads then come from the providers that L1 names", err)
-	}
-	return nil
-}
-
-func (h *holdings) close() error {
-	h.client.Close()
-	return h.set.Close()
-}
-
-// committed returns the header of a batch and its commit on L1.
-func (h *holdings) committed(ctx context.Context, n uint64) (batch.Header, layer1.CommitEvent, error) {
-	seen, err := h.contract.Inspect(ctx, n, layer1.Latest)
-	if err != nil {
-		return batch.Header{}, layer1.CommitEvent{}, err
-	}
-	if !seen.Committed() {
-		return batch.Header{}, layer1.CommitEvent{}, notFound("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)
-	}
-	event, err := h.contract.CommitOf(ctx, seen)
-	if err != nil {
-		return batch.Header{}, event, err
-	}
-	object, err := h.set.Archive().Load(ctx, seen.HeaderHash)
-	if err == nil {
-		return object.Header, event, nil
-	}
-	header, l1Err := headerOf(ctx, h.contract, n)
-	if l1Err != nil {
-		return header, event, fmt.Errorf("the header of batch %d is neither in the archive (%w) nor on L1: %w", n, err, l1Err)
-	}
-	return header, event, nil
-}
-
-// refsOf returns the archive's reference to a payload, and the one on L1 if it names another provider.
-func refsOf(header batch.Header, event layer1.CommitEvent) []cursor.Ref {
-	refs := []cursor.Ref{da.ArchiveRef(header)}
-	if da.ProviderID(event.Ref.Provider) != da.ProviderArchive {
-		refs = append(refs, event.Ref)
-	}
-	return refs
-}
-
-// evidence is the answer of L1 and of the DA providers about one batch.
-type evidence struct {
+// batchEvidence is the answer of L1 and of the DA providers about one batch.
+type batchEvidence struct {
 	Batch      uint64            `json:"batch"`
 	Committed  bool              `json:"committed"`
 	Verified   bool              `json:"verified"`
@@ -139,10 +44,10 @@ type evidence struct {
 	Holders    []string          `json:"holders"`          // providers that returned the right payload
 	Failed     map[string]string `json:"failed,omitempty"` // the other providers, with their reasons
 
-	err error // why no provider returned it
+	err error // why no provider returned the payload
 }
 
-func (e *evidence) table(w io.Writer) {
+func (e *batchEvidence) table(w io.Writer) {
 	row(w, "L1 says", fmt.Sprintf("committed %s, verified %s, finalized %s, the same %s", yesNo(e.Committed), yesNo(e.Verified), yesNo(e.Finalized), yesNo(e.Matches)))
 	if !e.Committed {
 		return
@@ -154,8 +59,8 @@ func (e *evidence) table(w io.Writer) {
 	}
 }
 
-// count asks the providers for the payload and fills in the rest of e.
-func (e *evidence) count(ctx context.Context, h *holdings, header batch.Header, event layer1.CommitEvent) {
+// askProviders fetches the payload from each provider, and fills in the rest of e.
+func (e *batchEvidence) askProviders(ctx context.Context, h *daReader, header batch.Header, event layer1.CommitEvent) {
 	e.HeaderHash, e.CommitTx = hex.EncodeToString(event.HeaderHash[:]), hex.EncodeToString(event.TxHash[:])
 	e.Block, e.NamedBy, e.Finalized = event.Block, da.ProviderID(event.Ref.Provider).String(), event.Block <= h.final
 	refs := refsOf(header, event)
@@ -172,10 +77,10 @@ func (e *evidence) count(ctx context.Context, h *holdings, header batch.Header, 
 
 // askEvidence asks L1 and the DA providers about batch n, which a replica showed. If no replica keeps the batch, it fills
 // in shown from L1 and the archive.
-func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.GetBatchResponse) (*evidence, error) {
+func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.GetBatchResponse) (*batchEvidence, error) {
 	ctx, cancel := context.WithTimeout(ctx, max(a.timeout, daTimeout))
 	defer cancel()
-	h, err := openHoldings(ctx, a, file)
+	h, err := openDAReader(ctx, a, file)
 	if err != nil {
 		return nil, err
 	}
@@ -189,7 +94,7 @@ func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.G
 	} else if header, err = batch.DecodeHeader(shown.GetBatch().GetHeader()); err != nil {
 		return nil, fmt.Errorf("header of batch %d: %w", n, err)
 	}
-	e := &evidence{Batch: header.Number, Holders: []string{}}
+	e := &batchEvidence{Batch: header.Number, Holders: []string{}}
 	seen, err := h.contract.Inspect(ctx, header.Number, layer1.Latest)
 	if err != nil {
 		return nil, err
@@ -208,7 +113,7 @@ func askEvidence(ctx context.Context, a *app, file string, n uint64, shown *pb.G
 	if err != nil {
 		return nil, err
 	}
-	e.count(ctx, h, header, event)
+	e.askProviders(ctx, h, header, event)
 	return e, nil
 }
 
@@ -237,7 +142,7 @@ status is 5 if no provider has a batch.`,
 const checkedByDefault = 10
 
 func runDACheck(ctx context.Context, a *app, file string, from, to uint64) error {
-	h, err := openHoldings(ctx, a, file)
+	h, err := openDAReader(ctx, a, file)
 	if err != nil {
 		return err
 	}
@@ -254,27 +159,27 @@ func runDACheck(ctx context.Context, a *app, file string, from, to uint64) error
 	if last == 0 || to > last || from > to {
 		return notFound("L1 holds batches 1 to %d, asked for %d to %d", last, from, to)
 	}
-	checked := []evidence{}
-	lost, unasked := 0, error(nil)
-	told := time.Now()
+	checked := []batchEvidence{}
+	lost, unreachable := 0, error(nil)
+	printed := time.Now()
 	for n := from; n <= to; n++ {
-		if time.Since(told) > 2*time.Second {
+		if time.Since(printed) > 2*time.Second {
 			a.progress("%d of %d batches", n-from, to-from+1)
-			told = time.Now()
+			printed = time.Now()
 		}
-		e := evidence{Batch: n, Committed: true, Matches: true, Verified: n <= seen.State.LastVerified}
+		e := batchEvidence{Batch: n, Committed: true, Matches: true, Verified: n <= seen.State.LastVerified}
 		header, event, cerr := h.committed(ctx, n)
 		if cerr != nil {
 			return cerr
 		}
-		e.count(ctx, h, header, event)
+		e.askProviders(ctx, h, header, event)
 		if ctx.Err() != nil {
 			return fmt.Errorf("interrupted at batch %d: %w", n, context.Cause(ctx))
 		}
 		if errors.Is(e.err, da.ErrAbsent) {
 			lost++
 		} else if e.err != nil {
-			unasked = fmt.Errorf("batch %d: %w", n, e.err)
+			unreachable = fmt.Errorf("batch %d: %w", n, e.err)
 		}
 		checked = append(checked, e)
 	}
@@ -291,8 +196,8 @@ func runDACheck(ctx context.Context, a *app, file string, from, to uint64) error
 	if err == nil && lost > 0 {
 		err = inconsistent("%d of %d batches: no provider has their content", lost, len(checked))
 	}
-	if err == nil && unasked != nil {
-		err = &exitError{exitUnreachable, unasked}
+	if err == nil && unreachable != nil {
+		err = &exitError{exitUnreachable, unreachable}
 	}
 	return err
 }
@@ -331,7 +236,7 @@ columns, whose SHA-256 is the header's payload hash.`,
 }
 
 func runDAFetch(ctx context.Context, a *app, file string, n uint64, provider, out string) error {
-	h, err := openHoldings(ctx, a, file)
+	h, err := openDAReader(ctx, a, file)
 	if err != nil {
 		return err
 	}

@@ -6,20 +6,18 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // blockBytes is the least space that a file takes on the usual file systems. Most payloads of a quiet market are smaller.
 const blockBytes = 4096
 
-// spaceReport is what an archive holds, and for a directory how long its disk lasts.
+// spaceReport has the size of an archive. For a directory it also says how long the disk lasts.
 type spaceReport struct {
 	recovery.Space
 
@@ -90,50 +88,4 @@ func (r *spaceReport) table(w io.Writer) {
 		row(w)
 		row(w, fmt.Sprintf("at the last day's pace the disk lasts %d days", *r.DaysLeft))
 	}
-}
-
-func newDAPrune(a *app) *cobra.Command {
-	var f recoverFlags
-	var age string
-	c := &cobra.Command{
-		Use: "prune", Short: "Remove old payloads from the archive, as far as checkpoints stand in for them", Args: noArgs,
-		Long: `Prune removes the payloads of finalized batches that are older than --older-than and lie
-before the two newest intact checkpoints of finalized batches. It pins these checkpoints, so
-that they stay. Batches with withdrawals stay too, because claims need them. The newest state
-can still be recovered. But unless another provider has the payloads, nobody can read these
-orders again, or rebuild the state without a checkpoint. Replicas may run meanwhile, if none
-is of the first release: that one removes pinned checkpoints.`,
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			older, err := config.Duration(age)
-			if err != nil || older < 0 {
-				return usage("--older-than is %q; must be a duration with its unit, such as 90d", age)
-			}
-			if !f.dry && !f.accept {
-				return usage("pruned payloads may be lost for good: look at --dry-run, then give --accept-data-loss")
-			}
-			s, err := f.open(cmd.Context(), a, true)
-			if err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, s.close()) }()
-			p, err := recovery.PrunePayloads(cmd.Context(), s.config, time.Now().Add(-older), f.dry)
-			if err != nil {
-				return recoveryError(err)
-			}
-			return a.print(p, func(w io.Writer) {
-				verb := "removed"
-				if f.dry {
-					verb = "would remove"
-				}
-				row(w, verb, fmt.Sprintf("%d payloads of %d bytes, up to batch %d", p.Batches, p.Bytes, p.Last))
-				row(w, "kept for withdrawals", p.Withdrawing)
-				row(w, "checkpoints in their place", strings.Join(p.Checkpoints, ", "))
-			})
-		},
-	}
-	c.Flags().StringVar(&f.file, "config", "", "a replica's configuration, whose sections l1 and da are used")
-	c.Flags().StringVar(&age, "older-than", "", "least age of a batch whose payload is removed, such as 90d")
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "print what would be removed, and remove nothing")
-	c.Flags().BoolVar(&f.accept, "accept-data-loss", false, "remove payloads although no other provider may have them")
-	return c
 }

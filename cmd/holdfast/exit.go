@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
-// Exit statuses. The comment of the command explains them.
+// Exit statuses. The package's comment explains them.
 const (
 	exitOK           = 0
 	exitFailed       = 1
@@ -40,6 +40,7 @@ type exitError struct {
 func (e *exitError) Error() string { return e.err.Error() }
 func (e *exitError) Unwrap() error { return e.err }
 
+// usage returns an error of the command line or the configuration.
 func usage(format string, args ...any) error {
 	return &exitError{exitUsage, fmt.Errorf(format, args...)}
 }
@@ -77,6 +78,7 @@ func (a *app) exit(err error) int {
 	return code
 }
 
+// exitCode returns the exit status of an error.
 func exitCode(err error) int {
 	switch own, named := errors.AsType[*exitError](err); {
 	case named:
@@ -150,7 +152,7 @@ func nextStep(rem *remote, err error, code int) string {
 	}
 	switch {
 	case code == exitUnreachable && *rem.asked:
-		return rem.unreachable()
+		return rem.unreachableText()
 	case code == exitUnknown:
 		return "check the state before you try again"
 	case errors.Is(err, client.ErrProofFailed):

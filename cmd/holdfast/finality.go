@@ -44,14 +44,6 @@ rollback has removed the subject, or after --timeout.`,
 	return c
 }
 
-func waitHead(name string) (pb.Head, error) {
-	head, ok := headNamed(name)
-	if !ok {
-		return 0, usage("--wait is %q; must be applied, sealed, executed, published, committed, proven or finalized", name)
-	}
-	return head, nil
-}
-
 func subjectNamed(name string) (*pb.FinalityRequest, error) {
 	parts := strings.Split(name, "/")
 	var numbers []uint64

@@ -1,7 +1,5 @@
 package main
 
-// Every halt names `holdfast resume` as its exit, including one that an operator makes here.
-
 import (
 	"context"
 	"errors"
@@ -24,8 +22,8 @@ type haltReport struct {
 	Heads  map[string]any `json:"heads,omitempty"`
 }
 
-// scopes reads --scope. Intake comes before anchoring.
-func scopes(text string) ([]pb.HaltScope, error) {
+// parseScopes reads --scope. Intake comes before anchoring.
+func parseScopes(text string) ([]pb.HaltScope, error) {
 	switch text {
 	case "intake":
 		return []pb.HaltScope{pb.HaltScope_HALT_SCOPE_INTAKE}, nil
@@ -48,14 +46,14 @@ layer of --drain. With --scope all it then stops anchoring as well, and the clus
 nothing more to L1. The replicas go on serving reads. An interrupt ends only the wait,
 not the halt. ` + "`holdfast resume`" + ` ends the halt.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			which, err := scopes(scope)
+			which, err := parseScopes(scope)
 			if err != nil {
 				return err
 			}
 			if strings.TrimSpace(reason) == "" {
 				return usage("--reason must say why; the audit trail keeps it, and `holdfast status` shows it")
 			}
-			until, err := drainTo(drain)
+			until, err := parseDrain(drain)
 			if err != nil {
 				return err
 			}
@@ -75,7 +73,7 @@ const (
 	drainNone = pb.Head_HEAD_APPLIED
 )
 
-func drainTo(text string) (pb.Head, error) {
+func parseDrain(text string) (pb.Head, error) {
 	switch text {
 	case "auto":
 		return drainAuto, nil
@@ -134,7 +132,7 @@ func haltScope(ctx context.Context, a *app, scope pb.HaltScope, reason string, r
 
 // drainLayers waits until the accepted transitions have reached a head.
 func drainLayers(ctx context.Context, a *app, until pb.Head, wait time.Duration) (*pb.Heads, error) {
-	return obtain(ctx, a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
+	return obtain(ctx, a.allowing(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
 		if until == drainAuto {
 			layers, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
 			if err != nil {

@@ -17,14 +17,14 @@ import (
 
 // Init ends successfully only when the book is on every replica's disk, in the archive and on L1, under one root.
 
-// beginning is the book that a cluster begins with. It is nil if the cluster begins empty.
-type beginning struct {
-	state *fsm.Replayer
-	what  fsm.Imported
+// initialBook is the book that a cluster begins with. It is nil if the cluster begins empty.
+type initialBook struct {
+	state    *fsm.Replayer
+	imported fsm.Imported
 }
 
 // readInitialBook reads --book. Init calls it before it writes or sends anything.
-func readInitialBook(out *output, f *initFlags, dir string, report *initReport) (*beginning, error) {
+func readInitialBook(out *output, f *initFlags, dir string, report *initReport) (*initialBook, error) {
 	if f.book == "" {
 		return nil, nil
 	}
@@ -33,31 +33,31 @@ func readInitialBook(out *output, f *initFlags, dir string, report *initReport) 
 			return nil, usage("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)
 		}
 	}
-	state, what, err := readBook(out, f.book)
+	state, imported, err := readBook(out, f.book)
 	if err != nil {
 		return nil, err
 	}
-	doc := bookDocumentOf(what)
+	doc := bookDocumentOf(imported)
 	report.Book = &doc
-	return &beginning{state, what}, nil
+	return &initialBook{state, imported}, nil
 }
 
 // root returns the genesis root for the contract.
-func (b *beginning) root() [32]byte {
+func (b *initialBook) root() [32]byte {
 	if b == nil {
 		return [32]byte{}
 	}
-	return b.what.Root
+	return b.imported.Root
 }
 
 // fits refuses a contract that was created with another root or already holds batches.
-func (b *beginning) fits(ctx context.Context, c *layer1.Contract) error {
+func (b *initialBook) fits(ctx context.Context, c *layer1.Contract) error {
 	root, begun, err := genesisOnL1(ctx, c)
 	switch {
 	case err != nil:
 		return err
-	case root != b.what.Root:
-		return usage("--contract was created with root %x, the book has %x: deploy another with --genesis-root, or leave out --contract", root, b.what.Root)
+	case root != b.imported.Root:
+		return usage("--contract was created with root %x, the book has %x: deploy another with --genesis-root, or leave out --contract", root, b.imported.Root)
 	case begun:
 		return usage("--contract holds batches already: continue their history with `holdfast recover l1`")
 	}
@@ -69,7 +69,7 @@ func (f *initFlags) dataPath(dir string, i int) string {
 }
 
 // writeBook writes the book for all replicas that init configures.
-func (f *initFlags) writeBook(ctx context.Context, dir string, b *beginning, base *config.Config) error {
+func (f *initFlags) writeBook(ctx context.Context, dir string, b *initialBook, base *config.Config) error {
 	dirs := make([]string, f.replicas)
 	for i := range dirs {
 		dirs[i] = f.dataPath(dir, i)
@@ -82,7 +82,7 @@ func (f *initFlags) writeBook(ctx context.Context, dir string, b *beginning, bas
 }
 
 // write puts the book into the configuration's archive, and makes each replica's data directory from it.
-func (b *beginning) write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
+func (b *initialBook) write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
 	if err = os.MkdirAll(base.DA.Archive, 0o750); err != nil {
 		return fmt.Errorf("make the archive: %w", err)
 	}

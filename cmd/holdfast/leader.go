@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// The command asks each leadership only once to end, and never one of the wanted replica.
+// A transfer asks the leader of each term at most once to step down, and never asks the wanted replica.
 
-// leaderPoll is the time between two looks at the leader during a transfer.
+// leaderPoll is the time between two requests for the leader during a transfer.
 const leaderPoll = 20 * time.Millisecond
 
 // leaderReport names the leader, and after a transfer the previous one.
@@ -85,8 +85,8 @@ func newLeaderTransfer(a *app) *cobra.Command {
 	return c
 }
 
-// transferLeadership asks each leadership once, until the right replica leads. It asks again because a transfer may end
-// with an election that another replica wins, or the old leader.
+// transferLeadership asks for a transfer once in each term, until the right replica leads. One request may not be
+// enough: a third replica, or the old leader, may win the election.
 func transferLeadership(ctx context.Context, c *client.Client, to string) (*leaderReport, error) {
 	from, address, err := c.FindLeader(ctx)
 	if err != nil {
@@ -95,7 +95,7 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 	r := &leaderReport{Leader: from, Address: address, From: from}
 	start, asked := time.Now(), uint64(0)
 	for {
-		st, err := leading(ctx, c)
+		st, err := leaderStatus(ctx, c)
 		switch {
 		case err != nil: // no replica leads for a moment
 		case st.GetId() == to || to == "" && st.GetId() != from:
@@ -113,8 +113,8 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 	}
 }
 
-// leading returns the status of the replica that itself says that it leads.
-func leading(ctx context.Context, c *client.Client) (*pb.StatusResponse, error) {
+// leaderStatus returns the status of the replica that itself says that it leads.
+func leaderStatus(ctx context.Context, c *client.Client) (*pb.StatusResponse, error) {
 	_, address, err := c.FindLeader(ctx)
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func leading(ctx context.Context, c *client.Client) (*pb.StatusResponse, error) 
 	return st, err
 }
 
-// askTransfer asks the leader at address for a transfer. It ignores errors which only say that this leadership has
+// askTransfer asks the leader at address for a transfer. It ignores errors that only say that the leader's term has
 // ended.
 func askTransfer(ctx context.Context, c *client.Client, address, to string) error {
 	req := &pb.TransferLeadershipRequest{To: to}

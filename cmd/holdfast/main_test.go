@@ -69,15 +69,15 @@ func freeAddress(tb testing.TB) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(basePort(tb)+1))
 }
 
-// scriptPatience bounds every wait of a script: it is for a machine that others use as well.
-const scriptPatience = 3 * time.Minute
+// scriptTimeout bounds every wait of a script: it is for a machine that others use as well.
+const scriptTimeout = 3 * time.Minute
 
 // waitForAnswer is the script command `answers ENDPOINT`: it waits until the replica has a leader.
 func waitForAnswer(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: answers ENDPOINT")
 	}
-	deadline := time.Now().Add(scriptPatience)
+	deadline := time.Now().Add(scriptTimeout)
 	for time.Now().Before(deadline) {
 		var out, errs bytes.Buffer
 		if run(context.Background(), []string{"status", "--endpoints", args[0], "--timeout", "3s"}, &out, &errs) == exitOK {
@@ -137,7 +137,7 @@ func offers(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: offers LINE ARGS...")
 	}
-	for deadline := time.Now().Add(scriptPatience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(scriptTimeout); time.Now().Before(deadline); {
 		ts.Check(ts.Exec("holdfast", append([]string{"__complete"}, args[1:]...)...))
 		if slices.Contains(strings.Split(ts.ReadFile("stdout"), "\n"), args[0]) {
 			return
@@ -152,7 +152,7 @@ func shows(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: shows PATTERN ARGS...")
 	}
 	pattern := regexp.MustCompile("(?m)" + args[0])
-	deadline := time.Now().Add(scriptPatience)
+	deadline := time.Now().Add(scriptTimeout)
 	for ; time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // other processes
 		ts.Check(ts.Exec("holdfast", args[1:]...))
 		if pattern.MatchString(ts.ReadFile("stdout")) {

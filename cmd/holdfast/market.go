@@ -1,10 +1,9 @@
 package main
 
 import (
-	"context"
-	"encoding/hex"
 	"io"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -160,56 +159,35 @@ func depthTable(w io.Writer, depth *pb.GetDepthResponse) {
 	}
 }
 
-func marketID(text string) (uint32, error) {
-	n, err := strconv.ParseUint(text, 10, 32)
-	if err != nil || n == 0 {
-		return 0, usage("%q is not a market's id", text)
-	}
-	return uint32(n), nil
-}
-
-func newWithdraw(a *app) *cobra.Command {
-	s := submission{what: "the withdrawal"}
-	t := command.Transition{Kind: command.Withdraw}
-	var to string
+func newMarketCandles(a *app) *cobra.Command {
+	req := &pb.ListCandlesRequest{}
+	var interval time.Duration
 	c := &cobra.Command{
-		Use: "withdraw AMOUNT", Short: "Withdraw from an account to L1", Args: exactArgs("AMOUNT"),
-		Long: `Withdraw debits an account. Once the batch is verified on L1, ` + "`holdfast claim`" + ` makes the
-contract pay the amount to the address.`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			var err error
-			if t.Amount, err = amountOf(args[0]); err != nil {
+		Use: "candles ID", Short: "Show a market's recent candles, newest first", Args: exactArgs("ID"),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if req.Market, err = marketID(args[0]); err != nil {
 				return err
 			}
-			if t.Account == 0 || t.Asset == 0 {
-				return usage("--account and --asset must name the balance to debit")
+			if err = checkLimit(req.GetLimit()); err != nil {
+				return err
 			}
-			if to == "" {
-				to, err = ownAddress(cmd.Context(), a.remote, t.Account)
+			if interval < time.Second || interval > 24*time.Hour || interval%time.Second != 0 {
+				return usage("--interval is %s; must be whole seconds, from 1s to 24h", interval)
 			}
+			req.IntervalMs = interval.Milliseconds()
+			resp, err := ask(cmd.Context(), a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.ListCandles, req)
 			if err != nil {
 				return err
 			}
-			if err = addressFlag("--to", to, (*[20]byte)(&t.Address)); err != nil {
-				return err
-			}
-			return s.print(cmd.Context(), a, t, func(w io.Writer, r *pb.Receipt) {
-				row(w, "withdrawal", r.GetOrderId())
-				row(w, "batch", r.GetBatch())
-				row(w, "to", addressText(t.Address))
-				row(w, "then", "`holdfast claim "+strconv.FormatUint(r.GetOrderId(), 10)+" --batch "+strconv.FormatUint(r.GetBatch(), 10)+"` once the batch is proven")
+			return a.print(document(resp), func(w io.Writer) {
+				row(w, "START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES", "PARTIAL")
+				for _, x := range resp.GetCandles() {
+					row(w, timeText(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(), x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
+				}
 			})
 		},
 	}
-	s.add(c)
-	c.Flags().Uint64Var(&t.Account, "account", 0, "the account's id")
-	c.Flags().Uint32Var(&t.Asset, "asset", 0, "the asset's id")
-	c.Flags().StringVar(&to, "to", "", "L1 address to pay to; by default the account's own")
+	c.Flags().DurationVar(&interval, "interval", time.Minute, "length of a candle")
+	c.Flags().Uint32Var(&req.Limit, "limit", 20, "most candles")
 	return c
-}
-
-// ownAddress returns the L1 address of an account.
-func ownAddress(ctx context.Context, rem *remote, account uint64) (string, error) {
-	resp, err := ask(ctx, rem, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, &pb.GetAccountRequest{Account: account})
-	return "0x" + hex.EncodeToString(resp.GetAccount().GetAddress()), err
 }

@@ -40,7 +40,7 @@ func (f *memberFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.force, "force", false, "make the change although it costs the quorum")
 }
 
-func (f *memberFlags) waits(c *cobra.Command) {
+func (f *memberFlags) addWait(c *cobra.Command) {
 	c.Flags().DurationVar(&f.wait, "wait", 30*time.Minute, "how long to wait until the replica has caught up")
 }
 
@@ -48,8 +48,8 @@ func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse
 	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
 }
 
-// baseIndex returns the configuration index that a change names. It waits for a leader for --timeout only: the longer --wait is for a
-// replica that catches up.
+// baseIndex returns the index of the configuration that a change is based on. It waits for a leader for --timeout only:
+// the longer --wait is for a replica that catches up.
 func baseIndex(ctx context.Context, rem *remote, c *client.Client, f *memberFlags) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
@@ -70,9 +70,9 @@ func baseIndex(ctx context.Context, rem *remote, c *client.Client, f *memberFlag
 	}
 }
 
-// changeMember runs one change within the timeout, or within wait if that is longer.
-func changeMember(ctx context.Context, a *app, f *memberFlags, said string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
-	index, err := obtain(ctx, a.patient(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
+// changeMember runs one change within --timeout, or within --wait if that is longer, and then prints outcome.
+func changeMember(ctx context.Context, a *app, f *memberFlags, outcome string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
+	index, err := obtain(ctx, a.allowing(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
 		seen, err := baseIndex(ctx, a.remote, c, f)
 		if err != nil {
 			return 0, err
@@ -83,7 +83,7 @@ func changeMember(ctx context.Context, a *app, f *memberFlags, said string, fn f
 		return err
 	}
 	return a.print(map[string]any{"configuration_index": index}, func(w io.Writer) {
-		row(w, said)
+		row(w, outcome)
 		row(w, "configuration", index)
 	})
 }
@@ -96,7 +96,7 @@ func newMembersList(a *app) *cobra.Command {
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
-			return a.patient(wait).withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+			return a.allowing(wait).withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := listMembers(ctx, c)
 				if err == nil && wait > 0 {
 					resp, err = awaitHealth(ctx, c, began, wait, resp)
@@ -121,20 +121,20 @@ func awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait ti
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		var ill []string
+		var unhealthy []string
 		for _, m := range resp.GetMembers() {
 			switch {
 			case !m.GetHealthy():
-				ill = append(ill, m.GetId()+" ("+m.GetProblem()+")")
+				unhealthy = append(unhealthy, m.GetId()+" ("+m.GetProblem()+")")
 			case m.GetId() != resp.GetObserver() && time.Since(began).Milliseconds() <= m.GetLastContactMs():
-				ill = append(ill, m.GetId()+" (has not reported yet)")
+				unhealthy = append(unhealthy, m.GetId()+" (has not reported yet)")
 			}
 		}
-		if resp.GetLeader() != "" && len(ill) == 0 {
+		if resp.GetLeader() != "" && len(unhealthy) == 0 {
 			return resp, nil
 		}
 		if pause(ctx, healthPoll); ctx.Err() != nil {
-			return resp, &exitError{exitFailed, fmt.Errorf("not healthy after %s: %s", wait, strings.Join(append(ill, "leader "+orDash(resp.GetLeader())), ", "))}
+			return resp, &exitError{exitFailed, fmt.Errorf("not healthy after %s: %s", wait, strings.Join(append(unhealthy, "leader "+orDash(resp.GetLeader())), ", "))}
 		}
 		if next, err := listMembers(ctx, c); err == nil {
 			resp = next
@@ -156,11 +156,11 @@ func membersTable(w io.Writer, r *pb.ListMembersResponse) {
 	row(w, "configuration", r.GetConfigurationIndex())
 	row(w, "leader", orDash(r.GetLeader()), "as seen by "+r.GetObserver())
 	row(w, "voters", fmt.Sprintf("%d, of which %d are healthy", r.GetVoters(), r.GetHealthyVoters()))
-	row(w, "tolerates", failures(r.GetFailureTolerance()))
+	row(w, "tolerates", toleranceText(r.GetFailureTolerance()))
 }
 
-// failures names how many replicas may fail before writes stop.
-func failures(n uint32) string {
+// toleranceText names how many replicas may fail before writes stop.
+func toleranceText(n uint32) string {
 	if n == 1 {
 		return "1 failed replica"
 	}
@@ -201,7 +201,7 @@ func newMembersPromote(a *app) *cobra.Command {
 		},
 	}
 	f.add(c)
-	f.waits(c)
+	f.addWait(c)
 	return c
 }
 
@@ -264,7 +264,7 @@ data. After an interruption run the same command again: it goes on where it stop
 		},
 	}
 	f.add(c)
-	f.waits(c)
+	f.addWait(c)
 	c.Flags().StringVar(&f.id, "with", "", "name of the new replica (default: the same name)")
 	c.Flags().StringVar(&f.address, "address", "", "Raft address of the new replica, host:port")
 	return c

@@ -38,7 +38,7 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 			if !f.promote {
 				f.wait = 0
 			}
-			done, err := obtain(cmd.Context(), a.patient(f.wait), func(ctx context.Context, c *client.Client) (added, error) {
+			done, err := obtain(cmd.Context(), a.allowing(f.wait), func(ctx context.Context, c *client.Client) (added, error) {
 				return addMember(ctx, a, c, &f, args[0], args[1])
 			})
 			if err != nil {
@@ -58,7 +58,7 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 		},
 	}
 	f.add(c)
-	f.waits(c)
+	f.addWait(c)
 	c.Flags().BoolVar(&f.promote, "promote", false, "wait until the replica has caught up, and give it its vote")
 	c.Flags().StringVar(&f.write, "write", "", "new file for the replica's configuration")
 	return c
@@ -75,9 +75,9 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 		return done, err
 	}
 	done.Index = resp.GetConfigurationIndex()
-	if done.Configuration, err = joining(ctx, c, name, address); err != nil {
+	if done.Configuration, err = joiningConfig(ctx, c, name, address); err != nil {
 		a.progress("%s is a member, but its configuration could not be made: %v; copy another member's configuration and set node.id, the addresses and raft.join: true", name, err)
-	} else if err = f.tell(a.output, done.Configuration); err != nil {
+	} else if err = f.showConfig(a.output, done.Configuration); err != nil {
 		return done, fmt.Errorf("%s is a member; write its configuration: %w", name, err)
 	}
 	if f.promote {
@@ -86,8 +86,8 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 	return done, err
 }
 
-// tell writes the configuration to --write, or prints it if the command goes on to wait for the replica.
-func (f *addFlags) tell(out *output, text string) error {
+// showConfig writes the configuration to --write, or prints it if the command goes on to wait for the replica.
+func (f *addFlags) showConfig(out *output, text string) error {
 	switch {
 	case f.write != "":
 		file, err := os.OpenFile(f.write, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -104,8 +104,8 @@ func (f *addFlags) tell(out *output, text string) error {
 	return nil
 }
 
-// joining returns the configuration of a new member. It is made from the configuration of the replica that answers.
-func joining(ctx context.Context, c *client.Client, name, address string) (string, error) {
+// joiningConfig returns the configuration of a new member. It is made from the configuration of the replica that answers.
+func joiningConfig(ctx context.Context, c *client.Client, name, address string) (string, error) {
 	of, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Config, &pb.ConfigRequest{})
 	if err != nil {
 		return "", err

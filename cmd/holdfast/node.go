@@ -38,11 +38,11 @@ func newNode(a *app) *cobra.Command {
 				return err
 			}
 			ctx, stop := context.WithCancel(cmd.Context())
-			var told sync.WaitGroup
-			defer told.Wait()
+			var notifying sync.WaitGroup
+			defer notifying.Wait()
 			defer stop()
 			started := func(r *node.Replica) {
-				told.Go(func() { newSupervisor(a.env, os.Getpid(), log).follow(ctx, r.Cluster.Alive) })
+				notifying.Go(func() { newSupervisor(a.env, os.Getpid(), log).follow(ctx, r.Cluster.Alive) })
 			}
 			node.LimitHeap()
 			return node.Run(ctx, node.Options{Config: cfg, Version: programVersion(), Logger: log, LogLevel: level, ExecutorCommand: executor, Ready: started})

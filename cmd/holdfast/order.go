@@ -71,7 +71,7 @@ func orderNameFlags(c *cobra.Command, t *command.Transition) {
 	c.Flags().Uint64Var(&t.ClientID, "client-id", 0, "the order's client id, instead of its id")
 }
 
-func named(t *command.Transition) error {
+func checkOrderName(t *command.Transition) error {
 	if t.Account == 0 || (t.Order == 0) == (t.ClientID == 0) {
 		return usage("--account must name the owner, and either --order or --client-id the order")
 	}
@@ -86,7 +86,7 @@ func newOrderAmend(a *app) *cobra.Command {
 		Long: `Amend gives an order a new remaining SIZE. Only a smaller size at the same price keeps the
 order's place in the queue. Any other change gives it a new id.`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if err = named(&t); err != nil {
+			if err = checkOrderName(&t); err != nil {
 				return err
 			}
 			if t.Size, err = amountOf(args[0]); err != nil {
@@ -117,7 +117,7 @@ func newOrderCancel(a *app) *cobra.Command {
 			case t.Market != 0:
 				return usage("--market is only for --all")
 			default:
-				if err := named(&t); err != nil {
+				if err := checkOrderName(&t); err != nil {
 					return err
 				}
 			}
@@ -179,7 +179,7 @@ func newOrderShow(a *app) *cobra.Command {
 		Use: "show", Short: "Show a resting order, by its id or by its client id", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if t.Order == 0 {
-				if err := named(&t); err != nil {
+				if err := checkOrderName(&t); err != nil {
 					return err
 				}
 			}
@@ -214,12 +214,4 @@ func orderTable(w io.Writer, r *pb.Receipt) {
 	for _, f := range r.GetFills() {
 		row(w, "trade", strconv.FormatUint(f.GetSize(), 10)+" at "+strconv.FormatUint(f.GetPrice(), 10))
 	}
-}
-
-func amountOf(text string) (uint64, error) {
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil || n == 0 {
-		return 0, usage("%q is not an amount; give a whole number above 0, in the asset's smallest units", text)
-	}
-	return n, nil
 }

@@ -54,9 +54,9 @@ func row(w io.Writer, cells ...any) {
 }
 
 // document converts a message to the form of -o json.
-func document(m proto.Message) map[string]any { return fields(m.ProtoReflect()) }
+func document(m proto.Message) map[string]any { return documentFields(m.ProtoReflect()) }
 
-func fields(m protoreflect.Message) map[string]any {
+func documentFields(m protoreflect.Message) map[string]any {
 	out := map[string]any{}
 	fds := m.Descriptor().Fields()
 	for i := range fds.Len() {
@@ -67,22 +67,22 @@ func fields(m protoreflect.Message) map[string]any {
 			list := m.Get(fd).List()
 			items := make([]any, list.Len())
 			for j := range items {
-				items[j] = scalar(fd, list.Get(j))
+				items[j] = documentValue(fd, list.Get(j))
 			}
 			out[string(fd.Name())] = items
 		case fd.Message() != nil && !m.Has(fd):
 			out[string(fd.Name())] = nil
 		default:
-			out[string(fd.Name())] = scalar(fd, m.Get(fd))
+			out[string(fd.Name())] = documentValue(fd, m.Get(fd))
 		}
 	}
 	return out
 }
 
-func scalar(fd protoreflect.FieldDescriptor, v protoreflect.Value) any {
+func documentValue(fd protoreflect.FieldDescriptor, v protoreflect.Value) any {
 	switch fd.Kind() {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
-		return fields(v.Message())
+		return documentFields(v.Message())
 	case protoreflect.BytesKind:
 		return hex.EncodeToString(v.Bytes())
 	case protoreflect.EnumKind:
@@ -104,14 +104,6 @@ func enumName(ed protoreflect.EnumDescriptor, n protoreflect.EnumNumber) string 
 	zero := string(ed.Values().ByNumber(0).Name())
 	prefix := strings.TrimSuffix(zero, "UNSPECIFIED")
 	return strings.ToLower(strings.TrimPrefix(string(v.Name()), prefix))
-}
-
-// short abbreviates a hash for a table.
-func short(b []byte) string {
-	if len(b) == 0 {
-		return "-"
-	}
-	return hex.EncodeToString(b[:min(len(b), 6)])
 }
 
 // printReport prints a report in the form of --output.
@@ -137,8 +129,8 @@ func (out *output) progress(format string, args ...any) {
 	_, _ = fmt.Fprintln(out.stderr, textfile.PrintableLines(fmt.Sprintf(format, args...)))
 }
 
-// terminal reports whether w is a terminal.
-func terminal(w io.Writer) bool {
+// isTerminal reports whether w is a terminal.
+func isTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -25,7 +25,7 @@ func (p *painter) paint(lines []string) {
 	if p.painted > 0 {
 		fmt.Fprintf(&b, "\x1b[%dA", p.painted)
 	}
-	width, height := size(p.w)
+	width, height := terminalSize(p.w)
 	for _, line := range lines[:min(len(lines), height-1)] {
 		line = textfile.Printable(line)
 		if r := []rune(line); len(r) > width {
@@ -38,8 +38,8 @@ func (p *painter) paint(lines []string) {
 	_, _ = io.WriteString(p.w, b.String())
 }
 
-// size returns the size of the terminal, or the usual smallest size if w is none.
-func size(w io.Writer) (width, height int) {
+// terminalSize returns the size of the terminal, or the usual smallest size if w is none.
+func terminalSize(w io.Writer) (width, height int) {
 	if f, ok := w.(*os.File); ok {
 		if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 && height > 1 {
 			return width, height

@@ -1,6 +1,6 @@
 package main
 
-// The flags of proof verify are never repaired: a value that is not in a flag's form is an error.
+// Proof verify never repairs a value: one that does not have the form of its flag is an error.
 
 import (
 	"encoding/hex"

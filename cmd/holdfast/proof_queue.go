@@ -45,7 +45,7 @@ func queueTable(w io.Writer, q *pb.ProofQueueResponse) {
 		if x.GetProver() != "" {
 			holder, held, expires = x.GetProver(), milliseconds(x.GetHeldMs()), milliseconds(x.GetExpiresMs())
 		}
-		row(w, x.GetBatch(), short(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
+		row(w, x.GetBatch(), shortHash(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
 	}
 	if len(q.GetWaiting()) == 0 {
 		row(w, "no batch waits")

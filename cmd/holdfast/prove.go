@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -34,11 +33,6 @@ func (f *atFlags) value() (pb.Head, error) {
 		return 0, usage("--at is %q; must be sealed, executed, published, committed, proven or finalized", f.head)
 	}
 	return h, nil
-}
-
-func headNamed(name string) (pb.Head, bool) {
-	h, ok := pb.Head_value["HEAD_"+strings.ToUpper(name)]
-	return pb.Head(h), ok && h != 0
 }
 
 func newProve(a *app) *cobra.Command {

@@ -58,7 +58,7 @@ func newReconcile(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			result, err := resultOf(cmd.Context(), a, f.wait, func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
+			result, err := awaitResult(cmd.Context(), a, f.wait, func(c *client.Client, ctx context.Context, fn func(*pb.ReconcileResponse) error) error {
 				return c.Reconcile(ctx, req, fn)
 			})
 			if err != nil {
@@ -117,16 +117,4 @@ func printReconciled(w io.Writer, r *pb.ReconcileResult, dryRun bool) {
 	case r.GetVerb() == pb.ReconcileVerb_RECONCILE_VERB_NOTHING:
 		row(w, "nothing to do")
 	}
-}
-
-// numbers formats a list of batches for people.
-func numbers(ns []uint64) string {
-	if len(ns) == 0 {
-		return "none"
-	}
-	text := make([]string, len(ns))
-	for i, n := range ns {
-		text[i] = fmt.Sprint(n)
-	}
-	return strings.Join(text, " ")
 }

@@ -67,22 +67,22 @@ func (f *recoverFlags) needsDir() error {
 	return nil
 }
 
-// stores are the sources of a recovery.
-type stores struct {
+// recoverySources are the sources of a recovery.
+type recoverySources struct {
 	config   recovery.Config
-	holdings *holdings // nil without an L1
+	daReader *daReader // nil without an L1
 	set      *da.Set
 }
 
-func (s *stores) close() error {
-	if s.holdings != nil {
-		return s.holdings.close()
+func (s *recoverySources) close() error {
+	if s.daReader != nil {
+		return s.daReader.close()
 	}
 	return s.set.Close()
 }
 
-// open opens the L1 and the DA providers of the configuration, or without l1 the archive alone.
-func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*stores, error) {
+// open opens the L1 and the DA providers of the configuration, or only the archive if l1 is false.
+func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*recoverySources, error) {
 	if f.file == "" {
 		return nil, usage("--config must name a voter's configuration: its sections l1, da and raft name the L1, the DA providers and the members")
 	}
@@ -90,13 +90,13 @@ func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*stores, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &stores{}
+	s := &recoverySources{}
 	if l1 {
-		if s.holdings, err = openHoldings(ctx, a, f.file); err != nil {
+		if s.daReader, err = openDAReader(ctx, a, f.file); err != nil {
 			return nil, err
 		}
-		s.set = s.holdings.set
-		s.config.Contract, s.config.Client = s.holdings.contract, s.holdings.client
+		s.set = s.daReader.set
+		s.config.Contract, s.config.Client = s.daReader.contract, s.daReader.client
 	} else if s.set, err = openArchive(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -113,24 +113,12 @@ func (f *recoverFlags) open(ctx context.Context, a *app, l1 bool) (*stores, erro
 	return s, nil
 }
 
-// openArchive opens the archive alone, without an L1.
-func openArchive(ctx context.Context, cfg *config.Config) (*da.Set, error) {
-	if err := archiveIsThere(cfg); err != nil {
-		return nil, err
-	}
-	providers, err := node.DAConfig(cfg)
-	if err != nil {
-		return nil, err
-	}
-	providers.Primary, providers.Beacon, providers.AltDA = da.ProviderArchive, da.BeaconConfig{}, da.AltDAConfig{}
-	return da.Open(ctx, providers, nil, nil)
-}
-
 // machineConfig configures a state machine that no replica runs.
 func machineConfig() fsm.Config {
 	return fsm.Config{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take}
 }
 
+// seedConfig names the cluster and the members of a data directory that init or a recovery makes.
 func seedConfig(cfg *config.Config) storage.SeedConfig {
 	c := storage.SeedConfig{Cluster: cfg.Node.Cluster, LogStore: cfg.Raft.LogStore}
 	for _, p := range cfg.Raft.Peers {
@@ -173,8 +161,8 @@ func recoveryProgress(out *output) func(recovery.Progress) {
 	}
 }
 
-// refusing refuses a recovery that may lose data, unless --accept-data-loss is given. It prints the plan first.
-func (f *recoverFlags) refusing(out *output, r *recovery.Report) error {
+// requireConsent refuses a recovery that may lose data, unless --accept-data-loss is given. It prints the plan first.
+func (f *recoverFlags) requireConsent(out *output, r *recovery.Report) error {
 	if f.accept {
 		return nil
 	}
@@ -193,7 +181,7 @@ func (f *recoverFlags) runPlan(ctx context.Context, out *output, plan *recovery.
 		case f.dry || failed != nil:
 			return errors.Join(out.printReport(dry, dry.Text), failed)
 		}
-		return f.refusing(out, dry)
+		return f.requireConsent(out, dry)
 	}
 	r, err := plan.Run(ctx)
 	if err != nil {
@@ -230,7 +218,7 @@ From then on the old cluster accepts and anchors nothing. Without the key the ne
 cluster waits for the take-over, and the report names the command for it.`
 
 func newRecoverL1(a *app) *cobra.Command {
-	return recoversFromL1(a, &cobra.Command{
+	return addRecoveryFromL1(a, &cobra.Command{
 		Use: "l1", Short: "Recover a lost cluster from L1 and DA", Args: noArgs,
 		Long: `L1 reads the anchors from the contract, and fetches the payloads from the archive or
 from the places that L1 names. It executes every batch, compares each root, and writes
@@ -242,7 +230,7 @@ if there is one.
 }
 
 func newRecoverCheckpoint(a *app) *cobra.Command {
-	return recoversFromL1(a, &cobra.Command{
+	return addRecoveryFromL1(a, &cobra.Command{
 		Use: "checkpoint NAME", Short: "Recover a lost cluster from one checkpoint, completed from DA", Args: exactArgs("NAME"),
 		Long: `Checkpoint works like recover l1, but always begins at the named checkpoint.
 ` + "`holdfast checkpoint list`" + ` shows the names.
@@ -251,8 +239,8 @@ func newRecoverCheckpoint(a *app) *cobra.Command {
 	})
 }
 
-// recoversFromL1 makes a command recover from L1. Its argument, if it takes one, names the checkpoint to begin at.
-func recoversFromL1(a *app, c *cobra.Command) *cobra.Command {
+// addRecoveryFromL1 gives a command the flags and the work of a recovery from L1. Its argument, if it takes one, names the checkpoint to begin at.
+func addRecoveryFromL1(a *app, c *cobra.Command) *cobra.Command {
 	var f recoverFlags
 	var to string
 	c.RunE = func(cmd *cobra.Command, _ []string) error { return f.fromL1(cmd.Context(), a, to, cmd.Flags().Arg(0)) }
@@ -365,7 +353,7 @@ func (f *recoverFlags) quorum(ctx context.Context, a *app, survivor string) (err
 		plan.Report.DryRun = true
 		return a.printReport(plan.Report, plan.Report.Text)
 	}
-	if err = f.refusing(a.output, &plan.Report); err != nil {
+	if err = f.requireConsent(a.output, &plan.Report); err != nil {
 		return err
 	}
 	r, err := plan.Run(ctx)

@@ -96,8 +96,8 @@ func (rem *remote) within(timeout time.Duration) *remote {
 	return &other
 }
 
-// patient returns a copy whose calls may take as long as wait, or --timeout if that is longer.
-func (rem *remote) patient(wait time.Duration) *remote { return rem.within(max(rem.timeout, wait)) }
+// allowing returns a copy whose calls may take as long as wait, or --timeout if that is longer.
+func (rem *remote) allowing(wait time.Duration) *remote { return rem.within(max(rem.timeout, wait)) }
 
 // trusting returns a copy whose client verifies proofs against this L1.
 func (rem *remote) trusting(l1 client.AnchorReader) *remote {
@@ -106,6 +106,7 @@ func (rem *remote) trusting(l1 client.AnchorReader) *remote {
 	return &other
 }
 
+// defaultEndpoints returns the default of --endpoints.
 func defaultEndpoints(env []string) []string {
 	if v := environmentValue(env, "HOLDFAST_ENDPOINTS"); v != "" {
 		return strings.Split(v, ",")

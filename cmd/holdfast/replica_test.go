@@ -99,7 +99,7 @@ func openSession(t *testing.T, endpoint string) *client.Session {
 // submitFlow submits the beginning of a seeded order flow, and with setup first its markets and accounts. Each of the two is
 // sealed in a batch of its own. Unlike bench submit, it does the same work however slow the machine is.
 func submitFlow(ctx context.Context, endpoint string, setup bool) error {
-	ctx, cancel := context.WithTimeout(ctx, scriptPatience)
+	ctx, cancel := context.WithTimeout(ctx, scriptTimeout)
 	defer cancel()
 	imports, flows, err := workload.Split(1, workload.Options{Accounts: 20, Markets: 1}, 1)
 	if err != nil {

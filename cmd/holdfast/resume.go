@@ -10,7 +10,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// Every halt of the cluster names this command as its exit.
+// The text of every halt names this command as the way to end it.
 
 func newResume(a *app) *cobra.Command {
 	var scope, reason string
@@ -19,7 +19,7 @@ func newResume(a *app) *cobra.Command {
 		Long: "Resume lets the cluster go on after a halt. `holdfast status` shows what is halted and why.\n" +
 			"The cause must be removed first: if it is still there, the cluster halts again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			which, err := scopes(scope)
+			which, err := parseScopes(scope)
 			if err != nil {
 				return err
 			}

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"encoding/hex"
 	"slices"
 	"strings"
 	"time"
@@ -10,15 +8,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// newRoot returns the whole command line: the commands, their help and their completions.
 func newRoot(a *app) *cobra.Command {
-	root := newBare(a)
+	root := newCommandTree(a)
 	strictDefaults(root)
 	addCompletions(a, root)
 	return root
 }
 
-// newBare returns the tree of all commands of this program.
-func newBare(a *app) *cobra.Command {
+// newCommandTree returns all commands with the global flags, without the help and completion commands that cobra adds.
+func newCommandTree(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "holdfast",
 		Short:         "Keep an order book, its zkVM execution and its L1 anchors the same",
@@ -43,25 +42,25 @@ func newBare(a *app) *cobra.Command {
 	f.StringSliceVar(&a.endpoints, "endpoints", defaultEndpoints(a.env), "RPC addresses of replicas (or HOLDFAST_ENDPOINTS)")
 	f.StringVar(&a.credentials, "credentials", environmentValue(a.env, "HOLDFAST_CREDENTIALS"), "directory with tls.crt, tls.key and ca.crt, for replicas with TLS (or HOLDFAST_CREDENTIALS)")
 	f.DurationVar(&a.timeout, "timeout", 10*time.Second, "limit for a whole call, retries included")
-	for _, part := range parts(a) {
-		root.AddGroup(&cobra.Group{ID: part.title, Title: part.title + ":"})
-		for _, c := range part.commands {
-			c.GroupID = part.title
+	for _, section := range helpSections(a) {
+		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
+		for _, c := range section.commands {
+			c.GroupID = section.title
 			root.AddCommand(c)
 		}
 	}
 	return root
 }
 
-// part is a section of the help.
-type part struct {
+// helpSection is a heading of the help, with its commands.
+type helpSection struct {
 	title    string
 	commands []*cobra.Command
 }
 
-// parts returns all commands, in the order of the help.
-func parts(a *app) []part {
-	return []part{
+// helpSections returns all commands, in the order of the help.
+func helpSections(a *app) []helpSection {
+	return []helpSection{
 		{"Run a cluster", []*cobra.Command{
 			newInit(a), newConfig(a), newTLS(a), newNode(a), newExecutor(a), newProveWorker(a), newDevnet(a),
 		}},
@@ -101,40 +100,6 @@ func strictDefaults(root *cobra.Command) {
 	}
 }
 
-// noArgs is cobra.NoArgs with the exit status of a wrong command line.
-func noArgs(c *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return usage("%s takes no arguments, got %q", c.CommandPath(), args)
-	}
-	return nil
-}
-
-// exactArgs wants one argument for each name. The error message shows the names.
-func exactArgs(names ...string) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		if len(args) != len(names) {
-			return usage("%s takes %s; see `%s --help`", c.CommandPath(), strings.Join(names, " "), c.CommandPath())
-		}
-		return nil
-	}
-}
-
-// countGiven returns how many of some alternatives are given.
-func countGiven(given ...bool) (n int) {
-	for _, g := range given {
-		if g {
-			n++
-		}
-	}
-	return n
-}
-
-// hexOf reads exactly n bytes in hexadecimal digits, with or without 0x.
-func hexOf(text string, n int) (_ []byte, ok bool) {
-	b, err := hex.DecodeString(strings.TrimPrefix(text, "0x"))
-	return b, err == nil && len(b) == n
-}
-
 // group returns a command that only has subcommands.
 func group(use, short string, subs ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
@@ -154,15 +119,4 @@ func needsCommand(c *cobra.Command, args []string) error {
 		return usage("%s has no command %q; it has %s", c.CommandPath(), args[0], strings.Join(names, ", "))
 	}
 	return usage("%s needs one of %s", c.CommandPath(), strings.Join(names, ", "))
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

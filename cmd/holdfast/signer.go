@@ -22,8 +22,8 @@ func (f *signerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key.Account, "account", "", "account that the external signer signs for, 0x and 40 hex digits")
 }
 
-// namesKey returns an error if value is a key instead of the name of its file. The error does not repeat the key.
-func namesKey(flag, value string) error {
+// checkNotAKey returns an error if value is a key instead of the name of its file. The error does not repeat the key.
+func checkNotAKey(flag, value string) error {
 	if _, err := layer1.ParseRawKey([]byte(value)); err == nil {
 		return usage("%s must name a file, but its value looks like a key; the shell's history may have kept it, so use a new key", flag)
 	}
@@ -34,7 +34,7 @@ func (f *signerFlags) open() (layer1.Signer, error) {
 	if !f.key.Given() {
 		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, or --web3signer or --clef with --account")
 	}
-	if err := namesKey("--key-file", f.key.File); err != nil {
+	if err := checkNotAKey("--key-file", f.key.File); err != nil {
 		return nil, err
 	}
 	if err := f.key.Validate(); err != nil {

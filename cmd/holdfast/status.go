@@ -1,11 +1,12 @@
 package main
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -98,7 +99,8 @@ func askStatus(ctx context.Context, c *client.Client, rs *replicaStatus) {
 	rs.Status = document(rs.reply)
 }
 
-// explainStatus returns the report's error, and says why single replicas do not answer. If none answers, the error's hint says it.
+// explainStatus prints why single replicas do not answer, and returns the error of checkLeader. If no replica answers, it
+// prints nothing, because exit prints the same diagnosis.
 func explainStatus(a *app, r *statusReport) error {
 	var silent []string
 	for _, rs := range r.Replicas {
@@ -107,17 +109,17 @@ func explainStatus(a *app, r *statusReport) error {
 		}
 	}
 	if len(silent) < len(r.Replicas) {
-		*a.asked = false // the hint is about endpoints that cannot be reached
+		*a.asked = false // so that exit does not diagnose the endpoints again
 		for _, cause := range a.diagnose(silent) {
 			a.progress("%s", cause)
 		}
 	}
-	return r.judge()
+	return r.checkLeader()
 }
 
-// judge returns an error, with its exit status, if no replica answers or none knows a leader. Without a leader a
+// checkLeader returns an error, with its exit status, if no replica answers or none knows a leader. Without a leader a
 // cluster takes no writes.
-func (r *statusReport) judge() error {
+func (r *statusReport) checkLeader() error {
 	answered := false
 	for _, rs := range r.Replicas {
 		if rs.Error == "" {
@@ -142,7 +144,7 @@ func statusTable(w io.Writer, r *statusReport) {
 		}
 		s := rs.reply
 		row(w, s.GetId(), rs.Endpoint, s.GetState(), s.GetTerm(), orDash(s.GetLeader()), s.GetAppliedIndex(), s.GetCommitIndex(),
-			s.GetPosition().GetBatch(), short(s.GetPosition().GetRoot()), s.GetSessions(), yesNo(s.GetReady()))
+			s.GetPosition().GetBatch(), shortHash(s.GetPosition().GetRoot()), s.GetSessions(), yesNo(s.GetReady()))
 	}
 	for _, rs := range r.Replicas {
 		for _, h := range rs.reply.GetHalts() {
@@ -172,12 +174,12 @@ func layersTable(w io.Writer, l *pb.LayersResponse) {
 	row(w, "accepted transitions", l.GetHeads().GetApplied())
 	_, _ = fmt.Fprintln(w)
 	row(w, "L1", "BLOCK", "HASH")
-	row(w, "latest", l.GetL1Latest().GetNumber(), short(l.GetL1Latest().GetHash()))
-	row(w, "safe", l.GetL1Safe().GetNumber(), short(l.GetL1Safe().GetHash()))
-	row(w, "finalized", l.GetL1Finalized().GetNumber(), short(l.GetL1Finalized().GetHash()))
+	row(w, "latest", l.GetL1Latest().GetNumber(), shortHash(l.GetL1Latest().GetHash()))
+	row(w, "safe", l.GetL1Safe().GetNumber(), shortHash(l.GetL1Safe().GetHash()))
+	row(w, "finalized", l.GetL1Finalized().GetNumber(), shortHash(l.GetL1Finalized().GetHash()))
 	for _, an := range l.GetAnchors() {
 		row(w, an.GetKind()+" anchor", fmt.Sprintf("batches %d-%d", an.GetFirstBatch(), an.GetLastBatch()),
-			"nonce "+fmt.Sprint(an.GetNonce()), "tx "+short(an.GetTxHash()))
+			"nonce "+fmt.Sprint(an.GetNonce()), "tx "+shortHash(an.GetTxHash()))
 	}
 }
 
@@ -198,11 +200,38 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 	}
 }
 
-func orDash(s string) string { return cmp.Or(s, "-") }
-
-func yesNo(b bool) string {
-	if b {
-		return "yes"
+// disksTable shows the free space of each replica, and which replicas refuse transitions for lack of space.
+func disksTable(w io.Writer, r *statusReport) {
+	if !slices.ContainsFunc(r.Replicas, func(rs *replicaStatus) bool { return rs.reply.GetDisk() != nil }) {
+		return
 	}
-	return "no"
+	_, _ = fmt.Fprintln(w)
+	row(w, "DISK", "FREE", "RESERVE", "RAFT STORE", "LOG", "SLOWEST WRITE", "TRANSITIONS")
+	for _, rs := range r.Replicas {
+		d := rs.reply.GetDisk()
+		if d == nil {
+			continue
+		}
+		taken := "taken"
+		if d.GetRefuses() != "" {
+			taken = "refused: " + d.GetRefuses()
+		}
+		row(w, rs.reply.GetId(), mebibytes(d.GetFreeBytes()), mebibytes(d.GetReserveBytes()), mebibytes(d.GetUsedBytes()),
+			mebibytes(d.GetLogBytes()), (time.Duration(d.GetSlowestWriteUs()) * time.Microsecond).Round(10*time.Microsecond), taken)
+	}
+}
+
+func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
+
+// drifted returns two replicas of one release whose configurations differ; ok is false if there are none.
+func (r *statusReport) drifted() (one, other string, ok bool) {
+	for i, x := range r.Replicas {
+		for _, y := range r.Replicas[:i] {
+			p, q := y.reply, x.reply
+			if p != nil && q != nil && p.GetVersion() == q.GetVersion() && !bytes.Equal(p.GetConfigDigest(), q.GetConfigDigest()) {
+				return p.GetId(), q.GetId(), true
+			}
+		}
+	}
+	return "", "", false
 }

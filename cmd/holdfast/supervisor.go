@@ -12,7 +12,7 @@ import (
 // A supervisor such as systemd learns by sd_notify(3) that the replica serves, that its loops answer, and that it stops.
 // It restarts the replica if the loops have not answered for the time of its watchdog.
 
-// supervisor is the process that started this one and wants to hear from it.
+// supervisor is the process that started this one and expects its notifications.
 type supervisor struct {
 	socket   string        // empty if no supervisor listens
 	watchdog time.Duration // the longest time that the supervisor waits for a message; 0 without a watchdog
@@ -31,8 +31,8 @@ func newSupervisor(env []string, pid int, log *slog.Logger) *supervisor {
 // follow tells the supervisor that the replica serves. Until ctx ends it then reports each time that alive has returned
 // nil.
 func (s *supervisor) follow(ctx context.Context, alive func(context.Context) error) {
-	s.tell("READY=1")
-	defer s.tell("STOPPING=1")
+	s.notify("READY=1")
+	defer s.notify("STOPPING=1")
 	if s.watchdog <= 0 {
 		<-ctx.Done()
 		return
@@ -45,7 +45,7 @@ func (s *supervisor) follow(ctx context.Context, alive func(context.Context) err
 		err := alive(asked)
 		cancel()
 		if err == nil {
-			s.tell("WATCHDOG=1")
+			s.notify("WATCHDOG=1")
 		} else if ctx.Err() == nil {
 			s.log.Error("the replica's own loops do not answer; without an answer the supervisor starts it again", "limit", s.watchdog, "error", err)
 		}
@@ -57,22 +57,22 @@ func (s *supervisor) follow(ctx context.Context, alive func(context.Context) err
 	}
 }
 
-// tell sends one message. A supervisor that does not get it acts by its own limits.
-func (s *supervisor) tell(word string) {
+// notify sends one message. A failure is only logged: the supervisor's own timeouts then apply.
+func (s *supervisor) notify(message string) {
 	if s.socket == "" {
 		return
 	}
-	if err := send(s.socket, word); err != nil {
-		s.log.Warn("the supervisor cannot be told", "word", word, "error", err)
+	if err := sendDatagram(s.socket, message); err != nil {
+		s.log.Warn("the supervisor cannot be told", "word", message, "error", err)
 	}
 }
 
-func send(socket, word string) error {
+func sendDatagram(socket, message string) error {
 	conn, err := net.Dial("unixgram", socket) // as in sd_notify, a name that begins with @ is an abstract one
 	if err != nil {
 		return fmt.Errorf("reach NOTIFY_SOCKET: %w", err)
 	}
 	defer conn.Close() //nolint:errcheck // the datagram is sent, or not
-	_, err = conn.Write([]byte(word))
+	_, err = conn.Write([]byte(message))
 	return err
 }

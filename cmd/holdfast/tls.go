@@ -188,7 +188,7 @@ func printCredentials(out *output, dirs []string) error {
 	reports := make([]tlsDirectory, 0, len(dirs))
 	var bad []string
 	for _, dir := range dirs {
-		r, err := inspect(dir, time.Now())
+		r, err := inspectCredentials(dir, time.Now())
 		if err != nil {
 			return err
 		}
@@ -213,7 +213,7 @@ func printCredentials(out *output, dirs []string) error {
 	return err
 }
 
-func inspect(dir string, now time.Time) (tlsDirectory, error) {
+func inspectCredentials(dir string, now time.Time) (tlsDirectory, error) {
 	c, err := mtls.Inspect(dir)
 	if err != nil {
 		return tlsDirectory{}, err
@@ -287,38 +287,3 @@ func newTLSTrust(a *app) *cobra.Command {
 	c.Flags().BoolVar(&only, "only", false, "remove every other authority")
 	return c
 }
-
-// initTLS makes a development authority, and credentials for every replica and for a client of each role.
-func (f *initFlags) initTLS(dir string, cluster string, report *initReport) error {
-	now := time.Now()
-	authority, err := mtls.NewAuthority(cluster, now, days(authorityDays))
-	if err != nil {
-		return err
-	}
-	report.Authority = filepath.Join(dir, "ca")
-	if err := authority.Write(report.Authority); err != nil {
-		return err
-	}
-	r := mtls.Request{NotBefore: now.Add(-5 * time.Minute), NotAfter: now.Add(days(certificateDays))}
-	for i := range f.replicas {
-		r.Identity = mtls.Identity{Cluster: cluster, Kind: mtls.Node, Name: nodeName(i)}
-		r.Hosts = []string{f.hostOf(i)}
-		if err := issueTo(authority, r, filepath.Join(filepath.Dir(f.configPath(dir, i)), tlsDirectoryName)); err != nil {
-			return err
-		}
-	}
-	r.Hosts = nil
-	for _, role := range server.Roles() {
-		r.Identity = mtls.Identity{Cluster: cluster, Kind: mtls.Client, Name: string(role)}
-		r.Units = []string{string(role)}
-		to := filepath.Join(dir, "clients", string(role))
-		if err := issueTo(authority, r, to); err != nil {
-			return err
-		}
-		report.Clients = append(report.Clients, to)
-	}
-	return nil
-}
-
-// tlsDirectoryName is the name of a replica's directory of credentials, beside its configuration.
-const tlsDirectoryName = "tls"

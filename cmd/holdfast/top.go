@@ -1,6 +1,6 @@
 package main
 
-// Each look asks the replicas anew. It shows only their answers, never expected values.
+// Each sample asks the replicas anew. Top shows only their answers, never expected values.
 
 import (
 	"context"
@@ -18,11 +18,11 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// topSample is one look at a cluster.
+// topSample is the state of a cluster at one moment.
 type topSample struct {
 	*statusReport
 	TimeMs int64 `json:"time_ms"` // by this machine's clock
-	// PerSecond is the rate of accepted transitions since the look before, or 0 at the first look.
+	// PerSecond is the rate of accepted transitions since the previous sample, or 0 in the first.
 	PerSecond float64 `json:"transitions_per_second"`
 	// BatchesPerSecond is the rate of sealed batches.
 	BatchesPerSecond float64        `json:"batches_per_second"`
@@ -63,7 +63,7 @@ With --count it ends with status 3 if at the last look no replica answered or no
 	return c
 }
 
-// minInterval keeps the looks themselves from becoming the load of the cluster.
+// minInterval keeps the samples themselves from becoming the load of the cluster.
 const minInterval = 100 * time.Millisecond
 
 func runTop(ctx context.Context, a *app, every time.Duration, count int) (err error) {
@@ -79,13 +79,13 @@ func runTop(ctx context.Context, a *app, every time.Duration, count int) (err er
 	for n := 1; ; n++ {
 		s := takeSample(ctx, a.remote, c, last)
 		if ctx.Err() != nil {
-			return nil // the look was interrupted, so its gaps mean nothing
+			return nil // the sample was interrupted, so missing answers mean nothing
 		}
 		if err := show(s); err != nil {
 			return err
 		}
 		if n == count {
-			return s.judge()
+			return s.checkLeader()
 		}
 		last = s
 		select {
@@ -96,7 +96,7 @@ func runTop(ctx context.Context, a *app, every time.Duration, count int) (err er
 	}
 }
 
-// takeSample takes one look at the cluster.
+// takeSample asks the replicas, and computes the rates since the sample last.
 func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSample) *topSample {
 	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
@@ -105,10 +105,10 @@ func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSam
 		if r.Error != "" {
 			continue
 		}
-		var unheard, unjudged error
-		s.members, unheard = client.AskAt(ctx, c, r.Endpoint, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
-		s.verdicts, unjudged = client.AskAt(ctx, c, r.Endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
-		if unheard == nil && unjudged == nil {
+		var membersErr, verdictsErr error
+		s.members, membersErr = client.AskAt(ctx, c, r.Endpoint, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
+		s.verdicts, verdictsErr = client.AskAt(ctx, c, r.Endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
+		if membersErr == nil && verdictsErr == nil {
 			break
 		}
 	}
@@ -129,7 +129,7 @@ func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSam
 	return s
 }
 
-// leaderFirst returns the replicas, the leader first: the rules too go by its view of the members.
+// leaderFirst returns the replicas, the leader first, because the Prometheus rules also use its view of the members.
 func (s *topSample) leaderFirst() []*replicaStatus {
 	all := slices.Clone(s.Replicas)
 	if i := slices.IndexFunc(all, func(r *replicaStatus) bool { return r.reply.GetState() == "leader" }); i > 0 {
@@ -138,7 +138,7 @@ func (s *topSample) leaderFirst() []*replicaStatus {
 	return all
 }
 
-// since returns the seconds since the look before, or 0 if one of the two has no heads.
+// since returns the seconds since the sample last, or 0 if one of the two has no heads.
 func (s *topSample) since(last *topSample) float64 {
 	if last == nil || last.layers == nil || s.layers == nil {
 		return 0
@@ -157,7 +157,7 @@ func topWriter(out *output) func(*topSample) error {
 		lines := out.documents() // a document a line
 		return func(s *topSample) error { return lines.Encode(s) }
 	}
-	if terminal(out.stdout) {
+	if isTerminal(out.stdout) {
 		p := &painter{w: out.stdout}
 		return func(s *topSample) error { p.paint(s.picture()); return nil }
 	}
@@ -173,7 +173,7 @@ func (s *topSample) picture() []string {
 	h := s.layers.GetHeads()
 	fmt.Fprintf(&b, "%s   %.0f transitions/s   %.2f batches/s   %d accepted   leader %s, term %d   tolerates %s\n\n",
 		time.UnixMilli(s.TimeMs).UTC().Format(time.TimeOnly), s.PerSecond, s.BatchesPerSecond, h.GetApplied(), orDash(s.members.GetLeader()),
-		s.members.GetTerm(), failures(s.members.GetFailureTolerance()))
+		s.members.GetTerm(), toleranceText(s.members.GetFailureTolerance()))
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	row(w, "REPLICA", "ENDPOINT", "STATE", "APPLIED", "LAG", "CONTACT", "LAST WRITE", "SEALED", "ROOT", "READY")
 	for _, r := range s.Replicas {
@@ -212,7 +212,7 @@ func (s *topSample) replicaRow(w io.Writer, r *replicaStatus) {
 		}
 	}
 	row(w, st.GetId(), r.Endpoint, st.GetState(), st.GetAppliedIndex(), lag, contact, write, st.GetPosition().GetBatch(),
-		short(st.GetPosition().GetRoot()), yesNo(st.GetReady()))
+		shortHash(st.GetPosition().GetRoot()), yesNo(st.GetReady()))
 }
 
 // verdictsText returns "consistent", or the verdicts that say otherwise.

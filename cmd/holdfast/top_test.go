@@ -139,8 +139,8 @@ func TestTopWithoutAnAnswer(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	if exitCode(s.judge()) != exitUnreachable {
-		t.Error(errors.Unwrap(s.judge()))
+	if exitCode(s.checkLeader()) != exitUnreachable {
+		t.Error(errors.Unwrap(s.checkLeader()))
 	}
 }
 

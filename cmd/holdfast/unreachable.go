@@ -30,8 +30,8 @@ func (rem *remote) diagnose(endpoints []string) []string {
 	return slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
 }
 
-// unreachable lists the endpoints that the command asked, and why it could not reach each.
-func (rem *remote) unreachable() string {
+// unreachableText lists the endpoints that the command asked, and why it could not reach each.
+func (rem *remote) unreachableText() string {
 	lines := []string{"asked " + strings.Join(rem.endpoints, ", ")}
 	if rem.credentials != "" {
 		lines[0] += " with " + rem.credentials

@@ -19,22 +19,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
-// l1Flags name the L1 that the caller trusts.
-type l1Flags struct {
+// trustedL1Flags name the L1 that the caller trusts.
+type trustedL1Flags struct {
 	urls     []string
 	contract string
 	chainID  uint64
 	level    string
 }
 
-func (f *l1Flags) add(c *cobra.Command) {
+func (f *trustedL1Flags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.urls, "l1", nil, "L1 JSON-RPC URLs that you trust (URL, env:NAME or file:PATH)")
 	c.Flags().StringVar(&f.contract, "contract", "", "address of the Holdfast contract")
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "chain id of that L1")
 	c.Flags().StringVar(&f.level, "level", "latest", "read L1 at this block: latest, safe or finalized")
 }
 
-func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
+func (f *trustedL1Flags) open() (*anchor.Reader, anchor.Level, error) {
 	levels := map[string]anchor.Level{"latest": anchor.Latest, "safe": anchor.Safe, "finalized": anchor.Finalized}
 	level, ok := levels[f.level]
 	if !ok {
@@ -61,7 +61,7 @@ func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
 }
 
 // check runs fn with a client that reads this L1, and prints the records that it has verified.
-func (f *l1Flags) check(
+func (f *trustedL1Flags) check(
 	ctx context.Context, a *app, fn func(context.Context, *client.Client, anchor.Level) (*client.Verified, error),
 ) error {
 	reader, level, err := f.open()
@@ -85,7 +85,7 @@ func newVerify(a *app) *cobra.Command {
 
 func newVerifyRecord(a *app) *cobra.Command {
 	var at atFlags
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
 		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
@@ -124,7 +124,7 @@ func (s selection) verify(ctx context.Context, c *client.Client, at client.At, l
 const maxProofFile = 64 << 20
 
 func newVerifyProof(a *app) *cobra.Command {
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "proof FILE", Short: "Check a proof from a file against L1, without a replica", Args: exactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -170,7 +170,7 @@ func anchorDocument(b anchor.Batch) map[string]any {
 }
 
 func newVerifyBatch(a *app) *cobra.Command {
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "batch NUMBER", Short: "Compare every replica's header hash and root of a batch with L1's", Args: exactArgs("NUMBER"),
 		Long: "Without --l1 a replica compares the batch with its own L1.",
@@ -228,7 +228,7 @@ type replicaBatch struct {
 	Error      string `json:"error,omitempty"`
 }
 
-// askBatch asks one replica. An error is part of the answer too.
+// askBatch compares one replica's batch with L1's. If it returns an error, the result has the error's text too.
 func askBatch(ctx context.Context, c *client.Client, addr string, onL1 anchor.Batch) (replicaBatch, error) {
 	out := replicaBatch{Endpoint: addr}
 	req := &pb.GetBatchRequest{Number: onL1.Number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL}}
@@ -270,7 +270,7 @@ func compareBatch(ctx context.Context, a *app, reader *anchor.Reader, level anch
 	}
 	err = a.print(doc, func(w io.Writer) {
 		row(w, "SOURCE", "HEADER", "ROOT", "SAME")
-		row(w, "L1 block "+fmt.Sprint(onL1.BlockNumber), short(onL1.HeaderHash[:]), short(onL1.PostRoot[:]), "-")
+		row(w, "L1 block "+fmt.Sprint(onL1.BlockNumber), shortHash(onL1.HeaderHash[:]), shortHash(onL1.PostRoot[:]), "-")
 		for _, r := range doc.Replicas {
 			if r.Error != "" {
 				row(w, r.Endpoint, "-", "-", r.Error)

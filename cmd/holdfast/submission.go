@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,10 +15,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Each command here submits one transition in a session of its own. If the cluster rejects it, the command ends with
-// status 1 and names the code.
+// A command that changes the order book submits one transition, in a session of its own. If the cluster rejects the
+// transition, the command ends with status 1 and names the code.
 
-// submission describes one transition for messages, and how long its command waits.
+// submission has the name of one transition in messages, and the head that its command waits for.
 type submission struct {
 	what string // for messages: "the order", "market 3"
 	wait string
@@ -83,34 +82,4 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 			s.what, nameOf(head), err, r.GetAcceptedSequence(), nameOf(head))}
 	}
 	return r, err
-}
-
-// choice is a flag that accepts a few named values.
-type choice[T interface {
-	comparable
-	fmt.Stringer
-}] struct {
-	value *T
-	all   []T
-}
-
-func (c choice[T]) String() string {
-	if c.value == nil {
-		return "" // pflag calls String on a zero value
-	}
-	return (*c.value).String()
-}
-
-func (c choice[T]) Type() string { return "string" }
-
-func (c choice[T]) Set(text string) error {
-	var names []string
-	for _, v := range c.all {
-		if v.String() == text {
-			*c.value = v
-			return nil
-		}
-		names = append(names, v.String())
-	}
-	return fmt.Errorf("must be %s", strings.Join(names, ", "))
 }

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// contractDocument is the contract's state at one block.
+type contractDocument struct {
+	Contract      string `json:"contract"`
+	Block         uint64 `json:"block"`
+	GenesisRoot   string `json:"genesis_root"` // zeros if the history began empty
+	Lineage       string `json:"lineage"`
+	Epoch         uint64 `json:"epoch"`
+	LastCommitted uint64 `json:"last_committed"`
+	LastVerified  uint64 `json:"last_verified"`
+	LastHash      string `json:"last_header_hash"`
+	LastRoot      string `json:"last_root"`
+	InboxConsumed uint64 `json:"inbox_consumed"`
+	InboxLength   uint64 `json:"inbox_length"`
+	PausedSince   uint64 `json:"paused_since"` // seconds since the Unix epoch; 0 while it runs
+	Owner         string `json:"owner"`
+	Submitter     string `json:"submitter"`
+	Prover        string `json:"prover"`
+	Guardian      string `json:"guardian"`
+
+	Assets []holdingDocument `json:"assets"`
+}
+
+func newContractInspect(a *app) *cobra.Command {
+	var chain chainFlags
+	var level, path string
+	c := &cobra.Command{
+		Use: "inspect", Short: "Show the contract's state and roles, and the amounts that it holds and owes", Args: noArgs,
+		Long: `Inspect reads the contract at one block. For each asset it shows the amount that the
+contract holds and the amount that it owes. If the history began with an order book,
+the owed amount needs that book: --book FILE. Its root must be the contract's genesis
+root.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			at := layer1.Tag(level)
+			if at != layer1.Latest && at != layer1.Safe && at != layer1.Finalized {
+				return usage("--level is %q; must be latest, safe or finalized", level)
+			}
+			book, err := readGenesis(a.output, path)
+			if err != nil {
+				return err
+			}
+			return chain.withChain(cmd.Context(), a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
+				seen, err := c.Inspect(ctx, 0, at)
+				if err != nil {
+					return err
+				}
+				if err = book.check(ctx, c, seen.Block); err != nil {
+					return err
+				}
+				listings, err := c.Listings(ctx, seen.Block)
+				if err != nil {
+					return err
+				}
+				assets, err := book.documents(listings)
+				if err != nil {
+					return err
+				}
+				return printContract(a.output, c, seen, book, assets)
+			})
+		},
+	}
+	chain.add(c, true)
+	c.Flags().StringVar(&level, "level", "latest", "block to read at: latest, safe or finalized")
+	c.Flags().StringVar(&path, "book", "", "book that the history began with, to show the owed amounts")
+	return c
+}
+
+func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, book *genesisBook, assets []holdingDocument) error {
+	s := seen.State
+	doc := contractDocument{
+		Contract: addressText(c.Address()), Block: seen.Block.Number, GenesisRoot: hex.EncodeToString(book.root[:]), Lineage: hex.EncodeToString(s.Lineage[:]), Epoch: s.Epoch,
+		LastCommitted: s.LastCommitted, LastVerified: s.LastVerified, LastHash: hex.EncodeToString(s.LastHash[:]),
+		LastRoot: hex.EncodeToString(s.LastRoot[:]), InboxConsumed: s.InboxConsumed, InboxLength: s.InboxLength, PausedSince: s.PausedSince,
+		Owner: addressText(s.Owner), Submitter: addressText(s.Submitter), Prover: addressText(s.Prover), Guardian: addressText(s.Guardian),
+		Assets: assets,
+	}
+	return out.print(doc, func(w io.Writer) {
+		row(w, "contract", doc.Contract)
+		row(w, "L1 block", doc.Block)
+		if book.root != ([32]byte{}) {
+			row(w, "genesis root", doc.GenesisRoot)
+		}
+		row(w, "lineage", doc.Lineage+", epoch "+fmt.Sprint(doc.Epoch))
+		row(w, "committed", doc.LastCommitted)
+		row(w, "verified", doc.LastVerified)
+		row(w, "last header", doc.LastHash)
+		row(w, "last root", doc.LastRoot)
+		row(w, "deposits", fmt.Sprintf("%d queued, %d consumed", doc.InboxLength, doc.InboxConsumed))
+		paused := "no"
+		if s.PausedSince > 0 {
+			paused = "since " + timeText(int64(s.PausedSince)*1000)
+		}
+		row(w, "paused", paused)
+		row(w, "owner", doc.Owner)
+		row(w, "submitter", doc.Submitter)
+		row(w, "prover", doc.Prover)
+		row(w, "guardian", doc.Guardian)
+		for i := range doc.Assets {
+			row(w, fmt.Sprintf("asset %d", doc.Assets[i].Asset), doc.Assets[i].text())
+		}
+	})
+}

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+func newDeposit(a *app) *cobra.Command {
+	var w walletFlags
+	var asset uint32
+	var account string
+	var wait time.Duration
+	c := &cobra.Command{
+		Use: "deposit AMOUNT", Short: "Queue a deposit on L1, for development", Args: exactArgs("AMOUNT"),
+		Long: "Deposit sends AMOUNT, in the asset's listed units, to the contract's queue. The cluster credits it to the account\n" +
+			"that has the address once its block is finalized (or as deep as the cluster's risk.deposit_depth says).\n" +
+			"The command asks the cluster at --endpoints for the id of that account. The first deposit to an address opens one.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			units, err := strconv.ParseUint(args[0], 10, 64)
+			if err != nil || units == 0 {
+				return usage("AMOUNT is %q; must be a whole number of listed units, above 0; `holdfast contract inspect` shows the size of a unit", args[0])
+			}
+			if asset == 0 {
+				return usage("--asset must name the asset's id, above 0")
+			}
+			var to [20]byte
+			if err = addressFlag("--account", account, &to); err != nil {
+				return err
+			}
+			return w.run(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+				if account == "" {
+					to = x.signer.Address()
+				}
+				return sendDeposit(ctx, a.output, x, asset, units, to, func() (*uint64, string) {
+					// Not ctx: the wait may go beyond the time limit of L1.
+					return depositAccount(cmd.Context(), a.remote, addressText(to), x.now.State.Lineage, wait)
+				})
+			})
+		},
+	}
+	w.add(c)
+	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	c.Flags().StringVar(&account, "account", "", "address to credit; by default the key's own")
+	c.Flags().DurationVar(&wait, "wait-account", 0, "how long to wait for a first deposit to open its account")
+	return c
+}
+
+func sendDeposit(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string)) error {
+	token, err := x.contract.Token(ctx, asset, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	if !token.Listed {
+		return notListed(asset)
+	}
+	if !token.Open {
+		return fmt.Errorf("the contract takes no deposits of asset %d: its owner closed them with `holdfast contract deposits close`", asset)
+	}
+	amount, err := x.covers(ctx, token, asset, units)
+	if err != nil {
+		return err
+	}
+	if err = allowPayment(ctx, out, x, asset, units, amount, token.Address); err != nil {
+		return err
+	}
+	index, receipt, err := x.contract.Deposit(ctx, x.signer, token.Address, to, amount)
+	if err != nil {
+		return err
+	}
+	doc := map[string]any{"index": index, "block": receipt.Block, "transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "account": addressText(to)}
+	out.progress("deposit %d is in L1 block %d; asking the cluster for its account", index, receipt.Block)
+	var accountText string
+	doc["account_id"], accountText = account()
+	return out.print(doc, func(w io.Writer) {
+		row(w, "deposit", index)
+		row(w, "L1 block", receipt.Block)
+		row(w, "transaction", doc["transaction"])
+		row(w, "credited to", addressText(to)+", once the block is finalized or as deep as risk.deposit_depth")
+		row(w, "account", accountText)
+	})
+}
+
+const (
+	lookupLimit    = 3 * time.Second // of one lookup; a deposit needs no cluster
+	lookupInterval = 250 * time.Millisecond
+)
+
+// depositAccount finds the account of an address in the cluster of a lineage, and waits for a first deposit to open it.
+// The id is nil if the account is not known. text says the result in words.
+//
+// The deposit is on L1 by now, so a failed lookup is no error: a script would deposit again.
+func depositAccount(ctx context.Context, rem *remote, address string, lineage [16]byte, wait time.Duration) (id *uint64, text string) {
+	later := "; `holdfast account " + address + "` shows it"
+	brief := rem.within(min(rem.timeout, lookupLimit))
+	for end := time.Now().Add(wait); ; pause(ctx, lookupInterval) {
+		found, err := findAccount(ctx, brief, address)
+		switch {
+		case err == nil && lineage != [16]byte{} && !bytes.Equal(found.GetPosition().GetLineage(), lineage[:]):
+			return nil, "unknown, because the cluster at --endpoints does not anchor in this contract"
+		case err == nil:
+			return new(found.GetAccount().GetId()), fmt.Sprint(found.GetAccount().GetId())
+		case time.Now().Before(end) && ctx.Err() == nil:
+		case wire.ErrorDetails(err).Reason == wire.ReasonNotFound:
+			return nil, "a new one, which gets its id when the deposit is credited" + later
+		default:
+			return nil, "unknown, because the cluster at --endpoints gave no answer" + later
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"text/tabwriter"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// liveView repaints itself on a terminal. Elsewhere it writes a line every few seconds.
+type liveView struct {
+	painter
+	live    bool
+	note    atomic.Pointer[string] // shown below the picture, which would overwrite any other text
+	written time.Duration          // time of the last line
+}
+
+// plainEvery is the time between two lines where the view cannot repaint itself.
+const plainEvery = 5 * time.Second
+
+func (v *liveView) show(s devnet.Sample) {
+	if !v.live {
+		if s.Elapsed-v.written >= plainEvery {
+			v.written = s.Elapsed
+			h := leaderHeads(s)
+			_, _ = fmt.Fprintf(v.w, "%4.0fs  %d acknowledged  %.0f/s  p99 %.1f ms  sealed %d executed %d committed %d finalized %d  DA %s  %s\n",
+				s.Elapsed.Seconds(), s.Acknowledged, s.PerSecond, s.Latency.P99,
+				h.GetSealed(), h.GetExecuted(), h.GetCommitted(), h.GetFinalized(), s.DA, verdictText(s))
+		}
+		return
+	}
+	v.paint(v.picture(s))
+}
+
+func (v *liveView) picture(s devnet.Sample) []string {
+	var b strings.Builder
+	phase := "running"
+	if s.Draining {
+		phase = "draining"
+	}
+	fmt.Fprintf(&b, "%s %.0f s   %d acknowledged   %.0f/s   commit p50 %.1f ms p99 %.1f ms\n\n",
+		phase, s.Elapsed.Seconds(), s.Acknowledged, s.PerSecond, s.Latency.P50, s.Latency.P99)
+	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
+	row(w, "replica", "state", "sealed", "executed", "published", "committed", "proven", "finalized")
+	for _, r := range s.Replicas {
+		if r.Err != nil {
+			row(w, r.ID, "does not answer", "", "", "", "", "", "")
+			continue
+		}
+		h := r.Heads
+		row(w, r.ID, strings.ToLower(r.State), h.GetSealed(), h.GetExecuted(), h.GetPublished(), h.GetCommitted(), h.GetProven(), h.GetFinalized())
+	}
+	h := leaderHeads(s)
+	row(w, "lag", "", "", h.GetSealed()-h.GetExecuted(), h.GetSealed()-h.GetPublished(), h.GetSealed()-h.GetCommitted(),
+		h.GetSealed()-h.GetProven(), h.GetSealed()-h.GetFinalized())
+	_ = w.Flush() // into memory
+	fmt.Fprintf(&b, "\nDA %s   %s", s.DA, verdictText(s))
+	if caveat := config.Caveat(s.ProofPolicy); caveat != "" {
+		b.WriteString("   (proven: " + caveat + ")")
+	}
+	if note := v.note.Load(); note != nil {
+		b.WriteString("\n" + *note)
+	}
+	return strings.Split(b.String(), "\n")
+}
+
+func leaderHeads(s devnet.Sample) *pb.Heads {
+	var heads *pb.Heads
+	for _, r := range s.Replicas {
+		if r.Err == nil && (heads == nil || r.Leader) {
+			heads = r.Heads
+		}
+	}
+	return heads
+}
+
+// verdictText returns "consistent", or the verdicts and halts that say otherwise.
+func verdictText(s devnet.Sample) string {
+	var out []string
+	if text := verdictsText(s.Verdicts); text != "consistent" {
+		out = append(out, text)
+	}
+	for _, r := range s.Replicas {
+		if r.Leader {
+			out = append(out, r.Halts...)
+		}
+	}
+	if len(out) == 0 {
+		return "consistent"
+	}
+	return strings.Join(out, "; ")
+}

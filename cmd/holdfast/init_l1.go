@@ -1,0 +1,159 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+)
+
+// initTimeout bounds the deployment: a few blocks of a slow development chain.
+const initTimeout = 2 * time.Minute
+
+// initL1 reads or makes the keys, reads or deploys the contract, and writes both into base.
+func initL1(ctx context.Context, out *output, f initFlags, dir string, begin *initialBook, base *config.Config, report *initReport) error {
+	endpoint := config.Endpoint(f.l1)
+	u, err := endpoint.Resolve()
+	if err != nil {
+		return usage("--l1: %v", err)
+	}
+	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{u}, ChainID: f.chainID})
+	if err != nil {
+		return usage("--l1: %v", err)
+	}
+	defer client.Close()
+	if err = awaitChain(ctx, client, f.wait); err != nil {
+		return fmt.Errorf("ask the L1 for its chain: %w", err)
+	}
+	base.L1.Endpoints, base.L1.ChainID = []config.Endpoint{endpoint}, f.chainID
+	submitter, err := takeKey(f.keys[0], filepath.Join(dir, "submitter.key"), &base.L1.SubmitterKey)
+	if err != nil {
+		return err
+	}
+	prover, err := takeKey(f.keys[1], filepath.Join(dir, "prover.key"), &base.L1.ProverKey)
+	if err != nil {
+		return err
+	}
+	if submitter.Address() == prover.Address() {
+		return usage("%v", layer1.ErrSharedAccount)
+	}
+	report.Submitter, report.Prover = addressText(submitter.Address()), addressText(prover.Address())
+	if err = checkFunded(ctx, client, submitter.Address(), prover.Address()); err != nil {
+		return err
+	}
+	if f.contract == "" {
+		err = initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
+	} else {
+		base.L1.Contract = f.contract
+		err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address())
+	}
+	report.Contract = base.L1.Contract
+	return err
+}
+
+// awaitChain repeats the request until the L1 answers, for at most limit.
+func awaitChain(ctx context.Context, client *layer1.Client, limit time.Duration) error {
+	begun := time.Now()
+	for {
+		err := client.CheckChain(ctx)
+		if err == nil || is[*layer1.WrongChainError](err) || time.Since(begun) >= limit {
+			return err
+		}
+		if pause(ctx, time.Second); ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// checkFunded returns an error if one of the accounts has no ether.
+func checkFunded(ctx context.Context, client *layer1.Client, accounts ...[20]byte) error {
+	var unfunded []string
+	for _, account := range accounts {
+		balance, err := client.Balance(ctx, account, layer1.Latest)
+		if err != nil {
+			return err
+		}
+		if balance.Sign() == 0 {
+			unfunded = append(unfunded, addressText(account))
+		}
+	}
+	if len(unfunded) > 0 {
+		return fmt.Errorf("no funds on chain %d: send ether to %s, then run init again; it uses the same keys", client.ChainID(), strings.Join(unfunded, " and to "))
+	}
+	return nil
+}
+
+// initContract deploys the contract.
+func initContract(ctx context.Context, out *output, f *initFlags, client *layer1.Client, begin *initialBook, base *config.Config,
+	submitter layer1.Signer, prover [20]byte, report *initReport,
+) error {
+	out.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
+	owner := submitter.Address()
+	err := addressFlag("--owner", f.owner, &owner)
+	if err != nil {
+		return err
+	}
+	var adapter [20]byte
+	if report.Verifier, adapter, err = f.proofs.deploy(ctx, out, client, submitter); err != nil {
+		return err
+	}
+	d, err := layer1.Deploy(ctx, client, submitter, layer1.DeployParams{
+		Verifier: adapter, Owner: owner, Submitter: submitter.Address(), Prover: prover, Guardian: owner,
+		ProgramVersion: zkvm.ProgramVersion, GenesisRoot: begin.root(),
+	})
+	base.L1.Contract = addressText(d.Contract)
+	return err
+}
+
+// joinContract checks an existing contract. It only reports other roles, because the owner can still change them.
+func joinContract(ctx context.Context, out *output, client *layer1.Client, begin *initialBook, base *config.Config, submitter, prover [20]byte) error {
+	if _, err := config.ParseAddress(base.L1.Contract); err != nil {
+		return usage("--contract %v", err)
+	}
+	contract := layer1.NewContract(client, base.ContractAddress())
+	now, err := contract.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	if now.State.Submitter != submitter || now.State.Prover != prover {
+		out.progress("the contract has another submitter or prover; before this cluster can anchor, the contract's owner must run `holdfast contract roles --submitter %s --prover %s`",
+			addressText(submitter), addressText(prover))
+	}
+	if begin == nil {
+		return nil
+	}
+	return begin.fits(ctx, contract)
+}
+
+// takeKey reads the key of a file or a variable, or makes a new one. A second run of init finds the new key in
+// the file made.
+func takeKey(given, made string, into *config.Key) (layer1.Signer, error) {
+	if name, ok := strings.CutPrefix(given, "env:"); ok {
+		into.Env = name
+		return node.Signer(*into)
+	}
+	path := given
+	if path == "" {
+		path = made
+		var key [32]byte
+		rand.Read(key[:])
+		if err := layer1.WriteRawKey(path, key); err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, fmt.Errorf("write a new key: %w", err)
+		}
+	}
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return nil, err
+	}
+	into.File = path
+	return node.Signer(*into)
+}

@@ -1,0 +1,83 @@
+package main
+
+// Unlike the other verify commands, these two have a replica do the checking.
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+)
+
+func newVerifyLayers(a *app) *cobra.Command {
+	var wait time.Duration
+	c := &cobra.Command{
+		Use: "layers", Short: "Have a replica compare all layers now", Args: noArgs,
+		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1 and with the other replicas'.\n" +
+			"It ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
+			if err != nil {
+				return err
+			}
+			err = a.print(document(result), func(w io.Writer) {
+				row(w, "LAYERS", "BATCH", "VERDICT", "DETAIL")
+				for _, v := range result.GetVerdicts() {
+					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()), v.GetDetail())
+				}
+			})
+			if err == nil && !result.GetConsistent() {
+				err = inconsistent("the layers differ; `holdfast reconcile --dry-run` shows what to do")
+			}
+			return err
+		},
+	}
+	c.Flags().DurationVar(&wait, "wait", time.Minute, "how long to wait in all")
+	return c
+}
+
+func newVerifyRecoverable(a *app) *cobra.Command {
+	var wait time.Duration
+	c := &cobra.Command{
+		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: noArgs,
+		Long: "Recoverable asks every DA provider for the newest committed batches. Every recovery needs them, beside a checkpoint or L1.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
+			if err != nil {
+				return err
+			}
+			err = a.print(document(result), func(w io.Writer) {
+				row(w, "finalized on L1", result.GetFinalized())
+				row(w, "committed on L1", result.GetCommitted())
+				row(w, "batches checked", result.GetChecked())
+				row(w, "held by no provider", batchesText(result.GetMissing()))
+				row(w, "held by one provider", batchesText(result.GetAlone()))
+				if result.GetReconciliation() > 0 {
+					row(w, "last reconciliation", result.GetReconciliation(), result.GetOutcome(), result.GetDetail())
+				}
+			})
+			if err == nil && len(result.GetMissing()) > 0 {
+				err = inconsistent("no provider has batches %s: put them back into the archive from the data of a replica that still keeps them", batchesText(result.GetMissing()))
+			}
+			return err
+		},
+	}
+	c.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait in all")
+	return c
+}
+
+// batchesText formats a list of batches for people.
+func batchesText(ns []uint64) string {
+	if len(ns) == 0 {
+		return "none"
+	}
+	text := make([]string, len(ns))
+	for i, n := range ns {
+		text[i] = fmt.Sprint(n)
+	}
+	return strings.Join(text, " ")
+}

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func newWithdrawals(a *app) *cobra.Command {
+	return group("withdrawals", "List withdrawals, or prove one for a claim on L1", newWithdrawalsList(a), newWithdrawalsProve(a))
+}
+
+func newWithdrawalsList(a *app) *cobra.Command {
+	var address string
+	var first uint64
+	var limit uint32
+	c := &cobra.Command{
+		Use: "list", Short: "List withdrawals with the furthest head that reached each", Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit}
+			if address != "" {
+				req.Address = make([]byte, 20)
+				if err := addressFlag("--address", address, (*[20]byte)(req.GetAddress())); err != nil {
+					return err
+				}
+			}
+			resp, err := ask(cmd.Context(), a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
+			if err != nil {
+				return err
+			}
+			return a.print(document(resp), func(w io.Writer) {
+				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD")
+				for _, x := range resp.GetWithdrawals() {
+					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()), dashZero(x.GetBatch()), nameOf(x.GetHead()))
+				}
+			})
+		},
+	}
+	c.Flags().StringVar(&address, "address", "", "only withdrawals to this L1 address")
+	c.Flags().Uint64Var(&first, "first", 0, "from this index on")
+	c.Flags().Uint32Var(&limit, "limit", 100, "most withdrawals to list")
+	return c
+}
+
+func newWithdrawalsProve(a *app) *cobra.Command {
+	var batch uint64
+	c := &cobra.Command{
+		Use: "prove WITHDRAWAL", Short: "Print the arguments of the contract's claim", Args: exactArgs("WITHDRAWAL"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			index, err := withdrawalIndex(args[0])
+			if err != nil {
+				return err
+			}
+			claim, err := proveWithdrawal(cmd.Context(), a.remote, index, batch)
+			if err != nil {
+				return err
+			}
+			return printClaim(a.output, &claim)
+		},
+	}
+	c.Flags().Uint64Var(&batch, "batch", 0, "batch of the withdrawal, from its receipt; needed only if the replica does not know it")
+	return c
+}
+
+func proveWithdrawal(ctx context.Context, rem *remote, index, batch uint64) (client.Claim, error) {
+	return obtain(ctx, rem, func(ctx context.Context, c *client.Client) (client.Claim, error) {
+		return c.ProveWithdrawal(ctx, index, batch)
+	})
+}
+
+func withdrawalIndex(s string) (uint64, error) {
+	n, err := strconv.ParseUint(s, 10, 64)
+	if err != nil {
+		return 0, usage("%q is not a withdrawal's index", s)
+	}
+	return n, nil
+}
+
+func printClaim(out *output, claim *client.Claim) error {
+	header, x, p := hex.EncodeToString(claim.Header.Append(nil)), &claim.Withdrawal, &claim.Proof
+	siblings := make([]string, len(p.Siblings))
+	for i := range p.Siblings {
+		siblings[i] = hex.EncodeToString(p.Siblings[i][:])
+	}
+	doc := map[string]any{
+		"batch": claim.Header.Number, "head": nameOf(claim.Head), "header": header,
+		"withdrawal": map[string]any{"index": x.Index, "asset": x.Asset, "account": hex.EncodeToString(x.Address[:]), "amount": x.Amount},
+		"proof":      map[string]any{"position": p.Position, "count": p.Count, "siblings": siblings},
+	}
+	return out.print(doc, func(w io.Writer) {
+		row(w, "withdrawal", x.Index)
+		row(w, "asset", x.Asset)
+		row(w, "amount", x.Amount)
+		row(w, "account", hex.EncodeToString(x.Address[:]))
+		row(w, "batch", claim.Header.Number)
+		row(w, "head", nameOf(claim.Head))
+		row(w, "header", header)
+		row(w, "position", fmt.Sprintf("%d of %d", p.Position, p.Count))
+		for _, s := range siblings {
+			row(w, "sibling", s)
+		}
+		row(w, "the contract pays the withdrawal once the batch is verified on L1")
+	})
+}
