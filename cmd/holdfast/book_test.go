@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// writeBook writes a book of one market with so many bids.
+// writeBook writes a book of one market with this number of bids, and returns its path.
 func writeBook(t *testing.T, bids int) string {
 	t.Helper()
 	var b strings.Builder
@@ -35,17 +35,12 @@ func writeBook(t *testing.T, bids int) string {
 	return path
 }
 
-// issue: an existing order book imported at genesis with its root anchored. The contract holds the book's root before the
-// first batch, batches that follow it become final, its orders are on the book under the ids of their records; everything
-// lost comes back from L1 and the archive by itself, and without the book nothing begins anew. What its accounts own is paid
-// on L1 once it is funded.
+// A cluster begins with an imported book. The contract has the book's root before the first batch, and later batches become
+// final. An imported order has the number of its record as its id. An imported balance can be claimed once the contract is
+// funded. A lost cluster recovers from L1 and the archive, and an empty replica does not begin anew (invariant 12).
 func TestBeginWithABook(t *testing.T) {
 	t.Parallel()
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
+	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
 	dir, key, book := filepath.Join(t.TempDir(), "c"), writeKey(t, embedded.DevKey(0)), writeBook(t, 50)
 	deploying := []string{
 		"--base-port", strconv.Itoa(basePort(t)), "--replicas", "1", "--l1", chain.URL(),
@@ -75,13 +70,13 @@ func TestBeginWithABook(t *testing.T) {
 
 	stop := runNode(t, file, filepath.Join(dir, "node1", "data"))
 	mustRun(t, "asset", "register", "--asset", "9", "--token", "0x00000000000000000000000000000000000000a9", "--decimals", "0", "--endpoints", endpoint)
-	claimTheBook(t, &anchoring{chain: chain, endpoint: endpoint, config: file, contract: contract}, book)
+	claimTheBook(t, &anchoredReplica{chain: chain, endpoint: endpoint, config: file, contract: contract}, book)
 	before := reachFinalized(t, endpoint, 1)
 	best := fmt.Sprintf("order/1/bid/%d/%d", 10+49, 6+50) // the last record
 	mustRun(t, "prove", best, "--at", "finalized", "--endpoints", endpoint)
 	stop()
 
-	// Everything is lost. Without the book in the archive nothing comes back, and its file is enough.
+	// The replica is lost. A recovery needs the book in the archive, and book archive puts it back from its file.
 	if err = os.RemoveAll(filepath.Join(dir, "archive", "checkpoints")); err != nil {
 		t.Fatal(err)
 	}

@@ -78,12 +78,13 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		path := strings.TrimPrefix(strings.TrimPrefix(c.CommandPath(), root.Name()), " ")
+		flags := c.LocalFlags()
 		for _, place := range places {
 			command, name, isFlag := strings.Cut(place, "--")
 			if !isFlag || command != "" && command != path+" " {
 				continue
 			}
-			if f := c.LocalFlags().Lookup(name); f == nil || !strings.HasPrefix(f.Value.Type(), "string") {
+			if f := flags.Lookup(name); f == nil || !strings.HasPrefix(f.Value.Type(), "string") {
 				continue
 			}
 			used[place] = true

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// issue "CLI: completion": each row of the table is of a place that there is, and where words are offered the default is one
-// of them: what is typed by hand and what is completed are the same.
+// Each entry of the completion table belongs to a command or flag that exists. If completion offers words for a flag, the
+// flag's default is one of them.
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	a := newApp(nil, nil, io.Discard, io.Discard)
 	root := newRoot(a)
@@ -54,7 +54,7 @@ func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	}
 }
 
-// No command is beside the headings of the help, and each says what it is for.
+// Every command stands under a heading of the help, and has a short description.
 func TestEveryCommandHasItsHeading(t *testing.T) {
 	for _, c := range allCommands().Commands() {
 		if c.GroupID == "" && c.Name() != "completion" && c.Name() != "help" {
@@ -66,7 +66,8 @@ func TestEveryCommandHasItsHeading(t *testing.T) {
 	}
 }
 
-// The help shows what stands between backquotes in a flag's text as the kind of its value, which is one word.
+// pflag shows the backquoted part of a flag's text as the name of its value. So a flag's text must not quote a command that
+// way.
 func TestHelpOfFlagsNamesNoCommandAsAValue(t *testing.T) {
 	words := regexp.MustCompile(`(?m)^ +(?:-\w, )?--[\w-]+ \S+ \S.*$`)
 	var walk func(c *cobra.Command)

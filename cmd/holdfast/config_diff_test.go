@@ -9,7 +9,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// Status and diff show a key that should be the same on all replicas, and no key of a host or of a newer release.
+// Status and config diff report a shared key that differs. They ignore the keys of a host, and keys that an older release does
+// not have.
 func TestDriftIsShown(t *testing.T) {
 	t.Parallel()
 	of, report := map[string]config.Values{}, &statusReport{}

@@ -1,7 +1,7 @@
 package main
 
-// Everything in deploy/ that starts a replica must name commands and configurations that this program accepts. The programs
-// that deploy read the same files in `make test-deploy`.
+// Everything in deploy/ that starts a replica must name commands and configurations that this program accepts. `make test-deploy`
+// tries the same files with the real tools.
 
 import (
 	"bytes"
@@ -38,7 +38,7 @@ func TestUnitStartsAReplica(t *testing.T) {
 	if lines == nil {
 		t.Fatal("no ExecStart")
 	}
-	if problem := unknown(strings.Fields(string(lines[1]))); problem != "" {
+	if problem := unknownPart(allCommands(), strings.Fields(string(lines[1]))); problem != "" {
 		t.Errorf("%s: %s", lines[1], problem)
 	}
 }
@@ -57,7 +57,7 @@ func TestComposeStartsACluster(t *testing.T) {
 	for name, s := range file.Services {
 		if strings.Contains(s.Image, "HOLDFAST_IMAGE") {
 			ours++
-			if problem := unknown(s.Command); problem != "" {
+			if problem := unknownPart(allCommands(), s.Command); problem != "" {
 				t.Errorf("%s: %s: %s", name, s.Command, problem)
 			}
 		}
@@ -67,7 +67,7 @@ func TestComposeStartsACluster(t *testing.T) {
 	}
 }
 
-// chart renders the chart with Helm's functions that it uses.
+// chart renders the Helm chart with text/template, and returns its objects by kind.
 func chart(t *testing.T, given map[string]any) (map[string][]map[string]any, error) {
 	t.Helper()
 	var values, about map[string]any

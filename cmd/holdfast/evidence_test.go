@@ -28,8 +28,8 @@ type oneBatch struct {
 func (s *oneBatch) Sealed(uint64) (*fsm.SealedBatch, error) { return s.sealed, nil }
 func (s *oneBatch) View(n uint64) (*tree.View, error)       { return s.tree.View(s.versions[n]) }
 
-// taskOf has the header that spoil makes of the honest one.
-func taskOf(t *testing.T, spoil func(*batch.Header)) *zkvm.Task {
+// taskOf returns the task of a small batch. corrupt, if not nil, changes the sealed header.
+func taskOf(t *testing.T, corrupt func(*batch.Header)) *zkvm.Task {
 	t.Helper()
 	s := &oneBatch{tree: tree.New(tree.Options{})}
 	h := batch.Header{Number: 1, PayloadKind: batch.PayloadTransitions, FirstSequence: 1, FirstTimeMs: 1, SealTimeMs: 2, ProgramVersion: guest.ProgramVersion}
@@ -60,8 +60,8 @@ func taskOf(t *testing.T, spoil func(*batch.Header)) *zkvm.Task {
 		t.Fatal(err)
 	}
 	h.PayloadHash, h.InboxHash, h.WithdrawalsRoot = j.PayloadHash, j.InboxHash, j.WithdrawalsRoot
-	if spoil != nil {
-		spoil(&h)
+	if corrupt != nil {
+		corrupt(&h)
 	}
 	s.sealed.Header, s.sealed.Hash = h, h.Hash()
 	task, err := zkvm.Prepare(s, 1, guest.Deployment{})
@@ -71,8 +71,8 @@ func taskOf(t *testing.T, spoil func(*batch.Header)) *zkvm.Task {
 	return task
 }
 
-// keep writes what an executor stated that spoil made of the honest result.
-func keep(t *testing.T, dir string, task *zkvm.Task, spoil func(*zkvm.Result)) string {
+// writeEvidence executes a task and writes an evidence file. corrupt, if not nil, changes the executor's result.
+func writeEvidence(t *testing.T, dir string, task *zkvm.Task, corrupt func(*zkvm.Result)) string {
 	t.Helper()
 	output, err := guest.Run(task.Input, guest.Host{})
 	if err != nil {
@@ -83,8 +83,8 @@ func keep(t *testing.T, dir string, task *zkvm.Task, spoil func(*zkvm.Result)) s
 		t.Fatal(err)
 	}
 	result := &zkvm.Result{Journal: journal, Diff: output[guest.JournalSize:]}
-	if spoil != nil {
-		spoil(result)
+	if corrupt != nil {
+		corrupt(result)
 	}
 	name, err := mismatch.NewStore(dir, mismatch.Limits{}).Write(mismatch.Of(task, result, nil, "node2", 1000))
 	if err != nil {
@@ -97,7 +97,7 @@ func keep(t *testing.T, dir string, task *zkvm.Task, spoil func(*zkvm.Result)) s
 func TestEvidenceCommands(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "evidence")
-	honest := keep(t, dir, taskOf(t, nil), func(r *zkvm.Result) {
+	honest := writeEvidence(t, dir, taskOf(t, nil), func(r *zkvm.Result) {
 		changes, err := batch.DecodeDiff(r.Diff, batch.DefaultLimits())
 		if err != nil {
 			t.Fatal(err)
@@ -110,7 +110,7 @@ func TestEvidenceCommands(t *testing.T) {
 		r.Diff = batch.EncodeDiff(nil, changes)
 		r.Journal.PostRoot[0] ^= 1
 	})
-	wrong := keep(t, dir, taskOf(t, func(h *batch.Header) { h.PostRoot[0] ^= 1 }), nil)
+	wrong := writeEvidence(t, dir, taskOf(t, func(h *batch.Header) { h.PostRoot[0] ^= 1 }), nil)
 	damaged := filepath.Join(dir, "2-00000000.hfe")
 	if err := os.WriteFile(damaged, []byte("HFEV"), 0o600); err != nil {
 		t.Fatal(err)

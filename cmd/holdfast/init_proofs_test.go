@@ -16,29 +16,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
-// issue: init deploys the verifier of the proof system that the operator names, and the contract, the replicas'
-// configuration and the report speak of one key and one program: a replica starts only if they do.
+// Init deploys the verifier of the named proof system. The contract, the replicas' configuration and the report have the same
+// key and program, so a replica starts.
 func TestInitDeploysVerifiers(t *testing.T) {
+	t.Parallel()
 	program := "0x" + strings.Repeat("ab", 32)
 	keys := map[string]string{}
 	for _, s := range specimen.All(t) {
 		keys[string(s.System)+" "+s.Name] = s.KeyFile
 	}
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
+	chain := startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	client := dialChain(t, chain)
 	base := []string{
 		"init", "--replicas", "1", "--l1", chain.URL(), "--base-port", strconv.Itoa(basePort(t)),
 		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)),
 	}
-	verifier := "" // that the one before deployed
+	verifier := "" // deployed by the previous case
 	for _, c := range []struct {
 		version, selector string
 		kind              layer1.AdapterKind
@@ -56,7 +49,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 			}
 		}
 		report := mustRun(t, args...)
-		told := report["verifier"].(map[string]any)
+		reported := report["verifier"].(map[string]any)
 		cfg, err := config.Load(config.Sources{File: report["configs"].([]any)[0].(string)})
 		if err != nil {
 			t.Fatal(err)
@@ -65,23 +58,23 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if told["version"] != c.version || hex.EncodeToString(p.Selector[:]) != c.selector || "0x"+hex.EncodeToString(p.Key[:]) != program ||
-			p.Kind != c.kind || addressText(p.Adapter) != told["adapter"] || cfg.ZKVM.Program[0].Key != program {
-			t.Errorf("%s: told %v, on L1 %+v, configured %+v", c.version, told, p, cfg.ZKVM)
+		if reported["version"] != c.version || hex.EncodeToString(p.Selector[:]) != c.selector || "0x"+hex.EncodeToString(p.Key[:]) != program ||
+			p.Kind != c.kind || addressText(p.Adapter) != reported["adapter"] || cfg.ZKVM.Program[0].Key != program {
+			t.Errorf("%s: told %v, on L1 %+v, configured %+v", c.version, reported, p, cfg.ZKVM)
 		}
 		shown := mustRun(t, "contract", "program", "show", "--config", report["configs"].([]any)[0].(string))["programs"].([]any)[0].(map[string]any)
 		if own, _ := zkvm.SP1Key(1); shown["verifies"] != string(c.kind) || shown["key"] != program || shown["selector"] != "0x"+c.selector || shown["sp1_key"] != own {
 			t.Errorf("%s: contract program show says %v", c.version, shown)
 		}
-		if c.args[len(c.args)-1] == "the last" && told["verifier"] != verifier {
-			t.Errorf("%s: told %v, wanted the verifier at %s", c.version, told, verifier)
+		if c.args[len(c.args)-1] == "the last" && reported["verifier"] != verifier {
+			t.Errorf("%s: told %v, wanted the verifier at %s", c.version, reported, verifier)
 		}
-		verifier = told["verifier"].(string)
+		verifier = reported["verifier"].(string)
 		if c.version == "sp1 v6.0" {
 			runNode(t, report["configs"].([]any)[0].(string), filepath.Join(t.TempDir(), "data"))()
 		}
 	}
-	// A later program's adapter stands over the same verifier, by any signer.
+	// Any signer can deploy a later program's adapter for the same verifier.
 	made := mustRun(t, "contract", "verifier", "--l1", chain.URL(), "--key-file", writeKey(t, embedded.DevKey(2)), "--proofs", "risc0",
 		"--proof-key", keys["risc0 V2_1"], "--program", "0x"+strings.Repeat("cd", 32), "--verifier", verifier)
 	if made["verifier"] != verifier || made["adapter"] == verifier || made["version"] != "risc0 V3_0" {
@@ -99,18 +92,12 @@ func TestInitDeploysVerifiers(t *testing.T) {
 	}
 }
 
-// Program versions are scheduled with a delay. A version's adapter is for good, so what is none is not sent.
+// Outside development chains a new program version waits seven days. A version's adapter cannot be replaced, so schedule
+// refuses an address that is no adapter.
 func TestProgramsOnAChainOfValue(t *testing.T) {
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 50 * time.Millisecond, ChainID: 5})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: 5})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
+	t.Parallel()
+	chain := startChain(t, embedded.Config{Interval: 50 * time.Millisecond, ChainID: 5})
+	client := dialChain(t, chain)
 	owner, s := writeKey(t, embedded.DevKey(0)), specimen.All(t)[0]
 	by := func(args ...string) []string {
 		return append(append([]string{"contract"}, args...), "--l1", chain.URL(), "--chain-id", "5", "--key-file", owner)

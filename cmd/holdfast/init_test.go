@@ -11,33 +11,25 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// What init made is not made twice: with funds on the accounts that it names, the same command goes on. What could never
-// anchor is refused before anything is deployed.
+// Init refuses flags that could never anchor before it deploys anything. If its new accounts lack funds, a second run goes on
+// with the same keys.
 func TestInitGoesOn(t *testing.T) {
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 50 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
-	x := &anchoring{chain: chain}
+	t.Parallel()
+	chain := startChain(t, embedded.Config{Interval: 50 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
 	key := writeKey(t, embedded.DevKey(0))
 	initialize := func(dir string, more ...string) []string {
 		return append([]string{"init", "--dir", dir, "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)), "--l1", chain.URL()}, more...)
 	}
 	other := filepath.Join(t.TempDir(), "other")
-	x.refused(t, exitUsage, "--chain-id", initialize(other, "--chain-id", "31337")...)
-	x.refused(t, exitUsage, "share an account", initialize(other, "--submitter-key", key, "--prover-key", key)...)
-	x.refused(t, exitNotFound, "check --contract", initialize(other, "--submitter-key", key, "--prover-key", writeKey(t, embedded.DevKey(1)),
+	mustRefuse(t, exitUsage, "--chain-id", initialize(other, "--chain-id", "31337")...)
+	mustRefuse(t, exitUsage, "share an account", initialize(other, "--submitter-key", key, "--prover-key", key)...)
+	mustRefuse(t, exitNotFound, "check --contract", initialize(other, "--submitter-key", key, "--prover-key", writeKey(t, embedded.DevKey(1)),
 		"--contract", addressText(embedded.DevAddress(5)))...)
 
 	dir := filepath.Join(t.TempDir(), "c")
-	x.refused(t, exitFailed, "no funds", initialize(dir)...)
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	rich, err := layer1.LoadRawKey(key)
+	mustRefuse(t, exitFailed, "no funds", initialize(dir)...)
+	client := dialChain(t, chain)
+	payer, err := layer1.LoadRawKey(key)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +40,7 @@ func TestInitGoesOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		to := signer.Address()
-		if _, err = layer1.Transact(t.Context(), client, rich, &to, big.NewInt(1e18), nil); err != nil {
+		if _, err = layer1.Transact(t.Context(), client, payer, &to, big.NewInt(1e18), nil); err != nil {
 			t.Fatal(err)
 		}
 		made[i] = addressText(to)

@@ -16,18 +16,18 @@ import (
 	"testing"
 )
 
-// logged are the messages of the warnings and errors in a replica's packages, with their level.
-func logged(t *testing.T) map[string]string {
+// loggedMessages returns the level of each warning and error message in a replica's packages.
+func loggedMessages(t *testing.T) map[string]string {
 	t.Helper()
 	levels := map[string]string{"Warn": "warning", "WarnContext": "warning", "Error": "error", "ErrorContext": "error"}
-	aside := []string{"sync/layer1/embedded", "sync/layer1/counterpart"} // run in no replica
+	skipped := []string{"sync/layer1/embedded", "sync/layer1/counterpart"} // run in no replica
 	found := map[string]string{}
 	for _, dir := range []string{"cluster", "cmd/holdfast/node", "cmd/holdfast/supervisor.go", "cmd/holdfast/traces", "fsm", "rpc/server", "sync"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}
-			if d.IsDir() && slices.ContainsFunc(aside, func(a string) bool { return path == filepath.Join(root, a) }) {
+			if d.IsDir() && slices.ContainsFunc(skipped, func(a string) bool { return path == filepath.Join(root, a) }) {
 				return filepath.SkipDir
 			}
 			if filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
@@ -63,7 +63,7 @@ func logged(t *testing.T) map[string]string {
 	return found
 }
 
-// message is the constant that a call of a logger begins with, behind a context or not.
+// message returns the constant text of a call of a logger. It is the first argument, or the second after a context.
 func message(args []ast.Expr) (string, bool) {
 	for _, arg := range args[:min(len(args), 2)] {
 		if b, ok := arg.(*ast.BinaryExpr); ok {
@@ -96,7 +96,7 @@ func TestEveryLogMessageIsExplained(t *testing.T) {
 		}
 		rows[r[2]] = r[1]
 	}
-	messages := logged(t)
+	messages := loggedMessages(t)
 	if len(messages) < 60 {
 		t.Errorf("only %d messages are found in the source", len(messages))
 	}

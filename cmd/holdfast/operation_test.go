@@ -8,7 +8,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// A long wait is a few lines: each stage as it begins and as it ends.
+// A long operation prints few lines: one when a stage begins, and one when it ends.
 func TestToldOnceAStage(t *testing.T) {
 	var out bytes.Buffer
 	stages := stagePrinter{out: &output{stderr: &out}}

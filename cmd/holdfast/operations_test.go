@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Synchronize, Verify, Reconcile and RecoverStatus on the command line, with progress, dry run and audit trail.
+// Synchronize, verify layers, verify recoverable, upgrade and reconcile work on a consistent replica, and refuse wrong flags.
 func TestOperationsByCommand(t *testing.T) {
+	t.Parallel()
 	x := startAnchoring(t)
 	at := []string{"--endpoints", x.endpoint}
 	do := func(args string) (map[string]any, string) {
@@ -38,18 +39,18 @@ func TestOperationsByCommand(t *testing.T) {
 		t.Errorf("after the activation: %v", doc)
 	}
 	do("upgrade activate --program 1 --at-batch 5000")
-	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // what is scheduled stays
+	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // the scheduled activation stays
 		t.Errorf("%v", doc)
 	}
-	x.refused(t, exitFailed, "no guest of this program version", append(strings.Fields("upgrade activate --program 2"), at...)...)
-	x.refused(t, exitFailed, "older or not heard of", append(strings.Fields("upgrade activate --minimum 3"), at...)...)
+	mustRefuse(t, exitFailed, "no guest of this program version", append(strings.Fields("upgrade activate --program 2"), at...)...)
+	mustRefuse(t, exitFailed, "older or not heard of", append(strings.Fields("upgrade activate --minimum 3"), at...)...)
 	for _, args := range []string{"reconcile --dry-run", "reconcile"} {
 		if doc, _ := do(args); doc["verb"] != "nothing" || doc["action"] != "" {
 			t.Errorf("%s: %v", args, doc)
 		}
 	}
-	mustRun(t, "reconcile", "--endpoints", freeAddress(t)+","+x.endpoint) // who is not there did not begin it
-	x.refused(t, exitInconsistent, "contract revert --from 1", append([]string{"reconcile", "--to", "0", "--dry-run"}, at...)...)
+	mustRun(t, "reconcile", "--endpoints", freeAddress(t)+","+x.endpoint) // an endpoint that refuses the connection cannot have begun it
+	mustRefuse(t, exitInconsistent, "contract revert --from 1", append([]string{"reconcile", "--to", "0", "--dry-run"}, at...)...)
 	for args, says := range map[string]string{
 		"reconcile --re-anchor --accept-foreign": "one of them",
 		"reconcile --re-anchor":                  "--reason",
@@ -57,6 +58,6 @@ func TestOperationsByCommand(t *testing.T) {
 		"reconcile --to latest --dry-run":        "not a batch",
 		"synchronize --until moon":               "--until",
 	} {
-		x.refused(t, exitUsage, says, append(strings.Fields(args), at...)...)
+		mustRefuse(t, exitUsage, says, append(strings.Fields(args), at...)...)
 	}
 }

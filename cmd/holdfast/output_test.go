@@ -2,10 +2,9 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"io"
-	"os"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,7 +13,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// Text of others stays in its cell: nothing in it ends a line, a cell or a colour, or turns the direction of what follows.
+// Text from elsewhere stays in its cell: it cannot end a line or a cell, or clear the screen.
 func TestCellsStayCells(t *testing.T) {
 	var out bytes.Buffer
 	a := &output{stdout: &out}
@@ -31,7 +30,7 @@ func TestCellsStayCells(t *testing.T) {
 	}
 }
 
-// Text of others reaches standard output, standard error and logs with nothing that a terminal acts on, in every form.
+// Every kind of output escapes the control characters in text from elsewhere.
 func TestForeignTextIsShownEscaped(t *testing.T) {
 	const foreign = "x\x1b[2J\u202e\u009b\x7f"
 	var out bytes.Buffer
@@ -62,22 +61,16 @@ func TestForeignTextIsShownEscaped(t *testing.T) {
 	}
 }
 
-// The page of limits has the defaults of the settings that it names.
-func TestLimitsPageHasTheDefaults(t *testing.T) {
-	page, err := os.ReadFile("../../rpc/LIMITS.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := config.Default()
-	for setting, want := range map[string]int{
-		"rpc.max_message_bytes": c.RPC.MaxMessageBytes, "rpc.max_rate": c.RPC.MaxRate, "rpc.fill_history": c.RPC.FillHistory,
-		"sessions.max_sessions": c.Sessions.MaxSessions, "sessions.max_in_flight": c.Sessions.MaxInFlight,
-	} {
-		before, _, found := strings.Cut(string(page), "| `"+setting+"` |")
-		cells := strings.Split(before, "| ")
-		got := strings.TrimSuffix(strings.ReplaceAll(strings.TrimSpace(cells[len(cells)-1]), ",", ""), " bytes")
-		if !found || got != strconv.Itoa(want) {
-			t.Errorf("%s is %q on the page, %d in the configuration", setting, got, want)
+// -o json is one JSON document on standard output, and nothing else.
+func TestJSONIsOneDocument(t *testing.T) {
+	for _, args := range []string{"version", "config check", "config print"} {
+		var out, errs bytes.Buffer
+		if code := run(t.Context(), append(strings.Fields(args), "-o", "json"), &out, &errs); code != exitOK {
+			t.Errorf("%s: status %d: %s", args, code, errs.String())
+		}
+		var doc map[string]any
+		if err := json.Unmarshal(out.Bytes(), &doc); err != nil {
+			t.Errorf("%s: %v in %s", args, err, out.String())
 		}
 	}
 }

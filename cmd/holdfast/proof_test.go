@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
 )
 
-// verifyProof runs proof verify and returns its status, its document and what it said.
+// verifyProof runs proof verify, and returns its status, its document and its standard error.
 func verifyProof(t *testing.T, args ...string) (int, proofResult, string) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -24,8 +24,9 @@ func verifyProof(t *testing.T, args ...string) (int, proofResult, string) {
 	return code, r, errs.String()
 }
 
-// issue: status 0 for a proof that holds, 1 for one that does not, 2 for what is none, whichever way it is given.
+// The status is 0 for a valid proof, 1 for an invalid one and 2 for a malformed one, in every form of input.
 func TestProofVerify(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := func(name string, content []byte) string {
 		path := filepath.Join(dir, name)
@@ -96,7 +97,7 @@ func TestProofVerify(t *testing.T) {
 	}
 }
 
-// A proof of another version than the key's says both.
+// If proof and key are of different versions, the error names both.
 func TestProofVerifyNamesTheVersions(t *testing.T) {
 	all := specimen.All(t)
 	v4, v5 := all[0], all[1]

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// Comments point to what a reader has: pages of this repository, and invariants that ARCHITECTURE.md numbers.
+// Comments name only pages of this repository, and only invariants that ARCHITECTURE.md numbers.
 func TestCommentsPointSomewhere(t *testing.T) {
 	pages, sources := map[string]bool{}, map[string]string{}
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -146,4 +150,93 @@ func mustTrade(t *testing.T, endpoint string, setup bool) {
 	if err := submitFlow(t.Context(), endpoint, setup); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// startNode runs a replica in the data directory of its configuration until the test ends, and returns its HTTP address.
+func startNode(t *testing.T, file string) (httpAddr string) {
+	t.Helper()
+	cfg, err := config.Load(config.Sources{File: file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(cfg.Node.DataDir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	runNode(t, file, cfg.Node.DataDir)
+	return cfg.HTTP.Bind
+}
+
+// anchoredReplica is a single replica with its L1 and its contract.
+type anchoredReplica struct {
+	chain    *embedded.Chain
+	config   string // file
+	contract string
+	endpoint string
+	archive  string    // directory
+	keys     [2]string // files of the submitter and the prover
+}
+
+// initReplica runs init for a single replica on a chain, with these further flags. It does not start the replica.
+func initReplica(t *testing.T, chain *embedded.Chain, flags ...string) *anchoredReplica {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "c")
+	keys := [2]string{writeKey(t, embedded.DevKey(0)), writeKey(t, embedded.DevKey(1))}
+	report := mustRun(t, append([]string{
+		"init", "--dir", dir, "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)), "--l1", chain.URL(),
+		"--submitter-key", keys[0], "--prover-key", keys[1],
+	}, flags...)...)
+	return &anchoredReplica{
+		chain: chain, keys: keys, archive: filepath.Join(dir, "archive"), contract: report["contract"].(string),
+		config: report["configs"].([]any)[0].(string), endpoint: report["endpoints"].([]any)[0].(string),
+	}
+}
+
+// editConfig changes the replica's configuration file.
+func (x *anchoredReplica) editConfig(t *testing.T, edits ...func(*config.Config)) {
+	t.Helper()
+	cfg, err := config.Load(config.Sources{File: x.config})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, edit := range edits {
+		edit(cfg)
+	}
+	text, err := cfg.FileYAML()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err = os.WriteFile(x.config, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// startAnchoring starts a replica that publishes by call data. It returns once the replica's first batches are committed.
+func startAnchoring(t *testing.T, edits ...func(*config.Config)) *anchoredReplica {
+	t.Helper()
+	x := initReplica(t, startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4}))
+	x.editConfig(t, append(edits, func(c *config.Config) { c.DA.Primary = "calldata" })...)
+	startNode(t, x.config)
+	mustTrade(t, x.endpoint, true)
+	x.awaitHead(t, "committed")
+	return x
+}
+
+// awaitHead waits until all accepted transitions have reached a head.
+func (x *anchoredReplica) awaitHead(t *testing.T, head string) {
+	t.Helper()
+	mustRun(t, "synchronize", "--until", head, "--endpoints", x.endpoint)
+}
+
+// awaitWithdrawal waits until the list shows a withdrawal at one of these heads.
+func (x *anchoredReplica) awaitWithdrawal(t *testing.T, index int, heads ...string) {
+	t.Helper()
+	var doc map[string]any
+	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
+		doc, _, _ = runJSON(t, "withdrawals", "list", "--endpoints", x.endpoint)
+		if listed, _ := doc["withdrawals"].([]any); len(listed) > index && slices.Contains(heads, listed[index].(map[string]any)["head"].(string)) {
+			return
+		}
+		time.Sleep(50 * time.Millisecond) // the chain's blocks come on the real clock
+	}
+	t.Fatalf("withdrawal %d is not %v: %v", index, heads, doc)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A full session table keeps no operator out: the command line has spare sessions, and needs none to list and end sessions
-// or to raise their limit.
+// An operator can work while the session table is full. The command line has spare sessions, and needs none to list or end
+// sessions, or to raise their limit.
 func TestFullSessionTableIsCleared(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -40,7 +40,7 @@ func TestFullSessionTableIsCleared(t *testing.T) {
 		t.Errorf("a client's session while the table is full: %v", err)
 	}
 	do("asset register --asset 100 --token eth --decimals 9")
-	for range 16 { // the command line's spare sessions have an end too
+	for range 16 { // the command line's spare sessions are limited too
 		if _, err = c.OpenSession(t.Context(), wire.CommandLine); err != nil {
 			t.Fatal(err)
 		}

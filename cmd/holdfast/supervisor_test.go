@@ -50,7 +50,7 @@ func TestSupervisorIsTold(t *testing.T) {
 		}
 	}
 	expect("READY=1")
-	asked <- errors.New("no answer") // and no word of it
+	asked <- errors.New("no answer") // sends no WATCHDOG
 	asked <- nil
 	expect("WATCHDOG=1")
 	stop()

@@ -13,8 +13,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// lookAt is a look at a cluster of three that is well.
-func lookAt() *topSample {
+// healthySample returns a sample of a healthy cluster of three.
+func healthySample() *topSample {
 	s := &topSample{
 		statusReport: &statusReport{layers: &pb.LayersResponse{
 			Heads: &pb.Heads{Applied: 100, Sealed: 9, Executed: 8}, L1Latest: &pb.BlockRef{Number: 7}, ProofPolicy: "execution",
@@ -30,10 +30,10 @@ func lookAt() *topSample {
 	return s
 }
 
-// What an operator must see has the name of its rule, whose runbook says what to do; what is
-// well, or goes by itself, is no alert.
+// Each fault gives exactly one alert, which has the name of a Prometheus rule. A healthy cluster and a passing delay give
+// none.
 func TestTopAlerts(t *testing.T) {
-	if got := lookAt().alerts(); len(got) > 0 {
+	if got := healthySample().alerts(); len(got) > 0 {
 		t.Errorf("of a cluster that is well: %v", got)
 	}
 	verdict := func(k pb.VerdictKind) func(*topSample) {
@@ -43,8 +43,8 @@ func TestTopAlerts(t *testing.T) {
 		return func(s *topSample) { s.layers.Lags[0] = &pb.Lag{Head: h, Batches: 1, AgeMs: age.Milliseconds()} }
 	}
 	cases := []struct {
-		want  string // of the rule; empty for none
-		spoil func(*topSample)
+		want    string // of the rule; empty for none
+		corrupt func(*topSample)
 	}{
 		{"HoldfastNoLeader", func(s *topSample) {
 			for _, r := range s.Replicas {
@@ -53,7 +53,7 @@ func TestTopAlerts(t *testing.T) {
 		}},
 		{"HoldfastReplicaDown", func(s *topSample) { s.Replicas[2].Error, s.Replicas[2].reply = "refused", nil }},
 		{"HoldfastIntakeHalted", func(s *topSample) { s.Replicas[0].reply.Halts = []string{"intake halted: x"} }},
-		{"HoldfastAnchoringHalted", func(s *topSample) { // said by all, shown once
+		{"HoldfastAnchoringHalted", func(s *topSample) { // all replicas report it, and top shows it once
 			for _, r := range s.Replicas {
 				r.reply.Halts = []string{"anchoring halted: x"}
 			}
@@ -92,8 +92,8 @@ func TestTopAlerts(t *testing.T) {
 	}
 	rules := alerts(t)
 	for _, c := range cases {
-		s := lookAt()
-		c.spoil(s)
+		s := healthySample()
+		c.corrupt(s)
 		got := s.alerts()
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || got[0].Name != c.want) {
 			t.Errorf("%v, want %q", got, c.want)
@@ -120,16 +120,16 @@ func TestConsoleHasTheAlertsOfTop(t *testing.T) {
 	}
 }
 
-// A follower that is cut off does not speak for the cluster.
+// Top asks the leader first, because a follower that is cut off has an old view of the members.
 func TestTopAsksTheLeaderFirst(t *testing.T) {
-	s := lookAt()
+	s := healthySample()
 	s.Replicas[2].reply.State = "leader"
 	if all := s.leaderFirst(); len(all) != 3 || all[0] != s.Replicas[2] {
 		t.Errorf("%s is first of %d", all[0].Endpoint, len(all))
 	}
 }
 
-// A cluster of which nothing is known is shown as that, and not as one that is well.
+// A cluster that does not answer is shown as unreachable, not as healthy.
 func TestTopWithoutAnAnswer(t *testing.T) {
 	s := &topSample{statusReport: &statusReport{Replicas: []*replicaStatus{{Endpoint: "a:1", Error: "refused"}}}}
 	s.Alerts = s.alerts()
@@ -144,9 +144,9 @@ func TestTopWithoutAnAnswer(t *testing.T) {
 	}
 }
 
-// Throughput is what was accepted between two looks; a rollback is no negative one.
+// Throughput is the rate of accepted transitions between two samples. After a rollback it is 0, not negative.
 func TestTopThroughput(t *testing.T) {
-	before, after := lookAt(), lookAt()
+	before, after := healthySample(), healthySample()
 	before.TimeMs, after.TimeMs = 1000, 3000
 	if got := perSecond(300, 100, after.since(before)); got != 100 {
 		t.Errorf("%v a second", got)
@@ -160,7 +160,7 @@ func TestTopThroughput(t *testing.T) {
 	}
 }
 
-// A picture takes the place of the one before it: up by as many lines as that had, each line whole, nothing left below.
+// A picture replaces the previous one: the painter moves up by its lines, cuts long lines, and clears the rest of the screen.
 func TestPainter(t *testing.T) {
 	var out bytes.Buffer
 	p := painter{w: &out}

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
 )
 
-// Package comment: a measurement ends early with its context's error and leaves nothing behind.
+// A measurement ends early with its context's error, and leaves no files behind.
 func TestEndsWithContext(t *testing.T) {
 	dir := t.TempDir()
 	small := figures.DefaultReplicate()
@@ -60,7 +60,7 @@ func TestEndsWithContext(t *testing.T) {
 		},
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
-		err := measure(ctx, func(string, ...any) { cancel() }) // at the first line that it says
+		err := measure(ctx, func(string, ...any) { cancel() }) // at the first line of progress
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -71,12 +71,12 @@ func TestEndsWithContext(t *testing.T) {
 	}
 }
 
-// Validate reports every option that is out of range, and each measurement refuses what Validate does.
+// A measurement reports every option that is out of range before it begins. The defaults are valid.
 func TestOptions(t *testing.T) {
 	o := figures.DefaultTree()
 	o.Leaves, o.Versions, o.Rounds = 0, 1, -1
 	_, err := figures.Tree(t.Context(), o, func(string, ...any) { t.Error("it began") })
-	if all, ok := err.(interface{ Unwrap() []error }); !ok || len(all.Unwrap()) != 4 { // changes are more than leaves as well
+	if all, ok := err.(interface{ Unwrap() []error }); !ok || len(all.Unwrap()) != 4 { // the fourth: more changes than leaves
 		t.Errorf("%v", err)
 	}
 	if _, ok := errors.AsType[*figures.OptionError](err); !ok {
@@ -93,8 +93,9 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// Restore measures everything once, and what was restored is what was written.
+// Restore takes every measurement, and leaves no files behind.
 func TestRestore(t *testing.T) {
+	t.Parallel()
 	o := figures.DefaultRestore()
 	o.Rounds, o.Accounts, o.Batches, o.Transitions, o.Dir = 1, 50, 2, 100, t.TempDir()
 	r, err := figures.Restore(t.Context(), o, func(string, ...any) {})
@@ -111,6 +112,7 @@ func TestRestore(t *testing.T) {
 
 // Scale builds a state of the size that was asked for, and measures every step.
 func TestScale(t *testing.T) {
+	t.Parallel()
 	o := figures.DefaultScale()
 	o.Records, o.Batches, o.Changes, o.Dir = 12_000, 2, 100, t.TempDir()
 	r, err := figures.Scale(t.Context(), o, func(string, ...any) {})
@@ -122,7 +124,7 @@ func TestScale(t *testing.T) {
 	}
 }
 
-// The program runs each batch to the root that this process computed, and a larger batch costs less a transition.
+// The program runs each batch to the root that this process computed. A larger batch costs fewer cycles for each transition.
 func TestProve(t *testing.T) {
 	o := figures.DefaultProve()
 	o.Batches, o.Before, o.Accounts, o.Rate, o.Price = []int{20, 200}, 300, 50, 1000, 2
@@ -148,8 +150,9 @@ func TestProve(t *testing.T) {
 	}
 }
 
-// Stalls are counted where they are injected, and nothing ends without an outcome while no term ends.
+// Injected stalls are counted, and show in the latency. Without an election every submission has an outcome.
 func TestStalls(t *testing.T) {
+	t.Parallel()
 	o := figures.DefaultStalls()
 	o.Callers, o.Duration, o.Stall, o.Every, o.Dir = 2, time.Second, time.Millisecond, 10*time.Millisecond, t.TempDir()
 	r, err := figures.Stalls(t.Context(), o, func(string, ...any) {})

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/floor"
 )
 
-// All are above zero; a directory that is not there is an error, not a time; nothing is left behind.
+// All figures are above zero, and no file is left behind. A missing directory is an error.
 func TestFloor(t *testing.T) {
 	dir := t.TempDir()
 	if ms, err := floor.Fdatasync(dir); ms <= 0 || err != nil {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"path/filepath"
-	"strconv"
 	"testing"
 	"time"
 
@@ -15,18 +14,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
-// Empty replicas never begin a history beside one that L1 holds. By themselves they bring it back only
-// where that is allowed, and every voter has answered that it is empty.
+// Invariant 12: an empty replica refuses to begin a history beside one that L1 holds. With recovery.automatic it recovers that
+// history instead.
 func TestEmptyReplicasDoNotBeginAnew(t *testing.T) {
 	t.Parallel()
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
-	report := mustRun(t, "init", "--dir", filepath.Join(t.TempDir(), "c"), "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)), "--l1", chain.URL(),
-		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)))
-	endpoint, file := report["endpoints"].([]any)[0].(string), report["configs"].([]any)[0].(string)
+	chain := startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	x := initReplica(t, chain)
+	endpoint, file := x.endpoint, x.config
 	stop := runNode(t, file, filepath.Join(t.TempDir(), "first"))
 	mustTrade(t, endpoint, true)
 	before := reachFinalized(t, endpoint, 1)

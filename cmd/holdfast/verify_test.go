@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io"
@@ -12,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -21,44 +19,11 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
-// mustRun runs a command and gives its JSON.
-func mustRun(t *testing.T, args ...string) map[string]any {
-	t.Helper()
-	doc, code, text := runJSON(t, args...)
-	if code != exitOK {
-		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), code, text)
-	}
-	return doc
-}
-
-// runJSON runs a command. Unless args name another timeout, it is so long that the client repeats no call to a slow replica.
-func runJSON(t *testing.T, args ...string) (doc map[string]any, code int, text string) {
-	t.Helper()
-	var out, errs bytes.Buffer
-	code = run(t.Context(), append([]string{"--timeout=1m", "--output=json"}, args...), &out, &errs)
-	if out.Len() > 0 {
-		if err := json.Unmarshal(out.Bytes(), &doc); err != nil {
-			t.Fatalf("%s: %v in %s", strings.Join(args, " "), err, out.String())
-		}
-	}
-	return doc, code, errs.String()
-}
-
-func writeKey(t *testing.T, key [32]byte) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(path, []byte(hex.EncodeToString(key[:])), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// checkMetrics wants every promised metric, named by Prometheus' conventions.
+// checkMetrics checks that a replica exports the documented metrics, with names that follow Prometheus' conventions.
 func checkMetrics(t *testing.T, addr string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+addr+"/metrics", http.NoBody)
@@ -91,25 +56,11 @@ func checkMetrics(t *testing.T, addr string) {
 	}
 }
 
-// startNode runs a replica in its own data directory until the test ends, and gives its HTTP address.
-func startNode(t *testing.T, file string) (httpAddr string) {
-	t.Helper()
-	cfg, err := config.Load(config.Sources{File: file})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.MkdirAll(cfg.Node.DataDir, 0o750); err != nil {
-		t.Fatal(err)
-	}
-	runNode(t, file, cfg.Node.DataDir)
-	return cfg.HTTP.Bind
-}
-
-// refusesOtherProofs wants that a replica does not start whose proofs the contract, which takes executions, would not take.
+// refusesOtherProofs checks that a replica with development proofs does not start on a contract that takes executions.
 func refusesOtherProofs(t *testing.T, file string) {
 	t.Helper()
 	cfg, err := config.Load(config.Sources{File: file, Set: []string{
-		"zkvm.proofs=development", "node.data_dir=" + t.TempDir(), "l1.request_timeout=1m", // without L1's answer it would start
+		"zkvm.proofs=development", "node.data_dir=" + t.TempDir(), "l1.request_timeout=1m", // after a timeout of L1 the replica would start
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -122,21 +73,13 @@ func refusesOtherProofs(t *testing.T, file string) {
 	}
 }
 
-// The whole way: init deploys the contract, a replica anchors what was submitted,
-// and the command line verifies a balance against L1 without trusting the replica.
+// Init deploys the contract, a replica anchors submitted transitions, and the command line verifies a balance against L1
+// without trusting the replica.
 func TestFromInitToAVerifiedBalance(t *testing.T) {
 	t.Parallel()
-	chain, err := embedded.Start(t.Context(), embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = chain.Close() })
-	dir := filepath.Join(t.TempDir(), "c")
-	report := mustRun(t, "init", "--dir", dir, "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)), "--l1", chain.URL(),
-		"--submitter-key", writeKey(t, embedded.DevKey(0)), "--prover-key", writeKey(t, embedded.DevKey(1)))
-	contract := report["contract"].(string)
-	endpoint := report["endpoints"].([]any)[0].(string)
-	file := report["configs"].([]any)[0].(string)
+	chain := startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	x := initReplica(t, chain)
+	contract, endpoint, file := x.contract, x.endpoint, x.config
 	refusesOtherProofs(t, file)
 	metrics := startNode(t, file)
 	mustTrade(t, endpoint, true)
@@ -160,7 +103,7 @@ func TestFromInitToAVerifiedBalance(t *testing.T) {
 		t.Errorf("batch 1 as the replica says: %v", v)
 	}
 
-	// A kept proof is checked without a replica; a changed one is status 5.
+	// A saved proof is checked without a replica. A changed one gives status 5.
 	file = filepath.Join(t.TempDir(), "proof.json")
 	mustRun(t, "prove", "balance/1/1", "--batch", "1", "--proof-out", file, "--endpoints", endpoint)
 	offline := append([]string{"verify", "proof", file}, l1[:4]...)
@@ -185,15 +128,4 @@ func TestFromInitToAVerifiedBalance(t *testing.T) {
 	}
 	mustRun(t, "consistency", "--endpoints", endpoint)
 	checkMetrics(t, metrics)
-}
-
-// basePort reserves the ports of a cluster for the test, as init lays them out.
-func basePort(tb testing.TB) int {
-	tb.Helper()
-	base, release, err := loopback.Block()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { _ = release() })
-	return base
 }

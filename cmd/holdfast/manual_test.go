@@ -1,17 +1,21 @@
 package main
 
-// What operators read must be true: each alert has its page, and every command that a page tells them to run exists. That
-// the alerts' metrics exist is tested where a whole cluster runs, in devnet.
+// The operators' pages must agree with the program: each alert has its runbook, and every command on a page exists. Package
+// devnet tests that the alerts' metrics exist, because that needs a whole cluster.
 
 import (
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/goccy/go-yaml"
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 )
 
 type alertRule struct {
@@ -21,9 +25,6 @@ type alertRule struct {
 	Labels      map[string]string `yaml:"labels"`
 	Annotations map[string]string `yaml:"annotations"`
 }
-
-// root is the module's directory, seen from here.
-const root = "../.."
 
 func alerts(t *testing.T) []alertRule {
 	t.Helper()
@@ -53,7 +54,7 @@ func alerts(t *testing.T) []alertRule {
 	return all
 }
 
-// A severity, words that say what to do, and one runbook page per alert.
+// Every alert has a severity, a summary, a description and a runbook. Every runbook with an alert's name has its alert.
 func TestEveryAlertHasItsRunbook(t *testing.T) {
 	pages := map[string]bool{}
 	for _, a := range alerts(t) {
@@ -87,10 +88,10 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 	}
 }
 
-// typed is a command line on a page: at the beginning of a code line, or in backticks.
-var typed = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)(?:\\./bin/)?holdfast ((?:[^`\n#|>\\\\]|\\\\\n)+)")
+// commandLine matches a command on a page: at the beginning of a line, or in backticks.
+var commandLine = regexp.MustCompile("(?m)(?:^(?:\\$ )?|`)(?:\\./bin/)?holdfast ((?:[^`\n#|>\\\\]|\\\\\n)+)")
 
-// A page tells nobody to type what this program does not know.
+// Every command and flag that a page names exists.
 func TestPagesNameCommandsThatExist(t *testing.T) {
 	var pages []string
 	for _, places := range []string{"deploy/runbooks/*.md", "deploy/*.md", "rpc/*.md", "sync/*.md", "jepsen/*.md", "*.md"} {
@@ -104,7 +105,7 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen := 0
+	commands, seen := allCommands(), 0
 	console, err := filepath.Glob(filepath.Join(root, "rpc", "console", "src", "*.ts*"))
 	if err != nil {
 		t.Fatal(err)
@@ -114,9 +115,9 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, line := range typed.FindAllStringSubmatch(string(text), -1) {
+		for _, line := range commandLine.FindAllStringSubmatch(string(text), -1) {
 			seen++
-			if problem := unknown(strings.Fields(strings.ReplaceAll(line[1], "\\\n", " "))); problem != "" {
+			if problem := unknownPart(commands, strings.Fields(strings.ReplaceAll(line[1], "\\\n", " "))); problem != "" {
 				t.Errorf("%s: `holdfast %s`: %s", page, strings.TrimSpace(line[1]), problem)
 			}
 		}
@@ -125,15 +126,15 @@ func TestPagesNameCommandsThatExist(t *testing.T) {
 		t.Errorf("found only %d command lines: the pattern misses them", seen)
 	}
 	for _, wrong := range []string{"nonsense", "status --nonsense", "verify nonsense", "batch show 1 --l1 x"} {
-		if unknown(strings.Fields(wrong)) == "" {
+		if unknownPart(commands, strings.Fields(wrong)) == "" {
 			t.Errorf("%q passes", wrong)
 		}
 	}
 }
 
-// unknown says what of a command line does not exist.
-func unknown(args []string) string {
-	c, rest, err := allCommands().Find(args)
+// unknownPart names the command or flag of args that does not exist, or returns "".
+func unknownPart(commands *cobra.Command, args []string) string {
+	c, rest, err := commands.Find(args)
 	if err != nil {
 		return err.Error()
 	}
@@ -151,4 +152,24 @@ func unknown(args []string) string {
 		}
 	}
 	return ""
+}
+
+// The page of limits has the defaults of the settings that it names.
+func TestLimitsPageHasTheDefaults(t *testing.T) {
+	page, err := os.ReadFile("../../rpc/LIMITS.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := config.Default()
+	for setting, want := range map[string]int{
+		"rpc.max_message_bytes": c.RPC.MaxMessageBytes, "rpc.max_rate": c.RPC.MaxRate, "rpc.fill_history": c.RPC.FillHistory,
+		"sessions.max_sessions": c.Sessions.MaxSessions, "sessions.max_in_flight": c.Sessions.MaxInFlight,
+	} {
+		before, _, found := strings.Cut(string(page), "| `"+setting+"` |")
+		cells := strings.Split(before, "| ")
+		got := strings.TrimSuffix(strings.ReplaceAll(strings.TrimSpace(cells[len(cells)-1]), ",", ""), " bytes")
+		if !found || got != strconv.Itoa(want) {
+			t.Errorf("%s is %q on the page, %d in the configuration", setting, got, want)
+		}
+	}
 }
