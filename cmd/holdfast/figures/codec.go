@@ -64,11 +64,11 @@ type PackReport struct {
 }
 
 // Codec measures the payload's columns and each envelope codec on one batch of accepted transitions.
-func Codec(ctx context.Context, o CodecOptions, say Progress) (_ *CodecReport, err error) {
+func Codec(ctx context.Context, o CodecOptions, progress Progress) (_ *CodecReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
-	say("executing %d transitions of flow %s", o.Batch, o.Flow)
+	progress("executing %d transitions of flow %s", o.Batch, o.Flow)
 	flow, done, err := workload.Open(o.Flow, o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets})
 	if err != nil {
 		return nil, err
@@ -84,10 +84,10 @@ func Codec(ctx context.Context, o CodecOptions, say Progress) (_ *CodecReport, e
 	if len(ts) == 0 {
 		return nil, fmt.Errorf("flow %s has no accepted transition", o.Flow)
 	}
-	return codecs(ctx, o, ts, say)
+	return codecs(ctx, o, ts, progress)
 }
 
-func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Progress) (*CodecReport, error) {
+func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, progress Progress) (*CodecReport, error) {
 	r := &CodecReport{Rounds: o.Rounds, Flow: o.Flow, Transitions: len(ts), RowBytes: batch.RowWidth}
 	for _, c := range da.Codecs() {
 		r.Codecs = append(r.Codecs, PackReport{Codec: c.String(), codec: c})
@@ -97,13 +97,13 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Pr
 	var decoder batch.Decoder
 	var payload []byte
 	limits := batch.DefaultLimits()
-	err := rounds(ctx, o.Rounds, say, func(int) error {
-		took, err := each(len(ts), func() error { payload = encoder.Payload(payload[:0], ts); return nil })
+	err := rounds(ctx, o.Rounds, progress, func(int) error {
+		took, err := timeEach(len(ts), func() error { payload = encoder.Payload(payload[:0], ts); return nil })
 		if err != nil {
 			return err
 		}
 		var back []command.Transition
-		read, err := each(len(ts), func() (err error) { back, err = decoder.Payload(nil, payload, limits); return err })
+		read, err := timeEach(len(ts), func() (err error) { back, err = decoder.Payload(nil, payload, limits); return err })
 		if err != nil {
 			return err
 		}
@@ -128,12 +128,12 @@ func codecs(ctx context.Context, o CodecOptions, ts []command.Transition, say Pr
 // round packs and unpacks a payload of n transitions, and updates the figures.
 func (p *PackReport) round(n int, payload []byte) error {
 	var e da.Envelope
-	pack, err := each(n, func() (err error) { e, err = da.Pack(p.codec, payload); return err })
+	pack, err := timeEach(n, func() (err error) { e, err = da.Pack(p.codec, payload); return err })
 	if err != nil {
 		return err
 	}
 	var back []byte
-	unpack, err := each(n, func() (err error) { back, err = da.Unpack(e, len(payload)); return err })
+	unpack, err := timeEach(n, func() (err error) { back, err = da.Unpack(e, len(payload)); return err })
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,16 @@
 // Package figures measures the parts of Holdfast on this machine: the state-transition function, the tree, the codecs,
-// replication. `holdfast bench` prints its reports.
+// replication. `holdfast bench` prints its reports. Package bench measures a cluster through its API.
+//
+//	o := figures.DefaultCodec()
+//	o.Rounds, o.Batch, o.Accounts = 1, 200, 20
+//	report, err := figures.Codec(ctx, o, func(format string, args ...any) {}) // the function gets lines of progress
 //
 // Each measurement takes Options, which a Default... function returns and Validate checks. It returns a report for
-// people (WriteTable) and for programs (JSON: times and rates as numbers, with units in the names). A figure is the
-// median of several rounds. If figures are compared, the compared parts take turns in each round. Everything is measured
+// people (WriteTable) and for programs (JSON: times and rates as numbers, with units in the names). Where the options
+// have Rounds, a time is the median of the rounds, and compared parts take turns in each round. Everything is measured
 // in this process, and no figure is a promise about another machine.
 //
-// A measurement ends early with the error of its context. It leaves nothing behind.
+// A measurement ends early with the error of its context. It removes its temporary files.
 package figures
 
 import (
@@ -59,20 +63,20 @@ func Median(v []float64) float64 {
 	return v[len(v)/2]
 }
 
-// each runs fn and returns the time for each of n, in nanoseconds.
-func each(n int, fn func() error) (float64, error) {
+// timeEach runs fn and returns its time divided by n, in nanoseconds.
+func timeEach(n int, fn func() error) (float64, error) {
 	start := time.Now()
 	err := fn()
 	return float64(time.Since(start).Nanoseconds()) / float64(max(n, 1)), err
 }
 
 // rounds calls round n times, unless ctx ends before, and reports each round.
-func rounds(ctx context.Context, n int, say Progress, round func(i int) error) error {
+func rounds(ctx context.Context, n int, progress Progress, round func(i int) error) error {
 	for i := range n {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		say("round %d of %d", i+1, n)
+		progress("round %d of %d", i+1, n)
 		if err := round(i); err != nil {
 			return err
 		}

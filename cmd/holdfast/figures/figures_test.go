@@ -18,44 +18,44 @@ func TestEndsWithContext(t *testing.T) {
 	small := figures.DefaultReplicate()
 	small.Dir, small.Duration, small.Callers = dir, time.Minute, []int{1}
 	for name, measure := range map[string]func(context.Context, figures.Progress) error{
-		"state": func(ctx context.Context, say figures.Progress) error {
-			_, err := figures.State(ctx, figures.DefaultState(), say)
+		"state": func(ctx context.Context, progress figures.Progress) error {
+			_, err := figures.State(ctx, figures.DefaultState(), progress)
 			return err
 		},
-		"tree": func(ctx context.Context, say figures.Progress) error {
+		"tree": func(ctx context.Context, progress figures.Progress) error {
 			o := figures.DefaultTree()
 			o.Leaves = o.Changes
-			_, err := figures.Tree(ctx, o, say)
+			_, err := figures.Tree(ctx, o, progress)
 			return err
 		},
-		"codec": func(ctx context.Context, say figures.Progress) error {
-			_, err := figures.Codec(ctx, figures.DefaultCodec(), say)
+		"codec": func(ctx context.Context, progress figures.Progress) error {
+			_, err := figures.Codec(ctx, figures.DefaultCodec(), progress)
 			return err
 		},
-		"prove": func(ctx context.Context, say figures.Progress) error {
-			_, err := figures.Prove(ctx, figures.DefaultProve(), say)
+		"prove": func(ctx context.Context, progress figures.Progress) error {
+			_, err := figures.Prove(ctx, figures.DefaultProve(), progress)
 			return err
 		},
-		"restore": func(ctx context.Context, say figures.Progress) error {
+		"restore": func(ctx context.Context, progress figures.Progress) error {
 			o := figures.DefaultRestore()
 			o.Dir, o.Accounts = dir, 10
-			_, err := figures.Restore(ctx, o, say)
+			_, err := figures.Restore(ctx, o, progress)
 			return err
 		},
-		"scale": func(ctx context.Context, say figures.Progress) error {
+		"scale": func(ctx context.Context, progress figures.Progress) error {
 			o := figures.DefaultScale()
 			o.Dir = dir
-			_, err := figures.Scale(ctx, o, say)
+			_, err := figures.Scale(ctx, o, progress)
 			return err
 		},
-		"stalls": func(ctx context.Context, say figures.Progress) error {
+		"stalls": func(ctx context.Context, progress figures.Progress) error {
 			o := figures.DefaultStalls()
 			o.Dir, o.Callers = dir, 1
-			_, err := figures.Stalls(ctx, o, say)
+			_, err := figures.Stalls(ctx, o, progress)
 			return err
 		},
-		"replicate": func(ctx context.Context, say figures.Progress) error {
-			_, err := figures.Replicate(ctx, small, say)
+		"replicate": func(ctx context.Context, progress figures.Progress) error {
+			_, err := figures.Replicate(ctx, small, progress)
 			return err
 		},
 	} {

@@ -82,7 +82,7 @@ type ProveBatch struct {
 }
 
 // Prove runs batches through the program that the SP1 zkVM proves, in an interpreter, and counts the cycles.
-func Prove(ctx context.Context, o ProveOptions, say Progress) (_ *ProveReport, err error) {
+func Prove(ctx context.Context, o ProveOptions, progress Progress) (_ *ProveReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -102,16 +102,16 @@ func Prove(ctx context.Context, o ProveOptions, say Progress) (_ *ProveReport, e
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	say("filling the book with %d transitions of flow %s", o.Before, o.Flow)
-	b := newBook("tree", o.Seed)
+	progress("filling the book with %d transitions of flow %s", o.Before, o.Flow)
+	b := newTestedStore("tree", o.Seed)
 	for _, ts := range [][]command.Transition{flow.Setup(), take(flow, o.Before)} {
-		if err = inBatches(ctx, []*book{b}, ts, 20_000, (*book).apply); err != nil {
+		if err = inBatches(ctx, []*testedStore{b}, ts, 20_000, (*testedStore).apply); err != nil {
 			return nil, err
 		}
 	}
 	r := &ProveReport{Flow: o.Flow, Rate: o.Rate, Price: o.Price}
 	for _, n := range o.Batches {
-		say("running a batch of %d transitions", n)
+		progress("running a batch of %d transitions", n)
 		row, input, err := b.prove(ctx, program, take(flow, n))
 		if err == nil {
 			err = o.write(fmt.Sprintf("%d.input", n), input)
@@ -149,7 +149,7 @@ func take(flow workload.Flow, n int) []command.Transition {
 }
 
 // prove executes transitions as a batch and runs the program over it. It returns the counts and the program's input.
-func (b *book) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (row ProveBatch, input []byte, err error) {
+func (b *testedStore) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (row ProveBatch, input []byte, err error) {
 	pre, err := b.tree.View(newest(b.tree).Version)
 	if err != nil {
 		return row, nil, err

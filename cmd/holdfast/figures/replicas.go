@@ -41,7 +41,7 @@ type replicas struct {
 	lastApply atomic.Int64 // nanoseconds that a machine took for its newest entries
 }
 
-// timedMachine notes how long its entries take.
+// timedMachine records how long it took to apply its newest entries.
 type timedMachine struct {
 	*fsm.Machine
 	took *atomic.Int64
@@ -77,14 +77,14 @@ func (g *replicas) open(ctx context.Context, dir string, n int, logStore string)
 // start opens replica i of the peers.
 func (g *replicas) start(ctx context.Context, dir, logStore string, i int, peers []cluster.Peer, listener net.Listener) error {
 	p := peers[i]
-	broken := func(err error) { g.fatal.CompareAndSwap(nil, &err) }
+	onFatal := func(err error) { g.fatal.CompareAndSwap(nil, &err) }
 	config := machineConfig(i)
-	config.OnFatal, config.NodeID = broken, p.ID
+	config.OnFatal, config.NodeID = onFatal, p.ID
 	machine := fsm.New(config)
 	opened, err := cluster.Open(ctx, cluster.Config{
 		NodeID: p.ID, DataDir: filepath.Join(dir, p.ID), Bind: p.Addr, Peers: peers, Listener: listener,
 		SnapshotInterval: time.Hour, // a measurement takes its snapshots itself
-		LogStore:         logStore, OnFatal: broken, Seams: cluster.Seams{WrapLogStore: g.wrap},
+		LogStore:         logStore, OnFatal: onFatal, Seams: cluster.Seams{WrapLogStore: g.wrap},
 		Genesis: command.Genesis{ProgramVersion: zkvm.ProgramVersion, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits()},
 	}, timedMachine{machine, &g.lastApply}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -122,13 +122,13 @@ func (g *replicas) elect(outer context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return errors.Join(errors.New("no replica became the leader before the wait ended"), context.Cause(outer), g.broken())
+			return errors.Join(errors.New("no replica became the leader before the wait ended"), context.Cause(outer), g.fatalError())
 		case <-tick.C:
 		}
 	}
 }
 
-func (g *replicas) broken() error {
+func (g *replicas) fatalError() error {
 	if err := g.fatal.Load(); err != nil {
 		return *err
 	}
@@ -147,7 +147,7 @@ func (g *replicas) close() error {
 	if g.leader != nil { // last, when no other replica is left to take over
 		errs = append(errs, g.leader.Close(ctx))
 	}
-	return errors.Join(append(errs, g.broken())...)
+	return errors.Join(append(errs, g.fatalError())...)
 }
 
 // propose commits a command. A refusal by the state machine is an error.
@@ -171,7 +171,7 @@ func openSession(ctx context.Context, leader *cluster.Node, number, attempt uint
 	return &caller{session: result.Session, next: 1}, nil
 }
 
-// sessions opens n sessions. Another attempt gives other ones.
+// sessions opens n sessions. The same attempt finds the same sessions again, and another opens new ones.
 func (g *replicas) sessions(ctx context.Context, n int, attempt uint64) ([]*caller, error) {
 	out := make([]*caller, n)
 	eg, ctx := errgroup.WithContext(ctx)
@@ -192,26 +192,26 @@ func (g *replicas) setUp(ctx context.Context, seed uint64, n, parts int) ([]*cal
 		return nil, nil, err
 	}
 	var sessions []*caller
-	if err = g.insist(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n, 0); return failed }); err != nil {
+	if err = g.retryAfterElection(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n, 0); return failed }); err != nil {
 		return nil, nil, err
 	}
 	for part := range slices.Chunk(setup, 1024) {
-		if err = g.insist(ctx, func() error { return sessions[0].submit(ctx, g.leader, part, true) }); err != nil {
+		if err = g.retryAfterElection(ctx, func() error { return sessions[0].submit(ctx, g.leader, part, true) }); err != nil {
 			return nil, nil, fmt.Errorf("import accounts: %w", err)
 		}
 	}
 	return sessions, flows, nil
 }
 
-// tenures is under how many leaders insist tries a step.
-const tenures = 5
+// maxAttempts is the number of leaders under which retryAfterElection tries a step.
+const maxAttempts = 5
 
-// insist repeats a step under the next leader if the leader lost its term meanwhile, as it may on a busy machine.
-func (g *replicas) insist(ctx context.Context, step func() error) error {
+// retryAfterElection repeats a step under the next leader if the leader lost its term meanwhile, as it may on a busy machine.
+func (g *replicas) retryAfterElection(ctx context.Context, step func() error) error {
 	for try := 1; ; try++ {
 		term := g.leader.Term()
 		err := step()
-		if err == nil || ctx.Err() != nil || try == tenures || g.leader.IsLeader() && g.leader.Term() == term {
+		if err == nil || ctx.Err() != nil || try == maxAttempts || g.leader.IsLeader() && g.leader.Term() == term {
 			return err
 		}
 		if err = g.elect(ctx); err != nil {
@@ -220,8 +220,8 @@ func (g *replicas) insist(ctx context.Context, step func() error) error {
 	}
 }
 
-// submit submits transitions and returns when they are executed. Those of a setup must be accepted, and may be submitted
-// again after an error.
+// submit submits transitions and returns when they are executed. With setup each must be accepted, and a duplicate
+// counts as executed, so that the caller may retry after an error.
 func (c *caller) submit(ctx context.Context, leader *cluster.Node, ts []command.Transition, setup bool) error {
 	subs := make([]command.Submission, len(ts))
 	for i, t := range ts {
@@ -241,11 +241,11 @@ func (c *caller) submit(ctx context.Context, leader *cluster.Node, ts []command.
 	return nil
 }
 
-// calls is the work of caller i, which adds its latencies to took.
-type calls func(ctx context.Context, i int, took *latency.Histogram) error
+// callerFunc is the work of caller i, which adds its latencies to took.
+type callerFunc func(ctx context.Context, i int, took *latency.Histogram) error
 
 // drive runs n callers side by side, and seals batches meanwhile. It returns their latencies, and the seconds that they took.
-func (g *replicas) drive(ctx context.Context, n int, call calls) (*latency.Histogram, float64, error) {
+func (g *replicas) drive(ctx context.Context, n int, call callerFunc) (*latency.Histogram, float64, error) {
 	latencies := make([]latency.Histogram, n)
 	defer g.sealing(ctx)()
 	start := time.Now()
@@ -254,7 +254,7 @@ func (g *replicas) drive(ctx context.Context, n int, call calls) (*latency.Histo
 		eg.Go(func() error { return call(running, i, &latencies[i]) })
 	}
 	if err := eg.Wait(); err != nil {
-		return nil, 0, errors.Join(err, g.broken())
+		return nil, 0, errors.Join(err, g.fatalError())
 	}
 	took := time.Since(start)
 	all := new(latency.Histogram)

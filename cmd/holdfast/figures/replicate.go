@@ -83,7 +83,7 @@ type CommitReport struct {
 
 // Replicate measures replicas in this process over TCP on loopback. They run the state machine of production and sync
 // every write. They execute no batches in the zkVM, and anchor nothing.
-func Replicate(ctx context.Context, o ReplicateOptions, say Progress) (*ReplicateReport, error) {
+func Replicate(ctx context.Context, o ReplicateOptions, progress Progress) (*ReplicateReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func Replicate(ctx context.Context, o ReplicateOptions, say Progress) (*Replicat
 		}
 	}
 	var syncs, trips []float64
-	err := rounds(ctx, o.Rounds, say, func(round int) error {
+	err := rounds(ctx, o.Rounds, progress, func(round int) error {
 		sync, err := floor.Fdatasync(o.Dir)
 		if err != nil {
 			return err
@@ -144,7 +144,7 @@ func replicateRound(ctx context.Context, o ReplicateOptions, logStore string, lo
 	}
 	var attempt uint64
 	for i := range loads {
-		if err = g.insist(ctx, func() (failed error) {
+		if err = g.retryAfterElection(ctx, func() (failed error) {
 			if sessions == nil {
 				attempt++
 				sessions, failed = g.sessions(ctx, most, attempt)

@@ -79,8 +79,8 @@ func (r *RestoreReport) WriteTable(w io.Writer) {
 	line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "beside the state that it replaces")
 }
 
-// single is a cluster of one replica, which may restart.
-type single struct {
+// singleReplica is a cluster of one replica, which may restart.
+type singleReplica struct {
 	dir     string
 	addr    string // of Raft; its port stays reserved while the replica is down
 	release func() error
@@ -89,7 +89,7 @@ type single struct {
 }
 
 // prepare takes a directory in parent and a port. Unless it fails, the caller must call close.
-func (r *single) prepare(parent string) error {
+func (r *singleReplica) prepare(parent string) error {
 	port, release, err := loopback.Block()
 	if err != nil {
 		return err
@@ -102,29 +102,29 @@ func (r *single) prepare(parent string) error {
 	return nil
 }
 
-// stop ends the replica, and lets go of its state.
-func (r *single) stop() error {
+// stop ends the replica, and releases its state.
+func (r *singleReplica) stop() error {
 	g := r.g
 	r.g = &replicas{}
 	return g.close()
 }
 
-func (r *single) close() error { return errors.Join(r.stop(), os.RemoveAll(r.dir), r.release()) }
+func (r *singleReplica) close() error { return errors.Join(r.stop(), os.RemoveAll(r.dir), r.release()) }
 
 // restoreRun is one run of Restore.
 type restoreRun struct {
-	single
+	singleReplica
 	o      RestoreOptions
 	flow   *workload.Market
 	caller *caller
 
-	disk, write, restore, restart, writeAt, restored []float64
-	report                                           RestoreReport
+	disk, write, restore, restart, writePeak, restorePeak []float64
+	report                                                RestoreReport
 }
 
 // Restore measures the cost of a replica's snapshot, the downtime of a replica that restarts with it, and the peak memory
 // of both.
-func Restore(ctx context.Context, o RestoreOptions, say Progress) (report *RestoreReport, err error) {
+func Restore(ctx context.Context, o RestoreOptions, progress Progress) (report *RestoreReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -133,22 +133,22 @@ func Restore(ctx context.Context, o RestoreOptions, say Progress) (report *Resto
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
-	say("filling a state with %d accounts", o.Accounts)
+	progress("filling a state with %d accounts", o.Accounts)
 	if err = r.fill(ctx); err != nil {
 		return nil, err
 	}
-	if err = rounds(ctx, o.Rounds, say, func(int) error { return r.round(ctx) }); err != nil {
+	if err = rounds(ctx, o.Rounds, progress, func(int) error { return r.round(ctx) }); err != nil {
 		return nil, err
 	}
 	out := &r.report
 	out.DiskRate, out.WriteRate, out.RestoreRate = Median(r.disk), Median(r.write), Median(r.restore)
 	out.RestoreLeaves = out.RestoreRate / float64(out.SnapshotBytes) * float64(out.Leaves)
-	out.RestartMs, out.WritePeak, out.RestorePeak = Median(r.restart), Median(r.writeAt), Median(r.restored)
+	out.RestartMs, out.WritePeak, out.RestorePeak = Median(r.restart), Median(r.writePeak), Median(r.restorePeak)
 	return out, nil
 }
 
 // open starts the replica in its directory.
-func (r *single) open(ctx context.Context) error {
+func (r *singleReplica) open(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", r.addr)
 	if err != nil {
 		return fmt.Errorf("take a port: %w", err)
@@ -209,7 +209,7 @@ func (r *restoreRun) seal(ctx context.Context) error {
 	return err
 }
 
-func (r *single) machine() *fsm.Machine { return r.g.machines[0] }
+func (r *singleReplica) machine() *fsm.Machine { return r.g.machines[0] }
 
 // round takes each measurement once. In each round the state grows by the transitions of one batch.
 func (r *restoreRun) round(ctx context.Context) error {
@@ -237,21 +237,21 @@ func (r *restoreRun) round(ctx context.Context) error {
 	}
 	r.disk = append(r.disk, rate)
 	debug.FreeOSMemory()
-	took, err := each(1, func() error { return r.open(ctx) })
+	took, err := timeEach(1, func() error { return r.open(ctx) })
 	r.restart = append(r.restart, took/1e6)
 	return err
 }
 
 // measureWrite makes the replica take a snapshot, and copies it to a file.
 func (r *restoreRun) measureWrite(ctx context.Context, to string) error {
-	forgetPeak()
+	resetPeak()
 	start := time.Now()
 	meta, content, err := r.g.leader.Checkpoint(ctx)
 	took := time.Since(start)
 	if err != nil {
 		return err
 	}
-	r.writeAt = append(r.writeAt, r.peak())
+	r.writePeak = append(r.writePeak, r.peak())
 	r.report.SnapshotBytes = meta.Size
 	r.write = append(r.write, float64(meta.Size)/took.Seconds())
 	file, err := os.Create(to)
@@ -273,7 +273,7 @@ func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
 			return err
 		}
 		debug.FreeOSMemory()
-		forgetPeak()
+		resetPeak()
 		start := time.Now()
 		if err := machine.Restore(file); err != nil {
 			return err
@@ -282,14 +282,14 @@ func (r *restoreRun) measureRestore(name string, want fsm.Position) error {
 			r.restore = append(r.restore, float64(r.report.SnapshotBytes)/time.Since(start).Seconds())
 		}
 	}
-	r.restored = append(r.restored, r.peak())
+	r.restorePeak = append(r.restorePeak, r.peak())
 	if got := machine.Position(); got.Batch != want.Batch || got.Root != want.Root {
 		return fmt.Errorf("restored to %+v, written at %+v", got, want)
 	}
 	return nil
 }
 
-// peak returns the peak memory since forgetPeak, as a ratio to the size of the state.
+// peak returns the peak memory since resetPeak, as a ratio to the size of the state.
 func (r *restoreRun) peak() float64 {
 	if most := resident("VmHWM"); most > r.base && r.report.StateBytes > 0 {
 		return float64(most-r.base) / float64(r.report.StateBytes)
@@ -306,5 +306,5 @@ func resident(what string) uint64 {
 	return kib << 10
 }
 
-// forgetPeak resets VmHWM if the system allows that.
-func forgetPeak() { _ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) }
+// resetPeak resets VmHWM if the system allows that.
+func resetPeak() { _ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) }

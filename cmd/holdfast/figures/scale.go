@@ -22,13 +22,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// One replica lives through the day of a large exchange: it begins with an imported book, opens sessions, trades, takes a
+// One replica runs a large exchange: it begins with an imported book, opens sessions, trades, takes a
 // snapshot and restarts. Only one state is in memory at a time.
 
 // ScaleOptions are the options of Scale.
 type ScaleOptions struct {
 	Records int
-	Batches int // that are sealed; none becomes final, so all are kept
+	Batches int // to seal; none becomes final, so all are kept
 	Changes int // records that each batch touches
 	Dir     string
 	Seed    uint64
@@ -46,7 +46,7 @@ func (o ScaleOptions) Validate() error {
 	)
 }
 
-// ScaleReport has the costs of one size of state. Those of batches and proofs are medians.
+// ScaleReport has the costs of one size of state. The figures of batches and proofs are medians.
 type ScaleReport struct {
 	Records  uint64 `json:"records"`
 	Accounts int    `json:"accounts"`
@@ -57,9 +57,9 @@ type ScaleReport struct {
 
 	ImportSeconds   float64 `json:"import_seconds"`
 	TransitionNanos float64 `json:"transition_ns"` // in groups of 256, with the write to the log
-	CutMs           float64 `json:"cut_ms"`        // intake stands still for the two commands of a seal
+	CutMs           float64 `json:"cut_ms"`        // intake waits while the machine applies the cut, and the seal
 	SealMs          float64 `json:"seal_ms"`
-	SealingMs       float64 `json:"sealing_ms"` // between them, beside intake
+	SealingMs       float64 `json:"sealing_ms"` // hashing between the two, while intake goes on
 	ProveNanos      float64 `json:"prove_ns"`
 	ProofBytes      float64 `json:"proof_bytes"`
 	StateBytes      uint64  `json:"state_bytes"` // resident after a collection
@@ -94,15 +94,15 @@ func (r *ScaleReport) WriteTable(w io.Writer) {
 // scaleRun is one run of Scale.
 type scaleRun struct {
 	ScaleReport
-	single
+	singleReplica
 	options  ScaleOptions
 	exchange exchange
 	random   *rand.Rand
 	callers  []*caller
 }
 
-// Scale measures what depends on the size of the state, on one replica in this process.
-func Scale(ctx context.Context, o ScaleOptions, say Progress) (report *ScaleReport, err error) {
+// Scale measures the costs that grow with the state, on one replica in this process.
+func Scale(ctx context.Context, o ScaleOptions, progress Progress) (report *ScaleReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func Scale(ctx context.Context, o ScaleOptions, say Progress) (report *ScaleRepo
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
-	forgetPeak()
+	resetPeak()
 	for _, step := range []struct {
 		what string
 		do   func(context.Context) error
@@ -125,9 +125,9 @@ func Scale(ctx context.Context, o ScaleOptions, say Progress) (report *ScaleRepo
 		{"trading", r.batches},
 		{"proving records", r.proofs},
 		{"taking a snapshot", r.snapshot},
-		{"restarting", r.again},
+		{"restarting", r.restart},
 	} {
-		say("%s", step.what)
+		progress("%s", step.what)
 		debug.FreeOSMemory()
 		if err = errors.Join(ctx.Err(), step.do(ctx)); err != nil {
 			return nil, fmt.Errorf("%s: %w", step.what, err)
@@ -177,7 +177,7 @@ func (r *scaleRun) batches(ctx context.Context) error {
 				group[i] = r.exchange.next(r.random)
 			}
 			c := r.callers[r.random.IntN(min(16, len(r.callers)))]
-			took, err := each(len(group), func() error { return c.submit(ctx, r.g.leader, group, false) })
+			took, err := timeEach(len(group), func() error { return c.submit(ctx, r.g.leader, group, false) })
 			if err != nil {
 				return err
 			}
@@ -185,7 +185,7 @@ func (r *scaleRun) batches(ctx context.Context) error {
 		}
 		c := command.Cut{Number: r.machine().Status().Open.Number, TimeMs: time.Now().UnixMilli(), ProgramVersion: zkvm.ProgramVersion}
 		cut, err := r.applied(ctx, command.TypeCut, c.Append(nil))
-		sealing, waited := each(1, func() error { return r.machine().WaitSealing(ctx) })
+		sealing, waited := timeEach(1, func() error { return r.machine().WaitSealing(ctx) })
 		seal, sealed := r.applied(ctx, command.TypeSeal, command.Seal(c).Append(nil))
 		if err = errors.Join(err, waited, sealed); err != nil {
 			return err
@@ -194,7 +194,7 @@ func (r *scaleRun) batches(ctx context.Context) error {
 	}
 	r.TransitionNanos, r.CutMs, r.SealingMs, r.SealMs = Median(transitions), Median(cuts), Median(sealings), Median(seals)
 
-	took, _ := each(1, func() error { runtime.GC(); return nil })
+	took, _ := timeEach(1, func() error { runtime.GC(); return nil })
 	var gc debug.GCStats
 	debug.ReadGCStats(&gc)
 	debug.FreeOSMemory()
@@ -220,7 +220,7 @@ func (r *scaleRun) proofs(context.Context) error {
 	for range 1000 {
 		key := state.AppendBalanceKey(nil, 1+r.random.Uint64N(uint64(r.exchange.accounts)), 1)
 		var proof tree.Proof
-		took, err := each(1, func() (err error) { proof, err = view.Prove(key); return err })
+		took, err := timeEach(1, func() (err error) { proof, err = view.Prove(key); return err })
 		if err == nil {
 			_, _, err = tree.Verify(view.Root(), key, proof)
 		}
@@ -243,8 +243,8 @@ func (r *scaleRun) snapshot(ctx context.Context) error {
 	return content.Close()
 }
 
-// again restarts the replica from its snapshot.
-func (r *scaleRun) again(ctx context.Context) error {
+// restart restarts the replica from its snapshot.
+func (r *scaleRun) restart(ctx context.Context) error {
 	want := r.machine().Position()
 	if err := r.stop(); err != nil {
 		return err

@@ -72,7 +72,7 @@ func (r *StallsReport) WriteTable(w io.Writer) {
 
 // Stalls puts load on replicas in this process whose logs stall at random times, and counts the elections. The timeouts are
 // those of production.
-func Stalls(ctx context.Context, o StallsOptions, say Progress) (report *StallsReport, err error) {
+func Stalls(ctx context.Context, o StallsOptions, progress Progress) (report *StallsReport, err error) {
 	if err = o.Validate(); err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func Stalls(ctx context.Context, o StallsOptions, say Progress) (report *StallsR
 		return &stallingLog{LogStore: log, run: s}
 	}
 	defer func() { err = errors.Join(err, s.g.close()) }()
-	say("starting %d replicas", o.Replicas)
+	progress("starting %d replicas", o.Replicas)
 	if err = s.g.open(ctx, dir, o.Replicas, o.LogStore); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func Stalls(ctx context.Context, o StallsOptions, say Progress) (report *StallsR
 	if err != nil {
 		return nil, err
 	}
-	say("%d callers for %v; each log stalls for %v about every %v", o.Callers, o.Duration, o.Stall, o.Every)
+	progress("%d callers for %v; each log stalls for %v about every %v", o.Callers, o.Duration, o.Stall, o.Every)
 	return s.load(ctx, flows)
 }
 

@@ -56,12 +56,12 @@ type StoreReport struct {
 	Allocs float64 `json:"allocations_per_transition"`
 }
 
-// book is a store under test, with the tree that commits to its batches.
-type book struct {
+// testedStore is a store under test, with the tree that commits to its batches.
+type testedStore struct {
 	name    string
 	store   state.Store
 	tree    *tree.Tree
-	net     *state.Native // nil for the tree store
+	native  *state.Native // nil for the tree store
 	changes []tree.Change
 	buf     []byte
 
@@ -71,11 +71,11 @@ type book struct {
 	nanos, allocs   []float64
 }
 
-func newBook(name string, seed uint64) *book {
-	b := &book{name: name, tree: tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take})}
+func newTestedStore(name string, seed uint64) *testedStore {
+	b := &testedStore{name: name, tree: tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take})}
 	if name == "native" {
-		b.net = state.NewNative(seed)
-		b.store = b.net
+		b.native = state.NewNative(seed)
+		b.store = b.native
 		return b
 	}
 	b.store = state.NewTreeStore(b.tree, state.NewMapIndex())
@@ -83,7 +83,7 @@ func newBook(name string, seed uint64) *book {
 }
 
 // apply executes transitions.
-func (b *book) apply(ts []command.Transition) error {
+func (b *testedStore) apply(ts []command.Transition) error {
 	for i := range ts {
 		b.payload = state.Apply(b.store, &ts[i], &b.receipt, b.payload[:0])
 		if b.receipt.Code == state.Accepted {
@@ -95,16 +95,16 @@ func (b *book) apply(ts []command.Transition) error {
 }
 
 // flush brings the changes of the native store into the tree.
-func (b *book) flush() error {
-	if b.net == nil {
+func (b *testedStore) flush() error {
+	if b.native == nil {
 		return nil
 	}
-	b.changes, b.buf = b.net.Changes(b.changes[:0], b.buf[:0])
+	b.changes, b.buf = b.native.Changes(b.changes[:0], b.buf[:0])
 	return b.tree.ApplyAny(b.changes)
 }
 
 // seal ends a batch, and keeps only its version.
-func (b *book) seal() (tree.Hash, error) {
+func (b *testedStore) seal() (tree.Hash, error) {
 	if err := b.flush(); err != nil {
 		return tree.Hash{}, err
 	}
@@ -121,7 +121,7 @@ func (b *book) seal() (tree.Hash, error) {
 
 // State measures Apply on the native store, on which replicas trade, and on the tree store, which verifiers use. It
 // does not count the time of seals.
-func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, error) {
+func State(ctx context.Context, o StateOptions, progress Progress) (*StateReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -129,9 +129,9 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 	if err != nil {
 		return nil, err
 	}
-	books := []*book{newBook("native", o.Seed), newBook("tree", o.Seed)}
-	say("importing %d markets and %d accounts", o.Markets, o.Accounts)
-	if err = inBatches(ctx, books, flow.Setup(), o.Batch, (*book).apply); err != nil {
+	stores := []*testedStore{newTestedStore("native", o.Seed), newTestedStore("tree", o.Seed)}
+	progress("importing %d markets and %d accounts", o.Markets, o.Accounts)
+	if err = inBatches(ctx, stores, flow.Setup(), o.Batch, (*testedStore).apply); err != nil {
 		return nil, err
 	}
 	ts := make([]command.Transition, o.Transitions)
@@ -141,21 +141,21 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 		}
 	}
 	next() // the first transitions fill the book
-	if err = inBatches(ctx, books, ts, o.Batch, (*book).apply); err != nil {
+	if err = inBatches(ctx, stores, ts, o.Batch, (*testedStore).apply); err != nil {
 		return nil, err
 	}
-	for _, b := range books {
+	for _, b := range stores {
 		b.accepted, b.fills = 0, 0
 	}
-	if err = rounds(ctx, o.Rounds, say, func(int) error {
+	if err = rounds(ctx, o.Rounds, progress, func(int) error {
 		next()
-		return inBatches(ctx, books, ts, o.Batch, (*book).measured)
+		return inBatches(ctx, stores, ts, o.Batch, (*testedStore).measured)
 	}); err != nil {
 		return nil, err
 	}
 	n := float64(o.Rounds * o.Transitions)
-	r := &StateReport{Rounds: o.Rounds, Transitions: o.Transitions, Accepted: float64(books[0].accepted) / n, Fills: float64(books[0].fills) / n}
-	for _, b := range books {
+	r := &StateReport{Rounds: o.Rounds, Transitions: o.Transitions, Accepted: float64(stores[0].accepted) / n, Fills: float64(stores[0].fills) / n}
+	for _, b := range stores {
 		r.Stores = append(r.Stores, StoreReport{Store: b.name, Nanos: Median(b.nanos), Allocs: Median(b.allocs)})
 	}
 	r.TreeByNative = r.Stores[1].Nanos / r.Stores[0].Nanos
@@ -163,33 +163,33 @@ func State(ctx context.Context, o StateOptions, say Progress) (*StateReport, err
 }
 
 // measured is like apply, and measures time and allocations.
-func (b *book) measured(ts []command.Transition) error {
+func (b *testedStore) measured(ts []command.Transition) error {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	took, err := each(len(ts), func() error { return b.apply(ts) })
+	took, err := timeEach(len(ts), func() error { return b.apply(ts) })
 	runtime.ReadMemStats(&after)
 	b.nanos = append(b.nanos, took)
 	b.allocs = append(b.allocs, float64(after.Mallocs-before.Mallocs)/float64(len(ts)))
 	return err
 }
 
-// inBatches executes transitions in batches. The books take turns at each batch, and must reach the same root.
-func inBatches(ctx context.Context, books []*book, ts []command.Transition, size int, by func(*book, []command.Transition) error) error {
+// inBatches executes transitions in batches. The stores take turns at each batch, and must reach the same root.
+func inBatches(ctx context.Context, stores []*testedStore, ts []command.Transition, size int, by func(*testedStore, []command.Transition) error) error {
 	for n := 0; len(ts) > 0; n++ {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		part := ts[:min(size, len(ts))]
 		ts = ts[len(part):]
-		roots := make([]tree.Hash, len(books))
-		for i := range books {
-			at := (i + n) % len(books)
-			if err := by(books[at], part); err != nil {
-				return fmt.Errorf("%s store: %w", books[at].name, err)
+		roots := make([]tree.Hash, len(stores))
+		for i := range stores {
+			at := (i + n) % len(stores)
+			if err := by(stores[at], part); err != nil {
+				return fmt.Errorf("%s store: %w", stores[at].name, err)
 			}
 			var err error
-			if roots[at], err = books[at].seal(); err != nil {
-				return fmt.Errorf("%s store: %w", books[at].name, err)
+			if roots[at], err = stores[at].seal(); err != nil {
+				return fmt.Errorf("%s store: %w", stores[at].name, err)
 			}
 		}
 		if last := roots[len(roots)-1]; roots[0] != last {
@@ -207,4 +207,14 @@ func (r *StateReport) WriteTable(w io.Writer) {
 	}
 	line(w, "tree/native", fmt.Sprintf("%.1f", r.TreeByNative))
 	line(w, "flow", fmt.Sprintf("%.0f %% accepted", 100*r.Accepted), fmt.Sprintf("%.2f fills/transition", r.Fills))
+}
+
+// accept executes transitions and returns the accepted ones in their normalised form.
+func (b *testedStore) accept(ts []command.Transition) ([]command.Transition, error) {
+	var accepted []command.Transition
+	for i := range ts {
+		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
+		b.fills += len(b.receipt.Fills)
+	}
+	return accepted, b.store.Err()
 }

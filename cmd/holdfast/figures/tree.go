@@ -68,20 +68,20 @@ type treeRun struct {
 }
 
 // Tree measures batches of changes with their root, the undo of a batch, and proofs of one record.
-func Tree(ctx context.Context, o TreeOptions, say Progress) (*TreeReport, error) {
+func Tree(ctx context.Context, o TreeOptions, progress Progress) (*TreeReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	say("building a tree of %d leaves", o.Leaves)
+	progress("building a tree of %d leaves", o.Leaves)
 	r := &treeRun{options: o, leaves: workload.NewLeaves(o.Seed, o.Leaves)}
 	r.tree = tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: r.memory.Take})
-	build, err := each(1, func() error { return r.build(ctx) })
+	build, err := timeEach(1, func() error { return r.build(ctx) })
 	if err != nil {
 		return nil, err
 	}
 	var before, after debug.GCStats
 	debug.ReadGCStats(&before)
-	if err := rounds(ctx, o.Rounds, say, r.round); err != nil {
+	if err := rounds(ctx, o.Rounds, progress, r.round); err != nil {
 		return nil, err
 	}
 	runtime.GC() // at least one collection, with the whole tree in memory
@@ -148,7 +148,7 @@ func (r *treeRun) round(int) error {
 		r.trim,
 	} {
 		var err error
-		if times[i], err = each(1, step); err != nil {
+		if times[i], err = timeEach(1, step); err != nil {
 			return err
 		}
 	}
@@ -161,7 +161,7 @@ func (r *treeRun) round(int) error {
 		return err
 	}
 	r.tree.Seal()
-	took, err := each(1, func() error { return r.tree.Rollback(last.Version) })
+	took, err := timeEach(1, func() error { return r.tree.Rollback(last.Version) })
 	r.undo = append(r.undo, took)
 	if err == nil && r.tree.Root() != last.Root {
 		err = errors.New("the tree has another root after the undo")
@@ -183,7 +183,7 @@ func (r *treeRun) proofs(keys [][]byte) error {
 	}
 	defer view.Close()
 	proofs := make([]tree.Proof, len(keys))
-	prove, err := each(len(keys), func() (err error) {
+	prove, err := timeEach(len(keys), func() (err error) {
 		for i, k := range keys {
 			if proofs[i], err = view.Prove(k); err != nil {
 				return err
@@ -194,7 +194,7 @@ func (r *treeRun) proofs(keys [][]byte) error {
 	if err != nil {
 		return err
 	}
-	verify, err := each(len(keys), func() error {
+	verify, err := timeEach(len(keys), func() error {
 		for i, k := range keys {
 			if _, present, failed := tree.Verify(view.Root(), k, proofs[i]); failed != nil || !present {
 				return fmt.Errorf("a proof of %x does not hold (present: %t): %w", k, present, failed)

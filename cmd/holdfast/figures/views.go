@@ -13,9 +13,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
@@ -76,16 +74,16 @@ type view struct {
 
 // Views measures the memory of one state. Then it measures the same state at the same batch, with the versions, payloads
 // and records of unfinalized batches. These serve the local layer, the zkVM's input, DA and L1 at the same time.
-func Views(ctx context.Context, o ViewsOptions, say Progress) (*ViewsReport, error) {
+func Views(ctx context.Context, o ViewsOptions, progress Progress) (*ViewsReport, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
 	r := &ViewsReport{Batches: o.Batches, Transitions: o.Transitions}
-	say("one state")
+	progress("one state")
 	if err := r.measure(ctx, o, false); err != nil {
 		return nil, err
 	}
-	say("the same state with all views")
+	progress("the same state with all views")
 	if err := r.measure(ctx, o, true); err != nil {
 		return nil, err
 	}
@@ -93,15 +91,15 @@ func Views(ctx context.Context, o ViewsOptions, say Progress) (*ViewsReport, err
 	return r, nil
 }
 
-// measure executes everything anew. It keeps only one version, or with all set everything that a replica keeps.
+// measure executes everything anew. It keeps only one version, or, if all is set, everything that a replica keeps.
 func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) error {
-	before := held()
+	before := heapSize()
 	flow, err := workload.Generator(o.Seed, workload.Options{Accounts: o.Accounts, Markets: o.Markets})
 	if err != nil {
 		return err
 	}
-	b := newBook("native", o.Seed)
-	if err := inBatches(ctx, []*book{b}, flow.Setup(), o.Transitions, (*book).apply); err != nil {
+	b := newTestedStore("native", o.Seed)
+	if err := inBatches(ctx, []*testedStore{b}, flow.Setup(), o.Transitions, (*testedStore).apply); err != nil {
 		return err
 	}
 	kept := &versions{tree: b.tree, recent: o.Recent, live: []tree.Version{newest(b.tree).Version}}
@@ -133,7 +131,7 @@ func (r *ViewsReport) measure(ctx context.Context, o ViewsOptions, all bool) err
 		views = append(views, v)
 	}
 	flow = nil
-	took := held() - before
+	took := heapSize() - before
 	if all {
 		r.AllViews, r.Versions = took, len(kept.live)+len(kept.kept)
 		for _, f := range kept.folds {
@@ -191,18 +189,8 @@ func (v *versions) seal(version tree.Version) error {
 	return err
 }
 
-// accept executes transitions and returns the accepted ones in their normalised form.
-func (b *book) accept(ts []command.Transition) ([]command.Transition, error) {
-	var accepted []command.Transition
-	for i := range ts {
-		accepted = state.Apply(b.store, &ts[i], &b.receipt, accepted)
-		b.fills += len(b.receipt.Fills)
-	}
-	return accepted, b.store.Err()
-}
-
-// held returns the size of the heap after a collection. The tree's tables are part of it.
-func held() uint64 {
+// heapSize returns the size of the heap after a collection. The tree's tables are part of it.
+func heapSize() uint64 {
 	runtime.GC()
 	runtime.GC()
 	var m runtime.MemStats

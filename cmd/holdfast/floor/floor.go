@@ -1,6 +1,12 @@
-// Package floor measures the two parts of a commit: a synced write to a disk, and a round trip to another process. A
+// Package floor measures the two parts of a commit: a synced write to a disk, and a round trip over TCP on loopback. A
 // leader that writes its log before it replicates cannot acknowledge in less than two fdatasyncs and one round trip.
-// Both figures are medians of some hundred tries, in milliseconds, on the machine under its present load.
+//
+//	fdatasync, err := floor.FdatasyncOf("", 5) // five tries, in the directory for temporary files
+//	roundTrip, err := floor.RoundTrip()
+//	fastestCommit := 2*fdatasync + roundTrip
+//
+// Both figures are medians, by default of 301 tries, in milliseconds, on the machine under its present load. [Stream]
+// measures the disk's sequential rate, which bounds the speed of a snapshot.
 package floor
 
 import (

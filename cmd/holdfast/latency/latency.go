@@ -1,7 +1,13 @@
 // Package latency computes percentiles of latencies in bounded memory, however long a load runs.
 //
+//	var h latency.Histogram
+//	h.Add(300 * time.Microsecond)
+//	h.Percentile(50) // 0.3, in milliseconds
+//
 // A Histogram has 256 buckets for each power of two of microseconds (the layout of HdrHistogram). So a percentile is at
-// most 0.4 % below the true latency. Below 512 µs, and at 100 %, it is exact. A Histogram is not safe for concurrent use.
+// most 0.4 % below the true latency. Below 512 µs, and at 100 %, it is exact.
+//
+// A Histogram is not safe for concurrent use. Give each goroutine its own, and [Histogram.Merge] them at the end.
 package latency
 
 import (

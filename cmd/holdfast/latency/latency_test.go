@@ -44,6 +44,6 @@ func TestEmpty(t *testing.T) {
 	}
 	h.Add(-time.Second)
 	if h.Percentile(99) != 0 {
-		t.Error("a clock that ran back is counted as more than nothing")
+		t.Error("a negative latency does not count as 0")
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// An exchange grows in every direction at once. One of 60 million records has 11 million accounts with four balances each,
-// 5 million resting orders, 10,000 markets and 60,000 sessions.
+// exchange is the shape of a generated book, whose parts all grow with the number of records. A book of 60 million records
+// has 11 million accounts with four balances each, 5 million resting orders, 10,000 markets and 60,000 sessions.
 type exchange struct{ accounts, orders, markets, sessions int }
 
 const (
@@ -69,7 +69,7 @@ func (x exchange) resting(random *rand.Rand) command.Transition {
 	return t
 }
 
-// next returns an order that rests, or as often one that takes a resting one.
+// next returns an order that rests or one that trades at once, each with probability one half.
 func (x exchange) next(random *rand.Rand) command.Transition {
 	t := x.resting(random)
 	if random.IntN(2) == 0 {
