@@ -25,7 +25,8 @@ func newBatchList(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List sealed batches, newest first, with the furthest head that reached each", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListBatches, &pb.ListBatchesRequest{Newest: newest, Limit: limit})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.ListBatches,
+				&pb.ListBatchesRequest{Newest: newest, Limit: limit})
 			if err != nil {
 				return err
 			}
@@ -56,7 +57,8 @@ not keep old batches: Show reads those from L1 and the archive alone.`,
 			if err != nil {
 				return err
 			}
-			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch, &pb.GetBatchRequest{Number: n})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch,
+				&pb.GetBatchRequest{Number: n})
 			switch released := wire.ErrorDetails(err).Reason == wire.ReasonVersionReleased; {
 			case released && file == "":
 				return notFound("no replica keeps batch %d any more: read it from L1 and the archive with --config FILE", n)

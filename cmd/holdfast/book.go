@@ -45,7 +45,11 @@ type assetDocument struct {
 }
 
 func bookDocumentOf(imported fsm.Imported) bookDocument {
-	doc := bookDocument{hex.EncodeToString(imported.Root[:]), imported.Records, imported.Accounts, imported.Markets, imported.Orders, []assetDocument{}}
+	doc := bookDocument{
+		hex.EncodeToString(imported.Root[:]),
+		imported.Records, imported.Accounts, imported.Markets, imported.Orders,
+		[]assetDocument{},
+	}
 	for _, x := range imported.Assets {
 		doc.Assets = append(doc.Assets, assetDocument{x.ID, tokenText(x.Token), x.Supply})
 	}

@@ -34,7 +34,8 @@ func addBookView(a *app, c *cobra.Command) *cobra.Command {
 		if byOrder {
 			return showOrders(cmd.Context(), a, id, limit)
 		}
-		depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: limit})
+		depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth,
+			&pb.GetDepthRequest{Market: id, Levels: limit})
 		if err != nil {
 			return err
 		}
@@ -51,7 +52,8 @@ func numeric(text string) bool {
 }
 
 func showOrders(ctx context.Context, a *app, market, limit uint32) error {
-	depth, err := ask(ctx, a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.GetOrderDepth, &pb.GetOrderDepthRequest{Market: market, Limit: limit})
+	depth, err := ask(ctx, a.remote, pb.NewMarketServiceClient, pb.MarketServiceClient.GetOrderDepth,
+		&pb.GetOrderDepthRequest{Market: market, Limit: limit})
 	if err != nil {
 		return err
 	}

@@ -141,7 +141,9 @@ func notListed(asset uint32) error {
 }
 
 // allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
-func allowPayment(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
+func allowPayment(
+	ctx context.Context, out *output, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte,
+) error {
 	out.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
 	if token == ([20]byte{}) {
 		return nil

@@ -25,7 +25,9 @@ func newCheckpoint(a *app) *cobra.Command {
 }
 
 // withCheckpoints runs fn on the archive of a configuration.
-func withCheckpoints(ctx context.Context, a *app, file string, fn func(*config.Config, *recovery.Checkpoints) error) (err error) {
+func withCheckpoints(
+	ctx context.Context, a *app, file string, fn func(*config.Config, *recovery.Checkpoints) error,
+) (err error) {
 	if file == "" {
 		return usage("--config must name a replica's configuration: its section da names the archive")
 	}

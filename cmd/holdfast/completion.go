@@ -105,7 +105,9 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 }
 
 // completeMembers completes the names of the cluster's members.
-func (rem *remote) completeMembers(c *cobra.Command, args []string, _ string) (names []cobra.Completion, d cobra.ShellCompDirective) {
+func (rem *remote) completeMembers(
+	c *cobra.Command, args []string, _ string,
+) (names []cobra.Completion, d cobra.ShellCompDirective) {
 	d = cobra.ShellCompDirectiveNoFileComp
 	if len(args) > 0 {
 		return nil, d

@@ -44,7 +44,9 @@ func newConfigDiff(a *app) *cobra.Command {
 }
 
 // runningValues returns the configuration of each replica by its name, and the endpoints that do not answer.
-func runningValues(ctx context.Context, rem *remote, c *client.Client) (of map[string]config.Values, silent []string, err error) {
+func runningValues(
+	ctx context.Context, rem *remote, c *client.Client,
+) (of map[string]config.Values, silent []string, err error) {
 	of = map[string]config.Values{}
 	for _, rs := range collectStatus(ctx, rem, c).Replicas {
 		if rs.Error != "" {

@@ -19,7 +19,8 @@ func newConfigList(a *app) *cobra.Command {
 		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
 			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings,
+				&pb.ListSettingsRequest{})
 			if err != nil {
 				return err
 			}
@@ -75,7 +76,8 @@ func checkLiveKey(key string) error {
 }
 
 func changeSetting(ctx context.Context, a *app, key, value string) error {
-	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Name: key, Value: value})
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting,
+		&pb.ChangeSettingRequest{Name: key, Value: value})
 	if err != nil {
 		return err
 	}

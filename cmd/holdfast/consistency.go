@@ -14,7 +14,8 @@ func newConsistency(a *app) *cobra.Command {
 		Use: "consistency", Short: "Show the verdicts about the layers", Args: noArgs,
 		Long: "Consistency shows the last verdict about each pair of layers.\nIt ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
+				&pb.ConsistencyRequest{})
 			if err != nil {
 				return err
 			}

@@ -79,7 +79,9 @@ type deployed struct {
 	Block    uint64 `json:"block"`
 }
 
-func deployContract(ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer, p layer1.DeployParams, dry bool) error {
+func deployContract(
+	ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer, p layer1.DeployParams, dry bool,
+) error {
 	if dry {
 		o, e, prices, err := layer1.EstimateDeploy(ctx, client, signer.Address(), p)
 		if err != nil {

@@ -1,7 +1,7 @@
 package main
 
-// Everything in deploy/ that starts a replica must name commands and configurations that this program accepts. `make test-deploy`
-// tries the same files with the real tools.
+// Everything in deploy/ that starts a replica must name commands and configurations that this program accepts.
+// `make test-deploy` tries the same files with the real tools.
 
 import (
 	"bytes"

@@ -55,7 +55,9 @@ func newDeposit(a *app) *cobra.Command {
 	return c
 }
 
-func sendDeposit(ctx context.Context, out *output, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string)) error {
+func sendDeposit(
+	ctx context.Context, out *output, x *wallet, asset uint32, units uint64, to [20]byte, account func() (*uint64, string),
+) error {
 	token, err := x.contract.Token(ctx, asset, layer1.Latest)
 	if err != nil {
 		return err
@@ -99,7 +101,9 @@ const (
 // The id is nil if the account is not known. text says the result in words.
 //
 // The deposit is on L1 by now, so a failed lookup is no error: a script would deposit again.
-func depositAccount(ctx context.Context, rem *remote, address string, lineage [16]byte, wait time.Duration) (id *uint64, text string) {
+func depositAccount(
+	ctx context.Context, rem *remote, address string, lineage [16]byte, wait time.Duration,
+) (id *uint64, text string) {
 	later := "; `holdfast account " + address + "` shows it"
 	brief := rem.within(min(rem.timeout, lookupLimit))
 	for end := time.Now().Add(wait); ; pause(ctx, lookupInterval) {

@@ -118,7 +118,8 @@ func runHalt(ctx context.Context, a *app, which []pb.HaltScope, reason string, u
 
 func haltScope(ctx context.Context, a *app, scope pb.HaltScope, reason string, r *haltReport) error {
 	// A repeated halt is harmless, so any replica may answer.
-	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, &pb.HaltRequest{Scope: scope, Reason: reason})
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt,
+		&pb.HaltRequest{Scope: scope, Reason: reason})
 	if err != nil {
 		return err
 	}

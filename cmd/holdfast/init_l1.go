@@ -20,7 +20,9 @@ import (
 const initTimeout = 2 * time.Minute
 
 // initL1 reads or makes the keys, reads or deploys the contract, and writes both into base.
-func initL1(ctx context.Context, out *output, f initFlags, dir string, begin *initialBook, base *config.Config, report *initReport) error {
+func initL1(
+	ctx context.Context, out *output, f initFlags, dir string, begin *initialBook, base *config.Config, report *initReport,
+) error {
 	endpoint := config.Endpoint(f.l1)
 	u, err := endpoint.Resolve()
 	if err != nil {
@@ -115,7 +117,9 @@ func initContract(ctx context.Context, out *output, f *initFlags, client *layer1
 }
 
 // joinContract checks an existing contract. It only reports other roles, because the owner can still change them.
-func joinContract(ctx context.Context, out *output, client *layer1.Client, begin *initialBook, base *config.Config, submitter, prover [20]byte) error {
+func joinContract(
+	ctx context.Context, out *output, client *layer1.Client, begin *initialBook, base *config.Config, submitter, prover [20]byte,
+) error {
 	if _, err := config.ParseAddress(base.L1.Contract); err != nil {
 		return usage("--contract %v", err)
 	}

@@ -145,7 +145,9 @@ type verifierDocument struct {
 
 // deploy deploys the adapter that the contract is created with. It returns nil under the execution policy, for which
 // Deploy makes the adapter.
-func (f *policyFlags) deploy(ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer) (*verifierDocument, [20]byte, error) {
+func (f *policyFlags) deploy(
+	ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer,
+) (*verifierDocument, [20]byte, error) {
 	v, program, ok, err := f.choose(client.ChainID())
 	if err != nil || !ok {
 		return nil, [20]byte{}, err

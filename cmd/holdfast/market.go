@@ -56,7 +56,8 @@ func newMarketUpdate(a *app) *cobra.Command {
 			if t.Market, err = marketID(args[0]); err != nil {
 				return err
 			}
-			now, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: t.Market})
+			now, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
+				&pb.GetMarketRequest{Market: t.Market})
 			if err != nil {
 				return err
 			}
@@ -115,11 +116,13 @@ func newMarketShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			market, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: id})
+			market, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
+				&pb.GetMarketRequest{Market: id})
 			if err != nil {
 				return err
 			}
-			depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth, &pb.GetDepthRequest{Market: id, Levels: levels})
+			depth, err := ask(cmd.Context(), a.remote, pb.NewStateServiceClient, pb.StateServiceClient.GetDepth,
+				&pb.GetDepthRequest{Market: id, Levels: levels})
 			if err != nil {
 				return err
 			}
@@ -182,7 +185,8 @@ func newMarketCandles(a *app) *cobra.Command {
 			return a.print(document(resp), func(w io.Writer) {
 				row(w, "START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES", "PARTIAL")
 				for _, x := range resp.GetCandles() {
-					row(w, timeText(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(), x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
+					row(w, timeText(x.GetStartMs()), x.GetOpen(), x.GetHigh(), x.GetLow(), x.GetClose(),
+						x.GetVolume(), x.GetTrades(), yesNo(x.GetPartial()))
 				}
 			})
 		},

@@ -71,7 +71,10 @@ func baseIndex(ctx context.Context, rem *remote, c *client.Client, f *memberFlag
 }
 
 // changeMember runs one change within --timeout, or within --wait if that is longer, and then prints outcome.
-func changeMember(ctx context.Context, a *app, f *memberFlags, outcome string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
+func changeMember(
+	ctx context.Context, a *app, f *memberFlags, outcome string,
+	fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error),
+) error {
 	index, err := obtain(ctx, a.allowing(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
 		seen, err := baseIndex(ctx, a.remote, c, f)
 		if err != nil {
@@ -117,7 +120,9 @@ const healthPoll = 250 * time.Millisecond
 
 // awaitHealth repeats the request until every member is healthy and there is a leader. It ignores reports that members
 // made before the command began, because a member may have restarted since.
-func awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse) (*pb.ListMembersResponse, error) {
+func awaitHealth(
+	ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse,
+) (*pb.ListMembersResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {

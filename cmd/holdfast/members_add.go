@@ -81,7 +81,8 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 		return done, fmt.Errorf("%s is a member; write its configuration: %w", name, err)
 	}
 	if f.promote {
-		done.Index, err = promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
+		done.Index, err = promoteMember(ctx, a.output, c,
+			&pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
 	}
 	return done, err
 }

@@ -239,7 +239,8 @@ func newRecoverCheckpoint(a *app) *cobra.Command {
 	})
 }
 
-// addRecoveryFromL1 gives a command the flags and the work of a recovery from L1. Its argument, if it takes one, names the checkpoint to begin at.
+// addRecoveryFromL1 gives a command the flags and the work of a recovery from L1. Its argument, if it takes one, names the
+// checkpoint to begin at.
 func addRecoveryFromL1(a *app, c *cobra.Command) *cobra.Command {
 	var f recoverFlags
 	var to string

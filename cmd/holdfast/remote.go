@@ -71,7 +71,9 @@ func (rem *remote) withClient(ctx context.Context, fn func(ctx context.Context, 
 }
 
 // obtain is withClient for a function with a result.
-func obtain[T any](ctx context.Context, rem *remote, fn func(ctx context.Context, c *client.Client) (T, error)) (result T, err error) {
+func obtain[T any](
+	ctx context.Context, rem *remote, fn func(ctx context.Context, c *client.Client) (T, error),
+) (result T, err error) {
 	err = rem.withClient(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		result, err = fn(ctx, c)
 		return err

@@ -41,7 +41,8 @@ func runResume(ctx context.Context, a *app, which []pb.HaltScope, reason string)
 	for _, scope := range which {
 		// A repeated resume is harmless, so any replica may answer.
 		var err error
-		resp, err = ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume, &pb.ResumeRequest{Scope: scope, Reason: reason})
+		resp, err = ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Resume,
+			&pb.ResumeRequest{Scope: scope, Reason: reason})
 		if err != nil {
 			return err
 		}

@@ -99,7 +99,8 @@ has an unknown outcome for it.`,
 			if filter.GetSession() == 0 && f.owner == "" && f.idle == 0 {
 				return usage("name a session, --owner or --idle")
 			}
-			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions, &pb.EndSessionsRequest{Filter: filter})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.EndSessions,
+				&pb.EndSessionsRequest{Filter: filter})
 			if err != nil {
 				return err
 			}

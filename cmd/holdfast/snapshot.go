@@ -106,7 +106,9 @@ func (d *snapshotDoc) fill(s fsm.SnapshotSummary) {
 	}
 }
 
-func (f *snapshotFlags) command(a *app, use, short, long string, read func(io.Reader) (fsm.SnapshotSummary, error)) *cobra.Command {
+func (f *snapshotFlags) command(
+	a *app, use, short, long string, read func(io.Reader) (fsm.SnapshotSummary, error),
+) *cobra.Command {
 	c := &cobra.Command{
 		Use: use, Short: short, Long: long, Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {

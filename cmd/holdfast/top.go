@@ -106,8 +106,10 @@ func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSam
 			continue
 		}
 		var membersErr, verdictsErr error
-		s.members, membersErr = client.AskAt(ctx, c, r.Endpoint, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
-		s.verdicts, verdictsErr = client.AskAt(ctx, c, r.Endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
+		s.members, membersErr = client.AskAt(ctx, c, r.Endpoint,
+			pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
+		s.verdicts, verdictsErr = client.AskAt(ctx, c, r.Endpoint,
+			pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
 		if membersErr == nil && verdictsErr == nil {
 			break
 		}

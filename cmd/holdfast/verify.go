@@ -199,7 +199,8 @@ func newVerifyBatch(a *app) *cobra.Command {
 
 // askAnchor has a replica compare a batch with its own L1.
 func askAnchor(ctx context.Context, a *app, n uint64) error {
-	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor, &pb.VerifyAnchorRequest{Batch: n})
+	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor,
+		&pb.VerifyAnchorRequest{Batch: n})
 	if err != nil {
 		return err
 	}

@@ -101,8 +101,8 @@ func (o *RigOptions) floor() (fdatasyncMs, roundTripMs float64, err error) {
 	return fdatasyncMs, roundTripMs, err
 }
 
-// measureFloorAgain measures the floor once more after the load, and keeps the lower values. Otherwise a disk that was slow during
-// the first measurement would make all latencies look good.
+// measureFloorAgain measures the floor once more after the load, and keeps the lower values. Otherwise a disk that was slow
+// during the first measurement would make all latencies look good.
 func (r *rig) measureFloorAgain() error {
 	if r == nil {
 		return nil

@@ -90,7 +90,8 @@ func Submit(ctx context.Context, env Env, o LoadOptions, show func(*LoadReport) 
 	if err = o.validate(); err != nil {
 		return err
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(clientGCPercent)) // so that the clients' garbage collection does not distort the figures
+	// Keep the clients' garbage collection out of the figures.
+	defer debug.SetGCPercent(debug.SetGCPercent(clientGCPercent))
 	g, setup, err := newGenerator(ctx, env, o)
 	if err != nil {
 		return err

@@ -60,7 +60,9 @@ func (g *generator) watch(ctx context.Context, measuring *atomic.Bool) (*watcher
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithInitialWindowSize(wire.StreamWindow), grpc.WithInitialConnWindowSize(wire.ConnWindow),
 	}, dial...)
-	x := &watchers{measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, g.options.Watchers)}
+	x := &watchers{
+		measuring: measuring, acks: make([]atomic.Pointer[ack], ackSlots), delays: make([]latency.Histogram, g.options.Watchers),
+	}
 	ctx, x.stop = context.WithCancel(ctx)
 	for i := range x.delays {
 		ready := make(chan bool, 2)
@@ -83,7 +85,9 @@ func (g *generator) watch(ctx context.Context, measuring *atomic.Bool) (*watcher
 }
 
 // follow is one watcher. It begins again if the replica finds it too slow.
-func (x *watchers) follow(ctx context.Context, address string, dial []grpc.DialOption, delays *latency.Histogram, ready func()) error {
+func (x *watchers) follow(
+	ctx context.Context, address string, dial []grpc.DialOption, delays *latency.Histogram, ready func(),
+) error {
 	conn, err := grpc.NewClient("passthrough:///"+address, dial...)
 	if err != nil {
 		return err
@@ -159,5 +163,7 @@ func (x *watchers) end() (*WatchReport, error) {
 	for i := range x.delays {
 		all.Merge(&x.delays[i])
 	}
-	return &WatchReport{Watchers: len(x.delays), Updates: x.updates.Load(), TooSlow: x.tooSlow.Load(), Delay: percentilesOf(&all)}, err
+	return &WatchReport{
+		Watchers: len(x.delays), Updates: x.updates.Load(), TooSlow: x.tooSlow.Load(), Delay: percentilesOf(&all),
+	}, err
 }

@@ -149,7 +149,9 @@ func take(flow workload.Flow, n int) []command.Transition {
 }
 
 // prove executes transitions as a batch and runs the program over it. It returns the counts and the program's input.
-func (b *testedStore) prove(ctx context.Context, program *rv64im.Program, ts []command.Transition) (row ProveBatch, input []byte, err error) {
+func (b *testedStore) prove(
+	ctx context.Context, program *rv64im.Program, ts []command.Transition,
+) (row ProveBatch, input []byte, err error) {
 	pre, err := b.tree.View(newest(b.tree).Version)
 	if err != nil {
 		return row, nil, err

@@ -192,7 +192,10 @@ func (g *replicas) setUp(ctx context.Context, seed uint64, n, parts int) ([]*cal
 		return nil, nil, err
 	}
 	var sessions []*caller
-	if err = g.retryAfterElection(ctx, func() (failed error) { sessions, failed = g.sessions(ctx, n, 0); return failed }); err != nil {
+	if err = g.retryAfterElection(ctx, func() (failed error) {
+		sessions, failed = g.sessions(ctx, n, 0)
+		return failed
+	}); err != nil {
 		return nil, nil, err
 	}
 	for part := range slices.Chunk(setup, 1024) {

@@ -72,7 +72,9 @@ type testedStore struct {
 }
 
 func newTestedStore(name string, seed uint64) *testedStore {
-	b := &testedStore{name: name, tree: tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take})}
+	b := &testedStore{
+		name: name, tree: tree.New(tree.Options{Hasher: fast.Hash, Parallel: fast.Parallel, Memory: new(fast.Memory).Take}),
+	}
 	if name == "native" {
 		b.native = state.NewNative(seed)
 		b.store = b.native
@@ -154,7 +156,10 @@ func State(ctx context.Context, o StateOptions, progress Progress) (*StateReport
 		return nil, err
 	}
 	n := float64(o.Rounds * o.Transitions)
-	r := &StateReport{Rounds: o.Rounds, Transitions: o.Transitions, Accepted: float64(stores[0].accepted) / n, Fills: float64(stores[0].fills) / n}
+	r := &StateReport{
+		Rounds: o.Rounds, Transitions: o.Transitions,
+		Accepted: float64(stores[0].accepted) / n, Fills: float64(stores[0].fills) / n,
+	}
 	for _, b := range stores {
 		r.Stores = append(r.Stores, StoreReport{Store: b.name, Nanos: Median(b.nanos), Allocs: Median(b.allocs)})
 	}
@@ -174,7 +179,10 @@ func (b *testedStore) measured(ts []command.Transition) error {
 }
 
 // inBatches executes transitions in batches. The stores take turns at each batch, and must reach the same root.
-func inBatches(ctx context.Context, stores []*testedStore, ts []command.Transition, size int, by func(*testedStore, []command.Transition) error) error {
+func inBatches(
+	ctx context.Context, stores []*testedStore, ts []command.Transition, size int,
+	by func(*testedStore, []command.Transition) error,
+) error {
 	for n := 0; len(ts) > 0; n++ {
 		if err := ctx.Err(); err != nil {
 			return err
