@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
-// completionPatience bounds the requests of completion to replicas or an archive.
-const completionPatience = 2 * time.Second
+// completionTimeout bounds the requests of completion to replicas or an archive.
+const completionTimeout = 2 * time.Second
 
 // completions returns the completion function of each place. A place is "--flag" (in every command that has this flag
 // with a text value), "command --flag", or "command" for its arguments. The more specific place has priority.
@@ -78,12 +78,13 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		path := strings.TrimPrefix(strings.TrimPrefix(c.CommandPath(), root.Name()), " ")
+		flags := c.LocalFlags()
 		for _, place := range places {
 			command, name, isFlag := strings.Cut(place, "--")
 			if !isFlag || command != "" && command != path+" " {
 				continue
 			}
-			if f := c.LocalFlags().Lookup(name); f == nil || !strings.HasPrefix(f.Value.Type(), "string") {
+			if f := flags.Lookup(name); f == nil || !strings.HasPrefix(f.Value.Type(), "string") {
 				continue
 			}
 			used[place] = true
@@ -104,12 +105,14 @@ func addCompletions(a *app, root *cobra.Command) (used map[string]bool) {
 }
 
 // completeMembers completes the names of the cluster's members.
-func (a *app) completeMembers(c *cobra.Command, args []string, _ string) (names []cobra.Completion, d cobra.ShellCompDirective) {
+func (rem *remote) completeMembers(
+	c *cobra.Command, args []string, _ string,
+) (names []cobra.Completion, d cobra.ShellCompDirective) {
 	d = cobra.ShellCompDirectiveNoFileComp
 	if len(args) > 0 {
 		return nil, d
 	}
-	_ = a.within(completionPatience).withClient(c.Context(), nil, func(ctx context.Context, c *client.Client) error {
+	_ = rem.within(completionTimeout).withClient(c.Context(), func(ctx context.Context, c *client.Client) error {
 		resp, err := listMembers(ctx, c)
 		for _, m := range resp.GetMembers() {
 			if textfile.Printable(m.GetId()) != m.GetId() {
@@ -133,9 +136,9 @@ func (a *app) completeCheckpoints(c *cobra.Command, args []string, _ string) (na
 	if err != nil || file == "" || len(args) > 0 {
 		return nil, d
 	}
-	ctx, cancel := context.WithTimeout(c.Context(), completionPatience)
+	ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 	defer cancel()
-	_ = a.withCheckpoints(ctx, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+	_ = withCheckpoints(ctx, a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
 		list, err := cs.List(ctx)
 		for _, m := range list {
 			if textfile.Printable(m.Name) == m.Name {

@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// issue "CLI: completion": each row of the table is of a place that there is, and where words are offered the default is one
-// of them: what is typed by hand and what is completed are the same.
+// Each entry of the completion table belongs to a command or flag that exists. If completion offers words for a flag, the
+// flag's default is one of them.
 func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
-	a := &app{out: io.Discard, err: io.Discard}
+	a := newApp(nil, nil, io.Discard, io.Discard)
 	root := newRoot(a)
-	used := addCompletions(a, newBare(a))
+	used := addCompletions(a, newCommandTree(a))
 	for place := range completions(a) {
 		if !used[place] {
 			t.Errorf("no command has %s", place)
@@ -54,9 +54,9 @@ func TestCompletionsAreOfPlacesThatThereAre(t *testing.T) {
 	}
 }
 
-// No command is beside the headings of the help, and each says what it is for.
+// Every command stands under a heading of the help, and has a short description.
 func TestEveryCommandHasItsHeading(t *testing.T) {
-	for _, c := range newRoot(&app{}).Commands() {
+	for _, c := range allCommands().Commands() {
 		if c.GroupID == "" && c.Name() != "completion" && c.Name() != "help" {
 			t.Errorf("%s is under no heading", c.Name())
 		}
@@ -66,7 +66,8 @@ func TestEveryCommandHasItsHeading(t *testing.T) {
 	}
 }
 
-// The help shows what stands between backquotes in a flag's text as the kind of its value, which is one word.
+// pflag shows the backquoted part of a flag's text as the name of its value. So a flag's text must not quote a command that
+// way.
 func TestHelpOfFlagsNamesNoCommandAsAValue(t *testing.T) {
 	words := regexp.MustCompile(`(?m)^ +(?:-\w, )?--[\w-]+ \S+ \S.*$`)
 	var walk func(c *cobra.Command)
@@ -78,5 +79,5 @@ func TestHelpOfFlagsNamesNoCommandAsAValue(t *testing.T) {
 			walk(sub)
 		}
 	}
-	walk(newRoot(&app{}))
+	walk(allCommands())
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +21,8 @@ func newConfigDiff(a *app) *cobra.Command {
 		Long: "Diff compares the configurations that the replicas started with. It leaves out addresses, directories and other\n" +
 			"keys of a host. It ends with status 1 if a key differs, and with 3 if a replica does not answer.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
-				of, silent, err := a.runningValues(ctx, c)
+			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				of, silent, err := runningValues(ctx, a.remote, c)
 				if err != nil {
 					return err
 				}
@@ -45,9 +44,11 @@ func newConfigDiff(a *app) *cobra.Command {
 }
 
 // runningValues returns the configuration of each replica by its name, and the endpoints that do not answer.
-func (a *app) runningValues(ctx context.Context, c *client.Client) (of map[string]config.Values, silent []string, err error) {
+func runningValues(
+	ctx context.Context, rem *remote, c *client.Client,
+) (of map[string]config.Values, silent []string, err error) {
 	of = map[string]config.Values{}
-	for _, rs := range a.collectStatus(ctx, c).Replicas {
+	for _, rs := range collectStatus(ctx, rem, c).Replicas {
 		if rs.Error != "" {
 			silent = append(silent, rs.Endpoint)
 			continue
@@ -100,17 +101,4 @@ func driftTable(w io.Writer, ids []string, drift map[string]map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(drift)) {
 		line(key, func(id string) string { return orDash(drift[key][id]) })
 	}
-}
-
-// drifted returns two replicas of one release whose configurations differ; ok is false if there are none.
-func (r *statusReport) drifted() (one, other string, ok bool) {
-	for i, x := range r.Replicas {
-		for _, y := range r.Replicas[:i] {
-			p, q := y.reply, x.reply
-			if p != nil && q != nil && p.GetVersion() == q.GetVersion() && !bytes.Equal(p.GetConfigDigest(), q.GetConfigDigest()) {
-				return p.GetId(), q.GetId(), true
-			}
-		}
-	}
-	return "", "", false
 }

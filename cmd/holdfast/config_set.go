@@ -19,7 +19,8 @@ func newConfigList(a *app) *cobra.Command {
 		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
 			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings, &pb.ListSettingsRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings,
+				&pb.ListSettingsRequest{})
 			if err != nil {
 				return err
 			}
@@ -39,7 +40,7 @@ func newConfigSet(a *app) *cobra.Command {
 		Long: "Set gives a key of `config list` a replicated value. It holds at once on every replica, goes over their files, and\n" +
 			"outlasts restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := liveKey(args[0]); err != nil {
+			if err := checkLiveKey(args[0]); err != nil {
 				return err
 			}
 			value, err := config.PlainValue(args[0], args[1])
@@ -49,7 +50,7 @@ func newConfigSet(a *app) *cobra.Command {
 			if value == "" {
 				return usage("the value is empty; `holdfast config unset %s` takes a value back", args[0])
 			}
-			return a.changeSetting(cmd.Context(), args[0], value)
+			return changeSetting(cmd.Context(), a, args[0], value)
 		},
 	}
 }
@@ -58,24 +59,25 @@ func newConfigUnset(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "unset KEY", Short: "Take back a value that config set gave", Args: exactArgs("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := liveKey(args[0]); err != nil {
+			if err := checkLiveKey(args[0]); err != nil {
 				return err
 			}
-			return a.changeSetting(cmd.Context(), args[0], "")
+			return changeSetting(cmd.Context(), a, args[0], "")
 		},
 	}
 }
 
-// liveKey refuses a key that cannot be changed while the cluster runs.
-func liveKey(key string) error {
+// checkLiveKey refuses a key that cannot be changed while the cluster runs.
+func checkLiveKey(key string) error {
 	if slices.Contains(cursor.SettingKeys(), key) {
 		return nil
 	}
 	return usage("%q is not a key that can be changed while the cluster runs; those are %s", key, strings.Join(cursor.SettingKeys(), ", "))
 }
 
-func (a *app) changeSetting(ctx context.Context, key, value string) error {
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, &pb.ChangeSettingRequest{Name: key, Value: value})
+func changeSetting(ctx context.Context, a *app, key, value string) error {
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting,
+		&pb.ChangeSettingRequest{Name: key, Value: value})
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,8 @@
 package main
 
-// For each asset the contract owes the deposits that are not claimed yet, and the supply in the book that the history
-// began with, which nobody deposited. So the missing amount of an asset is its supply in the book less the funded amount.
-// Trades, withdrawals and claims do not change it.
+// The balances of an imported book were never deposited, but the contract owes them like deposits. So an account must fund
+// them. The missing amount of an asset is its supply in the book less the funded amount. Trades, withdrawals and claims do
+// not change that amount.
 
 import (
 	"context"
@@ -20,18 +20,18 @@ import (
 
 // genesisBook is the book that the contract's history began with. Without its file the content is not known.
 type genesisBook struct {
-	root  [32]byte // zero if the history began empty
-	known bool
-	what  fsm.Imported
+	root     [32]byte // zero if the history began empty
+	known    bool
+	imported fsm.Imported
 }
 
 // readGenesis reads --book. Commands call it before they ask or send anything.
-func (a *app) readGenesis(path string) (*genesisBook, error) {
+func readGenesis(out *output, path string) (*genesisBook, error) {
 	if path == "" {
 		return &genesisBook{}, nil
 	}
-	_, what, err := a.readBook(path)
-	return &genesisBook{known: true, what: what}, err
+	_, imported, err := readBook(out, path)
+	return &genesisBook{known: true, imported: imported}, err
 }
 
 // check compares the book with the root that the contract was created with.
@@ -43,8 +43,8 @@ func (b *genesisBook) check(ctx context.Context, c *layer1.Contract, at layer1.B
 	switch {
 	case b.known && empty:
 		return usage("the contract's history began empty: leave out --book")
-	case b.known && b.root != b.what.Root:
-		return inconsistent("the contract was created with root %x, the book has %x: it is another book", b.root, b.what.Root)
+	case b.known && b.root != b.imported.Root:
+		return inconsistent("the contract was created with root %x, the book has %x: it is another book", b.root, b.imported.Root)
 	}
 	b.known = b.known || empty
 	return nil
@@ -64,7 +64,7 @@ func (b *genesisBook) holdings(listings []layer1.Listing) ([]holding, error) {
 		at[l.Asset] = len(all)
 		all = append(all, holding{Listing: l})
 	}
-	for _, x := range b.what.Assets {
+	for _, x := range b.imported.Assets {
 		i, listed := at[x.ID]
 		switch {
 		case !listed:
@@ -176,12 +176,12 @@ Without the book's file both are needed, and fund does not check that so much is
 			if f.units != 0 && f.asset == 0 || f.book == "" && f.units == 0 {
 				return usage("name the book that the history began with (--book FILE), or the asset and the amount to fund (--asset ID --amount UNITS)")
 			}
-			book, err := a.readGenesis(f.book)
+			book, err := readGenesis(a.output, f.book)
 			if err != nil {
 				return err
 			}
 			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				return a.fund(ctx, &f, x, book)
+				return fundAssets(ctx, a.output, &f, x, book)
 			})
 		},
 	}
@@ -213,35 +213,35 @@ type fundingDocument struct {
 	GasUsed  uint64 `json:"gas_used,omitempty"`
 }
 
-// fund pays for one asset after the other.
-func (a *app) fund(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook) error {
+// fundAssets pays for one asset after the other.
+func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book *genesisBook) error {
 	plan, err := planFunding(ctx, f, x, book)
 	if err != nil {
 		return err
 	}
 	docs := []fundingDocument{}
 	for i := range plan {
-		doc, err := a.fundOne(ctx, f.dry, x, &plan[i])
+		doc, err := fundAsset(ctx, out, f.dry, x, &plan[i])
 		if err != nil {
 			return err
 		}
 		docs = append(docs, doc)
 	}
-	return a.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
+	return out.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
 		if len(docs) == 0 {
 			row(w, "nothing is missing: the whole book is funded")
 		}
 		for _, d := range docs {
-			what := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
+			text := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
 			switch {
 			case !f.dry:
-				what += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
+				text += fmt.Sprintf(", in block %d by %s", d.Block, d.Tx)
 			case d.Gas == 0:
-				what += " (dry run, nothing was sent; the contract would first get an allowance for them)"
+				text += " (dry run, nothing was sent; the contract would first get an allowance for them)"
 			default:
-				what += fmt.Sprintf(", %d gas (dry run, nothing was sent)", d.Gas)
+				text += fmt.Sprintf(", %d gas (dry run, nothing was sent)", d.Gas)
 			}
-			row(w, fmt.Sprintf("asset %d", d.Asset), what)
+			row(w, fmt.Sprintf("asset %d", d.Asset), text)
 		}
 	})
 }
@@ -295,16 +295,7 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook
 	return plan, nil
 }
 
-// allowPayment reports the amount that is about to leave the account. For a token it lets the contract take that amount.
-func (a *app) allowPayment(ctx context.Context, x *wallet, asset uint32, units uint64, amount *big.Int, token [20]byte) error {
-	a.progress("asset %d: %d units, %s of the smallest of %s", asset, units, amount, tokenText(token))
-	if token == ([20]byte{}) {
-		return nil
-	}
-	return x.contract.Approve(ctx, x.signer, token, amount)
-}
-
-func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fundingDocument, error) {
+func fundAsset(ctx context.Context, out *output, dry bool, x *wallet, p *funding) (fundingDocument, error) {
 	o := x.contract.FundOrder(p.Listing, p.units)
 	doc := fundingDocument{Asset: p.Asset, Token: tokenText(p.Address), Units: p.units, Amount: p.amount.String()}
 	if dry {
@@ -315,10 +306,10 @@ func (a *app) fundOne(ctx context.Context, dry bool, x *wallet, p *funding) (fun
 		}
 		return doc, err
 	}
-	if err := a.allowPayment(ctx, x, p.Asset, p.units, p.amount, p.Address); err != nil {
+	if err := allowPayment(ctx, out, x, p.Asset, p.units, p.amount, p.Address); err != nil {
 		return doc, err
 	}
-	r, err := a.send(ctx, x, o)
+	r, err := sendOrder(ctx, out, x, o)
 	doc.Tx, doc.Block, doc.GasUsed = "0x"+hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed
 	return doc, err
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/bench"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -18,7 +19,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
-// Exit statuses. The comment of the command explains them.
+// Exit statuses. The package's comment explains them.
 const (
 	exitOK           = 0
 	exitFailed       = 1
@@ -39,6 +40,7 @@ type exitError struct {
 func (e *exitError) Error() string { return e.err.Error() }
 func (e *exitError) Unwrap() error { return e.err }
 
+// usage returns an error of the command line or the configuration.
 func usage(format string, args ...any) error {
 	return &exitError{exitUsage, fmt.Errorf(format, args...)}
 }
@@ -69,18 +71,19 @@ func (a *app) exit(err error) int {
 			msg = "no answer came in time; a longer --timeout (or --wait) waits longer"
 		}
 	}
-	_, _ = fmt.Fprintf(a.err, "holdfast: %s\n", textfile.PrintableLines(msg)) // the message may quote text from elsewhere
-	if hint := a.hint(err, code); hint != "" {
-		_, _ = fmt.Fprintf(a.err, "  %s\n", textfile.PrintableLines(hint))
+	_, _ = fmt.Fprintf(a.stderr, "holdfast: %s\n", textfile.PrintableLines(msg)) // the message may quote text from elsewhere
+	if hint := nextStep(a.remote, err, code); hint != "" {
+		_, _ = fmt.Fprintf(a.stderr, "  %s\n", textfile.PrintableLines(hint))
 	}
 	return code
 }
 
+// exitCode returns the exit status of an error.
 func exitCode(err error) int {
 	switch own, named := errors.AsType[*exitError](err); {
 	case named:
 		return own.code
-	case is[*config.FaultsError](err):
+	case is[*config.FaultsError](err), is[*bench.OptionError](err):
 		return exitUsage
 	case errors.Is(err, client.ErrUnknownOutcome), is[*layer1.SentError](err):
 		return exitUnknown
@@ -115,8 +118,8 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// hint returns the next step for an error, or "" if the error names it.
-func (a *app) hint(err error, code int) string {
+// nextStep returns the next step for an error, or "" if the error names it.
+func nextStep(rem *remote, err error, code int) string {
 	switch wire.ErrorDetails(err).Reason { //nolint:exhaustive // the messages of the other errors name the next step
 	case wire.ReasonNotSealed:
 		return "see `holdfast status` for how far each head is"
@@ -148,8 +151,8 @@ func (a *app) hint(err error, code int) string {
 		return "check --l1, or l1.endpoints in the configuration"
 	}
 	switch {
-	case code == exitUnreachable && *a.asked:
-		return a.unreachable()
+	case code == exitUnreachable && *rem.asked:
+		return rem.unreachableText()
 	case code == exitUnknown:
 		return "check the state before you try again"
 	case errors.Is(err, client.ErrProofFailed):
@@ -157,20 +160,4 @@ func (a *app) hint(err error, code int) string {
 	default:
 		return ""
 	}
-}
-
-// unreachable lists the endpoints that the command asked, and why it could not reach each.
-func (a *app) unreachable() string {
-	lines := []string{"asked " + strings.Join(a.endpoints, ", ")}
-	if a.credentials != "" {
-		lines[0] += " with " + a.credentials
-	}
-	causes := a.diagnose(a.endpoints)
-	if len(causes) == 0 {
-		causes = []string{"the address accepts connections: if it is a replica's rpc.bind, and not its raft.bind, see that replica's log"}
-		if a.credentials != "" {
-			causes = []string{"the replica accepts connections: `holdfast tls inspect` shows your certificate, and the replica's log says what it refused"}
-		}
-	}
-	return strings.Join(append(lines, causes...), "\n  ")
 }

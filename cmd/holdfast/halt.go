@@ -1,11 +1,11 @@
 package main
 
-// Every halt names `holdfast resume` as its exit, including one that an operator makes here.
-
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,8 +22,8 @@ type haltReport struct {
 	Heads  map[string]any `json:"heads,omitempty"`
 }
 
-// scopes reads --scope. Intake comes before anchoring.
-func scopes(text string) ([]pb.HaltScope, error) {
+// parseScopes reads --scope. Intake comes before anchoring.
+func parseScopes(text string) ([]pb.HaltScope, error) {
 	switch text {
 	case "intake":
 		return []pb.HaltScope{pb.HaltScope_HALT_SCOPE_INTAKE}, nil
@@ -46,18 +46,18 @@ layer of --drain. With --scope all it then stops anchoring as well, and the clus
 nothing more to L1. The replicas go on serving reads. An interrupt ends only the wait,
 not the halt. ` + "`holdfast resume`" + ` ends the halt.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			which, err := scopes(scope)
+			which, err := parseScopes(scope)
 			if err != nil {
 				return err
 			}
 			if strings.TrimSpace(reason) == "" {
 				return usage("--reason must say why; the audit trail keeps it, and `holdfast status` shows it")
 			}
-			until, err := drainTo(drain)
+			until, err := parseDrain(drain)
 			if err != nil {
 				return err
 			}
-			return a.halt(cmd.Context(), which, reason, until, wait)
+			return runHalt(cmd.Context(), a, which, reason, until, wait)
 		},
 	}
 	c.Flags().StringVar(&scope, "scope", "all", "part to halt: intake, anchoring or all")
@@ -73,7 +73,7 @@ const (
 	drainNone = pb.Head_HEAD_APPLIED
 )
 
-func drainTo(text string) (pb.Head, error) {
+func parseDrain(text string) (pb.Head, error) {
 	switch text {
 	case "auto":
 		return drainAuto, nil
@@ -87,14 +87,14 @@ func drainTo(text string) (pb.Head, error) {
 	return head, nil
 }
 
-func (a *app) halt(ctx context.Context, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration) error {
+func runHalt(ctx context.Context, a *app, which []pb.HaltScope, reason string, until pb.Head, wait time.Duration) error {
 	r := haltReport{Halted: []string{}}
 	for _, scope := range which {
-		if err := a.haltScope(ctx, scope, reason, &r); err != nil {
+		if err := haltScope(ctx, a, scope, reason, &r); err != nil {
 			return err
 		}
 		if scope == pb.HaltScope_HALT_SCOPE_INTAKE && until != drainNone {
-			heads, err := a.drain(ctx, until, wait)
+			heads, err := drainLayers(ctx, a, until, wait)
 			if err != nil {
 				return fmt.Errorf("intake is halted, but the drain has not finished: %w; the replicas go on draining: run the same command to wait again, or `holdfast resume --scope intake --reason WHY` to end the halt", err)
 			}
@@ -116,9 +116,10 @@ func (a *app) halt(ctx context.Context, which []pb.HaltScope, reason string, unt
 	})
 }
 
-func (a *app) haltScope(ctx context.Context, scope pb.HaltScope, reason string, r *haltReport) error {
+func haltScope(ctx context.Context, a *app, scope pb.HaltScope, reason string, r *haltReport) error {
 	// A repeated halt is harmless, so any replica may answer.
-	resp, err := ask(ctx, a, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt, &pb.HaltRequest{Scope: scope, Reason: reason})
+	resp, err := ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Halt,
+		&pb.HaltRequest{Scope: scope, Reason: reason})
 	if err != nil {
 		return err
 	}
@@ -130,9 +131,9 @@ func (a *app) haltScope(ctx context.Context, scope pb.HaltScope, reason string, 
 	return nil
 }
 
-// drain waits until the accepted transitions have reached a head.
-func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb.Heads, error) {
-	return obtain(ctx, a.patient(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
+// drainLayers waits until the accepted transitions have reached a head.
+func drainLayers(ctx context.Context, a *app, until pb.Head, wait time.Duration) (*pb.Heads, error) {
+	return obtain(ctx, a.allowing(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
 		if until == drainAuto {
 			layers, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
 			if err != nil {
@@ -143,6 +144,20 @@ func (a *app) drain(ctx context.Context, until pb.Head, wait time.Duration) (*pb
 				until = pb.Head_HEAD_EXECUTED
 			}
 		}
-		return a.synchronize(ctx, c, until)
+		return awaitHead(ctx, a.output, c, until)
 	})
+}
+
+// haltsIntake reports whether the text of a halt is about intake.
+func haltsIntake(halt string) bool { return strings.HasPrefix(halt, "intake") }
+
+// intakeHalts asks some replica for the halts of intake.
+func intakeHalts(ctx context.Context, c *client.Client) ([]string, error) {
+	resp, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	return slices.DeleteFunc(resp.GetHalts(), func(h string) bool { return !haltsIntake(h) }), err
+}
+
+// haltedError returns the error of a command that cannot submit because of these halts of intake.
+func haltedError(halts []string) error {
+	return errors.New("the cluster takes no transitions: " + strings.Join(halts, "; "))
 }

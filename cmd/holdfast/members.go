@@ -40,7 +40,7 @@ func (f *memberFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.force, "force", false, "make the change although it costs the quorum")
 }
 
-func (f *memberFlags) waits(c *cobra.Command) {
+func (f *memberFlags) addWait(c *cobra.Command) {
 	c.Flags().DurationVar(&f.wait, "wait", 30*time.Minute, "how long to wait until the replica has caught up")
 }
 
@@ -48,10 +48,10 @@ func listMembers(ctx context.Context, c *client.Client) (*pb.ListMembersResponse
 	return client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
 }
 
-// look returns the configuration index that a change names. It waits for a leader for --timeout only: the longer --wait is for a
-// replica that catches up.
-func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+// baseIndex returns the index of the configuration that a change is based on. It waits for a leader for --timeout only:
+// the longer --wait is for a replica that catches up.
+func baseIndex(ctx context.Context, rem *remote, c *client.Client, f *memberFlags) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
 	for answered := false; ; answered = true {
 		resp, err := listMembers(ctx, c)
@@ -63,17 +63,20 @@ func (a *app) look(ctx context.Context, c *client.Client, f *memberFlags) (uint6
 		case errors.Is(ctx.Err(), context.Canceled):
 			return 0, ctx.Err()
 		case ctx.Err() != nil:
-			*a.asked = false // the endpoints have answered
-			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", a.timeout)}
+			*rem.asked = false // the endpoints have answered
+			return 0, &exitError{exitUnreachable, fmt.Errorf("no leader for %s, so the members cannot be changed; start a majority of the voters (`holdfast status`), then run this again", rem.timeout)}
 		}
 		pause(ctx, healthPoll)
 	}
 }
 
-// changeMember runs one change within the timeout, or within wait if that is longer.
-func (a *app) changeMember(ctx context.Context, f *memberFlags, said string, fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error)) error {
-	index, err := obtain(ctx, a.patient(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
-		seen, err := a.look(ctx, c, f)
+// changeMember runs one change within --timeout, or within --wait if that is longer, and then prints outcome.
+func changeMember(
+	ctx context.Context, a *app, f *memberFlags, outcome string,
+	fn func(ctx context.Context, c *client.Client, seen uint64) (uint64, error),
+) error {
+	index, err := obtain(ctx, a.allowing(f.wait), func(ctx context.Context, c *client.Client) (uint64, error) {
+		seen, err := baseIndex(ctx, a.remote, c, f)
 		if err != nil {
 			return 0, err
 		}
@@ -83,7 +86,7 @@ func (a *app) changeMember(ctx context.Context, f *memberFlags, said string, fn 
 		return err
 	}
 	return a.print(map[string]any{"configuration_index": index}, func(w io.Writer) {
-		row(w, said)
+		row(w, outcome)
 		row(w, "configuration", index)
 	})
 }
@@ -96,10 +99,10 @@ func newMembersList(a *app) *cobra.Command {
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
-			return a.patient(wait).withClient(cmd.Context(), nil, func(ctx context.Context, c *client.Client) error {
+			return a.allowing(wait).withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				resp, err := listMembers(ctx, c)
 				if err == nil && wait > 0 {
-					resp, err = a.awaitHealth(ctx, c, began, wait, resp)
+					resp, err = awaitHealth(ctx, c, began, wait, resp)
 				}
 				if resp == nil {
 					return err
@@ -117,24 +120,26 @@ const healthPoll = 250 * time.Millisecond
 
 // awaitHealth repeats the request until every member is healthy and there is a leader. It ignores reports that members
 // made before the command began, because a member may have restarted since.
-func (a *app) awaitHealth(ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse) (*pb.ListMembersResponse, error) {
+func awaitHealth(
+	ctx context.Context, c *client.Client, began time.Time, wait time.Duration, resp *pb.ListMembersResponse,
+) (*pb.ListMembersResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		var ill []string
+		var unhealthy []string
 		for _, m := range resp.GetMembers() {
 			switch {
 			case !m.GetHealthy():
-				ill = append(ill, m.GetId()+" ("+m.GetProblem()+")")
+				unhealthy = append(unhealthy, m.GetId()+" ("+m.GetProblem()+")")
 			case m.GetId() != resp.GetObserver() && time.Since(began).Milliseconds() <= m.GetLastContactMs():
-				ill = append(ill, m.GetId()+" (has not reported yet)")
+				unhealthy = append(unhealthy, m.GetId()+" (has not reported yet)")
 			}
 		}
-		if resp.GetLeader() != "" && len(ill) == 0 {
+		if resp.GetLeader() != "" && len(unhealthy) == 0 {
 			return resp, nil
 		}
 		if pause(ctx, healthPoll); ctx.Err() != nil {
-			return resp, &exitError{exitFailed, fmt.Errorf("not healthy after %s: %s", wait, strings.Join(append(ill, "leader "+orDash(resp.GetLeader())), ", "))}
+			return resp, &exitError{exitFailed, fmt.Errorf("not healthy after %s: %s", wait, strings.Join(append(unhealthy, "leader "+orDash(resp.GetLeader())), ", "))}
 		}
 		if next, err := listMembers(ctx, c); err == nil {
 			resp = next
@@ -156,11 +161,11 @@ func membersTable(w io.Writer, r *pb.ListMembersResponse) {
 	row(w, "configuration", r.GetConfigurationIndex())
 	row(w, "leader", orDash(r.GetLeader()), "as seen by "+r.GetObserver())
 	row(w, "voters", fmt.Sprintf("%d, of which %d are healthy", r.GetVoters(), r.GetHealthyVoters()))
-	row(w, "tolerates", failures(r.GetFailureTolerance()))
+	row(w, "tolerates", toleranceText(r.GetFailureTolerance()))
 }
 
-// failures names how many replicas may fail before writes stop.
-func failures(n uint32) string {
+// toleranceText names how many replicas may fail before writes stop.
+func toleranceText(n uint32) string {
 	if n == 1 {
 		return "1 failed replica"
 	}
@@ -175,18 +180,18 @@ func contactText(ms int64) string {
 	return (time.Duration(ms) * time.Millisecond).String()
 }
 
-func (a *app) promote(ctx context.Context, c *client.Client, req *pb.PromoteMemberRequest) (index uint64, err error) {
+func promoteMember(ctx context.Context, out *output, c *client.Client, req *pb.PromoteMemberRequest) (index uint64, err error) {
 	err = c.PromoteMember(ctx, req, func(m *pb.PromoteMemberResponse) error {
-		a.catchUp(m.GetProgress())
+		printCatchUp(out, m.GetProgress())
 		index = m.GetConfigurationIndex()
 		return nil
 	})
 	return index, err
 }
 
-func (a *app) catchUp(c *pb.CatchUp) {
+func printCatchUp(out *output, c *pb.CatchUp) {
 	if c != nil {
-		a.progress("%s", c.GetText())
+		out.progress("%s", c.GetText())
 	}
 }
 
@@ -195,13 +200,13 @@ func newMembersPromote(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "promote NAME", Short: "Wait until a member has caught up, and give it its vote", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" votes", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
-				return a.promote(ctx, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
+			return changeMember(cmd.Context(), a, &f, args[0]+" votes", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+				return promoteMember(ctx, a.output, c, &pb.PromoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force})
 			})
 		},
 	}
 	f.add(c)
-	f.waits(c)
+	f.addWait(c)
 	return c
 }
 
@@ -210,7 +215,7 @@ func newMembersDemote(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "demote NAME", Short: "Take a member's vote; it stays a member", Args: exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" does not vote", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" does not vote", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
 				req := &pb.DemoteMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force}
 				resp, err := client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.DemoteMember, req)
 				return resp.GetConfigurationIndex(), err
@@ -227,7 +232,7 @@ func newMembersRemove(a *app) *cobra.Command {
 		Use: "remove NAME", Short: "Remove a member from the cluster", Args: exactArgs("NAME"),
 		Long: "Remove takes NAME out of the cluster. Stop its process as well, and take it out of raft.peers of the others.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeMember(cmd.Context(), &f, args[0]+" is not a member", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" is not a member", func(ctx context.Context, c *client.Client, seen uint64) (uint64, error) {
 				req := &pb.RemoveMemberRequest{Id: args[0], ConfigurationIndex: seen, Force: f.force}
 				resp, err := client.Ask(ctx, c, pb.NewMembersServiceClient, pb.MembersServiceClient.RemoveMember, req)
 				return resp.GetConfigurationIndex(), err
@@ -251,11 +256,11 @@ data. After an interruption run the same command again: it goes on where it stop
 			if f.id != "" && f.address == "" {
 				return usage("--with needs --address: the Raft address of the replica that replaces %s", args[0])
 			}
-			return a.changeMember(cmd.Context(), &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
+			return changeMember(cmd.Context(), a, &f, args[0]+" is replaced", func(ctx context.Context, c *client.Client, seen uint64) (index uint64, err error) {
 				err = c.ReplaceMember(ctx, &pb.ReplaceMemberRequest{
 					Id: args[0], NewId: f.id, NewAddress: f.address, ConfigurationIndex: seen, Force: f.force,
 				}, func(m *pb.ReplaceMemberResponse) error {
-					a.catchUp(m.GetProgress())
+					printCatchUp(a.output, m.GetProgress())
 					index = m.GetConfigurationIndex()
 					return nil
 				})
@@ -264,7 +269,7 @@ data. After an interruption run the same command again: it goes on where it stop
 		},
 	}
 	f.add(c)
-	f.waits(c)
+	f.addWait(c)
 	c.Flags().StringVar(&f.id, "with", "", "name of the new replica (default: the same name)")
 	c.Flags().StringVar(&f.address, "address", "", "Raft address of the new replica, host:port")
 	return c

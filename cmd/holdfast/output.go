@@ -5,23 +5,32 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"text/tabwriter"
 
+	"golang.org/x/term"
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 )
 
+// output is where a command prints: results go to stdout in the form of --output, progress and errors to stderr.
+type output struct {
+	stdout, stderr io.Writer
+	format         string // "table" or "json"
+}
+
 // print writes v as JSON, or calls table to print it for people.
-func (a *app) print(v any, table func(w io.Writer)) error {
-	if a.format == "json" {
-		enc := a.documents()
+func (out *output) print(v any, table func(w io.Writer)) error {
+	if out.format == "json" {
+		enc := out.documents()
 		enc.SetIndent("", "  ")
 		return enc.Encode(v)
 	}
-	return tabulate(a.out, table)
+	return tabulate(out.stdout, table)
 }
 
 // tabulate aligns the cells of the rows that table writes.
@@ -33,7 +42,7 @@ func tabulate(out io.Writer, table func(w io.Writer)) error {
 
 // documents returns an encoder that writes JSON to standard output. It escapes control characters, because standard
 // output may be a terminal.
-func (a *app) documents() *json.Encoder { return json.NewEncoder(textfile.Escape(a.out)) }
+func (out *output) documents() *json.Encoder { return json.NewEncoder(textfile.Escape(out.stdout)) }
 
 // row writes one line of a table.
 func row(w io.Writer, cells ...any) {
@@ -45,9 +54,9 @@ func row(w io.Writer, cells ...any) {
 }
 
 // document converts a message to the form of -o json.
-func document(m proto.Message) map[string]any { return fields(m.ProtoReflect()) }
+func document(m proto.Message) map[string]any { return documentFields(m.ProtoReflect()) }
 
-func fields(m protoreflect.Message) map[string]any {
+func documentFields(m protoreflect.Message) map[string]any {
 	out := map[string]any{}
 	fds := m.Descriptor().Fields()
 	for i := range fds.Len() {
@@ -58,22 +67,22 @@ func fields(m protoreflect.Message) map[string]any {
 			list := m.Get(fd).List()
 			items := make([]any, list.Len())
 			for j := range items {
-				items[j] = scalar(fd, list.Get(j))
+				items[j] = documentValue(fd, list.Get(j))
 			}
 			out[string(fd.Name())] = items
 		case fd.Message() != nil && !m.Has(fd):
 			out[string(fd.Name())] = nil
 		default:
-			out[string(fd.Name())] = scalar(fd, m.Get(fd))
+			out[string(fd.Name())] = documentValue(fd, m.Get(fd))
 		}
 	}
 	return out
 }
 
-func scalar(fd protoreflect.FieldDescriptor, v protoreflect.Value) any {
+func documentValue(fd protoreflect.FieldDescriptor, v protoreflect.Value) any {
 	switch fd.Kind() {
 	case protoreflect.MessageKind, protoreflect.GroupKind:
-		return fields(v.Message())
+		return documentFields(v.Message())
 	case protoreflect.BytesKind:
 		return hex.EncodeToString(v.Bytes())
 	case protoreflect.EnumKind:
@@ -97,10 +106,31 @@ func enumName(ed protoreflect.EnumDescriptor, n protoreflect.EnumNumber) string 
 	return strings.ToLower(strings.TrimPrefix(string(v.Name()), prefix))
 }
 
-// short abbreviates a hash for a table.
-func short(b []byte) string {
-	if len(b) == 0 {
-		return "-"
+// printReport prints a report in the form of --output.
+func (out *output) printReport(v any, text func(io.Writer) error) error {
+	if out.format == "json" {
+		return out.print(v, nil)
 	}
-	return hex.EncodeToString(b[:min(len(b), 6)])
+	return text(out.stdout)
+}
+
+// printLine prints a message as one line of JSON.
+func (out *output) printLine(m proto.Message) error {
+	b, err := protojson.Marshal(m)
+	if err != nil {
+		return fmt.Errorf("encode entry: %w", err)
+	}
+	_, err = fmt.Fprintf(textfile.Escape(out.stdout), "%s\n", b)
+	return err
+}
+
+// progress prints a line for people on standard error.
+func (out *output) progress(format string, args ...any) {
+	_, _ = fmt.Fprintln(out.stderr, textfile.PrintableLines(fmt.Sprintf(format, args...)))
+}
+
+// isTerminal reports whether w is a terminal.
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
 }

@@ -19,7 +19,7 @@ func newProofQueue(a *app) *cobra.Command {
 		Use: "queue", Short: "Show the batches that wait for a proof, with the provers that lease them", Args: noArgs,
 		Long: "Queue asks the leader. The list of provers and their counts begin anew with each leader.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := obtain(cmd.Context(), a, func(ctx context.Context, c *client.Client) (*pb.ProofQueueResponse, error) {
+			resp, err := obtain(cmd.Context(), a.remote, func(ctx context.Context, c *client.Client) (*pb.ProofQueueResponse, error) {
 				return c.ProofQueue(ctx)
 			})
 			if err != nil {
@@ -45,7 +45,7 @@ func queueTable(w io.Writer, q *pb.ProofQueueResponse) {
 		if x.GetProver() != "" {
 			holder, held, expires = x.GetProver(), milliseconds(x.GetHeldMs()), milliseconds(x.GetExpiresMs())
 		}
-		row(w, x.GetBatch(), short(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
+		row(w, x.GetBatch(), shortHash(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
 	}
 	if len(q.GetWaiting()) == 0 {
 		row(w, "no batch waits")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -36,11 +35,6 @@ func (f *atFlags) value() (pb.Head, error) {
 	return h, nil
 }
 
-func headNamed(name string) (pb.Head, bool) {
-	h, ok := pb.Head_value["HEAD_"+strings.ToUpper(name)]
-	return pb.Head(h), ok && h != 0
-}
-
 func newProve(a *app) *cobra.Command {
 	var at atFlags
 	var file string
@@ -61,7 +55,7 @@ func newProve(a *app) *cobra.Command {
 			for _, key := range s.keys {
 				req.Keys = append(req.Keys, &pb.RecordKey{Record: &pb.RecordKey_Raw{Raw: key}})
 			}
-			return a.prove(cmd.Context(), req, file)
+			return runProve(cmd.Context(), a, req, file)
 		},
 	}
 	at.add(c, "sealed")
@@ -69,8 +63,8 @@ func newProve(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) prove(ctx context.Context, req *pb.ProveRequest, file string) error {
-	resp, err := ask(ctx, a, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Prove, req)
+func runProve(ctx context.Context, a *app, req *pb.ProveRequest, file string) error {
+	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Prove, req)
 	if err != nil {
 		return err
 	}

@@ -1,55 +1,23 @@
 package main
 
 import (
-	"cmp"
-	"context"
-	"encoding/hex"
-	"fmt"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
-	"google.golang.org/grpc"
-
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/fsm/textfile"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
 )
 
-// app holds the outputs, the environment and the global flags, which all commands share.
-type app struct {
-	out, err io.Writer
-	env      []string
-	args     []string // of the command line
-
-	format    string // "table" or "json"
-	endpoints []string
-	// credentials is the directory of the client's certificate. It is empty for plaintext.
-	credentials string
-	timeout     time.Duration
-	// refuseUsed is for how long the command's session refuses used client ids.
-	refuseUsed time.Duration
-	// asked is set once the command has asked the endpoints. Copies of the app share it.
-	asked *bool
-
-	stage  string // the stage that the last progress line named
-	toldAt time.Time
-}
-
+// newRoot returns the whole command line: the commands, their help and their completions.
 func newRoot(a *app) *cobra.Command {
-	a.asked = new(bool)
-	root := newBare(a)
+	root := newCommandTree(a)
 	strictDefaults(root)
 	addCompletions(a, root)
 	return root
 }
 
-// newBare returns the tree of all commands of this program.
-func newBare(a *app) *cobra.Command {
+// newCommandTree returns all commands with the global flags, without the help and completion commands that cobra adds.
+func newCommandTree(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "holdfast",
 		Short:         "Keep an order book, its zkVM execution and its L1 anchors the same",
@@ -74,25 +42,25 @@ func newBare(a *app) *cobra.Command {
 	f.StringSliceVar(&a.endpoints, "endpoints", defaultEndpoints(a.env), "RPC addresses of replicas (or HOLDFAST_ENDPOINTS)")
 	f.StringVar(&a.credentials, "credentials", environmentValue(a.env, "HOLDFAST_CREDENTIALS"), "directory with tls.crt, tls.key and ca.crt, for replicas with TLS (or HOLDFAST_CREDENTIALS)")
 	f.DurationVar(&a.timeout, "timeout", 10*time.Second, "limit for a whole call, retries included")
-	for _, part := range parts(a) {
-		root.AddGroup(&cobra.Group{ID: part.title, Title: part.title + ":"})
-		for _, c := range part.commands {
-			c.GroupID = part.title
+	for _, section := range helpSections(a) {
+		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
+		for _, c := range section.commands {
+			c.GroupID = section.title
 			root.AddCommand(c)
 		}
 	}
 	return root
 }
 
-// part is a section of the help.
-type part struct {
+// helpSection is a heading of the help, with its commands.
+type helpSection struct {
 	title    string
 	commands []*cobra.Command
 }
 
-// parts returns all commands, in the order of the help.
-func parts(a *app) []part {
-	return []part{
+// helpSections returns all commands, in the order of the help.
+func helpSections(a *app) []helpSection {
+	return []helpSection{
 		{"Run a cluster", []*cobra.Command{
 			newInit(a), newConfig(a), newTLS(a), newNode(a), newExecutor(a), newProveWorker(a), newDevnet(a),
 		}},
@@ -132,57 +100,6 @@ func strictDefaults(root *cobra.Command) {
 	}
 }
 
-func defaultEndpoints(env []string) []string {
-	if v := environmentValue(env, "HOLDFAST_ENDPOINTS"); v != "" {
-		return strings.Split(v, ",")
-	}
-	return []string{config.Default().RPC.Bind}
-}
-
-// environmentValue returns the first value of a variable.
-func environmentValue(env []string, name string) string {
-	for _, kv := range env {
-		if v, ok := strings.CutPrefix(kv, name+"="); ok {
-			return v
-		}
-	}
-	return ""
-}
-
-// noArgs is cobra.NoArgs with the exit status of a wrong command line.
-func noArgs(c *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return usage("%s takes no arguments, got %q", c.CommandPath(), args)
-	}
-	return nil
-}
-
-// exactArgs wants one argument for each name. The error message shows the names.
-func exactArgs(names ...string) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		if len(args) != len(names) {
-			return usage("%s takes %s; see `%s --help`", c.CommandPath(), strings.Join(names, " "), c.CommandPath())
-		}
-		return nil
-	}
-}
-
-// countGiven returns how many of some alternatives are given.
-func countGiven(given ...bool) (n int) {
-	for _, g := range given {
-		if g {
-			n++
-		}
-	}
-	return n
-}
-
-// hexOf reads exactly n bytes in hexadecimal digits, with or without 0x.
-func hexOf(text string, n int) (_ []byte, ok bool) {
-	b, err := hex.DecodeString(strings.TrimPrefix(text, "0x"))
-	return b, err == nil && len(b) == n
-}
-
 // group returns a command that only has subcommands.
 func group(use, short string, subs ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
@@ -202,80 +119,4 @@ func needsCommand(c *cobra.Command, args []string) error {
 		return usage("%s has no command %q; it has %s", c.CommandPath(), args[0], strings.Join(names, ", "))
 	}
 	return usage("%s needs one of %s", c.CommandPath(), strings.Join(names, ", "))
-}
-
-// client returns a client of the endpoints.
-func (a *app) client(l1 client.AnchorReader) (*client.Client, error) {
-	dial, err := a.dialOptions()
-	if err != nil {
-		return nil, err
-	}
-	c, err := client.New(client.Config{Endpoints: a.endpoints, DialOptions: dial, L1: l1, TryTimeout: max(a.timeout/3, time.Second), RefuseUsedIDs: a.refuseUsed})
-	if err != nil {
-		return nil, usage("%v; give --endpoints host:port", err)
-	}
-	return c, nil
-}
-
-// withClient runs fn with a client of the endpoints, within the timeout.
-func (a *app) withClient(ctx context.Context, l1 client.AnchorReader, fn func(ctx context.Context, c *client.Client) error) (err error) {
-	c, err := a.client(l1)
-	if err != nil {
-		return err
-	}
-	defer func() { err = cmp.Or(err, c.Close()) }()
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	return fn(ctx, c)
-}
-
-// obtain is withClient for a function with a result.
-func obtain[T any](ctx context.Context, a *app, fn func(ctx context.Context, c *client.Client) (T, error)) (result T, err error) {
-	err = a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) (err error) {
-		result, err = fn(ctx, c)
-		return err
-	})
-	return result, err
-}
-
-// within returns a copy of the app whose calls have another timeout.
-func (a *app) within(timeout time.Duration) *app {
-	other := *a
-	other.timeout = timeout
-	return &other
-}
-
-// patient returns a copy of the app whose calls may take as long as wait, or --timeout if that is longer.
-func (a *app) patient(wait time.Duration) *app { return a.within(max(a.timeout, wait)) }
-
-// ask calls a method on some replica of the endpoints, within the timeout. The call may be repeated, so it must be safe
-// to repeat.
-func ask[S, Q, A any](
-	ctx context.Context, a *app, service func(grpc.ClientConnInterface) S, method client.Method[S, Q, A], req *Q,
-) (*A, error) {
-	return obtain(ctx, a, func(ctx context.Context, c *client.Client) (*A, error) {
-		return client.Ask(ctx, c, service, method, req)
-	})
-}
-
-// progress prints a line for people on standard error.
-func (a *app) progress(format string, args ...any) {
-	_, _ = fmt.Fprintln(a.err, textfile.PrintableLines(fmt.Sprintf(format, args...)))
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
-// terminal reports whether w is a terminal.
-func terminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
 }

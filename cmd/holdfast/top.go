@@ -1,6 +1,6 @@
 package main
 
-// Each look asks the replicas anew. It shows only their answers, never expected values.
+// Each sample asks the replicas anew. Top shows only their answers, never expected values.
 
 import (
 	"context"
@@ -18,11 +18,11 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// topSample is one look at a cluster.
+// topSample is the state of a cluster at one moment.
 type topSample struct {
 	*statusReport
 	TimeMs int64 `json:"time_ms"` // by this machine's clock
-	// PerSecond is the rate of accepted transitions since the look before, or 0 at the first look.
+	// PerSecond is the rate of accepted transitions since the previous sample, or 0 in the first.
 	PerSecond float64 `json:"transitions_per_second"`
 	// BatchesPerSecond is the rate of sealed batches.
 	BatchesPerSecond float64        `json:"batches_per_second"`
@@ -55,7 +55,7 @@ With --count it ends with status 3 if at the last look no replica answered or no
 			if count < 0 {
 				return usage("--count is %d; must not be negative (0: until it is interrupted)", count)
 			}
-			return a.top(cmd.Context(), every, count)
+			return runTop(cmd.Context(), a, every, count)
 		},
 	}
 	c.Flags().DurationVar(&every, "interval", time.Second, "time from one look to the next")
@@ -63,29 +63,29 @@ With --count it ends with status 3 if at the last look no replica answered or no
 	return c
 }
 
-// minInterval keeps the looks themselves from becoming the load of the cluster.
+// minInterval keeps the samples themselves from becoming the load of the cluster.
 const minInterval = 100 * time.Millisecond
 
-func (a *app) top(ctx context.Context, every time.Duration, count int) (err error) {
-	c, err := a.client(nil)
+func runTop(ctx context.Context, a *app, every time.Duration, count int) (err error) {
+	c, err := a.newClient()
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	show := a.topWriter()
+	show := topWriter(a.output)
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	var last *topSample
 	for n := 1; ; n++ {
-		s := a.sample(ctx, c, last)
+		s := takeSample(ctx, a.remote, c, last)
 		if ctx.Err() != nil {
-			return nil // the look was interrupted, so its gaps mean nothing
+			return nil // the sample was interrupted, so missing answers mean nothing
 		}
 		if err := show(s); err != nil {
 			return err
 		}
 		if n == count {
-			return s.judge()
+			return s.checkLeader()
 		}
 		last = s
 		select {
@@ -96,19 +96,21 @@ func (a *app) top(ctx context.Context, every time.Duration, count int) (err erro
 	}
 }
 
-// sample takes one look at the cluster.
-func (a *app) sample(ctx context.Context, c *client.Client, last *topSample) *topSample {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
+// takeSample asks the replicas, and computes the rates since the sample last.
+func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSample) *topSample {
+	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
 	defer cancel()
-	s := &topSample{statusReport: a.collectStatus(ctx, c), TimeMs: time.Now().UnixMilli()}
+	s := &topSample{statusReport: collectStatus(ctx, rem, c), TimeMs: time.Now().UnixMilli()}
 	for _, r := range s.leaderFirst() { // the first replica that answers all questions
 		if r.Error != "" {
 			continue
 		}
-		var unheard, unjudged error
-		s.members, unheard = client.AskAt(ctx, c, r.Endpoint, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
-		s.verdicts, unjudged = client.AskAt(ctx, c, r.Endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
-		if unheard == nil && unjudged == nil {
+		var membersErr, verdictsErr error
+		s.members, membersErr = client.AskAt(ctx, c, r.Endpoint,
+			pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, &pb.ListMembersRequest{})
+		s.verdicts, verdictsErr = client.AskAt(ctx, c, r.Endpoint,
+			pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
+		if membersErr == nil && verdictsErr == nil {
 			break
 		}
 	}
@@ -129,7 +131,7 @@ func (a *app) sample(ctx context.Context, c *client.Client, last *topSample) *to
 	return s
 }
 
-// leaderFirst returns the replicas, the leader first: the rules too go by its view of the members.
+// leaderFirst returns the replicas, the leader first, because the Prometheus rules also use its view of the members.
 func (s *topSample) leaderFirst() []*replicaStatus {
 	all := slices.Clone(s.Replicas)
 	if i := slices.IndexFunc(all, func(r *replicaStatus) bool { return r.reply.GetState() == "leader" }); i > 0 {
@@ -138,7 +140,7 @@ func (s *topSample) leaderFirst() []*replicaStatus {
 	return all
 }
 
-// since returns the seconds since the look before, or 0 if one of the two has no heads.
+// since returns the seconds since the sample last, or 0 if one of the two has no heads.
 func (s *topSample) since(last *topSample) float64 {
 	if last == nil || last.layers == nil || s.layers == nil {
 		return 0
@@ -152,17 +154,17 @@ func perSecond(now, then uint64, seconds float64) float64 {
 }
 
 // topWriter returns a function that prints samples in the form of --output.
-func (a *app) topWriter() func(*topSample) error {
-	if a.format == "json" {
-		lines := a.documents() // a document a line
+func topWriter(out *output) func(*topSample) error {
+	if out.format == "json" {
+		lines := out.documents() // a document a line
 		return func(s *topSample) error { return lines.Encode(s) }
 	}
-	if terminal(a.out) {
-		p := &painter{w: a.out}
+	if isTerminal(out.stdout) {
+		p := &painter{w: out.stdout}
 		return func(s *topSample) error { p.paint(s.picture()); return nil }
 	}
 	return func(s *topSample) error {
-		_, err := fmt.Fprintf(a.out, "%s\n\n", strings.Join(s.picture(), "\n"))
+		_, err := fmt.Fprintf(out.stdout, "%s\n\n", strings.Join(s.picture(), "\n"))
 		return err
 	}
 }
@@ -173,7 +175,7 @@ func (s *topSample) picture() []string {
 	h := s.layers.GetHeads()
 	fmt.Fprintf(&b, "%s   %.0f transitions/s   %.2f batches/s   %d accepted   leader %s, term %d   tolerates %s\n\n",
 		time.UnixMilli(s.TimeMs).UTC().Format(time.TimeOnly), s.PerSecond, s.BatchesPerSecond, h.GetApplied(), orDash(s.members.GetLeader()),
-		s.members.GetTerm(), failures(s.members.GetFailureTolerance()))
+		s.members.GetTerm(), toleranceText(s.members.GetFailureTolerance()))
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
 	row(w, "REPLICA", "ENDPOINT", "STATE", "APPLIED", "LAG", "CONTACT", "LAST WRITE", "SEALED", "ROOT", "READY")
 	for _, r := range s.Replicas {
@@ -212,7 +214,7 @@ func (s *topSample) replicaRow(w io.Writer, r *replicaStatus) {
 		}
 	}
 	row(w, st.GetId(), r.Endpoint, st.GetState(), st.GetAppliedIndex(), lag, contact, write, st.GetPosition().GetBatch(),
-		short(st.GetPosition().GetRoot()), yesNo(st.GetReady()))
+		shortHash(st.GetPosition().GetRoot()), yesNo(st.GetReady()))
 }
 
 // verdictsText returns "consistent", or the verdicts that say otherwise.

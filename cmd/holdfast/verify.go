@@ -19,22 +19,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
 )
 
-// l1Flags name the L1 that the caller trusts.
-type l1Flags struct {
+// trustedL1Flags name the L1 that the caller trusts.
+type trustedL1Flags struct {
 	urls     []string
 	contract string
 	chainID  uint64
 	level    string
 }
 
-func (f *l1Flags) add(c *cobra.Command) {
+func (f *trustedL1Flags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.urls, "l1", nil, "L1 JSON-RPC URLs that you trust (URL, env:NAME or file:PATH)")
 	c.Flags().StringVar(&f.contract, "contract", "", "address of the Holdfast contract")
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "chain id of that L1")
 	c.Flags().StringVar(&f.level, "level", "latest", "read L1 at this block: latest, safe or finalized")
 }
 
-func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
+func (f *trustedL1Flags) open() (*anchor.Reader, anchor.Level, error) {
 	levels := map[string]anchor.Level{"latest": anchor.Latest, "safe": anchor.Safe, "finalized": anchor.Finalized}
 	level, ok := levels[f.level]
 	if !ok {
@@ -61,7 +61,7 @@ func (f *l1Flags) open() (*anchor.Reader, anchor.Level, error) {
 }
 
 // check runs fn with a client that reads this L1, and prints the records that it has verified.
-func (f *l1Flags) check(
+func (f *trustedL1Flags) check(
 	ctx context.Context, a *app, fn func(context.Context, *client.Client, anchor.Level) (*client.Verified, error),
 ) error {
 	reader, level, err := f.open()
@@ -69,12 +69,12 @@ func (f *l1Flags) check(
 		return err
 	}
 	defer reader.Close()
-	return a.withClient(ctx, reader, func(ctx context.Context, c *client.Client) error {
+	return a.trusting(reader).withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		v, err := fn(ctx, c, level)
 		if err != nil {
 			return err
 		}
-		return a.printVerified(v)
+		return printVerified(a.output, v)
 	})
 }
 
@@ -85,7 +85,7 @@ func newVerify(a *app) *cobra.Command {
 
 func newVerifyRecord(a *app) *cobra.Command {
 	var at atFlags
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "record RECORD...", Short: "Get a proof of records and check it against L1",
 		Long: "Record gets a proof from a replica, and checks it in this process against the root on L1.\n" + recordHelp,
@@ -124,7 +124,7 @@ func (s selection) verify(ctx context.Context, c *client.Client, at client.At, l
 const maxProofFile = 64 << 20
 
 func newVerifyProof(a *app) *cobra.Command {
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "proof FILE", Short: "Check a proof from a file against L1, without a replica", Args: exactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -148,12 +148,12 @@ func newVerifyProof(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printVerified(v *client.Verified) error {
+func printVerified(out *output, v *client.Verified) error {
 	doc := map[string]any{"verified": true, "anchor": anchorDocument(v.Anchor), "records": recordDocuments(v.Records)}
 	if v.Range != nil {
 		doc["range"] = document(v.Range)
 	}
-	return a.print(doc, func(w io.Writer) {
+	return out.print(doc, func(w io.Writer) {
 		row(w, "verified against L1", fmt.Sprintf("block %d (%s)", v.Anchor.BlockNumber, v.Anchor.Level))
 		row(w, "batch", v.Anchor.Number)
 		row(w, "root on L1", hex.EncodeToString(v.Anchor.PostRoot[:]))
@@ -170,7 +170,7 @@ func anchorDocument(b anchor.Batch) map[string]any {
 }
 
 func newVerifyBatch(a *app) *cobra.Command {
-	var l1 l1Flags
+	var l1 trustedL1Flags
 	c := &cobra.Command{
 		Use: "batch NUMBER", Short: "Compare every replica's header hash and root of a batch with L1's", Args: exactArgs("NUMBER"),
 		Long: "Without --l1 a replica compares the batch with its own L1.",
@@ -180,7 +180,7 @@ func newVerifyBatch(a *app) *cobra.Command {
 				return err
 			}
 			if len(l1.urls) == 0 {
-				return a.askAnchor(cmd.Context(), n)
+				return askAnchor(cmd.Context(), a, n)
 			}
 			if n == 0 {
 				return usage("name the batch by number: with --l1 the command does not ask for the newest one")
@@ -190,7 +190,7 @@ func newVerifyBatch(a *app) *cobra.Command {
 				return err
 			}
 			defer reader.Close()
-			return a.compareBatch(cmd.Context(), reader, level, n)
+			return compareBatch(cmd.Context(), a, reader, level, n)
 		},
 	}
 	l1.add(c)
@@ -198,8 +198,9 @@ func newVerifyBatch(a *app) *cobra.Command {
 }
 
 // askAnchor has a replica compare a batch with its own L1.
-func (a *app) askAnchor(ctx context.Context, n uint64) error {
-	resp, err := ask(ctx, a, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor, &pb.VerifyAnchorRequest{Batch: n})
+func askAnchor(ctx context.Context, a *app, n uint64) error {
+	resp, err := ask(ctx, a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.VerifyAnchor,
+		&pb.VerifyAnchorRequest{Batch: n})
 	if err != nil {
 		return err
 	}
@@ -228,7 +229,7 @@ type replicaBatch struct {
 	Error      string `json:"error,omitempty"`
 }
 
-// askBatch asks one replica. An error is part of the answer too.
+// askBatch compares one replica's batch with L1's. If it returns an error, the result has the error's text too.
 func askBatch(ctx context.Context, c *client.Client, addr string, onL1 anchor.Batch) (replicaBatch, error) {
 	out := replicaBatch{Endpoint: addr}
 	req := &pb.GetBatchRequest{Number: onL1.Number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL}}
@@ -241,7 +242,7 @@ func askBatch(ctx context.Context, c *client.Client, addr string, onL1 anchor.Ba
 	return out, err
 }
 
-func (a *app) compareBatch(ctx context.Context, reader *anchor.Reader, level anchor.Level, n uint64) error {
+func compareBatch(ctx context.Context, a *app, reader *anchor.Reader, level anchor.Level, n uint64) error {
 	onL1, err := reader.Batch(ctx, n, level)
 	if err != nil {
 		return err
@@ -252,7 +253,7 @@ func (a *app) compareBatch(ctx context.Context, reader *anchor.Reader, level anc
 	}{Anchor: anchorDocument(onL1)}
 	differs, silent := 0, 0
 	var why error // the error of the last silent replica
-	err = a.withClient(ctx, nil, func(ctx context.Context, c *client.Client) error {
+	err = a.withClient(ctx, func(ctx context.Context, c *client.Client) error {
 		for _, addr := range a.endpoints {
 			r, askErr := askBatch(ctx, c, addr, onL1)
 			switch {
@@ -270,7 +271,7 @@ func (a *app) compareBatch(ctx context.Context, reader *anchor.Reader, level anc
 	}
 	err = a.print(doc, func(w io.Writer) {
 		row(w, "SOURCE", "HEADER", "ROOT", "SAME")
-		row(w, "L1 block "+fmt.Sprint(onL1.BlockNumber), short(onL1.HeaderHash[:]), short(onL1.PostRoot[:]), "-")
+		row(w, "L1 block "+fmt.Sprint(onL1.BlockNumber), shortHash(onL1.HeaderHash[:]), shortHash(onL1.PostRoot[:]), "-")
 		for _, r := range doc.Replicas {
 			if r.Error != "" {
 				row(w, r.Endpoint, "-", "-", r.Error)
