@@ -175,7 +175,7 @@ func valueText(f protoreflect.FieldDescriptor, v protoreflect.Value) string {
 		return "(" + subjectOf(v.Message().Interface()) + ")"
 	case protoreflect.BytesKind:
 		if b := v.Bytes(); len(b) > maxAuditedBytes {
-			return fmt.Sprintf("%t...(%d bytes)", hex.EncodeToString(b[:maxAuditedBytes]), len(b))
+			return fmt.Sprintf("%s...(%d bytes)", hex.EncodeToString(b[:maxAuditedBytes]), len(b))
 		}
 		return hex.EncodeToString(v.Bytes())
 	case protoreflect.StringKind:

@@ -33,6 +33,7 @@ func (d *unreachableStore) NewRangeReader(context.Context, string, int64, int64,
 func (d *unreachableStore) ListPaged(context.Context, *driver.ListOptions) (*driver.ListPage, error) {
 	return nil, d.fail()
 }
+
 func (d *unreachableStore) Delete(context.Context, string, *driver.DeleteOptions) error {
 	return d.fail()
 }
