@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -287,7 +286,7 @@ and votes stay as they are. If only one member has moved, use members replace --
 			if file == "" {
 				return usage("--config must name the configuration of the stopped replica")
 			}
-			cfg, err := config.Load(config.Sources{File: file, Env: a.env})
+			cfg, err := a.loadConfig(file, nil)
 			if err != nil {
 				return err
 			}

@@ -69,6 +69,9 @@ func runProve(ctx context.Context, a *app, req *pb.ProveRequest, file string) er
 		return err
 	}
 	p := resp.GetProof()
+	if n := len(p.GetRoot()); n != 32 {
+		return fmt.Errorf("%w: it came with a root of %d bytes", client.ErrProofFailed, n)
+	}
 	records, err := wire.CheckProof([32]byte(p.GetRoot()), p)
 	if err != nil {
 		return fmt.Errorf("%w under the root it came with: %w", client.ErrProofFailed, err)

@@ -277,7 +277,7 @@ func compareBatch(ctx context.Context, a *app, reader *anchor.Reader, level anch
 				row(w, r.Endpoint, "-", "-", r.Error)
 				continue
 			}
-			row(w, r.Endpoint, r.HeaderHash[:12], r.Root[:12], yesNo(r.Matches))
+			row(w, r.Endpoint, fmt.Sprintf("%.12s", r.HeaderHash), fmt.Sprintf("%.12s", r.Root), yesNo(r.Matches))
 		}
 	})
 	switch {
