@@ -121,7 +121,7 @@ func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 		}
 		anchored := lag.GetHead() != pb.Head_HEAD_EXECUTED && lag.GetHead() != pb.Head_HEAD_PUBLISHED
 		age := time.Duration(lag.GetAgeMs()) * time.Millisecond
-		if age > limit && (!anchored || s.anchors()) {
+		if age > limit && (!anchored || hasL1(s.layers)) {
 			add("HoldfastHeadLagging", "%s is %d batches behind, the oldest for %v",
 				nameOf(lag.GetHead()), lag.GetBatches(), age.Round(time.Second))
 		}

@@ -140,7 +140,7 @@ func drainLayers(ctx context.Context, a *app, until pb.Head, wait time.Duration)
 				return nil, err
 			}
 			until = pb.Head_HEAD_FINALIZED
-			if layers.GetL1Latest().GetNumber() == 0 { // no L1 is configured
+			if !hasL1(layers) {
 				until = pb.Head_HEAD_EXECUTED
 			}
 		}
@@ -160,4 +160,9 @@ func intakeHalts(ctx context.Context, c *client.Client) ([]string, error) {
 // haltedError returns the error of a command that cannot submit because of these halts of intake.
 func haltedError(halts []string) error {
 	return errors.New("the cluster takes no transitions: " + strings.Join(halts, "; "))
+}
+
+// hasL1 reports whether the cluster anchors. A replica of the first release shows that only by the L1 block that it follows.
+func hasL1(layers *pb.LayersResponse) bool {
+	return layers.GetL1Configured() || layers.GetL1Latest().GetNumber() > 0
 }

@@ -34,9 +34,6 @@ type topSample struct {
 	verdicts *pb.ConsistencyResponse
 }
 
-// anchors reports whether the cluster follows an L1.
-func (s *topSample) anchors() bool { return s.layers.GetL1Latest().GetNumber() > 0 }
-
 func newTop(a *app) *cobra.Command {
 	var every time.Duration
 	var count int

@@ -253,6 +253,7 @@ func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.La
 	resp := &pb.LayersResponse{
 		Heads: headsProto(heads), ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
 		L1Latest: blockProto(follow.Latest), L1Safe: blockProto(follow.Safe), L1Finalized: blockProto(follow.Finalized),
+		L1Configured: v.cfg.L1 != nil,
 	}
 	for h := pb.Head_HEAD_EXECUTED; h <= pb.Head_HEAD_FINALIZED; h++ {
 		at, _ := headBatch(heads, h)

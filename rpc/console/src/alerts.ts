@@ -76,7 +76,7 @@ function verdictAlerts(consistency?: Consistency): Alert[] {
 
 function lagAlerts(layers?: Layers): Alert[] {
   if (!layers) return []
-  const anchored = Number(layers.l1Latest.number) > 0
+  const anchored = layers.l1Configured
   return layers.lags.flatMap(lag => {
     if (lag.head === 'HEAD_PROVEN' && layers.proofPolicy !== 'execution') return [] // a proof may take an hour: HoldfastProofsWaiting
     const local = lag.head === 'HEAD_EXECUTED' || lag.head === 'HEAD_PUBLISHED'

@@ -12,7 +12,7 @@ export interface Block { number: Uint64 }
 export interface Lag { head: string, batches: Uint64, ageMs: Uint64 }
 
 export interface Layers {
-  heads: Heads, lags: Lag[], l1Latest: Block, proofPolicy: string
+  heads: Heads, lags: Lag[], l1Latest: Block, l1Configured: boolean, proofPolicy: string
 }
 
 export interface Status {

@@ -56,7 +56,7 @@ export function Pipeline({ layers, status }: { layers?: Layers, status?: Status 
   const { squares: drawn, more } = squares(all)
   const open = Number(layers?.heads.sealed) + 1
   const filling = Number(status?.openBatch.transitions) > 0 && drawn.filter(s => s.stage === 0).length < places && layers
-  const anchored = Number(layers?.l1Latest.number ?? 0) > 0
+  const anchored = layers?.l1Configured ?? false
   return (
     <section class="pipeline" aria-label="Batches on their way">
       <ol class="stages">

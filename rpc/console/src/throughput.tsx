@@ -33,7 +33,7 @@ export function Throughput({ layers }: { layers?: Layers }) {
   const most = Math.max(1, ...rates)
   const points = rates.map((r, i) => `${i},${(30 - 28 * r / most).toFixed(1)}`).join(' ')
   const waits = Number(layers?.lags.find(l => l.head === 'HEAD_FINALIZED')?.ageMs ?? 0)
-  const anchored = Number(layers?.l1Latest.number ?? 0) > 0
+  const anchored = layers?.l1Configured ?? false
   const known = newest > 0
   return (
     <dl class="figures" aria-label="Throughput">

@@ -1470,7 +1470,9 @@ type LayersResponse struct {
 	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,7,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// State they were read from.
-	Position      *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	Position *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether this replica is configured with an L1. Until the cluster has reached that L1, the three blocks are 0.
+	L1Configured  bool `protobuf:"varint,9,opt,name=l1_configured,json=l1Configured,proto3" json:"l1_configured,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1559,6 +1561,13 @@ func (x *LayersResponse) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *LayersResponse) GetL1Configured() bool {
+	if x != nil {
+		return x.L1Configured
+	}
+	return false
 }
 
 // Withdrawal is one recorded withdrawal.
@@ -2004,7 +2013,7 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"last_batch\x18\x03 \x01(\x04R\tlastBatch\x12\x14\n" +
 	"\x05nonce\x18\x04 \x01(\x04R\x05nonce\x12\x17\n" +
 	"\atx_hash\x18\x05 \x01(\fR\x06txHash\x12\x14\n" +
-	"\x05block\x18\x06 \x01(\x04R\x05block\"\x83\x03\n" +
+	"\x05block\x18\x06 \x01(\x04R\x05block\"\xa8\x03\n" +
 	"\x0eLayersResponse\x12(\n" +
 	"\x05heads\x18\x01 \x01(\v2\x12.holdfast.v1.HeadsR\x05heads\x12$\n" +
 	"\x04lags\x18\x02 \x03(\v2\x10.holdfast.v1.LagR\x04lags\x122\n" +
@@ -2013,7 +2022,8 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\fl1_finalized\x18\x05 \x01(\v2\x15.holdfast.v1.BlockRefR\vl1Finalized\x12-\n" +
 	"\aanchors\x18\x06 \x03(\v2\x13.holdfast.v1.AnchorR\aanchors\x12!\n" +
 	"\fproof_policy\x18\a \x01(\tR\vproofPolicy\x121\n" +
-	"\bposition\x18\b \x01(\v2\x15.holdfast.v1.PositionR\bposition\"\xa7\x01\n" +
+	"\bposition\x18\b \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12#\n" +
+	"\rl1_configured\x18\t \x01(\bR\fl1Configured\"\xa7\x01\n" +
 	"\n" +
 	"Withdrawal\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
