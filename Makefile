@@ -3,7 +3,8 @@
 # whose script installs it.
 
 GO      ?= go
-GOFLAGS ?= -buildvcs=false
+# No binary here keeps debug information, so the compiler need not make it. CI does, to share its cache with checks that set GOFLAGS.
+GOFLAGS ?= -buildvcs=false $(if $(CI),,-gcflags=all=-dwarf=false)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
 # Without CI: no slow tests, no vet, which lint has, and two packages for each core, because the tests of clusters mostly wait.
 QUICK    = -skip "^($$(grep ^Test .ci/slow | paste -sd '|' -))$$" -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
@@ -78,7 +79,7 @@ properties: ## the packages with property tests, with CASES new cases of each; a
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
 
-mutants: ## takes each mend of cluster/README.md out, and prints the first seed of the simulation that flags it
+mutants: ## takes each safeguard of cluster/README.md out, and prints the first seed of the simulation that flags it
 	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
 
 jepsen: build ## faults on hosts of its own, by SEED= and for DURATION= (jepsen/README.md); needs root

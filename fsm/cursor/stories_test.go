@@ -12,7 +12,7 @@ import (
 )
 
 // Each file in testdata/stories tells one story: steps, a line "----", and the cursor's answers. A story begins with L1 at block
-// 100. `go test -run TestStories -rewrite` writes the answers anew. The steps, with their optional arguments in brackets:
+// 100. `go test -run TestCursorStories -rewrite` writes the answers anew. The steps, with their optional arguments in brackets:
 //
 //	ready through=N                    seals, executes and publishes the batches up to N
 //	observe latest= [safe= final= fork=]
@@ -28,7 +28,7 @@ import (
 //	show                               the anchors in flight, the next one, halts
 //	audit                              the newest entry of the audit trail
 //	digest                             pins the cursor's bytes, which replicas of different releases compare
-func TestStories(t *testing.T) {
+func TestCursorStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/stories", func(t *testing.T, path string) { //nolint:thelper // a test, not a helper
 		w := newWorld(t, 0)
 		datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string {

@@ -208,7 +208,7 @@ func recording(tb testing.TB) io.Reader {
 }
 
 // The flow consumes all 50,414 recorded messages, and ends with a pinned book.
-func TestRecordedFlow(t *testing.T) {
+func TestBitstampFlow(t *testing.T) {
 	b, err := workload.Bitstamp(recording(t))
 	if err != nil {
 		t.Fatal(err)

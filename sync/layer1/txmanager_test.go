@@ -435,7 +435,7 @@ func TestCheck(t *testing.T) {
 }
 
 // The gas limits leave room at every size of an anchor. -v shows the figures.
-func TestGas(t *testing.T) {
+func TestGasLimits(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	next := uint64(1)

@@ -191,7 +191,7 @@ func TestBackoff(t *testing.T) {
 
 // A lease id names the term, so after a failover it is refused as stale. A worker that has the proof already gets its own batch
 // from the new leader, not the oldest one.
-func TestFailover(t *testing.T) {
+func TestLeasesAfterAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, queue.Config{}, 1, 2, 3)
 		b.take("a", 1)
