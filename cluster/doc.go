@@ -205,8 +205,9 @@
 //
 // # Why not plain hashicorp/raft
 //
-// Its own parts would be simpler: VerifyLeader for reads, its transfer of leadership, its stores. Each can lose or invent an
-// acknowledged write, or stop the cluster, when disks and networks fail in ways that they do. README.md lists these faults.
+// Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read (see Reads).
+// Its transfer of leadership stops writes while the target is dead (see Transfers). Its replication and its stores can lose or
+// invent an acknowledged write when disks or networks fail; README.md lists those faults.
 //
 // # What it assumes
 //

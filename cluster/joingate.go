@@ -18,7 +18,7 @@ import (
 // true. First: the leader says that the replica is a member without a vote. Then the
 // change that took the vote is committed, and no majority needs the forgotten promises.
 // Second: all replicas that it is configured with were empty at the same moment. Then
-// there is nothing that any of them could have promised.
+// there is nothing that any of them could have promised. This is invariant 11.
 
 var errUninvited = errors.New("cluster: this node waits for its invitation")
 

@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
+// Replicas exchange their roots after each seal, and the majority is right (invariant 1).
+//
 // Claims about one seal are compared only if they name the same Raft index, because a batch number is sealed again after
 // a rollback. The majority is that of all voters in the configuration, not of the replicas that answered, so two
 // minorities never judge each other.

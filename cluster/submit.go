@@ -15,9 +15,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 )
 
-// Group commit: one dispatcher takes the waiting calls, in order of arrival, and hands them to Raft as one entry. While
-// Raft syncs its log the dispatcher is blocked and the next group grows, so the size of a group follows the disk. Several
-// entries are in flight at once; none is handed over out of order.
+// Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as one
+// entry. While Raft syncs its log the dispatcher is blocked and the next group grows, so the size of a group follows the disk.
+// Several entries are in flight at once; none is handed over out of order. A second goroutine (committer.settle) waits for
+// the result of each entry, and gives its calls their receipts.
 //
 // However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed since
 // the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as many callers

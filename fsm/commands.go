@@ -317,7 +317,7 @@ func (a *applier) applyEpoch(c command.Epoch, result *Result) error {
 // applyActivate schedules a program version, and raises the minimum version. It
 // replaces versions that are scheduled for the same batch or a later one. No
 // batch is executed under two versions. A replica that is older than the new
-// minimum cannot continue.
+// minimum cannot continue (invariant 13).
 func (a *applier) applyActivate(c command.Activate, result *Result) error {
 	r := a.r
 	before := slices.DeleteFunc(slices.Clone(r.activations), func(old command.Activate) bool { return old.AtBatch >= c.AtBatch })

@@ -170,7 +170,11 @@ func (w *world) anchor(kind cursor.Kind, first, last, nonce, at uint64) {
 		cursor.AtDepth{Kind: kind, Nonce: nonce})
 }
 
-// A batch passes all layers, each by one event with its evidence. The heads stay in order (invariant 2).
+// Batches pass all layers, each step by one event with its evidence. The heads stay in order (invariant 2).
+//
+// newWorld seals three batches, with L1 at block 100. w.must applies events, and w.heads asserts all heads. intent takes the
+// kind, the first and last batch, and the nonce. w.anchor takes the same and an L1 block, and applies Intent, Included and
+// AtDepth. w.observe reports L1's latest, safe and finalized block.
 func TestBatchPassesAllLayers(t *testing.T) {
 	w := newWorld(t, 3)
 	w.heads(cursor.Heads{Sealed: 3})

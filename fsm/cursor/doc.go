@@ -30,7 +30,7 @@
 //	Published     a DA provider gave the payload back
 //	Intent        a signed transaction is recorded, and perhaps was never sent. The next leader sends the same bytes
 //	Included      the transaction is in a block. A reorganization ([L1Reorg]) takes it back to pending
-//	AtDepth       the block is deep enough: the batch is committed, and by a second transaction proven
+//	AtDepth       the block is deep enough: the batch is committed. A second transaction, at depth, makes it proven
 //	L1Observed    both blocks are final on L1: the batch is finalized, and the records of older ones go
 //
 // After each change the cursor asserts the order of heads (invariant 2):
@@ -38,8 +38,8 @@
 //	sealed >= executed >= committed >= proven >= finalized
 //	sealed >= published >= committed
 //
-// Heads move back only by [Cursor.RollbackTo] or an [L1Reorg], each with an audit entry; finalized never does. A broken
-// invariant panics with an [*InvariantError], which poisons the replica.
+// Heads move back only by [Cursor.RollbackTo], an [L1Reorg] or a [TakenBack], each with an audit entry; finalized never does. A
+// broken invariant panics with an [*InvariantError], which poisons the replica.
 //
 // # What it holds
 //

@@ -47,7 +47,7 @@
 //   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for ever: the removed ranges are kept after
 //     receipts, expiry and close.
 //
-// # Why not deduplicate by order
+// # Why not an id for each submission
 //
 // The table could remember an id for every submission. But it could never forget one safely. With contiguous sequence
 // numbers, one number for each session tells the old submissions from the new ones, and only unacknowledged receipts take

@@ -70,7 +70,7 @@
 // A replica answers reads itself. A follower forwards writes to the leader over a kept connection, and the answer names the
 // leader. A call is forwarded only once: if it reaches another follower, it fails with NOT_LEADER. So two replicas that take
 // each other for the leader cannot pass a call back and forth. If the connection to the leader breaks, the follower cannot know
-// whether the write was taken, and answers UNKNOWN_OUTCOME.
+// whether the write was taken, and answers UNKNOWN_OUTCOME. SubmitShared is not forwarded: a follower answers NOT_LEADER.
 //
 // A replica that has known no leader for five seconds is cut off. It ends watches with STALE, and also calls that wait for a
 // head, because only other replicas may have news. A submission that waits for a head still gets its receipt, and the head that

@@ -47,6 +47,7 @@ func (q *sequencerService) serviceDesc() *grpc.ServiceDesc {
 	return &d
 }
 
+// submitOne serves SubmitOne: it checks the request, and submits it on the leader or forwards it there.
 func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.Raw, error) {
 	req, err := wire.DecodeSubmitOne(*raw)
 	if err != nil {
@@ -143,7 +144,8 @@ func newGroup(req wire.Request) (*group, error) {
 	return g, nil
 }
 
-// submit hands g to the cluster. If it returns no error, an outcome follows.
+// submit hands g to the cluster (cluster/submit.go). Every way of submitting an order passes here. If submit returns no error,
+// an outcome follows on g.outcome.
 func (q *sequencerService) submit(ctx context.Context, g *group) error {
 	from := callerOf(ctx)
 	if err := q.inFlight.admit(from, g.count); err != nil {

@@ -50,11 +50,15 @@
 // an endpoint states are only a hint: a foreign use of the account counts only at depth, and only if every endpoint that
 // answers states it. With a quorum, a block, a receipt or the contract's state counts only if that many endpoints state it.
 //
-// # Why not simply send again
+// # Why not send again at a new nonce
 //
-// A transaction without an answer may be on its way. A second one at the next nonce would commit the next batch in its place, or
-// pay for a refusal. Two at one nonce cannot both land. Subscriptions and filters would be quicker than polls by number, but
-// providers drop them silently.
+// A transaction without an answer may be on its way. If it lands, the contract refuses a second one with the same batches, and
+// the refusal costs gas. If it is lost, the second one waits for ever behind the unused nonce. Of two transactions at one nonce,
+// at most one lands.
+//
+// # Why not subscribe
+//
+// Subscriptions and filters would be quicker than polls by number, but providers drop them silently.
 //
 // # What it assumes
 //

@@ -206,7 +206,8 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 	return committed || verified, err
 }
 
-// claimEpoch claims the next epoch counter above the contract's and this cluster's.
+// claimEpoch records the next epoch counter, above the contract's and this cluster's, in the Raft log. It sends nothing to L1:
+// the contract learns the counter with the next new commit.
 func (a *Anchorer) claimEpoch(ctx context.Context) error {
 	seen, err := a.l1.contract.Inspect(ctx, 0, layer1.Latest)
 	if err != nil {

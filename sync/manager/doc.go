@@ -27,7 +27,7 @@
 //	publish     sealed -> archive, and the alt-DA server if that is the primary -> Published
 //	execute     sealed -> a replica runs the guest, several batches at a time -> Executed. If the result differs or the guest
 //	            refuses, another replica is asked once more. If the difference stays, anchoring halts until an operator resumes it
-//	report      the replicas' roots of a batch -> ReplicaRoot (an intent wants a majority)
+//	report      the replicas' roots of a batch -> ReplicaRoot (publish and anchor wait for a majority)
 //	follow      L1 blocks, reorganizations, inclusions -> L1Observed, L1Reorg, Deposited, Included, Failed, AtDepth
 //	credit      deposits that stand deep enough on L1 -> Credit, which names them by position; the cursor has the amounts
 //	anchor      claims the epoch, settles the intents in flight, then Intent -> send, for commits and verifications
@@ -59,7 +59,7 @@
 //
 // Any replica executes ([Executions.Execute]). The leader asks the others in turn by the batch's number, and itself last. It ends an
 // execution when it no longer reaches the replica, or at a time limit, and asks the next replica. If none was fast enough, it
-// begins again with twice the limit. A replica that stated another result of a batch that is not final is asked last.
+// begins again with twice the limit. A replica whose result differed for an unfinalized batch is asked last.
 //
 // A statement names the header that was executed, so it never counts for a batch that took the number after a rollback. A
 // statement that differs names fields and keys, and leaves an evidence file on the replica that made it (sync/zkvm/evidence).
@@ -96,13 +96,14 @@
 //
 // # Why not let each replica anchor
 //
-// Replicas that anchor by turns need no leader for it, but each would have to know the others' transactions, or pay for
-// transactions that the contract refuses. One leader with a replicated record sends each batch once.
+// Replicas could anchor by turns, without a leader. But each would have to know the others' pending transactions, or pay for
+// duplicates that the contract refuses. One leader with a replicated record keeps one live commit for each batch.
 //
 // # Trust
 //
 // The leader believes a statement that agrees. The other replicas detect a wrong root, but not a replica that states a result
 // without executing. A batch is anchored only when the zkVM layer stated the same root, a provider gave the payload back, and a
-// majority of the replicas reported the same root. The cursor refuses an intent without that evidence; the duty only avoids
-// asking.
+// majority of the replicas reported the same root. The cursor refuses an intent without the first two. Only the duty waits for
+// the majority (newestAgreed): the cursor accepts a batch without reports, and refuses one only if at least half of its reports
+// differ.
 package manager

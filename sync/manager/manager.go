@@ -167,6 +167,7 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 	return nil
 }
 
+// duties lists the loops of one leadership. Each finds its work in the replicated state; none calls another.
 func (m *Manager) duties() []duty {
 	dispatch := newDispatcher(m.Executions, &m.late)
 	var room chan struct{}

@@ -1,7 +1,7 @@
 package manager
 
-// What must hold here: a reconciliation only carries out a plan that the cursor already holds. Each step is one command,
-// and the steps that are left follow from the cursor alone, so that any leader can go on.
+// What must hold here: a reconciliation only carries out a plan that the cursor already holds. Each step goes through the
+// Raft log, and the steps that are left follow from the cursor alone, so that any leader can go on.
 
 import (
 	"context"

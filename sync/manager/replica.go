@@ -44,7 +44,8 @@ func (r *replica) fence(ctx context.Context) error {
 	return nil
 }
 
-// record commits one fact about a layer. An event that the cursor refuses is an error.
+// record commits one fact about a layer through Raft; applyCursor in fsm/commands.go applies it on every replica. An event that
+// the cursor refuses is an error.
 func (r *replica) record(ctx context.Context, event cursor.Event) error {
 	if e, ok := event.(cursor.Failed); ok {
 		e.Reason = clip(e.Reason, cursor.MaxText)

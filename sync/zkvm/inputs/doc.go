@@ -30,7 +30,7 @@
 //
 // # Why not make an input when a prover asks
 //
-// A proof may come hours after its batch was executed. By then the tree versions that the input is made of are long released,
-// and a restart keeps only the newest version. An input depends on sealed versions alone: every replica writes the same bytes,
-// and a prover may get them from any replica.
+// A prover may ask hours after the batch was executed. By then the replica may have released the tree versions that the input is
+// made of: it keeps only some of the older ones (fsm/retention.go). An input depends on sealed versions alone: every replica
+// writes the same bytes, and a prover may get them from any replica.
 package inputs
