@@ -183,7 +183,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	default:
 		a.fills.lend(&receipt.Receipt)
 		r.open.transitions = state.Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
-		a.fills.finishSealing(&receipt.Receipt)
+		a.fills.takeBack(&receipt.Receipt)
 	}
 	if err := r.store.Err(); err != nil {
 		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, s.Sequence, err)
@@ -220,8 +220,8 @@ func (f *fillSlab) lend(r *state.Receipt) {
 	r.Fills = f.free
 }
 
-// finishSealing takes back the memory that the receipt does not use.
-func (f *fillSlab) finishSealing(r *state.Receipt) {
+// takeBack reclaims the memory that the receipt does not use.
+func (f *fillSlab) takeBack(r *state.Receipt) {
 	switch n := len(r.Fills); {
 	case n == 0:
 		r.Fills = nil
