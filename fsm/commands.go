@@ -144,7 +144,6 @@ func (a *applier) applyEntry(body []byte, result *Result) error {
 // repetition, or a new one.
 func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *session.Receipt) error {
 	r := a.r
-	a.stats.Submissions.Add(1)
 	answer, execute := r.sessions.Check(s, r.clockMs)
 	if !execute {
 		if answer.Status == session.Duplicate {

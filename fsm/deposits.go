@@ -119,7 +119,6 @@ func (a *applier) applyCredit(c command.Credit, result *Result) error {
 			return fmt.Errorf("credit deposit %d: %w", deposits[i].Index, err)
 		}
 	}
-	a.stats.Deposits.Add(uint64(len(deposits)))
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	return nil
 }

@@ -3,22 +3,14 @@ package fsm
 import (
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // Inspecting a snapshot reads its bytes, and checks the stream's digest and the
 // order of its sections. Verifying also builds the state as a restore does, and
 // compares every root and digest.
-
-// SnapshotVersion is a version of the state in a snapshot.
-type SnapshotVersion struct {
-	Batch uint64
-	Root  [32]byte
-}
 
 // SnapshotSection counts the frames of one kind.
 type SnapshotSection struct {
@@ -29,12 +21,8 @@ type SnapshotSection struct {
 
 // SnapshotSummary describes the content of a snapshot.
 type SnapshotSummary struct {
-	Format   uint16
 	Position Position
-	Genesis  command.Genesis
-	ClockMs  int64
-	// Versions are the kept versions, oldest first.
-	Versions []SnapshotVersion
+	Versions int // that are kept
 	Heads    cursor.Heads
 	// HeaderHash is the newest sealed batch's; zero before the first.
 	HeaderHash [32]byte
@@ -113,17 +101,16 @@ func (s *inspector) read(kind frameKind, body []byte) error {
 		if err := l.readHead(body); err != nil {
 			return err
 		}
-		s.out.Format, s.out.Genesis, s.out.ClockMs = snapshotFormat, r.genesis, r.clockMs
 		s.out.Position = Position{Lineage: r.genesis.Lineage, Index: r.index}
 	case frameVersion:
 		v, err := readVersion(body)
 		if err != nil {
 			return err
 		}
-		if len(s.out.Versions) == 0 {
+		if s.out.Versions == 0 {
 			s.out.Position.Batch, s.out.Position.Root = v.batch, v.root
 		}
-		s.out.Versions = slices.Insert(s.out.Versions, 0, SnapshotVersion{Batch: v.batch, Root: v.root})
+		s.out.Versions++
 	case frameBatch:
 		if len(body) < batch.HeaderSize {
 			return errTruncated
@@ -154,9 +141,7 @@ func VerifySnapshot(config Config, in io.Reader) (SnapshotSummary, error) {
 		return SnapshotSummary{}, err
 	}
 	out := SnapshotSummary{
-		Format:   snapshotFormat,
-		Position: r.position(),
-		Genesis:  r.genesis, ClockMs: r.clockMs, Heads: r.cursor.Heads(), Bytes: counted.bytes,
+		Position: r.position(), Versions: len(r.versions.kept), Heads: r.cursor.Heads(), Bytes: counted.bytes,
 		Leaves: r.size.Leaves, Sessions: r.sessions.Len(), Open: len(r.open.transitions),
 	}
 	for _, s := range r.cuts {
@@ -164,9 +149,6 @@ func VerifySnapshot(config Config, in io.Reader) (SnapshotSummary, error) {
 	}
 	if b := r.sealed.newest(); b != nil {
 		out.HeaderHash = b.Hash
-	}
-	for _, v := range r.versions.kept {
-		out.Versions = append(out.Versions, SnapshotVersion{Batch: v.batch, Root: v.root})
 	}
 	return out, nil
 }

@@ -213,42 +213,37 @@ func (r *Reader) HasSession(nonce [16]byte) bool { return r.r.sessions.Has(nonce
 // AnyExpired reports whether an expired session still takes a place. The next seal removes it.
 func (r *Reader) AnyExpired(nowMs int64) bool { return r.r.sessions.AnyExpired(nowMs) }
 
-// RevertedRanges returns the sequence numbers of a session that rollbacks removed.
-func (r *Reader) RevertedRanges(id uint64) []session.Range { return r.r.sessions.RevertedRanges(id) }
-
 // Stats counts events since the process started. It is not part of the replicated state.
 type Stats struct {
-	Entries, Submissions, Accepted, Rejected, Duplicates, Refused uint64
-	Seals, Rollbacks, CursorEvents, IllegalEvents, Deposits       uint64
-	Adoptions                                                     uint64
-	Snapshots, Restores, SubscribersDropped                       uint64
-	PayloadBytes                                                  uint64
-	OrdersResting                                                 uint64
-	Tree                                                          tree.Stats // at the newest seal
-	FoldedBytes                                                   uint64     // of the folded versions
+	Entries, Accepted, Rejected, Duplicates, Refused uint64
+	Seals, Rollbacks, CursorEvents, IllegalEvents    uint64
+	Adoptions                                        uint64
+	Snapshots, Restores, SubscribersDropped          uint64
+	PayloadBytes                                     uint64
+	Tree                                             tree.Stats // at the newest seal
+	FoldedBytes                                      uint64     // of the folded versions
 }
 
 type counters struct {
-	Entries, Submissions, Accepted, Rejected, Duplicates, Refused atomic.Uint64
-	Seals, Rollbacks, CursorEvents, IllegalEvents                 atomic.Uint64
-	Snapshots, Restores, PayloadBytes, Deposits, Adoptions        atomic.Uint64
+	Entries, Accepted, Rejected, Duplicates, Refused atomic.Uint64
+	Seals, Rollbacks, CursorEvents, IllegalEvents    atomic.Uint64
+	Snapshots, Restores, PayloadBytes, Adoptions     atomic.Uint64
 }
 
 // Stats returns the present counters. It takes the read lock for a moment.
 func (m *Machine) Stats() Stats {
 	m.mu.RLock()
-	size, folded, resting := m.r.size, m.r.foldedBytes, m.r.store.Len()
+	size, folded := m.r.size, m.r.foldedBytes
 	m.mu.RUnlock()
 	c := &m.stats
 	return Stats{
-		Entries: c.Entries.Load(), Submissions: c.Submissions.Load(), Accepted: c.Accepted.Load(),
+		Entries: c.Entries.Load(), Accepted: c.Accepted.Load(),
 		Rejected: c.Rejected.Load(), Duplicates: c.Duplicates.Load(), Refused: c.Refused.Load(),
 		Seals: c.Seals.Load(), Rollbacks: c.Rollbacks.Load(), CursorEvents: c.CursorEvents.Load(),
 		IllegalEvents: c.IllegalEvents.Load(), Snapshots: c.Snapshots.Load(), Restores: c.Restores.Load(),
-		Deposits:           c.Deposits.Load(),
 		Adoptions:          c.Adoptions.Load(),
 		SubscribersDropped: m.hub.dropped.Load(), PayloadBytes: c.PayloadBytes.Load(),
-		OrdersResting: uint64(resting), Tree: size, FoldedBytes: folded,
+		Tree: size, FoldedBytes: folded,
 	}
 }
 

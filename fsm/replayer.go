@@ -172,10 +172,9 @@ func (p *Replayer) View() (*tree.View, error) { return p.r.tree.View(p.r.version
 
 // Handover describes the cluster that continues from a replayed state.
 type Handover struct {
-	Genesis     command.Genesis // of the lineage that goes on
-	Activations []command.Activate
-	Index       uint64   // Raft index of the snapshot
-	Standing    Standing // of the lineage that continues
+	Genesis  command.Genesis // of the lineage that goes on
+	Index    uint64          // Raft index of the snapshot
+	Standing Standing        // of the lineage that continues
 }
 
 var errHandover = errors.New("fsm: the handover does not fit the replayed state")
@@ -196,7 +195,7 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 			h.Index, h.Standing.FirstSession, h.Genesis.Lineage, h.Standing.Lineage, errHandover)
 	}
 	out := *p.r
-	out.genesis, out.activations, out.index = h.Genesis, h.Activations, h.Index
+	out.genesis, out.activations, out.index = h.Genesis, nil, h.Index
 	out.minVersion = h.Genesis.MinVersion
 	out.cursor = cursor.New()
 	out.sealed = slices.Clone(out.sealed)

@@ -95,7 +95,7 @@ func (f *snapshotFlags) each(read func(io.Reader) (fsm.SnapshotSummary, error)) 
 
 func (d *snapshotDoc) fill(s fsm.SnapshotSummary) {
 	p := s.Position
-	d.Bytes, d.Index, d.Batch, d.Versions = s.Bytes, p.Index, p.Batch, len(s.Versions)
+	d.Bytes, d.Index, d.Batch, d.Versions = s.Bytes, p.Index, p.Batch, s.Versions
 	d.Lineage, d.Root, d.Header, d.Heads = hex.EncodeToString(p.Lineage[:]), hex.EncodeToString(p.Root[:]), hex.EncodeToString(s.HeaderHash[:]), s.Heads
 	d.Leaves, d.Sessions, d.Open = s.Leaves, s.Sessions, s.Open
 	if s.SHA256 != ([32]byte{}) {

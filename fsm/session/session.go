@@ -393,14 +393,6 @@ func (t *Table) Reverted(id, sequence uint64) bool {
 	return known && slices.ContainsFunc(t.reverted[i].ranges, func(r Range) bool { return r.From <= sequence && sequence <= r.To })
 }
 
-// RevertedRanges returns the sequence numbers of a session that rollbacks removed.
-func (t *Table) RevertedRanges(id uint64) []Range {
-	if i, known := t.revertedIndex(id); known {
-		return slices.Clone(t.reverted[i].ranges)
-	}
-	return nil
-}
-
 // merge adds a range to sorted, disjoint ones, and joins ranges that touch. It never writes the old slice, which a
 // capture may read.
 func merge(ranges []Range, add Range) []Range {
