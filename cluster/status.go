@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
-	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // A status is a snapshot for people and metrics; nothing decides by it.
@@ -49,7 +48,6 @@ type Status struct {
 	InFlight     int64  // admitted transitions without an outcome
 	Slowed       string // why this node, which leads, slows intake; empty if it does not
 	SlowedTotal  uint64 // transitions refused for that, since the start
-	Position     fsm.Position
 	Peers        []PeerStatus
 }
 
@@ -59,7 +57,7 @@ func (n *Node) Status() Status {
 		NodeID: n.cfg.NodeID, State: n.raft.State().String(), Accepting: n.accepting(), Term: n.raft.CurrentTerm(),
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.machine.AppliedIndex(),
 		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
-		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(), Position: n.machine.Position(),
+		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(),
 	}
 	s.Memory = n.amnesia.problem()
 	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.diskWatch.stalledFor.Load())

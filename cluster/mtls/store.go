@@ -53,7 +53,6 @@ type Store struct {
 
 // Status describes a store to people and metrics.
 type Status struct {
-	Identity Identity
 	NotAfter time.Time // of the certificate in use
 	Reloads  uint64    // how often new material was taken
 	// Failure says why the files as they are now are not in use; nil if they are.
@@ -87,7 +86,7 @@ func (s *Store) Status() Status {
 	m := s.current.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Status{Identity: m.identity, NotAfter: m.cert.Leaf.NotAfter, Reloads: s.reloads, Failure: s.failure}
+	return Status{NotAfter: m.cert.Leaf.NotAfter, Reloads: s.reloads, Failure: s.failure}
 }
 
 // Watch looks at the files every interval until ctx ends. It reports changes in

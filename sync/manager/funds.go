@@ -31,7 +31,6 @@ var ErrBudget = errors.New("the L1 budget of the day is spent")
 // Funds are the balance and the expenses of an account that anchors.
 type Funds struct {
 	Kind    cursor.Kind
-	Account [20]byte
 	Balance *big.Int // wei
 	Spent   *big.Int // wei, in the last day, or since this replica started
 	Days    float64  // that the balance lasts at this pace
@@ -95,15 +94,12 @@ func (a *Anchorer) Funds() []Funds {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []Funds
-	for i, signer := range []layer1.Signer{a.l1.config.Submitter, a.l1.config.Prover} {
+	for i, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
 		p := &f.purses[i]
 		if p.Balance() == nil {
 			continue
 		}
-		out = append(out, Funds{
-			Kind: []cursor.Kind{cursor.Commit, cursor.Verify}[i], Account: signer.Address(),
-			Balance: p.Balance(), Spent: p.Spent(), Days: p.Days(time.Now().UnixMilli()),
-		})
+		out = append(out, Funds{Kind: kind, Balance: p.Balance(), Spent: p.Spent(), Days: p.Days(time.Now().UnixMilli())})
 	}
 	return out
 }

@@ -22,7 +22,6 @@ type Held struct {
 	Term     uint64
 	Known    uint64 // highest index that the node knew to be committed
 	Batch    uint64 // newest sealed batch, once the whole log is applied
-	Root     [32]byte
 	Sequence uint64 // newest accepted transition
 	ClockMs  int64  // of the log
 }
@@ -73,7 +72,7 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 	vote, s := o.Vote(), machine.Status()
 	return machine, Held{
 		Node: o.NodeID, Lineage: s.Lineage, Index: max(at, last), Term: vote.Term, Known: vote.Committed,
-		Batch: s.Batch, Root: s.Root, Sequence: s.Heads.Applied, ClockMs: s.ClockMs,
+		Batch: s.Batch, Sequence: s.Heads.Applied, ClockMs: s.ClockMs,
 	}, nil
 }
 

@@ -152,8 +152,6 @@ func (e *Executor) Close(ctx context.Context) error {
 // Stats are the resources that an execution used. They are deterministic: two executions of one input give the same.
 type Stats struct {
 	Transitions  uint32 // executed
-	InputBytes   int
-	OutputBytes  int
 	MemoryBytes  uint64 // linear memory at the end, which is also the peak
 	HashedBlocks uint64 // 64-byte blocks that the host hashed for the guest
 }
@@ -278,8 +276,6 @@ func (x *execution) decodeAndCompare(input []byte) (*Result, error) {
 	}
 	result := &Result{Journal: journal, Diff: x.output[guest.JournalSize:], Stats: Stats{
 		Transitions:  c.header.Transitions,
-		InputBytes:   len(input),
-		OutputBytes:  len(x.output),
 		MemoryBytes:  x.memoryBytes,
 		HashedBlocks: x.hashed,
 	}}

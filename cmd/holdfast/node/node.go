@@ -56,7 +56,6 @@ type Options struct {
 type Replica struct {
 	Machine *fsm.Machine
 	Cluster *cluster.Node
-	Manager *manager.Manager
 }
 
 // Run runs one replica until ctx ends (nil) or a part of it fails.
@@ -168,7 +167,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { return httpAPI.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
 	if o.Ready != nil {
-		o.Ready(&Replica{Machine: machine, Cluster: p.cluster, Manager: p.manager})
+		o.Ready(&Replica{Machine: machine, Cluster: p.cluster})
 	}
 
 	select {

@@ -33,7 +33,6 @@ type Executor interface {
 
 // Replayed is the result of executing a mismatch again.
 type Replayed struct {
-	Task  *zkvm.Task
 	Right Side
 	// Stated and Again are how the answer in the file, and the one of this execution, differ from what the replica sealed:
 	// a *zkvm.DivergenceError, a *zkvm.RefusalError, or nil where they do not.
@@ -57,7 +56,7 @@ func Replay(ctx context.Context, executor Executor, m *Mismatch) (*Replayed, err
 	if _, diverged := errors.AsType[*zkvm.DivergenceError](again); again != nil && !diverged && !refused {
 		return nil, again
 	}
-	r := &Replayed{Task: task, Again: again, Stated: task.Judge(m.Stated()), SameProgram: programID(task.Header.ProgramVersion) == m.Program}
+	r := &Replayed{Again: again, Stated: task.Judge(m.Stated()), SameProgram: programID(task.Header.ProgramVersion) == m.Program}
 	r.Right = SideNeither
 	switch {
 	case again == nil:
