@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	peerv1 "github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -56,9 +56,6 @@ type Config struct {
 	TLS *mtls.Store
 	// Insecure allows plaintext beyond loopback.
 	Insecure bool
-	// Lineage, if not zero, is the lineage that the data directory must have. A first leader's genesis uses it instead of a
-	// random one.
-	Lineage [16]byte
 	// Genesis is the genesis that the first leader commits; its lineage and time are set by the node. Limits that are all 0
 	// take command.DefaultLimits.
 	Genesis command.Genesis
@@ -303,7 +300,7 @@ func (c Config) raftConfig() *raft.Config {
 func (c Config) storageConfig() storage.Config {
 	s := c.Seams
 	return storage.Config{
-		DataDir: c.DataDir, NodeID: c.NodeID, Cluster: c.Cluster, Lineage: c.Lineage, LogStore: c.LogStore, OnFatal: c.OnFatal,
+		DataDir: c.DataDir, NodeID: c.NodeID, Cluster: c.Cluster, LogStore: c.LogStore, OnFatal: c.OnFatal,
 		DiskReserve: c.DiskReserve, DiskBudget: c.DiskBudget, LogBudget: c.LogBudget,
 		Seams: storage.Seams{LogStore: s.LogStore, Stable: s.Stable, Snapshots: s.Snapshots, WrapLogStore: s.WrapLogStore, Space: s.Space},
 	}

@@ -183,7 +183,6 @@ func TestForeignDirectories(t *testing.T) {
 	}
 	good := r.cfg
 	for what, change := range map[string]func(*Config){
-		"lineage": func(c *Config) { c.Lineage = [16]byte{1} },
 		"cluster": func(c *Config) { c.Cluster = "another" },
 		"node id": func(c *Config) { c.NodeID = "z"; c.Peers = []Peer{{ID: "z", Addr: c.Bind}} },
 	} {

@@ -209,10 +209,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 		return err
 	}
 	g := n.cfg.Genesis
-	g.Lineage = n.cfg.Lineage
-	if g.Lineage == ([16]byte{}) {
-		_, _ = rand.Read(g.Lineage[:]) // never fails
-	}
+	_, _ = rand.Read(g.Lineage[:]) // never fails
 	n.clock.awaitVoters(ctx, n.statuses.presenceLimit())
 	g.TimeMs = n.TimeMs()
 	result, err := n.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))

@@ -22,7 +22,7 @@ type lineageGuard struct {
 // current returns the lineage that this node states in a hello.
 func (lg *lineageGuard) current() [16]byte {
 	n := lg.node
-	return cmp.Or(n.machine.Position().Lineage, n.dir.Lineage(), n.cfg.Lineage)
+	return cmp.Or(n.machine.Position().Lineage, n.dir.Lineage())
 }
 
 // learn records the lineage once the state machine knows it.
@@ -31,11 +31,7 @@ func (lg *lineageGuard) learn() {
 	for n.life.Err() == nil {
 		index := n.machine.AppliedIndex()
 		if lineage := n.machine.Position().Lineage; lineage != ([16]byte{}) {
-			err := errors.Join(n.dir.SetInitialized(), n.dir.SetLineage(lineage))
-			if err == nil && n.cfg.Lineage != ([16]byte{}) && n.cfg.Lineage != lineage {
-				err = storage.OtherLineage("state", n.cfg.Lineage, lineage)
-			}
-			if err != nil {
+			if err := errors.Join(n.dir.SetInitialized(), n.dir.SetLineage(lineage)); err != nil {
 				n.fatal(err)
 			}
 			return

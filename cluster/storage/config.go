@@ -11,7 +11,6 @@ const (
 // Config names a directory's owner and sets its limits. cluster.Config explains the fields, and has their defaults.
 type Config struct {
 	DataDir, NodeID, Cluster           string
-	Lineage                            [16]byte
 	LogStore                           string
 	DiskReserve, DiskBudget, LogBudget uint64
 	OnFatal                            func(error)

@@ -198,9 +198,6 @@ func (d *Directory) readVersion(cfg Config) (named bool, err error) {
 	case cfg.LogStore != "" && r.LogStore != cfg.LogStore:
 		return false, fmt.Errorf("cluster: %s was written with log store %q, configured is %q", d.Path, r.LogStore, cfg.LogStore)
 	}
-	if theirs := r.lineage(); cfg.Lineage != ([16]byte{}) && theirs != ([16]byte{}) && theirs != cfg.Lineage {
-		return false, OtherLineage(d.Path, cfg.Lineage, theirs)
-	}
 	return r.NodeID != "", nil
 }
 
