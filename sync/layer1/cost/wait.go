@@ -4,8 +4,6 @@ package cost
 // never turn a decision to send into one to wait.
 
 import (
-	"errors"
-	"fmt"
 	"math/big"
 	"slices"
 )
@@ -23,18 +21,6 @@ type Limits struct {
 	// Patience sets the accepted blob fee while there is no lag, as a share of recent blocks in thousandths: 250 waits for a
 	// fee as low as in the cheapest quarter of them. The share rises with the lag, to 1000 at a limit.
 	Patience uint64
-}
-
-// Validate reports everything that is wrong with the limits.
-func (l *Limits) Validate() error {
-	var errs []error
-	if l.AgeMs < 0 {
-		errs = append(errs, fmt.Errorf("age limit of %d ms", l.AgeMs))
-	}
-	if l.Patience > 1000 {
-		errs = append(errs, fmt.Errorf("patience of %d thousandths", l.Patience))
-	}
-	return errors.Join(errs...)
 }
 
 // smallPart says when a commit's blobs are too cheap to wait for: when they cost at most a tenth of the rest.

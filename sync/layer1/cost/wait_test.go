@@ -85,16 +85,6 @@ func TestDecideIsMonotone(t *testing.T) {
 	})
 }
 
-func TestLimitsReportEverything(t *testing.T) {
-	bad := cost.Limits{AgeMs: -1, Patience: 1001}
-	if err := bad.Validate(); err == nil || len(err.(interface{ Unwrap() []error }).Unwrap()) != 2 {
-		t.Fatalf("got %v", err)
-	}
-	if err := (&cost.Limits{}).Validate(); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // EIP-7623: no transaction pays less than 10 gas per token of its call data.
 func TestTransactionPaysTheFloor(t *testing.T) {
 	data := append(make([]byte, 1000), 1, 2, 3)
