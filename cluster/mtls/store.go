@@ -78,9 +78,6 @@ func Open(dir string) (*Store, error) {
 // Identity returns the identity of these credentials.
 func (s *Store) Identity() Identity { return s.current.Load().identity }
 
-// Units returns the organizational units of the certificate in use.
-func (s *Store) Units() []string { return s.current.Load().cert.Leaf.Subject.OrganizationalUnit }
-
 // Status returns the store's state.
 func (s *Store) Status() Status {
 	m := s.current.Load()

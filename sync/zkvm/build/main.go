@@ -97,11 +97,7 @@ func describe(ctx context.Context, program []byte) (zkvm.Manifest, error) {
 // target is what the guest is built for: settings of the go command, and flags of its build.
 type target struct{ env, flags []string }
 
-var (
-	wasip1 = target{env: []string{"GOOS=wasip1", "GOARCH=wasm", "GOWASM="}, flags: []string{"-ldflags=-s -w -buildid="}}
-	// mipsle is for provers that execute MIPS.
-	mipsle = target{env: []string{"GOOS=linux", "GOARCH=mipsle", "GOMIPS=softfloat"}, flags: []string{"-ldflags=-s -w -buildid="}}
-)
+var wasip1 = target{env: []string{"GOOS=wasip1", "GOARCH=wasm", "GOWASM="}, flags: []string{"-ldflags=-s -w -buildid="}}
 
 func compileWasm(ctx context.Context) ([]byte, error) { return build(ctx, wasip1) }
 

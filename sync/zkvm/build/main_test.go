@@ -85,6 +85,7 @@ func TestGenerateWritesTheArtifacts(t *testing.T) {
 
 // The guest stays free of anything that linux/mipsle, which provers execute, could not do.
 func TestGuestBuildsForMIPSProvers(t *testing.T) {
+	mipsle := target{env: []string{"GOOS=linux", "GOARCH=mipsle", "GOMIPS=softfloat"}, flags: []string{"-ldflags=-s -w -buildid="}}
 	program, err := build(t.Context(), mipsle)
 	if err != nil {
 		t.Fatal(err)

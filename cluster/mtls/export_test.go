@@ -1,0 +1,4 @@
+package mtls
+
+// Units returns the organizational units of the certificate in use.
+func (s *Store) Units() []string { return s.current.Load().cert.Leaf.Subject.OrganizationalUnit }
