@@ -193,7 +193,7 @@ func (c Config) Validate() error {
 	if d.Seams.Transport == nil && d.Listener == nil {
 		if _, _, err := net.SplitHostPort(d.Bind); err != nil {
 			bad("bind address %q: %w", d.Bind, err)
-		} else if d.TLS == nil && !d.Insecure && !isLoopback(d.Bind) {
+		} else if d.TLS == nil && !d.Insecure && !IsLoopback(d.Bind) {
 			errs = append(errs, fmt.Errorf("%w: bind to loopback or allow it explicitly (bind address %q)", ErrPlaintext, d.Bind))
 		}
 	}
@@ -274,7 +274,8 @@ func (c Config) peer(id string) Peer {
 	return Peer{}
 }
 
-func isLoopback(addr string) bool {
+// IsLoopback reports whether the host of a host:port is localhost or a loopback address.
+func IsLoopback(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	return err == nil && (host == "localhost" || net.ParseIP(host).IsLoopback())
 }

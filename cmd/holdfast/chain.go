@@ -60,11 +60,11 @@ func (f *chainFlags) open(ctx context.Context, a *app, needContract bool) (*laye
 	if _, err := config.ParseAddress(cfg.L1.Contract); needContract && err != nil {
 		return nil, nil, usage("--contract %v", err)
 	}
-	urls, err := node.L1URLs(cfg)
+	clientCfg, err := node.L1ClientConfig(cfg)
 	if err != nil {
 		return nil, nil, usage("--l1 or the configuration: %v", err)
 	}
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: urls, ChainID: cfg.L1.ChainID, Quorum: cfg.L1.Quorum, Timeout: cfg.L1.RequestTimeout})
+	client, err := layer1.NewClient(clientCfg)
 	if err != nil {
 		return nil, nil, usage("--l1: %v", err)
 	}

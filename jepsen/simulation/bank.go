@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // The contract holds the funds of the import and the deposits, less the withdrawals that it paid. It pays a
@@ -167,7 +168,7 @@ func newTraders(setup []command.Transition) traders {
 
 // makeDeposits makes deposits until ctx ends: to existing accounts, and to addresses that get an account by the deposit.
 func (s *simulation) makeDeposits(ctx context.Context) {
-	for sleep(ctx, s.random.upTo(600*time.Millisecond)) {
+	for harness.Sleep(ctx, s.random.upTo(600*time.Millisecond)) {
 		d := cursor.Deposit{Asset: uint32(1 + s.random.below(len(s.traders.assets))), Amount: uint64(s.random.below(1_000_000_000))}
 		d.Token = s.traders.assets[d.Asset]
 		if d.Address = s.traders.accounts[s.random.below(len(s.traders.accounts))]; s.random.chance(40) {
@@ -195,7 +196,7 @@ func (s *simulation) withdrawal(t *command.Transition) {
 
 // claimWithdrawals claims withdrawals until ctx ends, some of them twice, and repeats the claims that are not paid.
 func (s *simulation) claimWithdrawals(ctx context.Context) {
-	for sleep(ctx, 2*blockTime+s.random.upTo(blockTime)) {
+	for harness.Sleep(ctx, 2*blockTime+s.random.upTo(blockTime)) {
 		v, err := s.chain.read()
 		if err != nil {
 			continue

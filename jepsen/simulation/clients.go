@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // A client never gives a transition up and never changes its sequence.
@@ -57,7 +58,7 @@ func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error)
 				return err
 			}
 		}
-		if !sleep(ctx, c.sim.random.upTo(40*time.Millisecond)+time.Millisecond) {
+		if !harness.Sleep(ctx, c.sim.random.upTo(40*time.Millisecond)+time.Millisecond) {
 			return fmt.Errorf("session %d, sequence %d: %w", c.session, c.next, context.Cause(ctx))
 		}
 	}

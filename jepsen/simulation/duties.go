@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // The duties are a small sync/manager: each pass looks at the cursor and the chain and does the next step.
@@ -47,7 +48,7 @@ func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 		if err != nil && !retryable(err) {
 			return err
 		}
-		sleep(ctx, dutyPause)
+		harness.Sleep(ctx, dutyPause)
 	}
 	return ctx.Err()
 }

@@ -33,16 +33,6 @@ func await(limit time.Duration, condition func() bool) bool {
 	return true
 }
 
-// sleep waits for d, and reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
-
 // within ends the run unless check succeeds within limit. It reports whether the run goes on.
 func (s *simulation) within(limit time.Duration, what string, check func() error) bool {
 	for began := time.Now(); s.checks.err() == nil; time.Sleep(100 * time.Millisecond) {

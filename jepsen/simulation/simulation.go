@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
@@ -146,7 +147,7 @@ func (s *simulation) awaitImportSealed(ctx context.Context) error {
 	for !slices.ContainsFunc(s.replicas, func(r *replica) bool {
 		return r.current().machine.Cursor().Heads().Applied >= uint64(len(s.setup)) && r.current().machine.Status().AllSealed()
 	}) {
-		if !sleep(ctx, 100*time.Millisecond) {
+		if !harness.Sleep(ctx, 100*time.Millisecond) {
 			return fmt.Errorf("the import is not sealed: %s", s.describe())
 		}
 	}
@@ -176,14 +177,14 @@ func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
 }
 
 func (s *simulation) mine(ctx, faulty context.Context) {
-	for sleep(ctx, blockTime) {
+	for harness.Sleep(ctx, blockTime) {
 		s.chain.mine(faulty.Err() == nil)
 	}
 }
 
 // watch checks the invariants after each step.
 func (s *simulation) watch(ctx context.Context) {
-	for sleep(ctx, 20*time.Millisecond) {
+	for harness.Sleep(ctx, 20*time.Millisecond) {
 		for _, r := range s.replicas {
 			s.checks.heads(r.id, r.current().machine)
 			s.checks.notAhead(r.id, r.current().machine)
@@ -195,7 +196,7 @@ func (s *simulation) watch(ctx context.Context) {
 // finish waits until everything is final and compares.
 func (s *simulation) finish(ctx context.Context) error {
 	for !s.settled() {
-		if !sleep(ctx, 100*time.Millisecond) {
+		if !harness.Sleep(ctx, 100*time.Millisecond) {
 			return errors.Join(fmt.Errorf("not settled: %s", s.describe()), s.balanced())
 		}
 	}

@@ -2,8 +2,8 @@ package config
 
 import (
 	"fmt"
-	"net"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/web"
@@ -17,7 +17,7 @@ func (c *Config) mayLeaveLoopback() bool { return c.TLS.Given() || c.Raft.Insecu
 func (c *Config) validateTLS(v *validator) {
 	if c.HTTP.Bind != "" {
 		v.address("http.bind", c.HTTP.Bind, true)
-		if !c.HTTP.TLS && !c.HTTP.Insecure && !loopback(c.HTTP.Bind) {
+		if !c.HTTP.TLS && !c.HTTP.Insecure && !cluster.IsLoopback(c.HTTP.Bind) {
 			v.fault("http.bind", fmt.Sprintf("%q is not loopback: bind to loopback, set http.tls: true, or set http.insecure: true if anybody who reaches that address may read the metrics", c.HTTP.Bind))
 		}
 	}
@@ -52,13 +52,7 @@ func (c *Config) validateTLS(v *validator) {
 }
 
 // HTTPOnLoopback reports whether only this host can reach HTTP.
-func (c *Config) HTTPOnLoopback() bool { return loopback(c.HTTP.Bind) }
-
-func loopback(addr string) bool {
-	host, _, err := net.SplitHostPort(addr)
-	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
-}
+func (c *Config) HTTPOnLoopback() bool { return cluster.IsLoopback(c.HTTP.Bind) }
 
 // RolesOf returns tls.roles in the form of the server's configuration.
 func (c *Config) RolesOf() map[string][]server.Role {

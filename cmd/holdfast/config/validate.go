@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -285,7 +286,7 @@ func (v *validator) address(path, addr string, anywhere bool) {
 		v.fault(path, fmt.Sprintf("%q is not a port", port))
 		return
 	}
-	if !anywhere && !loopback(addr) {
+	if !anywhere && !cluster.IsLoopback(addr) {
 		v.fault(path, fmt.Sprintf("%q is not loopback and there is no TLS: bind to loopback, set tls.directory (`holdfast init --tls` makes one), or set raft.insecure: true if the network is yours alone", addr))
 	}
 }

@@ -95,13 +95,11 @@ func examineDirectory(cfg *config.Config) directory {
 }
 
 func openL1(cfg *config.Config) (*layer1.Client, error) {
-	urls, err := node.L1URLs(cfg)
+	clientCfg, err := node.L1ClientConfig(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return layer1.NewClient(layer1.ClientConfig{
-		Endpoints: urls, ChainID: cfg.L1.ChainID, Quorum: cfg.L1.Quorum, Timeout: cfg.L1.RequestTimeout,
-	})
+	return layer1.NewClient(clientCfg)
 }
 
 // parts runs all parts at the same time, and waits for each at most for limit.

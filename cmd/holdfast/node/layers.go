@@ -175,7 +175,7 @@ func checkChain(ctx context.Context, client *layer1.Client, log *slog.Logger) er
 }
 
 func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
-	urls, err := L1URLs(cfg)
+	clientCfg, err := L1ClientConfig(cfg)
 	if err != nil {
 		return err
 	}
@@ -187,9 +187,8 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("l1.prover_key: %w", err)
 	}
-	client, err := layer1.NewClient(layer1.ClientConfig{
-		Endpoints: urls, ChainID: cfg.L1.ChainID, Quorum: cfg.L1.Quorum, Timeout: cfg.L1.RequestTimeout, Logger: log,
-	})
+	clientCfg.Logger = log
+	client, err := layer1.NewClient(clientCfg)
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)
 	}
@@ -207,7 +206,7 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 		l.l1.DailyBudget = wei(cfg.L1.DailyBudgetGwei)
 	}
 	reader, err := anchor.Open(anchor.Config{
-		Endpoints: urls, ChainID: cfg.L1.ChainID, Contract: cfg.ContractAddress(), Timeout: cfg.L1.RequestTimeout,
+		Endpoints: clientCfg.Endpoints, ChainID: cfg.L1.ChainID, Contract: cfg.ContractAddress(), Timeout: cfg.L1.RequestTimeout,
 	})
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)
@@ -216,19 +215,20 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 	return nil
 }
 
-// L1URLs returns the URLs of l1.endpoints, and reads those that are kept in files or in the environment.
-func L1URLs(cfg *config.Config) ([]string, error) {
-	var urls []string
+func wei(gwei uint64) *big.Int {
+	return new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(1_000_000_000))
+}
+
+// L1ClientConfig converts the section l1 of the configuration, and reads the endpoints that are kept in files or in the
+// environment.
+func L1ClientConfig(cfg *config.Config) (layer1.ClientConfig, error) {
+	out := layer1.ClientConfig{ChainID: cfg.L1.ChainID, Quorum: cfg.L1.Quorum, Timeout: cfg.L1.RequestTimeout}
 	for i, e := range cfg.L1.Endpoints {
 		u, err := e.Resolve()
 		if err != nil {
-			return nil, fmt.Errorf("l1.endpoints[%d]: %w", i, err)
+			return layer1.ClientConfig{}, fmt.Errorf("l1.endpoints[%d]: %w", i, err)
 		}
-		urls = append(urls, u)
+		out.Endpoints = append(out.Endpoints, u)
 	}
-	return urls, nil
-}
-
-func wei(gwei uint64) *big.Int {
-	return new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(1_000_000_000))
+	return out, nil
 }
