@@ -92,9 +92,7 @@ func OpenProcesses(command []string, config Config, log *slog.Logger) (*Processe
 	if err != nil {
 		return nil, err
 	}
-	if config.MemoryBytes == 0 {
-		config.MemoryBytes = DefaultProcessMemoryBytes
-	}
+	config.MemoryBytes = cmp.Or(config.MemoryBytes, DefaultProcessMemoryBytes)
 	p := &Processes{
 		command: command, config: config.withDefaults(), ids: id, log: log, patience: basePatience,
 		alone: make(chan struct{}, 1),
