@@ -53,7 +53,6 @@ type Store struct {
 
 // Status describes a store to people and metrics.
 type Status struct {
-	Identity Identity
 	NotAfter time.Time // of the certificate in use
 	Reloads  uint64    // how often new material was taken
 	// Failure says why the files as they are now are not in use; nil if they are.
@@ -79,15 +78,12 @@ func Open(dir string) (*Store, error) {
 // Identity returns the identity of these credentials.
 func (s *Store) Identity() Identity { return s.current.Load().identity }
 
-// Units returns the organizational units of the certificate in use.
-func (s *Store) Units() []string { return s.current.Load().cert.Leaf.Subject.OrganizationalUnit }
-
 // Status returns the store's state.
 func (s *Store) Status() Status {
 	m := s.current.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Status{Identity: m.identity, NotAfter: m.cert.Leaf.NotAfter, Reloads: s.reloads, Failure: s.failure}
+	return Status{NotAfter: m.cert.Leaf.NotAfter, Reloads: s.reloads, Failure: s.failure}
 }
 
 // Watch looks at the files every interval until ctx ends. It reports changes in

@@ -6,6 +6,7 @@ package zkvm
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,15 +56,9 @@ func (c Config) Validate() error {
 }
 
 func (c Config) withDefaults() Config {
-	if c.MemoryBytes == 0 {
-		c.MemoryBytes = DefaultMemoryBytes
-	}
-	if c.InputBytes == 0 {
-		c.InputBytes = DefaultInputBytes
-	}
-	if c.Concurrency == 0 {
-		c.Concurrency = DefaultConcurrency
-	}
+	c.MemoryBytes = cmp.Or(c.MemoryBytes, DefaultMemoryBytes)
+	c.InputBytes = cmp.Or(c.InputBytes, DefaultInputBytes)
+	c.Concurrency = cmp.Or(c.Concurrency, DefaultConcurrency)
 	return c
 }
 
@@ -152,8 +147,6 @@ func (e *Executor) Close(ctx context.Context) error {
 // Stats are the resources that an execution used. They are deterministic: two executions of one input give the same.
 type Stats struct {
 	Transitions  uint32 // executed
-	InputBytes   int
-	OutputBytes  int
 	MemoryBytes  uint64 // linear memory at the end, which is also the peak
 	HashedBlocks uint64 // 64-byte blocks that the host hashed for the guest
 }
@@ -278,8 +271,6 @@ func (x *execution) decodeAndCompare(input []byte) (*Result, error) {
 	}
 	result := &Result{Journal: journal, Diff: x.output[guest.JournalSize:], Stats: Stats{
 		Transitions:  c.header.Transitions,
-		InputBytes:   len(input),
-		OutputBytes:  len(x.output),
 		MemoryBytes:  x.memoryBytes,
 		HashedBlocks: x.hashed,
 	}}
