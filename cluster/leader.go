@@ -125,7 +125,7 @@ func (ls *leadership) endTenure(t *tenure) {
 func (ls *leadership) lead(ctx context.Context, term uint64) {
 	n := ls.node
 	for {
-		err := ls.beginTenure(ctx, term)
+		err := ls.openTerm(ctx, term)
 		if err == nil {
 			break
 		}
@@ -167,8 +167,8 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	}
 }
 
-// beginTenure commits the term marker, and begins a history if there is none. Then this node may take writes.
-func (ls *leadership) beginTenure(ctx context.Context, term uint64) error {
+// openTerm commits the term marker, and begins a history if there is none. Then this node may take writes.
+func (ls *leadership) openTerm(ctx context.Context, term uint64) error {
 	if err := ls.commitMarker(ctx, term); err != nil {
 		return err
 	}
