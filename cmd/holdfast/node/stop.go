@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // A replica stops when its context ends, which is a clean end, or when one of its parts fails for good. The first of
@@ -21,7 +22,13 @@ import (
 func fatalHandler(log *slog.Logger, stop context.CancelCauseFunc) func(error) {
 	var once sync.Once
 	return func(err error) {
-		once.Do(func() { log.Error("replica is broken and stops", "error", err) })
+		once.Do(func() {
+			attrs := []any{"error", err}
+			if p, ok := errors.AsType[*fsm.PoisonError](err); ok && p.Stack != "" {
+				attrs = append(attrs, "stack", p.Stack)
+			}
+			log.Error("replica is broken and stops", attrs...)
+		})
 		stop(&fatalError{err})
 	}
 }
