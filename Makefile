@@ -30,7 +30,7 @@ build: ## bin/holdfast, a static binary
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
-test: ## unit, property and process tests; those of .ci/slow only with CI=true
+test: ## unit, property and cluster tests; those of .ci/slow only with CI=true
 	$(GO) test -timeout 40m $(if $(CI),,$(QUICK)) ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
 
 test-full: ## everything else: slow tests, race detector, generated files, alert rules, fuzzing, drills; installs what it needs
