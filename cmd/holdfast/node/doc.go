@@ -3,7 +3,7 @@
 //
 //	cfg := config.Default() // one replica, no L1
 //	err := node.Run(ctx, node.Options{Config: &cfg, Logger: log, Ready: func(r *node.Replica) {
-//		// the API serves; r has the state machine, the Raft node and the manager
+//		// the API serves; r has the state machine and the Raft node
 //	}})
 //
 // The package's example runs this. To learn the code, read [Run] from top to bottom, beside the story below.
