@@ -6,6 +6,7 @@ package process_test
 // page gives in words, such as stopping a node.
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -162,16 +163,21 @@ func TestLostCluster(t *testing.T) {
 	c.checkRecovered(l)
 }
 
-// damageLog flips a bit in each byte of an eighth of the replica's raft.db.
+// damageLog flips a bit in the first entry of the replica's log, which has the members' addresses.
 func (r *replica) damageLog(t *testing.T) {
 	t.Helper()
-	path := filepath.Join(r.dir, "data", "raft.db")
-	b, err := os.ReadFile(path)
-	must(t, err)
-	for i := range len(b) / 8 {
-		b[len(b)/2+i] ^= 0x10
+	segments, err := filepath.Glob(filepath.Join(r.dir, "data", "*", "*.wal"))
+	if err != nil || len(segments) == 0 {
+		t.Fatalf("found the log's files %v: %v", segments, err)
 	}
-	must(t, os.WriteFile(path, b, 0o600))
+	b, err := os.ReadFile(segments[0])
+	must(t, err)
+	at := bytes.Index(b, []byte("127.0.0.1:"))
+	if at < 0 {
+		t.Fatalf("%s has no address", segments[0])
+	}
+	b[at] ^= 0x10
+	must(t, os.WriteFile(segments[0], b, 0o600))
 }
 
 // By deploy/runbooks/corrupted-node.md a damaged log is reported, and the node comes back under load. Nothing acknowledged
