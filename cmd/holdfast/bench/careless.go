@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // Careless clients take memory, and the replicas must get it back. Each replica is sampled while the clients come and go. It
@@ -128,7 +129,7 @@ func takeSamples(ctx context.Context, r *rig, every time.Duration, to io.Writer)
 		return nil, fmt.Errorf("write samples: %w", err)
 	}
 	start := time.Now()
-	for pause(ctx, every); ctx.Err() == nil; pause(ctx, every) {
+	for harness.Sleep(ctx, every) && ctx.Err() == nil {
 		if ended := r.failure(); ended != nil {
 			return nil, ended
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -79,7 +80,7 @@ func carelessClients(ctx context.Context, replicas []devnet.Endpoint) map[string
 						ends[kind.name][end]++
 					}
 				})
-				pause(ctx, kind.every)
+				harness.Sleep(ctx, kind.every)
 			}
 		})
 	}
@@ -212,7 +213,7 @@ func slowWatcher(ctx context.Context, conn *grpc.ClientConn) error {
 	watch, err := pb.NewSequencerServiceClient(conn).WatchFills(ctx, &pb.WatchFillsRequest{})
 	for err == nil {
 		if _, err = watch.Recv(); err == nil {
-			pause(ctx, time.Second)
+			harness.Sleep(ctx, time.Second)
 		}
 	}
 	if ctx.Err() != nil {

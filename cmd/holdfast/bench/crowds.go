@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/devnet"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -110,7 +111,9 @@ func (c crowdClient) listen(ctx context.Context, method string, req any, rest ti
 	for err == nil && ctx.Err() == nil {
 		if err = stream.RecvMsg(new(wire.Raw)); err == nil {
 			c.served.Add(1)
-			pause(ctx, rest)
+			if rest > 0 { // a reader at full speed sets no timers
+				harness.Sleep(ctx, rest)
+			}
 		}
 	}
 	if errors.Is(err, io.EOF) {

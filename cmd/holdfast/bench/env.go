@@ -37,14 +37,3 @@ type OptionError struct{ text string }
 func (e *OptionError) Error() string { return e.text }
 
 func badOption(format string, args ...any) error { return &OptionError{fmt.Sprintf(format, args...)} }
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}

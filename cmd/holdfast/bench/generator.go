@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/latency"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -193,7 +194,7 @@ type measurement struct {
 
 // measure waits for the end of the warm-up, and then measures until ctx ends.
 func (g *generator) measure(ctx context.Context, measuring *atomic.Bool, tallies []*tally) (*measurement, error) {
-	pause(ctx, g.options.Warmup)
+	harness.Sleep(ctx, g.options.Warmup)
 	before, err := g.rig.processorTime()
 	if err != nil {
 		return nil, err
@@ -352,7 +353,7 @@ func (g *generator) settle(ctx context.Context, limit time.Duration) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not everything was final after %v (--settle)", limit))
 	defer cancel()
 	age := config.Default().Batches.MaxAge
-	pause(ctx, 2*age)
+	harness.Sleep(ctx, 2*age)
 	for {
 		heads, err := g.heads(ctx)
 		if ctx.Err() != nil {
@@ -364,7 +365,7 @@ func (g *generator) settle(ctx context.Context, limit time.Duration) error {
 		if heads.GetSealed() > 0 && heads.GetFinalized() == heads.GetSealed() {
 			return nil
 		}
-		pause(ctx, age)
+		harness.Sleep(ctx, age)
 	}
 }
 

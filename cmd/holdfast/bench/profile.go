@@ -18,6 +18,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 )
 
 // processorTime is the processor time used so far.
@@ -105,7 +107,7 @@ func (r *rig) profile(ctx context.Context, dir string, during time.Duration) (wa
 			if err := pprof.StartCPUProfile(w); err != nil {
 				return err
 			}
-			pause(ctx, time.Duration(seconds)*time.Second)
+			harness.Sleep(ctx, time.Duration(seconds)*time.Second)
 			pprof.StopCPUProfile()
 			return nil
 		})
