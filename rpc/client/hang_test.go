@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"context"
-	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -34,23 +33,10 @@ func (h *hangingReplica) SubmitOne(ctx context.Context, req *pb.SubmitOneRequest
 
 // A replica that hangs costs one try, not the whole call, even if a dial option sets another service config.
 func TestAReplicaThatHangsCostsOneTry(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	h := &hangingReplica{}
-	server := grpc.NewServer()
-	pb.RegisterSequencerServiceServer(server, h)
-	go func() { _ = server.Serve(listener) }()
-	defer server.Stop()
-	c, err := client.New(client.Config{
-		Endpoints: []string{listener.Addr().String()}, TryTimeout: 50 * time.Millisecond,
-		DialOptions: []grpc.DialOption{grpc.WithDefaultServiceConfig(`{}`)},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
+	c, _ := clientOfFake(t, client.Config{
+		TryTimeout: 50 * time.Millisecond, DialOptions: []grpc.DialOption{grpc.WithDefaultServiceConfig(`{}`)},
+	}, &pb.SequencerService_ServiceDesc, h)
 	s := c.ResumeSession(client.SessionState{ID: 7, Next: 3})
 	mustAccept(t, s, bid(100, 5, 77))
 	if h.calls.Load() < 2 || !h.deadline.Load() || s.State().Next != 4 {

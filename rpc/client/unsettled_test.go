@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -101,21 +100,8 @@ func (l *lossyReplica) session(t *testing.T) (s *client.Session, stop func()) {
 func (l *lossyReplica) sessionWith(t *testing.T, cfg client.Config) (s *client.Session, stop func()) {
 	t.Helper()
 	l.orders = map[uint64]uint64{}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := grpc.NewServer()
-	pb.RegisterSequencerServiceServer(server, l)
-	go func() { _ = server.Serve(listener) }()
-	t.Cleanup(server.Stop)
-	cfg.Endpoints = []string{listener.Addr().String()}
-	c, err := client.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c.ResumeSession(client.SessionState{ID: 7, Next: 1}), server.Stop
+	c, stop := clientOfFake(t, cfg, &pb.SequencerService_ServiceDesc, l)
+	return c.ResumeSession(client.SessionState{ID: 7, Next: 1}), stop
 }
 
 var errCut = status.Error(codes.Unavailable, "cut")

@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"errors"
-	"net"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -47,25 +46,13 @@ func (q *quietReplica) WatchFills(req *pb.WatchFillsRequest, stream grpc.ServerS
 
 // A watch that loses its replica before any fill still resumes from a mark, and misses no fill in between.
 func TestWatchFillsResumesBeforeTheFirstFill(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	q := &quietReplica{
 		began:  &pb.FillMark{Lineage: make([]byte, 16), Index: 7, Offset: ^uint32(0)},
 		passed: &pb.FillMark{Lineage: make([]byte, 16), Index: 8, Offset: 3},
 	}
-	server := grpc.NewServer()
-	pb.RegisterSequencerServiceServer(server, q)
-	go func() { _ = server.Serve(listener) }()
-	defer server.Stop()
-	c, err := client.New(client.Config{Endpoints: []string{listener.Addr().String()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
+	c, _ := clientOfFake(t, client.Config{}, &pb.SequencerService_ServiceDesc, q)
 	ready := 0
-	err = c.WatchFills(within(t, time.Minute), 0, nil, func() { ready++ }, func(m *pb.FillMark, f *pb.Fill) error {
+	err := c.WatchFills(within(t, time.Minute), 0, nil, func() { ready++ }, func(m *pb.FillMark, f *pb.Fill) error {
 		if m.GetIndex() != 9 || f.GetSize() != 5 {
 			t.Errorf("%v at %v", f, m)
 		}
