@@ -295,7 +295,7 @@ reading only. When L1 answers, recover from L1 into a new directory.
 				return err
 			}
 			defer func() { err = errors.Join(err, s.close()) }()
-			plan, err := recovery.PlanDA(cmd.Context(), s.config, [32]byte(b), "")
+			plan, err := recovery.PlanDA(cmd.Context(), s.config, [32]byte(b))
 			if err != nil {
 				return recoveryError(err)
 			}

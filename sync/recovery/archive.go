@@ -22,7 +22,7 @@ import (
 var ErrNoRoot = errors.New("recovery: the archive holds no batch that ends at this root")
 
 // PlanDA plans the recovery of the state with a root from the archive alone.
-func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, error) {
+func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	c.Contract, c.Client, c.TakeOver = nil, nil, nil
 	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
 	r := &p.Report
@@ -38,7 +38,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 	var tip batch.Header
 	var failed error
 	for _, tip = range tips {
-		if err = p.planFromArchive(ctx, all, tip, from); err == nil {
+		if err = p.planFromArchive(ctx, all, tip); err == nil {
 			break
 		}
 		if ctx.Err() != nil {
@@ -61,14 +61,14 @@ func PlanDA(ctx context.Context, c Config, root [32]byte, from string) (*Plan, e
 
 // planFromArchive plans the replay of the history that ends at tip. If the archive lacks a batch of it, the replay needs a
 // checkpoint of that batch or a later one.
-func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header, from string) error {
+func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header) error {
 	var broken error
 	p.chain.wanted, p.chain.genesis, broken = walkParents(ctx, p.config.Set.Archive(), all, tip)
 	if broken != nil && !errors.Is(broken, da.ErrAbsent) {
 		return broken
 	}
 	p.chain.unknown, p.starts = p.chain.wanted[0].Number-1, nil
-	err := p.chooseStarts(ctx, from)
+	err := p.chooseStarts(ctx, "")
 	if broken == nil {
 		return err
 	}

@@ -142,7 +142,7 @@ func (w *world) spanOfAll() {
 	if _, err = os.Stat(filepath.Join(out, "0.state")); err != nil {
 		w.t.Errorf("the book as the span's first state: %v", err)
 	}
-	plan, err := recovery.PlanDA(w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "da")), w.m.Position().Root, "")
+	plan, err := recovery.PlanDA(w.t.Context(), w.config(filepath.Join(w.t.TempDir(), "da")), w.m.Position().Root)
 	w.check(err)
 	alone, err := plan.Run(w.t.Context())
 	w.check(err)

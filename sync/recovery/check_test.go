@@ -76,7 +76,7 @@ func TestDryRunFindsLostPayloads(t *testing.T) {
 		t.Errorf("with the checkpoint: %v\n%s", err, text)
 	}
 	alone := w.config(filepath.Join(t.TempDir(), "alone"))
-	plan, err = recovery.PlanDA(t.Context(), alone, tip.Header.PostRoot, "")
+	plan, err = recovery.PlanDA(t.Context(), alone, tip.Header.PostRoot)
 	w.check(err)
 	_, err = plan.Run(t.Context())
 	w.check(err)

@@ -3,8 +3,8 @@
 // shorten a recovery, and reads and proves a span of time without touching the cluster ([PlanSpan]).
 //
 //	config := recovery.Config{Set: providers, Genesis: genesis, Directory: dir, Cluster: voters}
-//	plan, err := recovery.PlanDA(ctx, config, root, "") // with an L1: PlanL1
-//	report, err := plan.Run(ctx)                        // dir is a node's data directory now
+//	plan, err := recovery.PlanDA(ctx, config, root) // with an L1: PlanL1
+//	report, err := plan.Run(ctx)                    // dir is a node's data directory now
 //
 // The package's example runs this.
 //

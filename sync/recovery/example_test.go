@@ -34,7 +34,7 @@ func Example() {
 			Cluster: "holdfast", LogStore: storage.StoreBoltDB, Peers: []cluster.Peer{{ID: "node1", Addr: "127.0.0.1:7101"}},
 		},
 	}
-	plan := must(recovery.PlanDA(ctx, config, sealed.Header.PostRoot, "")) // with an L1: PlanL1
+	plan := must(recovery.PlanDA(ctx, config, sealed.Header.PostRoot)) // with an L1: PlanL1
 	report := must(plan.Run(ctx))
 	fmt.Println("batch", report.Batch, "from", report.From, "under a new lineage:", report.Lineage != report.OldLineage)
 	// Output: batch 1 from genesis under a new lineage: true

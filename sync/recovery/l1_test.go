@@ -449,7 +449,7 @@ func TestLossIsStated(t *testing.T) {
 	// Without an L1 the submitter is unknown. The report names the signer, and does not call it the leader.
 	three, err := w.m.Sealed(3)
 	w.check(err)
-	plan, err := recovery.PlanDA(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), three.Header.PostRoot, "")
+	plan, err := recovery.PlanDA(t.Context(), w.config(filepath.Join(t.TempDir(), "data")), three.Header.PostRoot)
 	w.check(err)
 	r, err = plan.Run(t.Context())
 	w.check(err)

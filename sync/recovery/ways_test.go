@@ -55,7 +55,7 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	w.check(os.WriteFile(filepath.Join(w.archive, da.ObjectName(forged.Hash())), object, 0o600))
 
 	c := w.config(filepath.Join(t.TempDir(), "data"))
-	plan, err := recovery.PlanDA(t.Context(), c, b.Header.PostRoot, "")
+	plan, err := recovery.PlanDA(t.Context(), c, b.Header.PostRoot)
 	w.check(err)
 	if plan.Report.Batch != 3 || len(plan.Report.Refused) == 0 {
 		t.Errorf("plan beside a forged header: %+v", plan.Report)
@@ -69,13 +69,13 @@ func TestRecoverFromTheArchiveAlone(t *testing.T) {
 	if !strings.Contains(m.Cursor().Halts()[0].Exit, "recover l1") || len(r.Next) == 0 {
 		t.Errorf("halt %+v, next %q", m.Cursor().Halts()[0], r.Next)
 	}
-	if _, err = recovery.PlanDA(t.Context(), c, [32]byte{1}, ""); !errors.Is(err, recovery.ErrNoRoot) {
+	if _, err = recovery.PlanDA(t.Context(), c, [32]byte{1}); !errors.Is(err, recovery.ErrNoRoot) {
 		t.Errorf("a root of nobody's: %v", err)
 	}
 	parent, err := w.m.Sealed(2)
 	w.check(err)
 	w.check(os.Remove(filepath.Join(w.archive, da.ObjectName(parent.Hash))))
-	if _, err = recovery.PlanDA(t.Context(), c, b.Header.PostRoot, ""); !errors.Is(err, da.ErrAbsent) || !strings.Contains(err.Error(), "batch 2") {
+	if _, err = recovery.PlanDA(t.Context(), c, b.Header.PostRoot); !errors.Is(err, da.ErrAbsent) || !strings.Contains(err.Error(), "batch 2") {
 		t.Errorf("a missing link: %v", err)
 	}
 }
@@ -94,7 +94,7 @@ func TestRecoverFromL1AfterTheArchiveAlone(t *testing.T) {
 	root, dir := w.m.Position().Root, filepath.Join(t.TempDir(), "data")
 	c := w.config(dir)
 	c.Genesis.Limits.RecentVersions = 4
-	plan, err := recovery.PlanDA(t.Context(), c, root, "")
+	plan, err := recovery.PlanDA(t.Context(), c, root)
 	w.check(err)
 	_, err = plan.Run(t.Context())
 	w.check(err)
@@ -141,7 +141,7 @@ func TestHeadersAreReadSideBySide(t *testing.T) {
 		}
 		defer set.Close() //nolint:errcheck // memory
 		began := time.Now()
-		plan, err := recovery.PlanDA(t.Context(), recovery.Config{Set: set, Directory: t.TempDir()}, h.PostRoot, "")
+		plan, err := recovery.PlanDA(t.Context(), recovery.Config{Set: set, Directory: t.TempDir()}, h.PostRoot)
 		if err != nil || plan.Report.Batches != batches {
 			t.Fatalf("%+v, %v", plan, err)
 		}
