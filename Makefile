@@ -3,7 +3,8 @@
 # whose script installs it.
 
 GO      ?= go
-# No binary here keeps debug information, so the compiler need not make it. CI does, to share its cache with checks that set GOFLAGS.
+# No binary here keeps debug information, so the compiler need not make it. CI leaves that flag out: some of its checks set
+# GOFLAGS themselves, and would compile everything a second time.
 GOFLAGS ?= -buildvcs=false $(if $(CI),,-gcflags=all=-dwarf=false)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
 # Without CI: no slow tests, no vet, which lint has, and two packages for each core, because the tests of clusters mostly wait.
