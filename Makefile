@@ -116,10 +116,10 @@ peers: ## etcd, raft stores, trees and codecs beside Holdfast in one run; writes
 
 lint: ## golangci-lint and buf, pinned in .tools/go.mod
 	$(TOOL) golangci-lint run ./...
-	$(TOOL) buf lint
+	$(TOOL) buf lint --config .tools/buf.yaml
 
 generate: ## protobuf, contract artifact and bindings, guest, console; needs Node for the contract and the console
-	$(TOOL) buf generate --template .tools/buf.gen.yaml
+	$(TOOL) buf generate --config .tools/buf.yaml --template .tools/buf.gen.yaml
 	$(TOOL) buf generate --template .tools/openapi/buf.gen.yaml
 	$(GO) generate ./...
 
