@@ -19,17 +19,38 @@
 //
 // # Guest and artifact
 //
-// The program is cmd/guest around sync/zkvm/guest. Two forms of it are committed in program/VERSION/, each packed with zstd
-// beside a manifest with its SHA-256 and the Go version that built it: the wasm module that the executor runs, and the RISC-V
-// executable that the SP1 zkVM proves, with its key. `go generate ./sync/zkvm` rebuilds those of the newest
-// version; a test compares them with the source. Any change to the packages that the guest is made of changes the key, and one
-// that changes results needs a new program version and an activation: the next number in sync/zkvm/guest/version.go and, so
-// that older builds stop, in fsm/version.go. The guests of versions that were in use stay committed, and every batch is
-// executed in the one that its header names.
+// The program is cmd/guest around sync/zkvm/guest. Two forms of it are committed in program/VERSION/, each packed with
+// zstd next to its [Manifest]: the wasm module that the executor runs, and the RISC-V executable that the SP1 zkVM
+// proves, with its key. Every batch is executed in the program that its header names.
 //
 // Stock Go builds both. build/overlay.go and build/translate.go say how its output becomes a program for SP1, and
 // build/SOUNDNESS.md why SP1's prover cannot choose a result. Package rv64im runs that program without SP1; a test compares its
 // output with the executor's. cmd/prover-sp1 runs and proves it in SP1 itself.
+//
+// # Released programs
+//
+// A version is released once its manifests name a commit. Its files never change after that: contracts hold its key, and
+// even a new comment line in a package that the guest links, or another patch release of Go, would give another key.
+//
+//   - `go generate ./sync/zkvm` builds the newest version only while it is unreleased.
+//   - TestReleasedProgramsArePinned holds the hashes, the id and the key of each released version.
+//   - `go run ./sync/zkvm/build reproduce` builds each one again, from the commit and with the Go version in its manifest.
+//   - Today's source must give the same results as every committed program, and refuse the same batches. Tests compare
+//     them on recorded and generated order flows (sp1_test.go) and on random transitions, valid and invalid
+//     (fsm/state/internal/flow).
+//
+// So fsm/state, fsm/tree, fsm/batch, fsm/command and the guest may be edited freely while results stay the same. Such an
+// edit reaches provers with the next version. Other results need a new version.
+//
+// # Adding a program version
+//
+//  1. Raise guest.ProgramVersion, and fsm.Version unless that is still unreleased, so that older builds stop at the
+//     activation.
+//  2. Change the rules for the new version only.
+//  3. Run `make prover`, because only SP1 derives the key, and `go generate ./sync/zkvm`. Until the release, repeat this
+//     after each change to the guest's packages.
+//  4. To release it, add "commit" to both manifests, with the full hash of a commit on the main branch that has these
+//     programs, and add a row to TestReleasedProgramsArePinned.
 //
 // # Executor
 //

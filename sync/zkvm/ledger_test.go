@@ -25,6 +25,7 @@ type ledger struct {
 	tree       *tree.Tree
 	store      *state.TreeStore
 	kind       batch.PayloadKind
+	program    uint32
 	versions   []tree.Version // by batch number
 	batches    []*fsm.SealedBatch
 	normalized []command.Transition
@@ -33,7 +34,7 @@ type ledger struct {
 }
 
 func newLedger(kind batch.PayloadKind) *ledger {
-	l := &ledger{tree: tree.New(tree.Options{}), kind: kind, batches: []*fsm.SealedBatch{nil}}
+	l := &ledger{tree: tree.New(tree.Options{}), kind: kind, program: guest.ProgramVersion, batches: []*fsm.SealedBatch{nil}}
 	l.store = state.NewTreeStore(l.tree, state.NewMapIndex())
 	v, _ := l.tree.Seal()
 	l.versions = []tree.Version{v}
@@ -86,7 +87,7 @@ func (l *ledger) seal() *fsm.SealedBatch {
 		FirstSequence: before.Sequence + 1, LastSequence: after.Sequence,
 		InboxFrom: inbox.Next, InboxTo: consumed.Next, InboxHash: consumed.Hash,
 		WithdrawalsRoot: batch.WithdrawalsRoot(withdrawals),
-		FirstTimeMs:     int64(number), SealTimeMs: int64(number) + 1, ProgramVersion: guest.ProgramVersion,
+		FirstTimeMs:     int64(number), SealTimeMs: int64(number) + 1, ProgramVersion: l.program,
 	}
 	if number > 1 {
 		h.ParentHash = l.batches[number-1].Header.Hash()

@@ -1,11 +1,7 @@
 package zkvm
 
-// Invariant of this file: the results of a program version never change, and neither does its id. The source builds only the
-// newest version.
-//
-// The bytes depend on more than the guest's behaviour. In a package that the guest links, a new file, a moved line of a linked
-// function, or a new method of a linked type gives other bytes, and so another key for SP1. A contract holds one key for each
-// version. So after a release, other bytes need a new version. Code that the guest does not need belongs in a package above.
+// Invariant of this file: the bytes of a released program never change, because contracts hold the key that SP1 derives
+// from them. The package comment says how the source moves on nevertheless.
 
 import (
 	"crypto/sha256"
@@ -59,6 +55,9 @@ type Manifest struct {
 
 	ID  string `json:"id,omitempty"`  // of the wasm module: see ID
 	Key string `json:"key,omitempty"` // of the executable for SP1: see SP1Key
+
+	// Commit is the Git commit whose source gives these bytes with GoVersion. It is empty until the version is released.
+	Commit string `json:"commit,omitempty"`
 }
 
 // Versions are the program versions that this build has a guest of, ascending.

@@ -2,9 +2,10 @@ package zkvm_test
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -14,14 +15,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/rv64im"
 )
 
-// sp1Program is the committed program for SP1, checked word by word.
-var sp1Program = sync.OnceValues(func() (*rv64im.Program, error) {
-	executable, _, err := zkvm.SP1Program(zkvm.ProgramVersion)
-	if err != nil {
-		return nil, err
-	}
-	return rv64im.Load(executable)
-})
+// sp1Program loads a committed program for SP1, which checks it word by word.
+func sp1Program(version uint32) *rv64im.Program {
+	executable, _, err := zkvm.SP1Program(version)
+	check(err)
+	return must(rv64im.Load(executable))
+}
 
 // agree runs batch n of a ledger in the executor and as SP1 does, and wants journal and diff to be the same bytes.
 func agree(t *testing.T, e *zkvm.Executor, l *ledger, n uint64) {
@@ -31,7 +30,7 @@ func agree(t *testing.T, e *zkvm.Executor, l *ledger, n uint64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := must(sp1Program()).Run(t.Context(), input)
+	run, err := sp1Program(l.program).Run(t.Context(), input)
 	if err != nil {
 		t.Fatalf("batch %d: %v", n, err)
 	}
@@ -51,15 +50,23 @@ func agree(t *testing.T, e *zkvm.Executor, l *ledger, n uint64) {
 		n, result.Stats.Transitions, run.Cycles, result.Stats.HashedBlocks, run.MemoryBytes>>10)
 }
 
-// The program that SP1 proves and the executor's are one: whatever the flow, the same journal and diff.
+// Today's source, the executor's program and the one that SP1 proves give the same journal and diff, in every version.
 func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the race detector makes the interpreter ten times slower, and it shares nothing")
 	}
 	e := executor(t, zkvm.Config{})
+	for _, version := range zkvm.Versions() {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) { agreeOnFlows(t, e, version) })
+	}
+}
+
+func agreeOnFlows(t *testing.T, e *zkvm.Executor, version uint32) {
+	t.Helper()
 	for seed, kind := range []batch.PayloadKind{batch.PayloadTransitions, batch.PayloadDiff} {
 		t.Run(kind.String(), func(t *testing.T) {
 			l, f := newLedger(kind), newTraders(uint64(seed)+21, 12, 2)
+			l.program = version
 			l.applyAll(t, f.setup())
 			l.seal()
 			for _, size := range []int{1, 40, 300} {
@@ -73,6 +80,7 @@ func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 	}
 	t.Run("generated", func(t *testing.T) {
 		l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(5, workload.Options{Accounts: 100, Live: 400}))
+		l.program = version
 		l.applyAll(t, f.Setup())
 		l.seal()
 		l.play(f, 700)
@@ -83,11 +91,16 @@ func TestSP1ProgramAgreesWithTheExecutor(t *testing.T) {
 		check(err)
 		defer func() { check(closeFlow()) }()
 		l := newLedger(batch.PayloadTransitions)
+		l.program = version
 		l.applyAll(t, f.Setup())
 		l.seal()
 		for range 2 {
 			l.play(f, 250)
 			agree(t, e, l, l.seal().Header.Number)
+		}
+		l.play(f, 20_000) // too many for the interpreter
+		if _, err = e.Execute(t.Context(), must(zkvm.InputOf(l, l.seal().Header.Number, deployment))); err != nil {
+			t.Fatal(err)
 		}
 	})
 }
@@ -123,14 +136,23 @@ func TestSP1ProgramRefusesWhatTheGuestRefuses(t *testing.T) {
 		deep.Witness = append(deep.Witness, 2, label)
 	}
 	deep.Witness = append(deep.Witness, bytes.Repeat([]byte{0xff}, 249*32)...)
+	e, program := executor(t, zkvm.Config{}), sp1Program(zkvm.ProgramVersion)
 	for name, bad := range map[string][]byte{"empty": nil, "cut short": input[:len(input)-5], "forged witness": forged, "deep": deep.Append(nil)} {
 		_, refusal := guest.Run(bad, guest.Host{})
-		run, err := must(sp1Program()).Run(t.Context(), bad)
+		run, err := program.Run(t.Context(), bad)
 		if refusal == nil || err != nil {
 			t.Fatalf("%s: the guest says %v, the run %v", name, refusal, err)
 		}
-		if run.Status != 1 || len(run.Output) != 0 || string(run.Messages) != refusal.Error()+"\n" {
-			t.Errorf("%s: status %d, output of %d bytes, message %q; the guest says %v", name, run.Status, len(run.Output), run.Messages, refusal)
+		// The wording is that of the committed programs. The executor decodes an input itself, in today's words.
+		_, err = e.Execute(t.Context(), bad)
+		wasm, ok := errors.AsType[*zkvm.RefusalError](err)
+		if !ok || wasm.Code != guest.CodeOf(refusal) {
+			t.Fatalf("%s: the guest says %v, the executor %v", name, refusal, err)
+		}
+		worded := string(run.Messages) == wasm.Message+"\n" || wasm.Code == guest.CodeInput && len(run.Messages) > 0
+		if run.Status != 1 || len(run.Output) != 0 || !worded {
+			t.Errorf("%s: status %d, output of %d bytes, message %q; the executor says %v",
+				name, run.Status, len(run.Output), run.Messages, err)
 		}
 	}
 }

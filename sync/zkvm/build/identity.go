@@ -34,17 +34,16 @@ func identify(ctx context.Context, a zkvm.Artifact, program []byte, m *zkvm.Mani
 		m.Key = committed.Key
 		return nil
 	}
-	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, prover, "key", "--elf", "/dev/stdin")
-	cmd.Stdin, cmd.Stderr = bytes.NewReader(program), &stderr
-	key, err := cmd.Output()
+	cmd.Stdin = bytes.NewReader(program)
+	key, err := output(cmd)
 	if errors.Is(err, fs.ErrNotExist) {
 		_, err = fmt.Fprintf(stdout, "%s has changed and has no key yet: run `make prover`, then generate again\n", a)
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("derive the key of %s: %w: %s", a, err, bytes.TrimSpace(stderr.Bytes()))
+		return fmt.Errorf("derive the key of %s: %w", a, err)
 	}
-	m.Key = strings.TrimSpace(string(key))
+	m.Key = strings.TrimSpace(key)
 	return nil
 }

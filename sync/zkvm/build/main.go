@@ -1,7 +1,10 @@
 // Command build compiles cmd/guest for the executor (wasip1/wasm) and for the SP1 zkVM (RV64IM), and writes both programs
-// with their manifests into the directory of their program version in sync/zkvm/program. Those of earlier versions stay as
-// they are. Both builds are reproducible: the same source and Go version give the same bytes, in any directory on any machine.
-// It runs as `go generate ./sync/zkvm`.
+// with their manifests into the directory of their program version in sync/zkvm/program. It never writes a released
+// version. Both builds are reproducible: the same source and Go version give the same bytes, in any directory on any
+// machine.
+//
+//	go generate ./sync/zkvm               # builds the newest version, unless it is released
+//	go run ./sync/zkvm/build reproduce    # builds each released version from its commit, and compares
 package main
 
 import (
@@ -10,6 +13,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -24,15 +28,31 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-func main() { os.Exit(run(context.Background(), os.Stdout, os.Stderr)) }
+func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) }
 
-func run(ctx context.Context, stdout, stderr io.Writer) int {
-	dir := filepath.Join("program", strconv.Itoa(zkvm.ProgramVersion))
-	if err := generate(ctx, dir, stdout); err != nil {
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	err := errors.New("usage: build [reproduce]")
+	switch {
+	case len(args) == 0:
+		err = generate(ctx, ".", zkvm.ProgramVersion, stdout)
+	case slices.Equal(args, []string{"reproduce"}):
+		err = reproduceReleased(ctx, stdout)
+	}
+	if errors.Is(err, errReleased) { // `make generate` has nothing to do here, which is no failure
+		_, err = fmt.Fprintln(stdout, err)
+	}
+	if err != nil {
 		_, _ = fmt.Fprintln(stderr, "build:", err) // there is nowhere left to say that it failed
 		return 1
 	}
 	return 0
+}
+
+var errReleased = errors.New("a released program is never rebuilt; `go doc ./sync/zkvm` says how to add a version")
+
+// programDir is the directory of a version's programs and manifests.
+func programDir(root string, version uint32) string {
+	return filepath.Join(root, "program", strconv.FormatUint(uint64(version), 10))
 }
 
 // artifacts are the forms that the guest is committed in, by file name.
@@ -44,8 +64,18 @@ var artifacts = []struct {
 	{zkvm.SP1, compileSP1},
 }
 
-// generate writes the guest's artifacts with their manifests into dir, which it makes.
-func generate(ctx context.Context, dir string, stdout io.Writer) error {
+// generate writes the guest's artifacts with their manifests as a version under root. It refuses a released version.
+func generate(ctx context.Context, root string, version uint32, stdout io.Writer) error {
+	for _, a := range artifacts {
+		committed, err := a.artifact.ReadManifest(version)
+		if err != nil && !errors.Is(err, zkvm.ErrProgramVersion) {
+			return err
+		}
+		if committed.Commit != "" {
+			return fmt.Errorf("program version %d is left unchanged: %w", version, errReleased)
+		}
+	}
+	dir := programDir(root, version)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("directory of the artifacts: %w", err)
 	}
@@ -58,7 +88,7 @@ func generate(ctx context.Context, dir string, stdout io.Writer) error {
 		if err != nil {
 			return err
 		}
-		manifest, err := describe(ctx, program)
+		manifest, err := describe(ctx, program, version)
 		if err != nil {
 			return err
 		}
@@ -83,19 +113,22 @@ func generate(ctx context.Context, dir string, stdout io.Writer) error {
 }
 
 // describe makes the manifest of a program that was built just now.
-func describe(ctx context.Context, program []byte) (zkvm.Manifest, error) {
-	version, err := goCommand(ctx, target{}, "env", "GOVERSION")
+func describe(ctx context.Context, program []byte, version uint32) (zkvm.Manifest, error) {
+	goVersion, err := goCommand(ctx, target{}, "env", "GOVERSION")
 	if err != nil {
 		return zkvm.Manifest{}, err
 	}
 	id := sha256.Sum256(program)
 	return zkvm.Manifest{
-		SHA256: hex.EncodeToString(id[:]), Bytes: len(program), GoVersion: strings.TrimSpace(version), Version: zkvm.ProgramVersion,
+		SHA256: hex.EncodeToString(id[:]), Bytes: len(program), GoVersion: strings.TrimSpace(goVersion), Version: version,
 	}, nil
 }
 
 // target is what the guest is built for: settings of the go command, and flags of its build.
-type target struct{ env, flags []string }
+type target struct {
+	env, flags []string
+	goroot     string // of the toolchain to use; empty for the go command on the PATH
+}
 
 var wasip1 = target{env: []string{"GOOS=wasip1", "GOARCH=wasm", "GOWASM="}, flags: []string{"-ldflags=-s -w -buildid="}}
 
@@ -123,14 +156,37 @@ func build(ctx context.Context, t target, flags ...string) (program []byte, err 
 	return program, nil
 }
 
+// linkToolchain makes a link in dir to the toolchain that t selects, and returns t with that link as its root. The go
+// command refuses an overlay for files in its module cache, which is where it keeps a toolchain that it downloaded.
+func linkToolchain(ctx context.Context, t target, dir string) (target, error) {
+	goroot, err := goCommand(ctx, t, "env", "GOROOT")
+	if err != nil {
+		return t, err
+	}
+	t.goroot = filepath.Join(dir, "goroot")
+	return t, os.Symlink(strings.TrimSpace(goroot), t.goroot)
+}
+
 func goCommand(ctx context.Context, t target, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOFIPS140=off", "GODEBUG=")
-	cmd.Env = append(cmd.Env, t.env...)
+	name := "go"
+	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOFIPS140=off", "GODEBUG=")
+	env = append(env, t.env...)
+	if t.goroot != "" {
+		bin := filepath.Join(t.goroot, "bin")
+		name = filepath.Join(bin, "go")
+		env = append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	}
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Env = env
+	return output(cmd)
+}
+
+// output runs a command and returns its standard output. An error includes its standard error.
+func output(cmd *exec.Cmd) (string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("go %s: %w: %s", args[0], err, bytes.TrimSpace(stderr.Bytes()))
+		return "", fmt.Errorf("%s: %w: %s", cmd, err, bytes.TrimSpace(stderr.Bytes()))
 	}
 	return stdout.String(), nil
 }

@@ -1,9 +1,10 @@
 package main
 
 import (
-	"encoding/json"
+	"errors"
 	"go/parser"
 	"go/token"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -15,22 +16,22 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// The artifacts and their SHA-256 are committed; CI rebuilds and compares.
+// An unreleased program follows the source. Its bytes can be compared only with the Go version that built them.
 func TestCommittedGuestIsWhatTheSourceGives(t *testing.T) {
 	for _, a := range artifacts {
 		t.Run(string(a.artifact), func(t *testing.T) {
-			committed := readManifest(t, filepath.Join("..", "program", strconv.Itoa(zkvm.ProgramVersion)), a.artifact)
-			if committed.GoVersion != runtime.Version() {
-				if os.Getenv("CI") == "true" {
-					t.Fatalf("the committed guest was built by %s, CI has %s", committed.GoVersion, runtime.Version())
-				}
+			committed := manifestIn(t, "..", a.artifact, zkvm.ProgramVersion)
+			switch {
+			case committed.Commit != "":
+				t.Skip("the newest version is released, so the source is compared with it by results")
+			case committed.GoVersion != runtime.Version():
 				t.Skipf("the committed guest was built by %s, this is %s", committed.GoVersion, runtime.Version())
 			}
 			program, err := a.compile(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			built, err := describe(t.Context(), program)
+			built, err := describe(t.Context(), program, zkvm.ProgramVersion)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -39,46 +40,61 @@ func TestCommittedGuestIsWhatTheSourceGives(t *testing.T) {
 			}
 		})
 	}
-	for _, unpack := range []func(uint32) ([]byte, [32]byte, error){zkvm.Program, zkvm.SP1Program} {
-		if _, _, err := unpack(zkvm.ProgramVersion); err != nil {
-			t.Error(err)
-		}
-	}
 }
 
-func readManifest(t *testing.T, dir string, a zkvm.Artifact) (m zkvm.Manifest) {
+func manifestIn(t *testing.T, root string, a zkvm.Artifact, version uint32) zkvm.Manifest {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(dir, a.Manifest()))
+	m, err := readManifest(root, a, version)
 	if err != nil {
-		t.Fatal(err)
-	}
-	if err = json.Unmarshal(b, &m); err != nil {
 		t.Fatal(err)
 	}
 	return m
 }
 
-// generate writes the files that package zkvm embeds and reads.
+func TestGenerateRefusesAReleasedVersion(t *testing.T) {
+	root := t.TempDir()
+	if err := generate(t.Context(), root, 1, io.Discard); !errors.Is(err, errReleased) {
+		t.Errorf("generate: %v", err)
+	}
+	if written, err := os.ReadDir(root); err != nil || len(written) != 0 {
+		t.Errorf("wrote %v, %v", written, err)
+	}
+}
+
+// Today's source builds as the next version, into the files that package zkvm embeds and reads.
 func TestGenerateWritesTheArtifacts(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it builds what TestCommittedGuestIsWhatTheSourceGives has built")
+		t.Skip("it compiles the guest twice")
 	}
-	dir := filepath.Join(t.TempDir(), "program", "1")
+	const next = zkvm.ProgramVersion + 1
+	root := t.TempDir()
 	var out strings.Builder
-	if err := generate(t.Context(), dir, &out); err != nil {
+	if err := generate(t.Context(), root, next, &out); err != nil {
 		t.Fatal(err)
 	}
 	for _, a := range artifacts {
-		manifest := readManifest(t, dir, a.artifact)
-		packed, err := os.ReadFile(filepath.Join(dir, a.artifact.Packed()))
-		if err != nil || len(packed) == 0 || manifest.Bytes <= len(packed) {
-			t.Fatalf("%s: %d bytes packed, manifest %+v, %v", a.artifact, len(packed), manifest, err)
+		m := manifestIn(t, root, a.artifact, next)
+		packed, err := os.ReadFile(filepath.Join(programDir(root, next), a.artifact.Packed()))
+		if err != nil || len(packed) == 0 || m.Bytes <= len(packed) {
+			t.Fatalf("%s: %d bytes packed, manifest %+v, %v", a.artifact, len(packed), m, err)
 		}
-		if c, _ := a.artifact.ReadManifest(zkvm.ProgramVersion); manifest.ID != c.ID || manifest.SHA256 == c.SHA256 && manifest.Key != c.Key {
-			t.Fatalf("%s: %+v has lost the id or the key of %+v", a.artifact, manifest, c)
+		if m.Version != next || m.Commit != "" || (m.ID == m.SHA256) != (a.artifact == zkvm.Wasm) {
+			t.Fatalf("%s: %+v is not the manifest of a new, unreleased version", a.artifact, m)
 		}
-		if !strings.Contains(out.String(), manifest.SHA256) {
+		if !strings.Contains(out.String(), m.SHA256) {
 			t.Fatalf("%s: printed %q", a.artifact, out.String())
+		}
+	}
+}
+
+// A version that is built again keeps its id, and its key while the executable is the same.
+func TestIdentifyKeepsIDAndKey(t *testing.T) {
+	for _, a := range artifacts {
+		want := manifestIn(t, "..", a.artifact, 1)
+		got := zkvm.Manifest{SHA256: want.SHA256, Version: 1}
+		err := identify(t.Context(), a.artifact, nil, &got, io.Discard)
+		if err != nil || got.ID != want.ID || got.Key != want.Key {
+			t.Errorf("%s: %+v has lost the id or the key of %+v: %v", a.artifact, got, want, err)
 		}
 	}
 }

@@ -33,15 +33,15 @@ func compileSP1(ctx context.Context) (executable []byte, err error) {
 		return nil, fmt.Errorf("temporary directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	goroot, err := goCommand(ctx, riscv64, "env", "GOROOT")
+	t, err := linkToolchain(ctx, riscv64, dir)
 	if err != nil {
 		return nil, err
 	}
-	overlay, err := writeOverlay(dir, strings.TrimSpace(goroot))
+	overlay, err := writeOverlay(dir, t.goroot)
 	if err != nil {
 		return nil, err
 	}
-	built, err := build(ctx, riscv64, "-overlay", overlay)
+	built, err := build(ctx, t, "-overlay", overlay)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,6 @@
 package guest
 
 // ProgramVersion is the newest version of the state-transition function in this source, and the version of the guest
-// that is built from it. A replica can execute every version up to it. It executes each batch under the version in the
-// batch's header, which an activation (fsm/command) changes from a certain batch on.
+// that is built from it. The executor runs each batch in the program that the batch's header names. An activation
+// (fsm/command) changes that version from a certain batch on.
 const ProgramVersion = 1
