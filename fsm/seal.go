@@ -123,7 +123,7 @@ func (r *replica) finishSealing() *SealedBatch {
 	r.versions.foldedBelow = s.foldBelow
 	r.versions.kept = append(slices.Clip(r.versions.kept), s.version)
 	r.base, r.leaves = s.after, s.leaves
-	s.sealed.Index = r.index
+	s.sealed.Index, s.sealed.Checksums = r.index, s.sums
 	r.sealed = append(slices.Clip(r.sealed), s.sealed)
 	if len(r.cuts) > 0 {
 		r.startSealing(true)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // The machine keeps a batch's payload while the batch is recent or not finalized. If the version of the finalized batch is not
@@ -24,6 +25,8 @@ type SealedBatch struct {
 	FirstWithdrawal uint64 // index of its first withdrawal, or of the next one if it has none
 
 	Digest [32]byte // of the replicated state outside the root, when the batch was sealed
+
+	Checksums *state.Checksums // of the state after it; nil if the replica does not know them
 }
 
 // Content returns the bytes that are published, and that the header's payload hash covers.

@@ -31,8 +31,9 @@ type sealing struct {
 	kind     batch.PayloadKind
 	before   sealedState
 	after    sealedState
-	derived  bool // from another history's payload, which may be wrong (rederive.go)
-	diffOnly bool // only the net diff is known, not the transitions
+	sums     *state.Checksums // nil if diffOnly, because the native store does not follow a diff
+	derived  bool             // from another history's payload, which may be wrong (rederive.go)
+	diffOnly bool             // only the net diff is known, not the transitions
 
 	foldBelow uint64 // the next value of versionSet.foldedBelow
 
@@ -84,7 +85,7 @@ func (r *replica) cut(clockMs int64) *sealing {
 	s := &sealing{
 		number: number, open: r.open, changes: changes, bytes: bytes, clockMs: clockMs,
 		program: r.programVersion(number), lineage: r.genesis.Lineage, kind: batch.PayloadKind(r.genesis.PayloadKind),
-		before: before, after: sealedState{counters: r.store.Counters(), inbox: r.store.Inbox()},
+		before: before, after: sealedState{counters: r.store.Counters(), inbox: r.store.Inbox()}, sums: new(r.store.Checksums()),
 		foldBelow: r.foldBelow(number), done: make(chan struct{}),
 	}
 	r.cuts = append(r.cuts, s)

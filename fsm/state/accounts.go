@@ -47,6 +47,8 @@ type accounts struct {
 	born  []accountMark
 	moved []balanceMark
 	spill shelf[Balance]
+
+	sum, sealedSum uint64 // Checksums.Funds now, and before the batch
 }
 
 func newAccounts(hash *hashKey) accounts {
@@ -154,10 +156,13 @@ func (s *accounts) setBalance(id uint64, asset uint32, b Balance) {
 		a.marks |= bit
 		s.moved = append(s.moved, balanceMark{i, uint8(p), a.balances[p]})
 	}
+	s.sumBalance(id, asset, a.balances[p], b)
 	a.balances[p] = b
 }
 
 func (s *accounts) spillBalance(id uint64, asset uint32, b Balance) {
+	before, _ := s.spill.get(id, asset)
+	s.sumBalance(id, asset, before, b)
 	if b == (Balance{}) {
 		s.spill.remove(id, asset)
 		return
@@ -180,6 +185,7 @@ func (s *accounts) settle() {
 	}
 	s.clear()
 	s.spill.settle()
+	s.sealedSum = s.sum
 }
 
 // discard ends the batch and takes its changes back.
@@ -194,6 +200,7 @@ func (s *accounts) discard() {
 		a.present, a.address = m.present, m.address
 	}
 	s.spill.discard()
+	s.sum = s.sealedSum
 	s.settle()
 }
 

@@ -96,6 +96,7 @@ func (l *NativeLoader) balance(key, value []byte) error {
 		return ErrCorrupt // no store writes a zero balance
 	}
 	s := &l.n.accounts
+	s.sumBalance(id, asset, Balance{}, b)
 	if l.at == 0 && l.last > 0 {
 		l.at = 1
 	}

@@ -32,6 +32,7 @@ type Native struct {
 	ladders
 	orders    slab[resting]
 	freeOrder uint32
+	ordersSum uint64 // Checksums.Orders
 	byID      table
 	byClient  table
 	touched   []touchedOrder

@@ -176,6 +176,7 @@ func difference(t failer, of *tree.Tree, from, to tree.Version) (diff []tree.Cha
 func (p *pair) compareReads(t failer) {
 	t.Helper()
 	p.compareRecords(t)
+	p.compareChecksums(t)
 	n, ref := p.native, p.ref.store
 	if n.Counters() != ref.Counters() || n.Inbox() != ref.Inbox() || n.Len() != p.ref.index.Len() {
 		t.Fatalf("counters, inbox or the number of orders differ")
@@ -242,6 +243,25 @@ func (p *pair) compareBook(t failer, market uint32, side command.Side) {
 	got, failed := state.Depth(n, market, side, 5)
 	if err != nil || failed != nil || !slices.Equal(got, want) {
 		t.Fatalf("market %d, side %d: depth %+v (%v), want %+v (%v)", market, side, got, failed, want, err)
+	}
+}
+
+// compareChecksums compares the checksums that the native store maintains with a scan of the tree.
+func (p *pair) compareChecksums(t failer) {
+	t.Helper()
+	var want state.Checksums
+	err := state.AscendOrders(p.ref.tree, func(k state.OrderKey, o state.Order) bool {
+		want.Orders += state.OrderWeight(k.Market, k.Side, k.Price, o.Account, o.ClientID) * o.Remaining
+		return true
+	})
+	for _, r := range records(t, p.ref.tree, []byte{4}, nil) {
+		account, asset, keyErr := state.DecodeBalanceKey(r.Key)
+		b, valueErr := state.DecodeBalance(r.Value)
+		err = errors.Join(err, keyErr, valueErr)
+		want.Funds += state.FundsWeight(account, asset) * (b.Available + b.Locked)
+	}
+	if got := p.native.Checksums(); err != nil || got != want {
+		t.Fatalf("checksums %x, a scan gives %x (%v)", got, want, err)
 	}
 }
 

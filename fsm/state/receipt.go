@@ -45,6 +45,8 @@ const (
 	ImportClosed        Code = 30 // the genesis import has ended
 	NotSubmittable      Code = 31 // a client submitted a deposit, but only the L1 queue brings them; set by package fsm
 	StateFull           Code = 32 // the state has its most records, and the transition would add one; set by package fsm
+	LeaseRequired       Code = 33 // only the session of the lease's holder may trade; set by package fsm
+	ClaimDiffers        Code = 34 // the trading core claimed another result, and the transition was undone; set by package fsm
 
 	// StoreFailed marks a receipt without meaning, because the store failed
 	// (Store.Err). It is never replicated.
@@ -57,7 +59,7 @@ var codeNames = [...]string{
 	"insufficient_balance", "overflow", "duplicate_client_id", "would_cross", "unfillable", "no_liquidity",
 	"self_trade", "no_change", "nothing_to_cancel", "invalid_id", "asset_exists", "market_exists",
 	"account_exists", "invalid_decimals", "invalid_market", "invalid_address", "address_mismatch",
-	"inbox_gap", "import_closed", "not_submittable", "state_full",
+	"inbox_gap", "import_closed", "not_submittable", "state_full", "lease_required", "claim_differs",
 }
 
 func (c Code) String() string {

@@ -147,6 +147,7 @@ func (n *Native) occupy(k OrderKey, o Order) uint32 {
 		id: k.ID, account: o.Account, remaining: o.Remaining, clientID: o.ClientID,
 		level: at, owner: owner, feeCap: o.FeeCap, postOnly: o.PostOnly,
 	}
+	n.sumOrder(n.orders.at(i), o.Remaining)
 	n.byID.insert(n.hash.tag(k.ID, 0), i)
 	if o.ClientID != 0 {
 		n.byClient.insert(n.hash.tag(o.Account, o.ClientID), i)
@@ -175,6 +176,7 @@ func (n *Native) UpdateOrder(k OrderKey, o Order) {
 }
 
 func (n *Native) resize(o *resting, remaining uint64) {
+	n.sumOrder(o, remaining-o.remaining)
 	v := n.levels.at(o.level)
 	size, borrow := bits.Sub64(v.size, o.remaining, 0)
 	size, carry := bits.Add64(size, remaining, 0)
@@ -214,11 +216,10 @@ func (n *Native) vacate(i uint32, o *resting) {
 	}
 	n.delist(inQueue, o)
 	n.delist(inAccount, o)
+	n.resize(o, 0)
 	v := n.levels.at(o.level)
 	if v.orders--; v.orders == 0 {
 		n.close(o.level)
-	} else {
-		n.resize(o, 0)
 	}
 	*o = resting{links: [lists]links{inQueue: {next: n.freeOrder}}}
 	n.freeOrder = i

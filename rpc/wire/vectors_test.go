@@ -137,6 +137,7 @@ func batchVectors(t *testing.T) (out []object, last *tree.View) {
 		out = append(out, object{
 			"header": hexOf(h.Append(nil)), "hash": hexOf(parent[:]), "fields": fieldsOf(h), "payload": hexOf(payload),
 			"transitions": rows, "difference": hexOf(batch.EncodeDiff(nil, changes)), "withdrawals": claims,
+			"checksums": fieldsOf(store.Checksums()),
 		})
 	}
 	return out, must(replayer.View())
@@ -154,7 +155,14 @@ func recordVectors(view *tree.View) (out []object, err error) {
 			7: func() any { return must(state.ReadInbox(view)) },
 			8: func() any { return must(state.DecodeCounters(value)) },
 		}[key[0]]()
-		out = append(out, object{"name": state.KeyName(key), "key": hexOf(key), "value": hexOf(value), "fields": fieldsOf(decoded)})
+		row := object{"name": state.KeyName(key), "key": hexOf(key), "value": hexOf(value), "fields": fieldsOf(decoded)}
+		if account, asset, notBalance := state.DecodeBalanceKey(key); notBalance == nil {
+			row["weight"] = fmt.Sprint(state.FundsWeight(account, asset))
+		} else if o, ok := decoded.(state.Order); ok {
+			k := must(state.DecodeOrderKey(key))
+			row["weight"] = fmt.Sprint(state.OrderWeight(k.Market, k.Side, k.Price, o.Account, o.ClientID))
+		}
+		out = append(out, row)
 		return true
 	})
 	return out, err
