@@ -4,7 +4,7 @@ package fsm
 // version that it supports. If a release writes anything new into the log or a
 // snapshot, it has the next version. It does so only after the replicated
 // minimum says that every replica can read it.
-const Version uint32 = 2
+const Version uint32 = 3
 
 // SessionOwners is the minimum version from which sessions have owners.
 const SessionOwners uint32 = 2
@@ -17,6 +17,9 @@ const BoundedBatches uint32 = 2
 // Settings is the minimum version from which operators change settings, a
 // session can be opened in a full table, and the audit trail has outcomes.
 const Settings uint32 = 2
+
+// Cores is the minimum version from which a trading core can take the lease and attest batches.
+const Cores uint32 = 3
 
 // MaxReceipts is how many unacknowledged receipts, and fills in them, all sessions keep together. It holds from
 // SessionOwners on.

@@ -119,6 +119,12 @@ func rules() map[string]rule {
 		pb.SequencerService_SubmitOnce_FullMethodName:          {role: RoleSequencer},
 		pb.SequencerService_AcknowledgeReverted_FullMethodName: {role: RoleSequencer},
 
+		pb.CoreService_Lead_FullMethodName:    {role: RoleSequencer},
+		pb.CoreService_Renew_FullMethodName:   {role: RoleSequencer},
+		pb.CoreService_Resign_FullMethodName:  {role: RoleSequencer},
+		pb.CoreService_Attest_FullMethodName:  {role: RoleSequencer},
+		pb.CoreService_Release_FullMethodName: {role: RoleOperator, audited: true},
+
 		pb.AdminService_TransferLeadership_FullMethodName: {role: RoleOperator, audited: true},
 		pb.AdminService_Halt_FullMethodName:               {role: RoleGuardian, audited: true},
 		pb.AdminService_Resume_FullMethodName:             {role: RoleGuardian, audited: true},
@@ -175,6 +181,9 @@ func readerMethods() []string {
 		pb.SequencerService_WatchBook_FullMethodName,
 		pb.SequencerService_WatchHeads_FullMethodName,
 		pb.SequencerService_WatchReverted_FullMethodName,
+
+		pb.StreamService_Follow_FullMethodName,
+		pb.CoreService_GetLease_FullMethodName,
 
 		pb.FinalityService_Finality_FullMethodName,
 

@@ -168,6 +168,7 @@ func (s *Server) Backend() (backend *grpc.Server, services []string) {
 func (s *Server) registerServices(g registrar) []string {
 	q := &sequencerService{Server: s}
 	g.RegisterService(q.serviceDesc(), q)
+	pb.RegisterCoreServiceServer(g, &coreService{Server: s})
 	pb.RegisterStateServiceServer(g, &stateService{Server: s})
 	pb.RegisterMarketServiceServer(g, &marketService{Server: s})
 	pb.RegisterVerifyServiceServer(g, &verifyService{Server: s})

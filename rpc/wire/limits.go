@@ -52,6 +52,10 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"BookMark.lineage":         one(idBytes),
 		"HeadsMark.lineage":        one(idBytes),
 		"RevertedMark.lineage":     one(idBytes),
+		"StreamMark.lineage":       one(idBytes),
+
+		"LeadRequest.nonce":         one(idBytes),
+		"AttestRequest.header_hash": one(hashBytes),
 
 		"Deposit.address":       one(addressBytes),
 		"Withdraw.address":      one(addressBytes),

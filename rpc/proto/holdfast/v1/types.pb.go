@@ -1939,7 +1939,9 @@ type Submission struct {
 	// Number within the session: contiguous from 1. A repeated number has no effect and gets the first receipt.
 	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// The transition to execute.
-	Transition    *Transition `protobuf:"bytes,2,opt,name=transition,proto3" json:"transition,omitempty"`
+	Transition *Transition `protobuf:"bytes,2,opt,name=transition,proto3" json:"transition,omitempty"`
+	// What the transition did in the trading core. Every submission of a lease in checked mode has one, and no other.
+	Claim         *Claim `protobuf:"bytes,3,opt,name=claim,proto3" json:"claim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1988,6 +1990,197 @@ func (x *Submission) GetTransition() *Transition {
 	return nil
 }
 
+func (x *Submission) GetClaim() *Claim {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
+// Claim is a trading core's result of one transition. If Holdfast's result differs, it undoes the transition, rejects it
+// with claim_differs (code 34), and ends the lease.
+type Claim struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Checksums of the core's state after the transition.
+	Checksums *Checksums `protobuf:"bytes,1,opt,name=checksums,proto3" json:"checksums,omitempty"`
+	// Whether the core accepted the transition. A transition that changed nothing counts as rejected.
+	Accepted      bool `protobuf:"varint,2,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Claim) Reset() {
+	*x = Claim{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Claim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Claim) ProtoMessage() {}
+
+func (x *Claim) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Claim.ProtoReflect.Descriptor instead.
+func (*Claim) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Claim) GetChecksums() *Checksums {
+	if x != nil {
+		return x.Checksums
+	}
+	return nil
+}
+
+func (x *Claim) GetAccepted() bool {
+	if x != nil {
+		return x.Accepted
+	}
+	return false
+}
+
+// Checksums summarize a state in a form that any trading core can compute. fsm/FORMATS.md specifies them.
+type Checksums struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Covers the resting orders.
+	Orders uint64 `protobuf:"fixed64,1,opt,name=orders,proto3" json:"orders,omitempty"`
+	// Covers the balances. A core without a ledger leaves it out, and then only orders is compared.
+	Funds         *uint64 `protobuf:"fixed64,2,opt,name=funds,proto3,oneof" json:"funds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checksums) Reset() {
+	*x = Checksums{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checksums) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checksums) ProtoMessage() {}
+
+func (x *Checksums) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checksums.ProtoReflect.Descriptor instead.
+func (*Checksums) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *Checksums) GetOrders() uint64 {
+	if x != nil {
+		return x.Orders
+	}
+	return 0
+}
+
+func (x *Checksums) GetFunds() uint64 {
+	if x != nil && x.Funds != nil {
+		return *x.Funds
+	}
+	return 0
+}
+
+// StreamMark is a place in the stream of StreamService.Follow. It is valid on every replica.
+type StreamMark struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the cluster's history, 16 bytes.
+	Lineage []byte `protobuf:"bytes,1,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	// Number of rollbacks in this history that the reader knows of.
+	Rollbacks uint64 `protobuf:"varint,2,opt,name=rollbacks,proto3" json:"rollbacks,omitempty"`
+	// Newest accepted sequence that the reader has.
+	Sequence uint64 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// Newest batch whose seal the reader has.
+	Batch         uint64 `protobuf:"varint,4,opt,name=batch,proto3" json:"batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamMark) Reset() {
+	*x = StreamMark{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamMark) ProtoMessage() {}
+
+func (x *StreamMark) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamMark.ProtoReflect.Descriptor instead.
+func (*StreamMark) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StreamMark) GetLineage() []byte {
+	if x != nil {
+		return x.Lineage
+	}
+	return nil
+}
+
+func (x *StreamMark) GetRollbacks() uint64 {
+	if x != nil {
+		return x.Rollbacks
+	}
+	return 0
+}
+
+func (x *StreamMark) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *StreamMark) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
 // Fill is one trade between two orders.
 type Fill struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2019,7 +2212,7 @@ type Fill struct {
 
 func (x *Fill) Reset() {
 	*x = Fill{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	mi := &file_holdfast_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2031,7 +2224,7 @@ func (x *Fill) String() string {
 func (*Fill) ProtoMessage() {}
 
 func (x *Fill) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	mi := &file_holdfast_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2044,7 +2237,7 @@ func (x *Fill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fill.ProtoReflect.Descriptor instead.
 func (*Fill) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Fill) GetMakerOrderId() uint64 {
@@ -2160,7 +2353,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2365,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2378,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Receipt) GetSession() uint64 {
@@ -2301,7 +2494,7 @@ type ReadOptions struct {
 
 func (x *ReadOptions) Reset() {
 	*x = ReadOptions{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2506,7 @@ func (x *ReadOptions) String() string {
 func (*ReadOptions) ProtoMessage() {}
 
 func (x *ReadOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2519,7 @@ func (x *ReadOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOptions.ProtoReflect.Descriptor instead.
 func (*ReadOptions) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReadOptions) GetConsistency() Consistency {
@@ -2394,7 +2587,7 @@ type Heads struct {
 
 func (x *Heads) Reset() {
 	*x = Heads{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[19]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2599,7 @@ func (x *Heads) String() string {
 func (*Heads) ProtoMessage() {}
 
 func (x *Heads) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[19]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2612,7 @@ func (x *Heads) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heads.ProtoReflect.Descriptor instead.
 func (*Heads) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Heads) GetApplied() uint64 {
@@ -2493,7 +2686,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2698,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2711,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Proof) GetKind() ProofKind {
@@ -2659,13 +2852,27 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x05price\x18\x04 \x01(\x04R\x05price\x12\x12\n" +
 	"\x04size\x18\x05 \x01(\x04R\x04size\x12&\n" +
 	"\x0fclient_order_id\x18\x06 \x01(\x04R\rclientOrderId\"\v\n" +
-	"\tEndImport\"a\n" +
+	"\tEndImport\"\x8b\x01\n" +
 	"\n" +
 	"Submission\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
 	"\n" +
 	"transition\x18\x02 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
-	"transition\"\xe0\x02\n" +
+	"transition\x12(\n" +
+	"\x05claim\x18\x03 \x01(\v2\x12.holdfast.v1.ClaimR\x05claim\"Y\n" +
+	"\x05Claim\x124\n" +
+	"\tchecksums\x18\x01 \x01(\v2\x16.holdfast.v1.ChecksumsR\tchecksums\x12\x1a\n" +
+	"\baccepted\x18\x02 \x01(\bR\baccepted\"H\n" +
+	"\tChecksums\x12\x16\n" +
+	"\x06orders\x18\x01 \x01(\x06R\x06orders\x12\x19\n" +
+	"\x05funds\x18\x02 \x01(\x06H\x00R\x05funds\x88\x01\x01B\b\n" +
+	"\x06_funds\"v\n" +
+	"\n" +
+	"StreamMark\x12\x18\n" +
+	"\alineage\x18\x01 \x01(\fR\alineage\x12\x1c\n" +
+	"\trollbacks\x18\x02 \x01(\x04R\trollbacks\x12\x1a\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x14\n" +
+	"\x05batch\x18\x04 \x01(\x04R\x05batch\"\xe0\x02\n" +
 	"\x04Fill\x12$\n" +
 	"\x0emaker_order_id\x18\x01 \x01(\x04R\fmakerOrderId\x12$\n" +
 	"\x0etaker_order_id\x18\x02 \x01(\x04R\ftakerOrderId\x12#\n" +
@@ -2792,7 +2999,7 @@ func file_holdfast_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_holdfast_v1_types_proto_goTypes = []any{
 	(Side)(0),                // 0: holdfast.v1.Side
 	(OrderType)(0),           // 1: holdfast.v1.OrderType
@@ -2819,11 +3026,14 @@ var file_holdfast_v1_types_proto_goTypes = []any{
 	(*ImportOrder)(nil),      // 22: holdfast.v1.ImportOrder
 	(*EndImport)(nil),        // 23: holdfast.v1.EndImport
 	(*Submission)(nil),       // 24: holdfast.v1.Submission
-	(*Fill)(nil),             // 25: holdfast.v1.Fill
-	(*Receipt)(nil),          // 26: holdfast.v1.Receipt
-	(*ReadOptions)(nil),      // 27: holdfast.v1.ReadOptions
-	(*Heads)(nil),            // 28: holdfast.v1.Heads
-	(*Proof)(nil),            // 29: holdfast.v1.Proof
+	(*Claim)(nil),            // 25: holdfast.v1.Claim
+	(*Checksums)(nil),        // 26: holdfast.v1.Checksums
+	(*StreamMark)(nil),       // 27: holdfast.v1.StreamMark
+	(*Fill)(nil),             // 28: holdfast.v1.Fill
+	(*Receipt)(nil),          // 29: holdfast.v1.Receipt
+	(*ReadOptions)(nil),      // 30: holdfast.v1.ReadOptions
+	(*Heads)(nil),            // 31: holdfast.v1.Heads
+	(*Proof)(nil),            // 32: holdfast.v1.Proof
 }
 var file_holdfast_v1_types_proto_depIdxs = []int32{
 	11, // 0: holdfast.v1.Transition.place:type_name -> holdfast.v1.Place
@@ -2848,17 +3058,19 @@ var file_holdfast_v1_types_proto_depIdxs = []int32{
 	4,  // 19: holdfast.v1.UpdateMarket.status:type_name -> holdfast.v1.MarketStatus
 	0,  // 20: holdfast.v1.ImportOrder.side:type_name -> holdfast.v1.Side
 	10, // 21: holdfast.v1.Submission.transition:type_name -> holdfast.v1.Transition
-	0,  // 22: holdfast.v1.Fill.taker_side:type_name -> holdfast.v1.Side
-	5,  // 23: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
-	25, // 24: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
-	6,  // 25: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
-	7,  // 26: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
-	8,  // 27: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
-	28, // [28:28] is the sub-list for method output_type
-	28, // [28:28] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	25, // 22: holdfast.v1.Submission.claim:type_name -> holdfast.v1.Claim
+	26, // 23: holdfast.v1.Claim.checksums:type_name -> holdfast.v1.Checksums
+	0,  // 24: holdfast.v1.Fill.taker_side:type_name -> holdfast.v1.Side
+	5,  // 25: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
+	28, // 26: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
+	6,  // 27: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
+	7,  // 28: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
+	8,  // 29: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_types_proto_init() }
@@ -2881,13 +3093,14 @@ func file_holdfast_v1_types_proto_init() {
 		(*Transition_ImportOrder)(nil),
 		(*Transition_EndImport)(nil),
 	}
+	file_holdfast_v1_types_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_types_proto_rawDesc), len(file_holdfast_v1_types_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   21,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
