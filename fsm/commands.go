@@ -248,11 +248,8 @@ func (a *applier) applyGenesis(c command.Genesis, result *Result) error {
 func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 	r := a.r
 	a.stats.CursorEvents.Add(1)
-	switch ev.(type) {
-	case cursor.Configured, cursor.Concluded:
-		if result.Err = r.requireVersion(Settings); result.Err != nil {
-			return nil //nolint:nilerr // the refusal stands in the result
-		}
+	if result.Err = r.requireVersion(cursor.Since(ev)); result.Err != nil {
+		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	before, halts := r.cursor.Heads(), r.cursor.Halts()
 	result.Err = r.cursor.Apply(ev, r.at())

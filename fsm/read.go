@@ -40,6 +40,10 @@ type Status struct {
 // AllSealed reports whether no batch waits to be sealed. Between its cut and its seal a batch is neither open nor sealed.
 func (s Status) AllSealed() bool { return s.Open.Transitions == 0 && s.Cut.Number == 0 }
 
+// Allows reports whether the minimum version allows a cursor event. A proposer must ask first, because a replica of an
+// older release stops at an event that it cannot decode.
+func (s Status) Allows(ev cursor.Event) bool { return s.MinVersion >= cursor.Since(ev) }
+
 // OpenBatch describes how full the open batch is.
 type OpenBatch struct {
 	Number        uint64

@@ -64,16 +64,28 @@
 //
 //   - Declare its type with the methods fields (its bytes) and apply (its rule), in the file of its subject. [RevertedAcked]
 //     in rollback.go is the shortest model.
-//   - Give it a row with a new number in eventTypes (event.go). Encoding, decoding, its name and its refusals follow from
-//     that row.
+//   - Give it a row with a new number and a minimum version in eventTypes (event.go). Encoding, decoding, its name and
+//     its refusals follow from that row.
 //   - Add a value to the tests' list (events in property_test.go), and pin its bytes: go test -run TestPinnedBytes -rewrite.
-//
-// An older replica stops at an event that it cannot decode. So a new event also needs a new minimum version (fsm/version.go):
-// the proposer waits for that version, and applyCursor in package fsm refuses the event below it.
 //
 // If the event can change the comparison of layers, list it in sync/manager, which then compares at once. If it stores
 // something new, that field goes into codec.cursor (fields.go), into Cursor.unshare if it is a slice that is written in
 // place, and into [Cursor.Renew] if it outlives a lineage.
+//
+// # Adding a pair of layers or a setting
+//
+//   - Append its constant, and give it a row: a pair in pairRows (pairs.go), a setting in settingRules (settings.go).
+//     Bounds, names, metrics and the lists of commands follow from the row.
+//   - A pair's row says what follows from a divergence. [Cursor.HaltsOn] alone decides whether a verdict halts.
+//   - Compare the pair in Checker.Check (sync/consistency), and describe it in sync/README.md, in the runbook of
+//     HoldfastDivergence and in the console (rpc/console/src/verdicts.tsx).
+//
+// # Minimum versions
+//
+// An older replica stops at a value that it cannot decode. So the row of every event, pair and setting names the
+// minimum version (fsm/version.go) from which it is allowed; for a new row that is the version of the next release.
+// [Since] reads the rows, and is the one gate: applyCursor in package fsm refuses an event below that version, and
+// proposers ask first (fsm.Status.Allows). A cursor that holds nothing new must keep its bytes and its digest.
 //
 // # Encoding
 //

@@ -16,37 +16,41 @@ type Event interface {
 
 var errRepeat = errors.New("already recorded")
 
-// eventTypes gives each event its number in the log, its name, and the batch and nonce that a refusal names. No number is ever
-// used again.
+// always stands in a row for the minimum version of something that every release can read.
+const always = 0
+
+// eventTypes gives each event its number in the log, its name, the minimum version from which it is allowed, and the
+// batch and nonce that a refusal names. No number is ever used again.
 var eventTypes = []eventType{
-	row(1, "executed", func(e Executed) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(2, "published", func(e Published) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(3, "intent", func(e Intent) (batch, nonce uint64) { return e.First, e.Nonce }),
-	row(4, "replaced", func(e Replaced) (batch, nonce uint64) { return 0, e.Nonce }),
-	row(5, "included", func(e Included) (batch, nonce uint64) { return 0, e.Nonce }),
-	row(6, "failed", func(e Failed) (batch, nonce uint64) { return 0, e.Nonce }),
-	row(7, "at_depth", func(e AtDepth) (batch, nonce uint64) { return 0, e.Nonce }),
-	row[L1Observed](8, "l1_observed", nil),
-	row[L1Reorg](9, "l1_reorg", nil),
-	row(10, "verdict", func(e Verdict) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(11, "replica_root", func(e ReplicaRoot) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(12, "filler", func(e Filler) (batch, nonce uint64) { return 0, e.Nonce }),
-	row[Deposited](13, "deposited", nil),
-	row[RevertedAcked](14, "reverted_acked", nil),
-	row(64, "ordered", func(e Ordered) (batch, nonce uint64) { return 0, e.Nonce }),
-	row[OperatorAction](65, "operator_action", nil),
-	row(66, "proved", func(e Proved) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(67, "held", func(e Held) (batch, nonce uint64) { return e.Batch, 0 }),
-	row(68, "taken_back", func(e TakenBack) (batch, nonce uint64) { return e.To, 0 }),
-	row(69, "planned", func(e Planned) (batch, nonce uint64) { return e.Plan.To, 0 }),
-	row[Stepped](70, "stepped", nil),
-	row[Configured](71, "configured", nil),
-	row[Concluded](72, "concluded", nil),
+	row(1, "executed", always, func(e Executed) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(2, "published", always, func(e Published) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(3, "intent", always, func(e Intent) (batch, nonce uint64) { return e.First, e.Nonce }),
+	row(4, "replaced", always, func(e Replaced) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(5, "included", always, func(e Included) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(6, "failed", always, func(e Failed) (batch, nonce uint64) { return 0, e.Nonce }),
+	row(7, "at_depth", always, func(e AtDepth) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[L1Observed](8, "l1_observed", always, nil),
+	row[L1Reorg](9, "l1_reorg", always, nil),
+	row(10, "verdict", always, func(e Verdict) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(11, "replica_root", always, func(e ReplicaRoot) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(12, "filler", always, func(e Filler) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[Deposited](13, "deposited", always, nil),
+	row[RevertedAcked](14, "reverted_acked", always, nil),
+	row(64, "ordered", always, func(e Ordered) (batch, nonce uint64) { return 0, e.Nonce }),
+	row[OperatorAction](65, "operator_action", always, nil),
+	row(66, "proved", always, func(e Proved) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(67, "held", always, func(e Held) (batch, nonce uint64) { return e.Batch, 0 }),
+	row(68, "taken_back", always, func(e TakenBack) (batch, nonce uint64) { return e.To, 0 }),
+	row(69, "planned", always, func(e Planned) (batch, nonce uint64) { return e.Plan.To, 0 }),
+	row[Stepped](70, "stepped", always, nil),
+	row[Configured](71, "configured", 2, nil),
+	row[Concluded](72, "concluded", 2, nil),
 }
 
 type eventType struct {
 	number  uint8
 	name    string
+	since   uint32
 	is      func(Event) bool
 	walk    func(*codec, Event) Event // writes the event, or reads one if it is nil
 	subject func(Event) (batch, nonce uint64)
@@ -58,9 +62,11 @@ type walkable[E any] interface {
 	fields(c *codec)
 }
 
-func row[E Event, P walkable[E]](number uint8, name string, subject func(E) (batch, nonce uint64)) eventType {
+func row[E Event, P walkable[E]](
+	number uint8, name string, since uint32, subject func(E) (batch, nonce uint64),
+) eventType {
 	return eventType{
-		number: number, name: name,
+		number: number, name: name, since: since,
 		is: func(ev Event) bool { _, ok := ev.(E); return ok },
 		walk: func(c *codec, ev Event) Event {
 			e, _ := ev.(E)
@@ -87,6 +93,15 @@ func typeOf(ev Event) eventType {
 
 // Name returns an event's name for logs, metrics and errors.
 func Name(ev Event) string { return typeOf(ev).name }
+
+// Since returns the minimum version from which an event may be in the log: that of its own row, or that of the pair or
+// the setting that it names, whichever is higher. A replica of an older version cannot decode it.
+func Since(ev Event) uint32 {
+	if named, ok := ev.(interface{ since() uint32 }); ok {
+		return max(typeOf(ev).since, named.since())
+	}
+	return typeOf(ev).since
+}
 
 // Apply applies one event. It returns nil or an [*IllegalError]. An event that repeats a recorded fact changes nothing.
 func (c *Cursor) Apply(ev Event, at Context) error {

@@ -26,35 +26,32 @@ const (
 	SettingDailyBudget
 	SettingLogLevel // an index of LogLevels
 	SettingRecords  // no file has this key
-
-	lastSetting = SettingRecords
 )
 
 // MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
 const MaxRecords = 1_000_000_000
 
+// settingRules declares the settings. The package comment says how to add one.
 var settingRules = [...]struct {
 	key         string
+	since       uint32 // the minimum version from which an operator may change it
 	least, most uint64
 }{
-	SettingSessionInFlight: {"sessions.max_in_flight", 1, 1 << 20},
-	SettingSessions:        {"sessions.max_sessions", 1, 1 << 24},
-	SettingSessionExpiry:   {"sessions.expiry", 1, math.MaxInt64 / 1_000_000},
-	SettingMaxFee:          {"l1.max_fee_gwei", 1, math.MaxUint64},
-	SettingMaxTip:          {"l1.max_tip_gwei", 1, math.MaxUint64},
-	SettingMaxBlobFee:      {"l1.max_blob_fee_gwei", 1, math.MaxUint64},
-	SettingDailyBudget:     {"l1.daily_budget_gwei", 0, math.MaxUint64},
-	SettingLogLevel:        {"log.level", 0, 3},
-	SettingRecords:         {"state.max_records", 1, MaxRecords},
+	SettingSessionInFlight: {"sessions.max_in_flight", 2, 1, 1 << 20},
+	SettingSessions:        {"sessions.max_sessions", 2, 1, 1 << 24},
+	SettingSessionExpiry:   {"sessions.expiry", 2, 1, math.MaxInt64 / 1_000_000},
+	SettingMaxFee:          {"l1.max_fee_gwei", 2, 1, math.MaxUint64},
+	SettingMaxTip:          {"l1.max_tip_gwei", 2, 1, math.MaxUint64},
+	SettingMaxBlobFee:      {"l1.max_blob_fee_gwei", 2, 1, math.MaxUint64},
+	SettingDailyBudget:     {"l1.daily_budget_gwei", 2, 0, math.MaxUint64},
+	SettingLogLevel:        {"log.level", 2, 0, 3},
+	SettingRecords:         {"state.max_records", 2, 1, MaxRecords},
 }
 
+const lastSetting = Setting(len(settingRules) - 1)
+
 // Settings returns all settings.
-func Settings() (all []Setting) {
-	for s := SettingSessionInFlight; s <= lastSetting; s++ {
-		all = append(all, s)
-	}
-	return all
-}
+func Settings() []Setting { return upTo(lastSetting) }
 
 // SettingKeys returns the keys of all settings, in the order of Settings.
 func SettingKeys() (keys []string) {
@@ -84,6 +81,13 @@ func (e *Configured) fields(c *codec) {
 	enum(c, &e.Setting, lastSetting)
 	c.uint(&e.Value)
 	c.flag(&e.Unset)
+}
+
+func (e Configured) since() uint32 {
+	if e.Setting > lastSetting {
+		return always // no version takes it
+	}
+	return settingRules[e.Setting].since
 }
 
 func (e Configured) valid() bool {

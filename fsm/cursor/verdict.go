@@ -6,19 +6,6 @@ import "slices"
 // finding, and the time of its last change, through snapshots, restarts and failovers. Causes that may pass are kept apart from
 // those that cannot.
 
-// Pair names the two layers that a verdict compares.
-type Pair uint8
-
-// Pairs of layers.
-const (
-	LocalZKVM Pair = 1 + iota
-	LocalDA
-	LocalL1
-	L1DA     // the payload that L1 names, and the data at the providers
-	Replicas // the replicas' roots
-	Audit    // the leader's record of L1, and the view of the other replicas' endpoints
-)
-
 // Finding is the result of comparing two layers.
 type Finding uint8
 
@@ -74,21 +61,26 @@ type VerdictRecord struct {
 	TimeMs int64
 }
 
-func (p Pair) String() string {
-	return nameFrom([]string{"", "local_zkvm", "local_da", "local_l1", "l1_da", "replicas", "audit"}, uint8(p))
-}
-
-func (f Finding) String() string {
-	return nameFrom([]string{
+var (
+	findingNames = [...]string{
 		"", "consistent", "lagging", "stalled", "missing", "divergent", "foreign", "reverted", "unknown",
-	}, uint8(f))
-}
-
-func (c Cause) String() string {
-	return nameFrom([]string{
+	}
+	causeNames = [...]string{
 		"", "none", "lag", "unreachable", "moving", "behind", "absent", "wrong_bytes", "contradiction", "withdrawn",
-	}, uint8(c))
-}
+	}
+)
+
+const (
+	lastFinding = Finding(len(findingNames) - 1)
+	lastCause   = Cause(len(causeNames) - 1)
+)
+
+// Findings returns all findings, in ascending order.
+func Findings() []Finding { return upTo(lastFinding) }
+
+func (f Finding) String() string { return nameFrom(findingNames[:], uint8(f)) }
+
+func (c Cause) String() string { return nameFrom(causeNames[:], uint8(c)) }
 
 // Stops reports whether two layers contradict each other, so that an operator or a reconciliation has to decide. Delays, silence
 // and missing data are no contradictions.
@@ -96,8 +88,9 @@ func (f Finding) Stops() bool { return f == Divergent || f == Foreign || f == Re
 
 // wellFormed reports whether the parts of a verdict fit each other.
 func (v *Verdict) wellFormed() bool {
-	return v.Pair > 0 && v.Pair <= Audit && v.Finding > 0 && v.Finding <= Unknown && v.Cause > 0 && v.Cause <= CauseWithdrawn &&
-		len(v.Detail) <= MaxText && (v.Finding == Consistent) == (v.Cause == CauseNone) && (v.Cause.Fatal() || !v.Finding.Stops())
+	return v.Pair > 0 && v.Pair <= lastPair && v.Finding > 0 && v.Finding <= lastFinding &&
+		v.Cause > 0 && v.Cause <= lastCause && len(v.Detail) <= MaxText &&
+		(v.Finding == Consistent) == (v.Cause == CauseNone) && (v.Cause.Fatal() || !v.Finding.Stops())
 }
 
 // Verdicts returns the last verdict of each pair, sorted by pair.
@@ -124,11 +117,8 @@ func (v Verdict) apply(c *Cursor, at Context) error {
 	return nil
 }
 
-// setVerdict stores the last verdict of a pair. Findings that stop anchoring halt it here, until a reconciliation or an operator
-// ends the halt. A first disagreement with the zkVM makes no halt: the executed head stops anchoring anyway, and the batch is
-// executed once more. If replicas disagree, the majority continues (invariant 1). If there is no majority, the cursor refuses
-// every intent, so the cluster stops anchoring by itself. An audit verdict is only an alert, because one replica's endpoint must
-// not stop the others.
+// setVerdict stores the last verdict of a pair. If the verdict halts anchoring, the halt lasts until a reconciliation
+// or an operator ends it.
 func (c *Cursor) setVerdict(v Verdict, at Context) {
 	v.Detail = Clip(v.Detail, MaxText)
 	rec := VerdictRecord{Verdict: v, FirstIndex: at.Index, FirstMs: at.TimeMs, Index: at.Index, TimeMs: at.TimeMs}
@@ -146,16 +136,18 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 		return
 	}
 	c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
-	if v.Finding != Divergent || v.Pair == LocalDA || v.Pair == LocalL1 || v.Pair == L1DA {
+	if c.HaltsOn(v) {
 		c.halt(ScopeAnchoring, v.Pair.String()+" "+v.Finding.String()+": "+v.Detail, v.Exit(), at)
 	}
 }
 
+func (v Verdict) since() uint32 { return v.Pair.row().since }
+
 func (v *Verdict) fields(c *codec) {
-	enum(c, &v.Pair, Audit)
+	enum(c, &v.Pair, lastPair)
 	c.uint(&v.Batch)
-	enum(c, &v.Finding, Unknown)
-	enum(c, &v.Cause, CauseWithdrawn)
+	enum(c, &v.Finding, lastFinding)
+	enum(c, &v.Cause, lastCause)
 	c.text(&v.Detail)
 }
 

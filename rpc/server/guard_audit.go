@@ -14,7 +14,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -63,7 +62,7 @@ const (
 
 // conclude puts the outcome of a recorded call into the audit trail. ended is the status that the caller gets.
 func (t *auditTrail) conclude(ctx context.Context, index uint64, ended error) {
-	if index == 0 || t.machine.Status().MinVersion < fsm.Settings {
+	if index == 0 || !t.machine.Status().Allows(cursor.Concluded{}) {
 		return
 	}
 	began, limit := time.Now(), max(concludeLimit, beforeDeadline(ctx, t.callTimeout))
@@ -100,9 +99,6 @@ func (t *auditTrail) recordOutcomeHere(ctx context.Context, req *pb.RecordOutcom
 	if err := checkLength("outcome", req.GetOutcome(), 1, cursor.MaxSubject); err != nil {
 		return err
 	}
-	if v := t.machine.Status().MinVersion; v < fsm.Settings {
-		return fail(wire.ReasonRefused, "outcomes are recorded from the minimum version %d on, and the cluster's is %d", fsm.Settings, v)
-	}
 	_, err := t.recordHere(ctx, cursor.Concluded{Index: req.GetIndex(), Outcome: req.GetOutcome()})
 	return err
 }
@@ -126,7 +122,7 @@ func (t *auditTrail) recordHere(ctx context.Context, ev cursor.Event) (uint64, e
 	if _, err := propose(ctx, t.cluster, command.TypeEntry, now); err != nil {
 		return 0, fmt.Errorf("record the call's time in the audit trail: %w", err)
 	}
-	r, err := propose(ctx, t.cluster, command.TypeCursor, cursor.Append(nil, ev))
+	r, err := record(ctx, t.cluster, t.machine, ev)
 	if err != nil {
 		return 0, fmt.Errorf("record the call in the audit trail: %w", err)
 	}

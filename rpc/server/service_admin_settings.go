@@ -8,15 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
-
-// A replica of an older version stops at a change of a setting. So the leader proposes none below the minimum version
-// fsm.Settings.
 
 // ListSettings implements pb.AdminServiceServer.
 func (a *adminService) ListSettings(ctx context.Context, req *pb.ListSettingsRequest) (*pb.ListSettingsResponse, error) {
@@ -42,11 +38,8 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
 	}
-	if v := a.cfg.Machine.Status().MinVersion; v < fsm.Settings {
-		return nil, fail(wire.ReasonRefused, "settings can be changed from the minimum version %d on, and the cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`", fsm.Settings, v)
-	}
 	before := a.setting(change.Setting)
-	if _, err = propose(ctx, a.cfg.Cluster, command.TypeCursor, cursor.Append(nil, change)); err != nil {
+	if _, err = record(ctx, a.cfg.Cluster, a.cfg.Machine, change); err != nil {
 		return nil, err
 	}
 	return &pb.ChangeSettingResponse{Before: before, After: a.setting(change.Setting)}, nil

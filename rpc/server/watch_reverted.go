@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -158,7 +157,7 @@ func (q *sequencerService) AcknowledgeReverted(
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
 	}
 	acked := cursor.RevertedAcked{Rollback: req.GetRollback()}
-	r, err := propose(ctx, q.cfg.Cluster, command.TypeCursor, cursor.Append(nil, acked))
+	r, err := record(ctx, q.cfg.Cluster, q.cfg.Machine, acked)
 	if err != nil {
 		return nil, err
 	}

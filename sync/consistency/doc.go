@@ -3,7 +3,7 @@
 //
 //	checker := consistency.New(consistency.Config{Local: local}) // a node also sets L1, DA and Replicas
 //	worst := checker.Check(ctx).Worst()
-//	worst.Finding.Stops() // true if anchoring must halt
+//	worst.Finding.Stops() // true if two layers contradict each other
 //
 // A [Checker] reads the replica's sealed batches and cursor, the zkVM's statements in the cursor, the contract on L1, the DA
 // providers and the roots that the other replicas reported. [Watch] runs it at every interval and soon after events. An

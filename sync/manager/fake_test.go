@@ -26,6 +26,8 @@ type fakeReplica struct {
 
 func (a *fakeReplica) Cursor() *cursor.Cursor { return a.cursor.Clone() }
 
+func (a *fakeReplica) Status() fsm.Status { return fsm.Status{MinVersion: fsm.Version} }
+
 func (a *fakeReplica) Propose(_ context.Context, kind command.Type, body []byte) (*fsm.Result, error) {
 	a.t.Helper()
 	if kind != command.TypeCursor {

@@ -51,6 +51,9 @@ func (r *replica) record(ctx context.Context, event cursor.Event) error {
 		e.Reason = clip(e.Reason, cursor.MaxText)
 		event = e
 	}
+	if !r.parts.Machine.Status().Allows(event) {
+		return fmt.Errorf("record %s: it needs the minimum version %d", cursor.Name(event), cursor.Since(event))
+	}
 	return r.commit(ctx, cursor.Name(event), command.TypeCursor, cursor.Append(nil, event))
 }
 

@@ -61,7 +61,7 @@ func (d *verdicts) verdictStep(ctx context.Context) (bool, error) {
 			return false, err
 		}
 	}
-	return false, d.haltOn(ctx, report)
+	return false, d.haltOn(ctx, cur, report)
 }
 
 // recordVerdict records a verdict that differs from the last one of its pair. A finding that may go by itself is logged when it
@@ -106,16 +106,14 @@ func (d *verdicts) shouldRecord(v cursor.Verdict) bool {
 	return time.Since(s.since) >= d.config.Interval
 }
 
-// haltOn halts anchoring on this replica's own findings. It leaves two pairs of layers to others. The cursor itself halts when a
-// second execution by the zkVM states another root too. The cluster decides among replicas: the majority goes on, and
-// without one it halts. A quarantined minority's statement stays until its batch is final, and must not keep it from that.
-func (d *verdicts) haltOn(ctx context.Context, report consistency.Report) error {
+// haltOn halts anchoring on the gravest of this replica's own findings that call for a halt.
+func (d *verdicts) haltOn(ctx context.Context, cur *cursor.Cursor, report consistency.Report) error {
 	report.Verdicts = slices.DeleteFunc(slices.Clone(report.Verdicts), func(v cursor.Verdict) bool {
-		return v.Pair == cursor.LocalZKVM || v.Pair == cursor.Replicas
+		return !cur.HaltsOn(v)
 	})
-	worst := report.Worst()
-	if !worst.Finding.Stops() {
+	if len(report.Verdicts) == 0 {
 		return nil
 	}
+	worst := report.Worst()
 	return d.halt(ctx, command.ScopeAnchoring, fmt.Sprintf("%s %s at batch %d: %s", worst.Pair, worst.Finding, worst.Batch, worst.Detail), worst.Exit())
 }

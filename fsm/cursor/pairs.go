@@ -1,0 +1,70 @@
+package cursor
+
+// Pair names the two layers that a verdict compares. Its values never change their meaning.
+type Pair uint8
+
+// Pairs of layers.
+const (
+	LocalZKVM Pair = 1 + iota
+	LocalDA
+	LocalL1
+	L1DA     // the payload that L1 names, and the data at the providers
+	Replicas // the replicas' roots
+	Audit    // the leader's record of L1, and the view of the other replicas' endpoints
+)
+
+// pairRows declares the pairs. The package comment says how to add one.
+var pairRows = [...]pairRow{
+	// The executed head stays before the batch, which is executed again. If that result differs too, Executed halts.
+	LocalZKVM: {name: "local_zkvm", since: always, divergence: blocksBatch},
+	LocalDA:   {name: "local_da", since: always, divergence: haltsAnchoring},
+	LocalL1:   {name: "local_l1", since: always, divergence: haltsAnchoring},
+	L1DA:      {name: "l1_da", since: always, divergence: haltsAnchoring},
+	// The majority continues (invariant 1), and without one the cursor refuses the intent. A minority's report stays
+	// until its batch is final, so a halt would never end.
+	Replicas: {name: "replicas", since: always, divergence: blocksBatch},
+	// One replica's endpoint must not stop the others.
+	Audit: {name: "audit", since: always, divergence: alertsOnly},
+}
+
+const lastPair = Pair(len(pairRows) - 1)
+
+type pairRow struct {
+	name       string
+	since      uint32 // the minimum version from which a verdict about the pair may be in the log
+	divergence consequence
+}
+
+// consequence is what follows from the finding Divergent.
+type consequence uint8
+
+const (
+	haltsAnchoring consequence = iota
+	blocksBatch                // no halt, because the rules for an Intent keep the batch from L1
+	alertsOnly
+)
+
+// row returns the pair's row, which is empty for an unknown pair.
+func (p Pair) row() pairRow {
+	if p > lastPair {
+		return pairRow{}
+	}
+	return pairRows[p]
+}
+
+// Pairs returns all pairs of layers, in ascending order.
+func Pairs() []Pair { return upTo(lastPair) }
+
+func (p Pair) String() string { return nameOr(p.row().name, uint8(p)) }
+
+// Advisory reports whether a divergence of the pair is only an alert, and says nothing against a batch.
+func (p Pair) Advisory() bool { return p.row().divergence == alertsOnly }
+
+// HaltsOn reports whether a verdict halts anchoring. The cursor halts when it records such a verdict. The leader halts
+// again if an operator ends the halt while the finding lasts.
+func (c *Cursor) HaltsOn(v Verdict) bool {
+	if v.Finding != Divergent {
+		return v.Finding.Stops()
+	}
+	return v.Pair.row().divergence == haltsAnchoring
+}
