@@ -129,6 +129,8 @@ linters:
           msg: the pure core reads no clock; time comes in as an argument
         - pattern: ^rand\..*$
           msg: the pure core draws no lots
+        - pattern: ^state\.(Apply|Replay|ReplayEach)$
+          msg: these have the rules of version 1; use the state.Rules of the batch
     funlen:
       lines: 70
       statements: -1

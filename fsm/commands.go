@@ -170,9 +170,11 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	before := len(r.open.transitions)
 	receipt.Session, receipt.Sequence, receipt.Status = answer.Session, s.Sequence, session.Executed
 	receipt.Index, receipt.Batch = r.index, r.openNumber()
-	switch t := &s.Transition; {
+	switch t, rules := &s.Transition, r.openRules(); {
 	case answer.Code != state.Accepted:
 		receipt.Receipt = answer.Receipt
+	case !rules.Allows(t.Kind): // first, so that the receipt is that of a replica that does not know the kind
+		receipt.Code = state.Malformed
 	case t.Kind == command.Deposit: // only a Credit takes deposits, from the L1 queue
 		receipt.Code = state.NotSubmittable
 	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
@@ -181,7 +183,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		receipt.Code = state.StateFull
 	default:
 		a.fills.lend(&receipt.Receipt)
-		r.open.transitions = state.Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
+		r.open.transitions = rules.Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
 		a.fills.takeBack(&receipt.Receipt)
 	}
 	if err := r.store.Err(); err != nil {

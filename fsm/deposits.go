@@ -162,7 +162,7 @@ func (r *replica) credit(d *cursor.Deposit) error {
 		Kind: command.Deposit, Account: account, Asset: d.Asset, Amount: d.Amount, Inbox: d.Index, Address: d.Address,
 	}
 	var receipt state.Receipt
-	r.open.transitions = state.Apply(r.store, &t, &receipt, r.open.transitions)
+	r.open.transitions = r.openRules().Apply(r.store, &t, &receipt, r.open.transitions)
 	if err := r.store.Err(); err != nil {
 		return err
 	}

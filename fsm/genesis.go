@@ -161,7 +161,8 @@ func (i *importer) add(record *book.Record) error {
 }
 
 func (i *importer) apply(t *command.Transition) error {
-	i.scratch = state.Apply(i.r.store, t, &i.receipt, i.scratch[:0])
+	// A book has one root, whichever program version its cluster begins with.
+	i.scratch = state.Version1.Apply(i.r.store, t, &i.receipt, i.scratch[:0])
 	return i.r.store.Err()
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // A recovered state continues under a lineage of its own, so that no replica of
@@ -151,7 +150,7 @@ func (r *replica) ensureVersions(n uint64) error {
 	if err := r.rewind(from, r.newestBatch()); err != nil {
 		return err
 	}
-	if err := state.Replay(r.store, open.transitions); err != nil {
+	if err := r.openRules().Replay(r.store, open.transitions); err != nil {
 		return fmt.Errorf("replay the open batch: %w", err)
 	}
 	r.open = open

@@ -105,7 +105,7 @@ func (r *replica) cutTransitions(h *batch.Header, payload []byte) (refusal, err 
 	}
 	r.beginRecording()
 	note := func(_ int, receipt *state.Receipt) { r.recorder.fills = append(r.recorder.fills, receipt.Fills...) }
-	if err = state.ReplayEach(&r.recorder, transitions, note); err != nil {
+	if err = state.Rules(h.ProgramVersion).ReplayEach(&r.recorder, transitions, note); err != nil {
 		refusal = &DerivationError{Batch: h.Number, Field: "payload", Detail: "its execution", Reason: err}
 		return refusal, r.discard()
 	}

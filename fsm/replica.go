@@ -152,6 +152,9 @@ func (r *replica) programVersion(n uint64) uint32 {
 	return version
 }
 
+// openRules returns the rules of the open batch. No activation changes them once the batch has a transition.
+func (r *replica) openRules() state.Rules { return state.Rules(r.programVersion(r.openNumber())) }
+
 // readBase reads the part of the state that the next header needs. The tree must be at a seal.
 func (r *replica) readBase() error {
 	counters, err := state.ReadCounters(r.tree)

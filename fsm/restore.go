@@ -260,7 +260,7 @@ func (l *loader) batch() error {
 		if err != nil {
 			return err
 		}
-		if err := state.Replay(l.r.store, transitions); err != nil {
+		if err := l.r.openRules().Replay(l.r.store, transitions); err != nil {
 			return err
 		}
 		l.r.addresses.apply(transitions)

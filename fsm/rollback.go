@@ -130,7 +130,7 @@ func (r *replica) replay(b *SealedBatch) error {
 	if err != nil {
 		return fmt.Errorf("decode the payload: %w", err)
 	}
-	if err = state.Replay(r.store, transitions); err != nil {
+	if err = state.Rules(b.Header.ProgramVersion).Replay(r.store, transitions); err != nil {
 		return err
 	}
 	r.changes, r.changeBytes = r.store.Changes(r.changes[:0], r.changeBytes[:0])

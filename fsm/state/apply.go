@@ -15,8 +15,8 @@ import (
 // each sequence number that was used, and none after a rejection. If the store
 // fails, r.Code is StoreFailed and nothing is appended. The caller then
 // discards the store's content.
-func Apply(s Store, t *command.Transition, r *Receipt, normalized []command.Transition) []command.Transition {
-	e := engine{s: s, t: t, r: r, out: normalized}
+func (v Rules) Apply(s Store, t *command.Transition, r *Receipt, normalized []command.Transition) []command.Transition {
+	e := engine{rules: v, s: s, t: t, r: r, out: normalized}
 	return e.apply()
 }
 
@@ -42,19 +42,19 @@ func (e *ReplayError) Unwrap() error { return e.Err }
 // Replay executes a normalised payload. Every transition must be accepted, and
 // must be its own normalised form. The first other one ends the replay with a
 // *ReplayError. The caller then discards the store's content.
-func Replay(s Store, payload []command.Transition) error {
-	return ReplayEach(s, payload, nil)
+func (v Rules) Replay(s Store, payload []command.Transition) error {
+	return v.ReplayEach(s, payload, nil)
 }
 
 // ReplayEach is Replay with a function fn that gets each receipt, and must not
 // keep it. fn may be nil.
-func ReplayEach(s Store, payload []command.Transition, fn func(i int, r *Receipt)) error {
+func (v Rules) ReplayEach(s Store, payload []command.Transition, fn func(i int, r *Receipt)) error {
 	var (
 		r   Receipt
 		out []command.Transition
 	)
 	for i := range payload {
-		e := engine{s: s, t: &payload[i], r: &r, out: out[:0], replay: true}
+		e := engine{rules: v, s: s, t: &payload[i], r: &r, out: out[:0], replay: true}
 		out = e.apply()
 		switch {
 		case s.Err() != nil:
@@ -73,6 +73,7 @@ func ReplayEach(s Store, payload []command.Transition, fn func(i int, r *Receipt
 
 // engine is the execution of one transition.
 type engine struct {
+	rules  Rules
 	s      Store
 	t      *command.Transition
 	r      *Receipt
@@ -124,6 +125,9 @@ func endsImport(k command.Kind) bool {
 }
 
 func (e *engine) dispatch() Code {
+	if !e.rules.Allows(e.t.Kind) {
+		return Malformed
+	}
 	switch e.t.Kind {
 	case command.Place:
 		return e.place()

@@ -3,7 +3,7 @@
 //
 //	store := state.NewNative(seed)
 //	bid := command.Transition{Kind: command.Place, Market: 1, Account: 8, Side: command.Bid, Price: 105, Size: 4}
-//	payload = state.Apply(store, &bid, &receipt, payload)
+//	payload = state.Version1.Apply(store, &bid, &receipt, payload)
 //	receipt.Code  // Accepted, or the reason for the rejection
 //	receipt.Fills // 4 units at the resting order's price
 //
@@ -12,6 +12,7 @@
 //
 // # Duties of the caller
 //
+//   - Execute each batch under the [Rules] of its program version: state.Rules(header.ProgramVersion).
 //   - Call Store.Err after each [Apply], or after each batch. If it is not nil, discard the store's content: a receipt with
 //     [StoreFailed] has no meaning. The error is tree.ErrPruned if a partial tree lacks a needed node, and [ErrCorrupt] if
 //     no transition can have written a record.
@@ -127,6 +128,19 @@
 //
 // Rewind and Discard restore orders in key order. They find the place of each from the previous one or from the end of the
 // queue, whichever is nearer.
+//
+// # Adding a kind or changing a rule
+//
+// The results of a released program version never change, so either needs an unreleased version (sync/zkvm, "Adding a
+// program version"). Edits that keep all results need none. Tests compare this source with every committed program.
+//
+//  1. Give the kind the next number, a name and its fields in package command, and raise MaxKind. Use existing fields:
+//     the payload's encoding has no bit left for another.
+//  2. Add its row to kindSince (rules.go), with the new version. Earlier versions then reject it as Malformed.
+//  3. Add its case to dispatch and endsImport (apply.go), and to addsRecord in package fsm if it leaves a record.
+//  4. Draw it in internal/flow, with valid and invalid values, and list it under "Transitions" above.
+//
+// To change what an existing kind does, branch on e.rules and keep the old branch: old batches are replayed for ever.
 //
 // # Why not one store
 //

@@ -2,28 +2,39 @@
 
 package process_test
 
-// The two builds differ only in their version numbers. The test is about how a version comes into use, not about its
-// features.
+// The next build differs from this one in its version numbers and in one rule: program version 2 credits fees to another
+// account. No receipt shows that, so the models still judge the load, but every root after a trade does.
 
 import (
 	"encoding/hex"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// nextBuild builds this source as the release after it: the state machine and the program have the next version, the guest
-// of the version before is kept beside the new one.
+// nextBuild builds this source as the release after it: the state machine and the program have the next version, and the
+// guest of the version before is kept next to the new one. It also runs the state machine's test of the paths that execute
+// a batch again, because only this source has two sets of rules.
 func nextBuild(t *testing.T) string {
 	t.Helper()
 	src := t.TempDir()
 	copySource(t, src)
+	const version, fees = "const Version uint32 = %d", "e.credit(FeeAccount, m.Quote, o.fees)"
 	for file, edit := range map[string][2]string{
-		"fsm/version.go":             {"const Version uint32 = 2", "const Version uint32 = 3"},
+		"fsm/version.go":             {fmt.Sprintf(version, fsm.Version), fmt.Sprintf(version, fsm.Version+1)},
 		"sync/zkvm/guest/version.go": {"const ProgramVersion = 1", "const ProgramVersion = 2"},
+		"fsm/state/match.go": {
+			fees, fmt.Sprintf("if e.rules >= 2 { e.credit(%d, m.Quote, o.fees) } else { %s }", probeAccount, fees),
+		},
 	} {
 		path := filepath.Join(src, file)
 		text, err := os.ReadFile(path)
@@ -39,6 +50,7 @@ func nextBuild(t *testing.T) string {
 		dir  string
 		args []string
 	}{
+		{src, []string{"test", "-buildvcs=false", "-vet=off", "-run", "^TestEveryPathKeepsTheRulesOfABatch$", "./fsm"}},
 		{filepath.Join(src, "sync", "zkvm"), []string{"run", "-buildvcs=false", "./build"}},
 		{src, []string{"build", "-buildvcs=false", "-o", next, "./cmd/holdfast"}},
 	} {
@@ -93,7 +105,8 @@ func TestRollingUpgrade(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, next)
 	c.runBlock(adapted(leader, healthy))
-	if out, err := c.runLine("holdfast upgrade activate --minimum 3 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "version 2") {
+	raise := fmt.Sprintf("holdfast upgrade activate --minimum %d --endpoints %s", fsm.Version+1, leader.rpc)
+	if out, err := c.runLine(raise); err == nil || !strings.Contains(out, fmt.Sprint("version ", fsm.Version)) {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	c.restart(l, first, binary(t)) // and back
@@ -110,6 +123,7 @@ func TestRollingUpgrade(t *testing.T) {
 	c.runBlock(adapted(leader, use, "0x00000000000000000000000000000000000000bb", verifier))
 	c.concludeUpgrade(l, binary(t), adapted(leader, after))
 	c.checkVersions()
+	c.checkRuleChanged()
 }
 
 // concludeUpgrade ends a test after the new version was activated: the cluster still anchors, the old build no longer runs,
@@ -159,4 +173,27 @@ func (c *cluster) checkVersions() {
 	if switched != 1 || first.ProgramVersion != 1 || last.ProgramVersion != 2 {
 		c.t.Errorf("the versions of the batches on L1 switch %d times, from %d to %d", switched, first.ProgramVersion, last.ProgramVersion)
 	}
+}
+
+// checkRuleChanged replays the batches on L1 under the rules of version 1. That must give their roots up to the first fee
+// of version 2, and another root there.
+func (c *cluster) checkRuleChanged() {
+	c.t.Helper()
+	records := tree.New(tree.Options{})
+	store := state.NewTreeStore(records, state.NewMapIndex())
+	for _, a := range c.anchoredChain() {
+		paid := false
+		must(c.t, state.Version1.ReplayEach(store, a.payload, func(_ int, r *state.Receipt) {
+			paid = paid || slices.ContainsFunc(r.Fills, func(f state.Fill) bool { return f.MakerFee+f.TakerFee > 0 })
+		}))
+		changed := paid && a.header.ProgramVersion == 2
+		if differs := records.Root() != a.header.PostRoot; differs != changed {
+			c.t.Fatalf("batch %d of version %d, fees paid: %v; the old rules give another root: %v",
+				a.header.Number, a.header.ProgramVersion, paid, differs)
+		}
+		if changed {
+			return
+		}
+	}
+	c.t.Error("no batch of version 2 has a fee, so the new rule was never used")
 }

@@ -332,7 +332,7 @@ func (w *spanWriter) transitions(h batch.Header, payload []byte) error {
 		return fmt.Errorf("recovery: payload of batch %d: %w", h.Number, err)
 	}
 	var failed error
-	err = state.ReplayEach(w.store, ts, func(i int, r *state.Receipt) {
+	err = state.Rules(h.ProgramVersion).ReplayEach(w.store, ts, func(i int, r *state.Receipt) {
 		w.span.Report.Receipts++
 		failed = cmp.Or(failed, w.line("transitions.jsonl", executed{Batch: h.Number, Kind: ts[i].Kind.String(), Transition: ts[i], Receipt: *r}))
 	})

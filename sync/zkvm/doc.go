@@ -46,7 +46,7 @@
 //
 //  1. Raise guest.ProgramVersion, and fsm.Version unless that is still unreleased, so that older builds stop at the
 //     activation.
-//  2. Change the rules for the new version only.
+//  2. Change the rules for the new version only (fsm/state, "Adding a kind or changing a rule").
 //  3. Run `make prover`, because only SP1 derives the key, and `go generate ./sync/zkvm`. Until the release, repeat this
 //     after each change to the guest's packages.
 //  4. To release it, add "commit" to both manifests, with the full hash of a commit on the main branch that has these

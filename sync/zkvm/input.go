@@ -73,7 +73,7 @@ func Input(pre, post *tree.View, header batch.Header, transitions []byte, deploy
 		return nil, fmt.Errorf("hints: %w", err)
 	}
 	fork := pre.Fork(tree.Options{Hasher: fast.Hash})
-	if err := guest.Record(fork, state.NewHintIndex(hints), decoded); err != nil {
+	if err := guest.RecordVersion(header.ProgramVersion, fork, state.NewHintIndex(hints), decoded); err != nil {
 		return nil, fmt.Errorf("record the witness: %w", err)
 	}
 	in := guest.Input{

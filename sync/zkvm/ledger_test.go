@@ -43,7 +43,7 @@ func newLedger(kind batch.PayloadKind) *ledger {
 
 func (l *ledger) apply(t *command.Transition) *state.Receipt {
 	var r state.Receipt
-	l.normalized = state.Apply(l.store, t, &r, l.normalized)
+	l.normalized = state.Rules(l.program).Apply(l.store, t, &r, l.normalized)
 	if l.store.Err() != nil {
 		panic(l.store.Err())
 	}

@@ -62,7 +62,7 @@ func Run(input []byte, host Host) ([]byte, error) {
 	if root != header.PreRoot {
 		return nil, refuse(CodePreRoot, fmt.Errorf("witness has root %x, the header's pre-root is %x", root, header.PreRoot))
 	}
-	outcome, err := execute(t, state.NewHintIndex(hints), transitions, host.Pulse)
+	outcome, err := execute(rulesOf(header.ProgramVersion), t, state.NewHintIndex(hints), transitions, host.Pulse)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (o *result) journal(sealed batch.Header, in Input, preRoot tree.Hash, trans
 	own.FirstSequence, own.LastSequence = o.FirstSequence, o.LastSequence
 	own.InboxFrom, own.InboxTo, own.InboxHash = o.InboxFrom, o.InboxTo, o.InboxHash
 	own.WithdrawalsRoot = o.WithdrawalsRoot
-	own.ProgramVersion = min(sealed.ProgramVersion, ProgramVersion)
+	own.ProgramVersion = uint32(rulesOf(sealed.ProgramVersion))
 	return Journal{
 		HeaderHash:      own.Hash(),
 		PreRoot:         own.PreRoot,
@@ -104,14 +104,20 @@ func (o *result) journal(sealed batch.Header, in Input, preRoot tree.Hash, trans
 	}
 }
 
-// Record runs the transitions on a new fork of the pre-version, whose witness then has every node that Run needs.
+// Record is RecordVersion for program version 1.
 func Record(fork *tree.Tree, index state.Index, transitions []command.Transition) error {
+	return RecordVersion(1, fork, index, transitions)
+}
+
+// RecordVersion runs the transitions of a batch under its program version, on a new fork of the pre-version. The fork's
+// witness then has every node that Run needs.
+func RecordVersion(program uint32, fork *tree.Tree, index state.Index, transitions []command.Transition) error {
 	pre, err := fork.View(fork.Versions()[0].Version)
 	if err != nil {
 		return err
 	}
 	defer pre.Close()
-	if _, err = execute(fork, index, transitions, nil); err != nil {
+	if _, err = execute(rulesOf(program), fork, index, transitions, nil); err != nil {
 		return err
 	}
 	// Provers of an older release find the diff with tree.Diff, which reads more nodes than Run does.
@@ -125,7 +131,9 @@ func Record(fork *tree.Tree, index state.Index, transitions []command.Transition
 }
 
 // execute runs the transitions on t. The result lacks PostRoot and Diff.
-func execute(t state.Records, index state.Index, transitions []command.Transition, pulse func()) (*result, error) {
+func execute(
+	rules state.Rules, t state.Records, index state.Index, transitions []command.Transition, pulse func(),
+) (*result, error) {
 	before, inbox, err := readPosition(t)
 	if err != nil {
 		return nil, refuse(CodeState, err)
@@ -133,7 +141,7 @@ func execute(t state.Records, index state.Index, transitions []command.Transitio
 	store := state.NewTreeStore(t, index)
 	for rest := transitions; len(rest) > 0; {
 		n := min(len(rest), pulseEvery)
-		if err = errors.Join(state.Replay(store, rest[:n]), store.Err()); err != nil {
+		if err = errors.Join(rules.Replay(store, rest[:n]), store.Err()); err != nil {
 			return nil, refuse(CodeTransition, fmt.Errorf("after %d transitions: %w", len(transitions)-len(rest), err))
 		}
 		rest = rest[n:]

@@ -38,8 +38,9 @@ func TestSourceAgreesWithEveryProgram(t *testing.T) {
 			for seed := range uint64(8) {
 				p.play(t, seed)
 			}
-			for kind := command.Place; kind < command.EndImport; kind++ {
-				if p.seen[outcome{kind, state.Accepted}] == 0 {
+			for kind := command.Place; kind <= command.MaxKind; kind++ {
+				// The flow's first order ends the import.
+				if kind != command.EndImport && state.Rules(version).Allows(kind) && p.seen[outcome{kind, state.Accepted}] == 0 {
 					t.Errorf("no %v was accepted", kind)
 				}
 			}
@@ -73,7 +74,7 @@ func (p *program) play(t *testing.T, seed uint64) {
 	var r state.Receipt
 	for i := range transitions {
 		next := f.Next()
-		payload = state.Apply(store, &next, &r, payload)
+		payload = state.Rules(p.version).Apply(store, &next, &r, payload)
 		check(t, store.Err())
 		f.Observe(&next, &r)
 		o := outcome{next.Kind, r.Code}
