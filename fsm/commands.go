@@ -28,7 +28,7 @@ type applier struct {
 	// Working memory of the FSM goroutine.
 	decoder batch.Decoder
 	entry   command.Entry
-	fills   fillSlab
+	lists   receiptLists
 	effects effects
 }
 
@@ -182,9 +182,9 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	case addsRecord(t) && r.leaves >= r.maxRecords():
 		receipt.Code = state.StateFull
 	default:
-		a.fills.lend(&receipt.Receipt)
+		a.lists.lend(&receipt.Receipt)
 		r.open.transitions = rules.Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
-		a.fills.takeBack(&receipt.Receipt)
+		a.lists.takeBack(&receipt.Receipt)
 	}
 	if err := r.store.Err(); err != nil {
 		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, s.Sequence, err)
@@ -201,35 +201,9 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		a.stats.Rejected.Add(1)
 	}
 	r.open.addOrigin(answer.Session, s.Sequence)
+	r.stamp(receipt)
 	r.sessions.Record(*receipt, &s.Transition)
 	return nil
-}
-
-// fillSlab is memory for the fills of receipts, so that a few receipts share
-// one allocation. A chunk is short, because a stored receipt keeps the whole
-// chunk in memory.
-type fillSlab struct{ free []state.Fill }
-
-const fillChunk = 32
-
-// lend gives a receipt room for its fills. If it has more, they move to memory
-// of their own.
-func (f *fillSlab) lend(r *state.Receipt) {
-	if cap(f.free) < fillChunk/8 {
-		f.free = make([]state.Fill, 0, fillChunk)
-	}
-	r.Fills = f.free
-}
-
-// takeBack reclaims the memory that the receipt does not use.
-func (f *fillSlab) takeBack(r *state.Receipt) {
-	switch n := len(r.Fills); {
-	case n == 0:
-		r.Fills = nil
-	case n <= cap(f.free):
-		f.free = r.Fills[n:]
-		r.Fills = r.Fills[:n:n]
-	}
 }
 
 func (a *applier) applyGenesis(c command.Genesis, result *Result) error {

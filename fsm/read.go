@@ -29,7 +29,7 @@ type Status struct {
 	ClockMs        int64              // log time, which never moves back
 	IntakeHalted   bool
 	Sessions       int
-	Receipts       int      // unacknowledged ones and their fills, of all sessions
+	Receipts       int      // unacknowledged ones with their fills and reductions, of all sessions
 	Deposits       uint64   // entries of the L1 queue that were credited
 	Versions       []uint64 // batches whose version is kept, ascending
 	RetainedBytes  int64    // of payloads

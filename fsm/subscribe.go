@@ -21,10 +21,13 @@ type Event interface{ event() }
 type (
 	// Sealed says that a batch was sealed.
 	Sealed struct{ SealInfo }
-	// Fills has the trades of one entry, in order.
+	// Fills has the trades that an entry or an adoption made in one batch, in order.
 	Fills struct {
 		Position
-		Fills []state.Fill
+		Fills   []state.Fill
+		Offset  uint32 // of the first fill among those of the command
+		InBatch uint64 // the batch that holds them
+		TimeMs  int64
 	}
 	// HeadsMoved says that a command moved heads, or took accepted transitions back. There is one for each such command,
 	// after its other events.

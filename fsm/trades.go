@@ -24,16 +24,19 @@ func (a *applier) recordFills(receipts []session.Receipt, count int) {
 			first, batch = len(fills), r.Batch
 		}
 		fills = append(fills, r.Fills...)
+		trimFills(r)
 	}
 	a.recordRun(batch, fills, first)
-	a.effects.events = append(a.effects.events, Fills{Fills: fills})
 }
 
-// recordRun records the fills of the present command, from number first on, as trades of a batch.
+// recordRun records and publishes the fills of the present command, from number first on, as trades of a batch.
 func (a *applier) recordRun(batch uint64, fills []state.Fill, first int) {
-	if first < len(fills) {
-		a.trades.Add(feed.Run{Index: a.r.index, Offset: uint32(first), Batch: batch, TimeMs: a.r.clockMs, Fills: fills[first:]})
+	if first == len(fills) {
+		return
 	}
+	run := feed.Run{Index: a.r.index, Offset: uint32(first), Batch: batch, TimeMs: a.r.clockMs, Fills: fills[first:]}
+	a.trades.Add(run)
+	a.effects.events = append(a.effects.events, Fills{Fills: run.Fills, Offset: run.Offset, InBatch: batch, TimeMs: run.TimeMs})
 }
 
 // Trades returns the recent trades, oldest first: all from sinceMs on. The caller may use them after the read, and must

@@ -18,9 +18,10 @@ const BoundedBatches uint32 = 2
 // session can be opened in a full table, and the audit trail has outcomes.
 const Settings uint32 = 2
 
-// Cores is the minimum version from which a trading core can take the lease and attest batches.
+// Cores is the minimum version from which a trading core can take the lease and attest batches, receipts have their
+// details, and a session can be stopped by a rollback.
 const Cores uint32 = 3
 
-// MaxReceipts is how many unacknowledged receipts, and fills in them, all sessions keep together. It holds from
-// SessionOwners on.
+// MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
+// holds from SessionOwners on.
 const MaxReceipts = 1 << 20

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // A Loader accepts exactly the records that a Capture returns, and its table
@@ -16,7 +15,6 @@ const (
 	encodingVersion = 1
 	maxOwner        = command.MaxNode
 	maxReceipts     = 1 << 24
-	maxFills        = 1 << 24
 	maxReverted     = 1 << 24
 )
 
@@ -122,67 +120,6 @@ func (r *record) readOptions(in *command.Reader) {
 	if last == 0 || r.refuseMs < 0 || r.refuseMs > MaxRefuseMs {
 		in.Fail(command.ErrValue)
 	}
-}
-
-// hasFingerprint is set in a receipt's status if a fingerprint follows.
-const hasFingerprint = 0x80
-
-func writeReceipt(w *command.Writer, r *storedReceipt) {
-	if r.fingerprint != 0 {
-		w.U8(uint8(r.Status) | hasFingerprint)
-		w.U64(r.fingerprint)
-	} else {
-		w.U8(uint8(r.Status))
-	}
-	w.U16(uint16(r.Code))
-	for _, v := range []uint64{r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index, r.Batch, uint64(len(r.Fills))} {
-		w.Uvarint(v)
-	}
-	for i := range r.Fills {
-		f := &r.Fills[i]
-		for _, v := range []uint64{
-			f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote, f.MakerFee, f.TakerFee,
-		} {
-			w.Uvarint(v)
-		}
-		w.U8(uint8(f.TakerSide))
-	}
-}
-
-func readReceipt(r *command.Reader) (x storedReceipt) {
-	status := r.U8()
-	x.Status = Status(status &^ hasFingerprint)
-	if status&hasFingerprint != 0 {
-		if x.fingerprint = r.U64(); x.fingerprint == 0 || x.Status != Executed {
-			r.Fail(command.ErrValue)
-		}
-	}
-	if r.Err() == nil && x.Status != Executed && x.Status != Reverted {
-		r.Fail(command.ErrValue)
-	}
-	x.Code = state.Code(r.U16())
-	for _, p := range []*uint64{&x.Order, &x.Receipt.Receipt.Sequence, &x.Remaining, &x.Filled, &x.QuoteFilled, &x.Index, &x.Batch} {
-		*p = r.Uvarint()
-	}
-	n := r.Count(maxFills, 11)
-	if n == 0 {
-		return x
-	}
-	x.Fills = make([]state.Fill, n)
-	for i := range x.Fills {
-		f := &x.Fills[i]
-		var market uint64
-		for _, p := range []*uint64{
-			&f.Maker, &f.Taker, &f.MakerAccount, &f.TakerAccount, &market, &f.Price, &f.Size, &f.Quote, &f.MakerFee, &f.TakerFee,
-		} {
-			*p = r.Uvarint()
-		}
-		f.Market, f.TakerSide = uint32(market), command.Side(r.U8())
-		if market > 1<<32-1 || f.TakerSide > command.Ask {
-			r.Fail(command.ErrValue)
-		}
-	}
-	return x
 }
 
 // Loader builds a table from the records of a capture.

@@ -27,9 +27,9 @@
 //     with its receipt, and a higher one with [Gap].
 //   - At most MaxInFlight receipts are unacknowledged (next - low <= MaxInFlight after the submission). Beyond that the
 //     answer is [WindowFull].
-//   - All sessions together keep at most MaxHeld receipts and fills. At the bound, a session with 1,024 unacknowledged
-//     receipts gets [WindowFull]. From half of it on, sessions that were idle for a minute expire at the next seal, those
-//     that hold the most first. From three times the bound on, each session keeps one receipt.
+//   - All sessions together keep at most MaxHeld receipts, fills and reductions. At the bound, a session with 1,024
+//     unacknowledged receipts gets [WindowFull]. From half of it on, sessions that were idle for a minute expire at the
+//     next seal, those that hold the most first. From three times the bound on, each session keeps one receipt.
 //   - Receipts are kept until the client acknowledges them ([Table.Ack]) or the session expires: after ExpiryMs of log time
 //     without a command. The answer for an acknowledged number is [Acknowledged]. For an expired or closed session it is
 //     [Expired], and for one that was never opened [UnknownSession]. None of them is created again.
@@ -70,6 +70,10 @@
 //	receipt: status u8 | fingerprint u64 (if the status has its highest bit set) | code u16 | order uv |
 //	         state sequence uv | remaining uv | filled uv | quote filled uv | index uv | batch uv | fills uv | per fill: maker uv | taker uv | maker account uv | taker account uv |
 //	         market uv | price uv | size uv | quote uv | maker fee uv | taker fee uv | taker side u8
+//	         | details (if the status has its second highest bit set)
+//	details: time i64 (not 0) | dropped uv | drop cause u8 | remaining orders uv | per fill: maker client id uv |
+//	         taker client id uv | maker remaining uv | reductions uv | per reduction: order uv | account uv |
+//	         client id uv | price uv | size uv | remaining uv | market uv | side u8 | cause u8
 //	used ids: 0 u8 | free again at i64 | ids uv | per id: account uv | client id uv | order uv
 //
 // A receipt's session and sequence number follow from its place: the last receipt has sequence number next - 1.

@@ -6,9 +6,9 @@ import (
 )
 
 // A client that acknowledges nothing leaves its receipts to the cluster until its session expires. All sessions together
-// keep a bounded number of receipts and fills. From half of the bound on, idle sessions expire early, those that hold the
-// most first. At the bound, a session gets no more than smallWindow unacknowledged receipts. Many sessions can still add up,
-// so at hardLimitFactor times the bound each gets one.
+// keep a bounded number of receipts, fills and reductions. From half of the bound on, idle sessions expire early, those
+// that hold the most first. At the bound, a session gets no more than smallWindow unacknowledged receipts. Many
+// sessions can still add up, so at hardLimitFactor times the bound each gets one.
 
 const (
 	smallWindow     = 1 << 10
@@ -18,12 +18,12 @@ const (
 )
 
 // weight returns the receipt's share of Limits.MaxHeld.
-func (s *storedReceipt) weight() int { return 1 + len(s.Fills) }
+func (s *storedReceipt) weight() int { return 1 + len(s.Fills) + len(s.Reductions) }
 
-// Held returns how many receipts and fills all sessions keep.
+// Held returns how many receipts, fills and reductions all sessions keep.
 func (t *Table) Held() int { return t.held }
 
-// addHeld adds n to the receipts and fills that a session holds.
+// addHeld adds n to the weight that a session holds.
 func (t *Table) addHeld(r *record, n int) {
 	r.held += n
 	t.held += n

@@ -50,13 +50,16 @@ func (s Status) String() string {
 	return names[s]
 }
 
-// Receipt is the answer to one submission. Its Fills must not be changed.
+// Receipt is the answer to one submission. Its Fills and Reductions must not be changed.
 type Receipt struct {
 	state.Receipt
 	Session, Sequence uint64 // of the session; Receipt.Sequence is the state's
 	Index             uint64 // Raft index of the command that executed it
 	Batch             uint64 // the batch that holds it; it may still be open
 	Status            Status
+	// TimeMs is the log time of the execution. If it is 0, the receipt must have no details (see the package comment),
+	// because the table would lose them in a snapshot.
+	TimeMs int64
 }
 
 // Info describes one session.
@@ -66,7 +69,7 @@ type Info struct {
 	Next         uint64 // next sequence number
 	Low          uint64 // newest acknowledged sequence number
 	LastActiveMs int64
-	Held         int // unacknowledged receipts and their fills
+	Held         int // unacknowledged receipts, with their fills and reductions
 }
 
 // Limits bounds a table. They must be the same on every replica.
@@ -75,7 +78,7 @@ type Limits struct {
 	MaxSessions int   // open sessions
 	ExpiryMs    int64 // log time without a command after which a session expires
 	Owners      bool  // sessions have owners, and receipts a fingerprint of their transition
-	MaxHeld     int   // receipts and fills of all sessions together; 0 for no bound
+	MaxHeld     int   // receipts, fills and reductions of all sessions together; 0 for no bound
 }
 
 // Range is a run of sequence numbers, both ends included.
@@ -104,7 +107,7 @@ type record struct {
 	refuseMs int64           // how long the table keeps the client ids of its orders; 0 for not at all
 	receipts []storedReceipt // of sequences next-len(receipts) to next-1
 	array    []storedReceipt // the backing array of receipts, or nil
-	held     int             // receipts and their fills
+	held     int             // receipts, with their fills and reductions
 
 	written uint64   // generation of the last write
 	digest  [32]byte // its part of the table's sum
@@ -117,7 +120,7 @@ type Table struct {
 	next     uint64 // next id
 	sessions []*record
 	byNonce  map[[16]byte]uint64 // for lookups only: a loop over it would have no fixed order
-	held     int                 // receipts and fills of all sessions
+	held     int                 // of all sessions
 	reverted []revertedRanges    // sorted by session
 	used     usedIDs
 

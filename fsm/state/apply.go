@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// Apply executes one transition, and fills in r, whose Fills' memory it reuses.
+// Apply executes one transition, and fills in r, whose slices it reuses.
 // It appends to normalized the transitions that the payload records: one for
 // each sequence number that was used, and none after a rejection. If the store
 // fails, r.Code is StoreFailed and nothing is appended. The caller then
@@ -97,8 +97,9 @@ func (e *engine) apply() []command.Transition {
 		code = StoreFailed
 	}
 	if code != Accepted {
+		remaining := e.r.RemainingOrders
 		e.r.reset()
-		e.r.Code = code
+		e.r.Code, e.r.RemainingOrders = code, remaining
 		return e.out[:n]
 	}
 	return e.out

@@ -16,7 +16,7 @@
 //   - Call Store.Err after each [Apply], or after each batch. If it is not nil, discard the store's content: a receipt with
 //     [StoreFailed] has no meaning. The error is tree.ErrPruned if a partial tree lacks a needed node, and [ErrCorrupt] if
 //     no transition can have written a record.
-//   - Copy the parts of a [Receipt] that you keep, because Apply reuses Fills.
+//   - Copy the parts of a [Receipt] that you keep, because Apply reuses Fills and Reductions.
 //   - Use a [Store] from one goroutine at a time. Readers use views of the tree, or a [Native] while no goroutine writes
 //     it.
 //   - After you roll a tree back or load it, make a new [TreeStore] and rebuild its index. For a Native, call
@@ -73,7 +73,7 @@
 //     shrinks both by the smaller size. No part of a stopped taker rests. A FOK order does not count on its own account's
 //     orders.
 //   - No transition touches more than MaxTouched resting orders. The rest of an order is then dropped (a FOK order is
-//     rejected). A cancel-all cancels the oldest, and the next one continues.
+//     rejected). A cancel-all cancels the oldest and counts the others, and the next one continues.
 //   - Amend: the same price and a smaller remaining size keep id and priority. Any other change removes the order and
 //     enters it as a taker under a new id, post-only if it was. If that is rejected, the order stays as it was.
 //   - Deposit: contiguous indices of the L1 queue; creates the account at its first credit. Withdraw: from the available

@@ -32,6 +32,7 @@ type entry struct {
 	budget  uint64 // for a market bid: quote units that are not spent yet
 	changed bool   // the state has changed
 	stopped bool   // self-trade prevention or MaxTouched ended the matching
+	cause   Cause  // why the matching left a part of size unfilled
 	spent   uint64 // for a bid: quote and fees; for an ask: base
 	gained  uint64 // for a bid: base; for an ask: quote less fees
 	fees    uint64 // of both sides, for the fee account
@@ -62,7 +63,7 @@ func (e *engine) enter(o *entry, freed uint64, remove func()) Code {
 		o.changed = true
 	}
 	code := e.match(o)
-	rests := o.left > 0 && !o.stopped && (o.tif == command.GTC || o.tif == command.PostOnly)
+	rests := o.left > 0 && !o.stopped && o.mayRest()
 	if !o.changed && !rests {
 		return code
 	}
@@ -71,8 +72,13 @@ func (e *engine) enter(o *entry, freed uint64, remove func()) Code {
 	}
 	e.settle(o)
 	e.r.Order, e.r.Remaining = o.order, o.left
+	if e.r.Dropped = o.size - e.r.Filled - o.left; e.r.Dropped > 0 {
+		e.r.DropCause = o.cause
+	}
 	return Accepted
 }
+
+func (o *entry) mayRest() bool { return o.tif == command.GTC || o.tif == command.PostOnly }
 
 // funded checks that the account can pay for everything that the order may become.
 func (o *entry) funded(available uint64) Code {
@@ -142,10 +148,13 @@ func (e *engine) match(o *entry) Code {
 	for touched := 0; o.left > 0 && e.s.Err() == nil; touched++ {
 		k, maker, ok := e.s.Best(o.id, o.side.Opposite())
 		if !ok || !o.crosses(k.Price) {
+			if !o.mayRest() {
+				o.cause = CauseNoLiquidity
+			}
 			return NoLiquidity
 		}
 		if touched == MaxTouched {
-			o.stopped = true
+			o.stopped, o.cause = true, CauseMatchLimit
 			return Accepted
 		}
 		if maker.Account == o.account && o.stp != command.STPOff {
@@ -159,6 +168,7 @@ func (e *engine) match(o *entry) Code {
 		if o.isMarket && o.side == command.Bid {
 			size = min(size, o.market.affordable(k.Price, o.budget))
 			if size == 0 {
+				o.cause = CauseInsufficientBalance
 				return InsufficientBalance
 			}
 		}
@@ -170,19 +180,20 @@ func (e *engine) match(o *entry) Code {
 }
 
 func (e *engine) preventSelfTrade(o *entry, k OrderKey, maker Order) {
+	o.cause = CauseSelfTrade
 	switch o.stp {
 	case command.STPOff:
 	case command.STPCancelNewest:
 		o.stopped = true
 	case command.STPCancelOldest:
-		e.reduce(o.market, k, maker, maker.Remaining)
+		e.reduce(o.market, k, maker, maker.Remaining, CauseSelfTrade)
 		o.changed = true
 	case command.STPCancelBoth:
-		e.reduce(o.market, k, maker, maker.Remaining)
+		e.reduce(o.market, k, maker, maker.Remaining, CauseSelfTrade)
 		o.changed, o.stopped = true, true
 	case command.STPDecrement:
 		size := min(o.left, maker.Remaining)
-		e.reduce(o.market, k, maker, size)
+		e.reduce(o.market, k, maker, size, CauseSelfTrade)
 		o.left -= size
 		o.changed = true
 	}
@@ -227,6 +238,7 @@ func (e *engine) fill(o *entry, k OrderKey, maker Order, size uint64) bool {
 		Maker: k.ID, Taker: o.order, MakerAccount: maker.Account, TakerAccount: o.account,
 		Market: o.id, Price: k.Price, Size: size, Quote: q,
 		MakerFee: makerFee, TakerFee: takerFee, TakerSide: o.side,
+		MakerClientID: maker.ClientID, TakerClientID: o.clientID, MakerRemaining: maker.Remaining - size,
 	})
 	return true
 }

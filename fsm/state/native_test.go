@@ -68,8 +68,8 @@ func (p *pair) apply(t failer, in command.Transition) *state.Receipt {
 
 func sameReceipt(a, b *state.Receipt) bool {
 	x, y := *a, *b
-	x.Fills, y.Fills = nil, nil
-	return slices.Equal(a.Fills, b.Fills) && reflect.DeepEqual(x, y)
+	x.Fills, y.Fills, x.Reductions, y.Reductions = nil, nil, nil, nil
+	return slices.Equal(a.Fills, b.Fills) && slices.Equal(a.Reductions, b.Reductions) && reflect.DeepEqual(x, y)
 }
 
 // seal ends the batch on both and compares the roots. Every net change must really change a record.

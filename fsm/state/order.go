@@ -82,7 +82,7 @@ func (e *engine) place() Code {
 		return DuplicateClientID
 	}
 	o := entry{
-		market: &m, id: t.Market, side: t.Side, account: t.Account, clientID: n.ClientID,
+		market: &m, id: t.Market, side: t.Side, account: t.Account, clientID: t.ClientID,
 		price: n.Price, size: t.Size, isMarket: t.Type == command.Market,
 		stp: t.STP, tif: n.TIF, order: e.c.Sequence + 1,
 	}
@@ -157,7 +157,7 @@ func (e *engine) cancel() Code {
 	if m.Status == command.Halted {
 		return MarketHalted
 	}
-	e.reduce(&m, k, o, o.Remaining)
+	e.reduce(&m, k, o, o.Remaining, CauseCancel)
 	e.r.Order = k.ID
 	e.record(command.Transition{Kind: command.Cancel, Order: k.ID})
 	return Accepted
@@ -174,40 +174,45 @@ func (e *engine) cancelAll() Code {
 	if _, ok := e.s.Account(t.Account); !ok {
 		return UnknownAccount
 	}
+	rejection := NothingToCancel
 	if t.Market != 0 {
 		m, ok := e.s.Market(t.Market)
 		if !ok {
 			return UnknownMarket
 		}
 		if m.Status == command.Halted {
-			return MarketHalted
+			rejection = MarketHalted
 		}
 	}
-	n := len(e.out)
-	for _, id := range e.s.AccountOrders(t.Account) {
+	ids := e.s.AccountOrders(t.Account)
+	named, cancelled := len(ids), 0
+	for _, id := range ids {
+		if cancelled == MaxTouched && t.Market == 0 {
+			break // all others are named, so they need not be read
+		}
 		k, o, ok := e.s.Order(id)
 		if !ok {
 			e.corrupt("the index names an order that does not rest")
 			return StoreFailed
 		}
 		if t.Market != 0 && k.Market != t.Market {
+			named--
 			continue
 		}
 		m, ok := e.marketOf(k)
 		if !ok {
 			return StoreFailed
 		}
-		if m.Status == command.Halted {
+		if m.Status == command.Halted || cancelled == MaxTouched {
 			continue
 		}
-		if len(e.out)-n == MaxTouched {
-			break
-		}
-		e.reduce(&m, k, o, o.Remaining)
+		e.reduce(&m, k, o, o.Remaining, CauseCancel)
 		e.record(command.Transition{Kind: command.Cancel, Order: id})
+		cancelled++
 	}
-	if len(e.out) == n {
-		return NothingToCancel
+	e.r.RemainingOrders = uint32(named - cancelled)
+	if cancelled == 0 {
+		return rejection
 	}
 	return Accepted
 }
@@ -249,7 +254,7 @@ func (e *engine) amend() Code {
 		return NoChange
 	}
 	if price == k.Price && t.Size < o.Remaining {
-		e.reduce(&m, k, o, o.Remaining-t.Size)
+		e.reduce(&m, k, o, o.Remaining-t.Size, CauseAmend)
 		e.r.Order, e.r.Remaining = k.ID, t.Size
 		e.record(n)
 		return Accepted
@@ -278,7 +283,7 @@ func (e *engine) requeue(m *Market, k OrderKey, o Order, n command.Transition) C
 		e.corrupt("an order's lock overflows")
 		return StoreFailed
 	}
-	remove := func() { e.reduce(m, k, o, o.Remaining) }
+	remove := func() { e.reduce(m, k, o, o.Remaining, CauseReplace) }
 	if code := e.enter(&anew, freed, remove); code != Accepted {
 		return code
 	}
@@ -304,7 +309,7 @@ func (m *Market) lockedAsset(side command.Side) uint32 {
 
 // reduce takes size from a resting order without a fill, and frees the funds
 // that were locked for it. An order of size zero is removed.
-func (e *engine) reduce(m *Market, k OrderKey, o Order, size uint64) {
+func (e *engine) reduce(m *Market, k OrderKey, o Order, size uint64, cause Cause) {
 	freed, ok := m.lock(k, &o, size)
 	if !ok || size > o.Remaining {
 		e.corrupt("an order's lock overflows")
@@ -312,6 +317,10 @@ func (e *engine) reduce(m *Market, k OrderKey, o Order, size uint64) {
 	}
 	e.unlock(o.Account, m.lockedAsset(k.Side), freed, freed)
 	e.shrink(k, o, size)
+	e.r.Reductions = append(e.r.Reductions, Reduction{
+		Order: k.ID, Account: o.Account, ClientID: o.ClientID, Market: k.Market, Side: k.Side, Price: k.Price,
+		Size: size, Remaining: o.Remaining - size, Cause: cause,
+	})
 }
 
 func (e *engine) shrink(k OrderKey, o Order, size uint64) {

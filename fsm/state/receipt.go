@@ -82,9 +82,40 @@ type Fill struct {
 	Price, Size, Quote         uint64
 	MakerFee, TakerFee         uint64
 	TakerSide                  command.Side
+
+	// MakerClientID and TakerClientID are 0 for an order without one. A payload omits the client id of an order that
+	// cannot rest, so after Replay that is 0 too.
+	MakerClientID, TakerClientID uint64
+	// MakerRemaining is the size of the maker that rests afterwards.
+	MakerRemaining uint64
 }
 
-// Receipt is the result of one transition. After a rejection every field but Code is zero.
+// Cause says why an order lost size without trading it. A number never changes its meaning, and 0 is no cause.
+type Cause uint8
+
+// The causes.
+const (
+	CauseCancel              Cause = 1 // a cancel or a cancel-all removed the order
+	CauseAmend               Cause = 2 // an amend made it smaller, and it keeps its id
+	CauseReplace             Cause = 3 // an amend entered it again under the id Receipt.Order
+	CauseSelfTrade           Cause = 4 // self-trade prevention
+	CauseNoLiquidity         Cause = 5 // it may not rest, and the book had nothing more at its price
+	CauseInsufficientBalance Cause = 6 // a market bid could not pay for another lot
+	CauseMatchLimit          Cause = 7 // it met MaxTouched resting orders
+)
+
+// Reduction is a resting order that a transition removed, shrank or replaced without a trade.
+type Reduction struct {
+	Order, Account, ClientID uint64
+	Price                    uint64
+	Size                     uint64 // taken from the order
+	Remaining                uint64 // rests afterwards; 0 if the order has left the book
+	Market                   uint32
+	Side                     command.Side
+	Cause                    Cause
+}
+
+// Receipt is the result of one transition. After a rejection every field but Code and RemainingOrders is zero.
 type Receipt struct {
 	Code Code
 	// Order is the id of the order that was placed, cancelled or amended (the new
@@ -99,6 +130,24 @@ type Receipt struct {
 	Filled, QuoteFilled uint64
 	// Fills are in order of execution. Apply reuses the slice's memory.
 	Fills []Fill
+	// Reductions are in order of execution. With Fills they are all changes of orders that rested before. Apply reuses
+	// the slice's memory.
+	Reductions []Reduction
+	// Dropped is the size of the incoming order that neither traded nor rests, so its whole size is Filled + Remaining +
+	// Dropped. DropCause is the cause for the last part of it.
+	Dropped   uint64
+	DropCause Cause
+	// RemainingOrders counts the orders that a cancel-all named and left in the book: those in halted markets, and
+	// those beyond MaxTouched.
+	RemainingOrders uint32
 }
 
-func (r *Receipt) reset() { *r = Receipt{Fills: r.Fills[:0]} }
+// CancelledOrders returns how many orders a cancel or a cancel-all removed.
+func (r *Receipt) CancelledOrders() int {
+	if len(r.Reductions) == 0 || r.Reductions[0].Cause != CauseCancel {
+		return 0
+	}
+	return len(r.Reductions) // a cancel has no other reductions
+}
+
+func (r *Receipt) reset() { *r = Receipt{Fills: r.Fills[:0], Reductions: r.Reductions[:0]} }

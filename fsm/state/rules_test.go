@@ -93,7 +93,7 @@ func TestFillMovesExactAmounts(t *testing.T) {
 	r := accept(t, w, order(bob, command.Ask, 4000, 4))
 	want := state.Fill{
 		Maker: bid, Taker: bid + 1, MakerAccount: alice, TakerAccount: bob, Market: 1, Price: 5000, Size: 4,
-		Quote: 200, MakerFee: 1, TakerFee: 1, TakerSide: command.Ask,
+		Quote: 200, MakerFee: 1, TakerFee: 1, TakerSide: command.Ask, MakerRemaining: 6,
 	}
 	if len(r.Fills) != 1 || r.Fills[0] != want || r.Filled != 4 || r.QuoteFilled != 200 || r.Remaining != 0 {
 		t.Errorf("receipt %+v, want one fill %+v", r, want)
@@ -318,6 +318,9 @@ func TestMaxTouched(t *testing.T) {
 	if len(r.Fills) != n || r.Filled != n || r.Remaining != 0 {
 		t.Errorf("%d fills of %d, %d remaining", len(r.Fills), r.Filled, r.Remaining)
 	}
+	if r.Dropped != 2 || r.DropCause != state.CauseMatchLimit {
+		t.Errorf("dropped %d for cause %d", r.Dropped, r.DropCause)
+	}
 	if r = accept(t, w, order(bob, command.Ask, 100, 3)); r.Filled != 2 || r.Remaining != 1 {
 		t.Errorf("then filled %d, %d remaining", r.Filled, r.Remaining)
 	}
@@ -327,16 +330,17 @@ func TestMaxTouched(t *testing.T) {
 	if r = accept(t, w, own); r.Filled != 0 || r.Remaining != 0 || w.index.Len() != 2 {
 		t.Errorf("own orders: %+v, %d rest", r, w.index.Len())
 	}
-	w = rest()
-	for _, want := range []int{n, 2} {
-		before := len(w.payload)
-		accept(t, w, command.Transition{Kind: command.CancelAll, Account: alice})
-		if got := len(w.payload) - before; got != want {
-			t.Errorf("%d cancels, want %d", got, want)
+	for _, market := range []uint32{0, 1} {
+		w = rest()
+		for _, want := range []struct{ cancelled, left int }{{n, 2}, {2, 0}} {
+			before := len(w.payload)
+			r = accept(t, w, command.Transition{Kind: command.CancelAll, Account: alice, Market: market})
+			if len(w.payload)-before != want.cancelled || r.CancelledOrders() != want.cancelled ||
+				w.index.Len() != want.left || int(r.RemainingOrders) != want.left {
+				t.Errorf("market %d: %d cancels leave %d orders, the receipt says %d and %d, want %+v",
+					market, len(w.payload)-before, w.index.Len(), r.CancelledOrders(), r.RemainingOrders, want)
+			}
 		}
-	}
-	if w.index.Len() != 0 {
-		t.Errorf("%d orders rest", w.index.Len())
 	}
 }
 

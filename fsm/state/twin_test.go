@@ -153,10 +153,25 @@ func (w *twin) drop(o *twinOrder) {
 	w.orders = slices.DeleteFunc(w.orders, func(x *twinOrder) bool { return x == o })
 }
 
+// take takes size from a resting order without a trade.
+func (w *twin) take(o *twinOrder, size uint64, cause state.Cause, res *twinResult) {
+	res.Reductions = append(res.Reductions, o.reduction(size, cause))
+	if o.left -= size; o.left == 0 {
+		w.drop(o)
+	}
+}
+
+func (o *twinOrder) reduction(size uint64, cause state.Cause) state.Reduction {
+	return state.Reduction{
+		Order: o.id, Account: o.account, ClientID: o.client, Market: o.market, Side: o.side, Price: o.price,
+		Size: size, Remaining: o.left - size, Cause: cause,
+	}
+}
+
 func (w *twin) apply(t command.Transition) state.Receipt {
 	res := w.dispatch(t)
 	if res.Code != state.Accepted {
-		return state.Receipt{Code: res.Code}
+		return state.Receipt{Code: res.Code, RemainingOrders: res.RemainingOrders}
 	}
 	w.seq += res.consumed
 	res.Sequence = w.seq
@@ -330,8 +345,8 @@ func (w *twin) cancel(t command.Transition) twinResult {
 	if w.markets[o.market].status == command.Halted {
 		return no(state.MarketHalted)
 	}
-	w.drop(o)
 	res := yes()
+	w.take(o, o.left, state.CauseCancel, &res)
 	res.Order = o.id
 	return res
 }
@@ -340,25 +355,25 @@ func (w *twin) cancelAll(t command.Transition) twinResult {
 	if _, ok := w.accounts[t.Account]; !ok {
 		return no(state.UnknownAccount)
 	}
-	if t.Market != 0 {
-		m := w.markets[t.Market]
-		if m == nil {
-			return no(state.UnknownMarket)
-		}
-		if m.status == command.Halted {
-			return no(state.MarketHalted)
-		}
+	if t.Market != 0 && w.markets[t.Market] == nil {
+		return no(state.UnknownMarket)
 	}
 	var res twinResult
 	for _, o := range slices.Clone(w.orders) {
-		if o.account == t.Account && (t.Market == 0 || o.market == t.Market) &&
-			w.markets[o.market].status != command.Halted && res.consumed < state.MaxTouched {
-			w.drop(o)
+		switch {
+		case o.account != t.Account || t.Market != 0 && o.market != t.Market:
+		case w.markets[o.market].status != command.Halted && res.consumed < state.MaxTouched:
+			w.take(o, o.left, state.CauseCancel, &res)
 			res.consumed++
+		default:
+			res.RemainingOrders++
 		}
 	}
-	if res.consumed == 0 {
-		return no(state.NothingToCancel)
+	switch {
+	case t.Market != 0 && w.markets[t.Market].status == command.Halted:
+		res.Code = state.MarketHalted
+	case res.consumed == 0:
+		res.Code = state.NothingToCancel
 	}
 	return res
 }
@@ -386,8 +401,8 @@ func (w *twin) amend(t command.Transition) twinResult {
 	case price == o.price && t.Size == o.left:
 		return no(state.NoChange)
 	case price == o.price && t.Size < o.left:
-		o.left = t.Size
 		res := yes()
+		w.take(o, o.left-t.Size, state.CauseAmend, &res)
 		res.Order, res.Remaining = o.id, o.left
 		return res
 	case m.status != command.Open:
@@ -406,6 +421,7 @@ func (w *twin) amend(t command.Transition) twinResult {
 	if res.Code != state.Accepted {
 		w.orders = slices.Insert(w.orders, at, o)
 	}
+	res.Reductions = slices.Insert(res.Reductions, 0, o.reduction(o.left, state.CauseReplace))
 	return res
 }
 
@@ -491,6 +507,13 @@ func (w *twin) enter(t command.Transition, m *twinMarket, removed bool) twinResu
 			side: t.Side, postOnly: t.TIF == command.PostOnly && t.Kind == command.Place, rate: rate,
 		})
 	}
+	switch res.Dropped = t.Size - res.Filled - res.Remaining; {
+	case res.Dropped == 0 || res.DropCause != 0:
+	case rests || left == 0: // all that is missing was decremented
+		res.DropCause = state.CauseSelfTrade
+	default:
+		res.DropCause = state.CauseNoLiquidity
+	}
 	return res
 }
 
@@ -522,6 +545,7 @@ func (w *twin) match(t command.Transition, m *twinMarket, budget *big.Int) (
 			return res, left, false, why
 		}
 		if touched == state.MaxTouched {
+			res.DropCause = state.CauseMatchLimit
 			return res, left, true, why
 		}
 		o := book[0]
@@ -532,18 +556,17 @@ func (w *twin) match(t command.Transition, m *twinMarket, budget *big.Int) (
 				if why != state.Accepted {
 					why = state.SelfTrade
 				}
+				res.DropCause = state.CauseSelfTrade
 				return res, left, true, why
 			case command.STPCancelBoth:
-				w.drop(o)
+				w.take(o, o.left, state.CauseSelfTrade, &res)
+				res.DropCause = state.CauseSelfTrade
 				return res, left, true, state.Accepted
 			case command.STPCancelOldest:
-				w.drop(o)
+				w.take(o, o.left, state.CauseSelfTrade, &res)
 			default:
-				o.left -= size
+				w.take(o, size, state.CauseSelfTrade, &res)
 				left -= size
-				if o.left == 0 {
-					w.drop(o)
-				}
 			}
 			why = state.Accepted
 			continue
@@ -560,6 +583,7 @@ func (w *twin) match(t command.Transition, m *twinMarket, budget *big.Int) (
 				if why != state.Accepted {
 					why = state.InsufficientBalance
 				}
+				res.DropCause = state.CauseInsufficientBalance
 				return res, left, false, why
 			}
 		}
@@ -591,6 +615,6 @@ func (w *twin) trade(t command.Transition, m *twinMarket, o *twinOrder, size uin
 	res.Fills = append(res.Fills, state.Fill{
 		Maker: o.id, Taker: w.seq + 1, MakerAccount: o.account, TakerAccount: t.Account, Market: t.Market,
 		Price: o.price, Size: size, Quote: q.Uint64(), MakerFee: makerFee.Uint64(), TakerFee: takerFee.Uint64(),
-		TakerSide: t.Side,
+		TakerSide: t.Side, MakerClientID: o.client, TakerClientID: t.ClientID, MakerRemaining: o.left,
 	})
 }

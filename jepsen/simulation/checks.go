@@ -216,7 +216,9 @@ func same(a, b session.Receipt) bool {
 	}
 	return b.Status == session.Duplicate && a.Index == b.Index && a.Batch == b.Batch && a.Code == b.Code &&
 		a.Receipt.Sequence == b.Receipt.Sequence && a.Order == b.Order && a.Remaining == b.Remaining &&
-		a.Filled == b.Filled && a.QuoteFilled == b.QuoteFilled && slices.Equal(a.Fills, b.Fills)
+		a.Filled == b.Filled && a.QuoteFilled == b.QuoteFilled && slices.Equal(a.Fills, b.Fills) &&
+		slices.Equal(a.Reductions, b.Reductions) && a.Dropped == b.Dropped && a.DropCause == b.DropCause &&
+		a.RemainingOrders == b.RemainingOrders && a.TimeMs == b.TimeMs
 }
 
 // againstModel checks invariants 7 and 8. The model replays the accepted transitions in their order and must trade the

@@ -36,7 +36,7 @@ func scanResponse(b []byte, n int, leader string) (*pb.SubmitResponse, bool) {
 	s := wire.NewScan(b)
 	m := &pb.SubmitResponse{Receipts: make([]*pb.Receipt, 0, n), Leader: leader}
 	slab := make([]pb.Receipt, n) // one allocation for all
-	name := ""                    // of the previous code, as most receipts have the same one
+	d := receiptDecoder{chunk: min(max(n, 1), maxChunk)}
 	for s.Is(1<<3 | wireBytes) {
 		var r *pb.Receipt
 		if k := len(m.Receipts); k < n {
@@ -45,7 +45,7 @@ func scanResponse(b []byte, n int, leader string) (*pb.SubmitResponse, bool) {
 			r = &pb.Receipt{}
 		}
 		m.Receipts = append(m.Receipts, r)
-		if !scanReceipt(s.Bytes(), r, &name) {
+		if !d.scan(s.Bytes(), r) {
 			return nil, false
 		}
 	}
@@ -82,7 +82,38 @@ func scanPosition(b []byte, p *pb.Position) bool {
 	return s.Done()
 }
 
-func scanReceipt(b []byte, r *pb.Receipt, name *string) bool {
+// receiptDecoder decodes the receipts of one answer, which share their allocations.
+type receiptDecoder struct {
+	name       string // of the previous code, as most receipts have the same one
+	chunk      int    // elements of lists in one allocation
+	fills      listMemory[pb.Fill]
+	reductions listMemory[pb.Reduction]
+}
+
+const maxChunk = 64
+
+// listMemory has unused elements for lists of messages. Each comes with the memory for a list of itself alone, because
+// most lists have one element.
+type listMemory[M any] []struct {
+	message M
+	list    [1]*M
+}
+
+// add appends an empty message to a list, and returns it.
+func (l *listMemory[M]) add(list *[]*M, chunk int) *M {
+	if len(*l) == 0 {
+		*l = make(listMemory[M], chunk)
+	}
+	next := &(*l)[0]
+	*l = (*l)[1:]
+	if *list == nil {
+		*list = next.list[:0]
+	}
+	*list = append(*list, &next.message)
+	return &next.message
+}
+
+func (d *receiptDecoder) scan(b []byte, r *pb.Receipt) bool {
 	s := wire.NewScan(b)
 	for tag := s.Tag(); tag != 0; tag = s.Tag() {
 		switch tag {
@@ -95,13 +126,13 @@ func scanReceipt(b []byte, r *pb.Receipt, name *string) bool {
 		case 4<<3 | wireVarint:
 			r.Code = uint32(s.Uvarint())
 		case 5<<3 | wireBytes:
-			if text := s.Bytes(); string(text) != *name {
+			if text := s.Bytes(); string(text) != d.name {
 				if !utf8.Valid(text) {
 					return false
 				}
-				*name = string(text)
+				d.name = string(text)
 			}
-			r.CodeName = *name
+			r.CodeName = d.name
 		case 6<<3 | wireVarint:
 			r.OrderId = s.Uvarint()
 		case 7<<3 | wireVarint:
@@ -113,15 +144,27 @@ func scanReceipt(b []byte, r *pb.Receipt, name *string) bool {
 		case 10<<3 | wireVarint:
 			r.QuoteFilled = s.Uvarint()
 		case 11<<3 | wireBytes:
-			f := &pb.Fill{}
-			r.Fills = append(r.Fills, f)
-			if !scanFill(s.Bytes(), f) {
+			if !scanFill(s.Bytes(), d.fills.add(&r.Fills, d.chunk)) {
 				return false
 			}
 		case 12<<3 | wireVarint:
 			r.Index = s.Uvarint()
 		case 13<<3 | wireVarint:
 			r.Batch = s.Uvarint()
+		case 14<<3 | wireVarint:
+			r.TimeMs = int64(s.Uvarint())
+		case 15<<3 | wireBytes:
+			if !scanReduction(s.Bytes(), d.reductions.add(&r.Reductions, d.chunk)) {
+				return false
+			}
+		case 16<<3 | wireVarint:
+			r.Dropped = s.Uvarint()
+		case 17<<3 | wireVarint:
+			r.DropCause = pb.Cause(s.Uvarint())
+		case 18<<3 | wireVarint:
+			r.CancelledOrders = uint32(s.Uvarint())
+		case 19<<3 | wireVarint:
+			r.RemainingOrders = uint32(s.Uvarint())
 		default:
 			return false
 		}
@@ -155,6 +198,45 @@ func scanFill(b []byte, f *pb.Fill) bool {
 			f.TakerFee = v
 		case 11:
 			f.TakerSide = pb.Side(v)
+		case 12:
+			f.MakerClientOrderId = v
+		case 13:
+			f.TakerClientOrderId = v
+		case 14:
+			f.MakerRemaining = v
+		case 15:
+			f.TimeMs = int64(v)
+		case 16:
+			f.Batch = v
+		default:
+			return false
+		}
+	}
+	return s.Done()
+}
+
+func scanReduction(b []byte, r *pb.Reduction) bool {
+	s := wire.NewScan(b)
+	for number, v := s.Scalar(); number != 0; number, v = s.Scalar() {
+		switch number {
+		case 1:
+			r.OrderId = v
+		case 2:
+			r.Account = v
+		case 3:
+			r.ClientOrderId = v
+		case 4:
+			r.Market = uint32(v)
+		case 5:
+			r.Side = pb.Side(v)
+		case 6:
+			r.Price = v
+		case 7:
+			r.Size = v
+		case 8:
+			r.Remaining = v
+		case 9:
+			r.Cause = pb.Cause(v)
 		default:
 			return false
 		}

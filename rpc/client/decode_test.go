@@ -26,12 +26,23 @@ func drawResponse(t *rapid.T) *pb.SubmitResponse {
 			Code: rapid.Uint32().Draw(t, "code"), CodeName: rapid.SampledFrom([]string{"", "accepted", "naïve"}).Draw(t, "name"),
 			OrderId: n.Draw(t, "order"), AcceptedSequence: n.Draw(t, "accepted"), Remaining: n.Draw(t, "remaining"),
 			Filled: n.Draw(t, "filled"), QuoteFilled: n.Draw(t, "quote"), Index: n.Draw(t, "at"), Batch: n.Draw(t, "of"),
+			TimeMs: int64(n.Draw(t, "time")), Dropped: n.Draw(t, "dropped"), DropCause: pb.Cause(n.Draw(t, "cause")),
+			CancelledOrders: uint32(n.Draw(t, "cancelled")), RemainingOrders: uint32(n.Draw(t, "left")),
+		}
+		for range rapid.IntRange(0, 3).Draw(t, "reductions") {
+			r.Reductions = append(r.Reductions, &pb.Reduction{
+				OrderId: n.Draw(t, "1"), Account: n.Draw(t, "2"), ClientOrderId: n.Draw(t, "3"), Market: uint32(n.Draw(t, "4")),
+				Side: pb.Side(n.Draw(t, "5")), Price: n.Draw(t, "6"), Size: n.Draw(t, "7"), Remaining: n.Draw(t, "8"),
+				Cause: pb.Cause(n.Draw(t, "9")),
+			})
 		}
 		for range rapid.IntRange(0, 2).Draw(t, "fills") {
 			r.Fills = append(r.Fills, &pb.Fill{
 				MakerOrderId: n.Draw(t, "1"), TakerOrderId: n.Draw(t, "2"), MakerAccount: n.Draw(t, "3"), TakerAccount: n.Draw(t, "4"),
 				Market: rapid.Uint32().Draw(t, "5"), Price: n.Draw(t, "6"), Size: n.Draw(t, "7"), Quote: n.Draw(t, "8"),
 				MakerFee: n.Draw(t, "9"), TakerFee: n.Draw(t, "10"), TakerSide: pb.Side(rapid.Int32().Draw(t, "11")),
+				MakerClientOrderId: n.Draw(t, "12"), TakerClientOrderId: n.Draw(t, "13"), MakerRemaining: n.Draw(t, "14"),
+				TimeMs: int64(n.Draw(t, "15")), Batch: n.Draw(t, "16"),
 			})
 		}
 		m.Receipts = append(m.Receipts, r)
@@ -69,6 +80,9 @@ func TestAnswerAgainstGeneratedCode(t *testing.T) {
 			t.Fatal(err)
 		}
 		compareAnswer(t, b, len(m.GetReceipts()))
+		if _, ok := scanResponse(b, len(m.GetReceipts()), m.GetLeader()); !ok {
+			t.Fatalf("%x is left to the generated code", b)
+		}
 		for range 4 { // a byte changed, dropped or doubled
 			i := rapid.IntRange(0, len(b)).Draw(t, "at")
 			broken := append(append([]byte{}, b[:i]...), rapid.SliceOfN(rapid.Byte(), 0, 2).Draw(t, "instead")...)

@@ -163,7 +163,7 @@ func limitsOf(t *testing.T) []limitRow {
 			t.Helper()
 			return trySession(t, table, n)
 		}},
-		{"Unacknowledged receipts and their fills, of all sessions", fsm.MaxReceipts, "", "", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
+		{"Unacknowledged receipts with their fills and reductions, of all sessions", fsm.MaxReceipts, "", "", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
 			t.Helper()
 			const each = 1 << 10 // a receipt and its fills: at the bound, a session has a window of as many receipts
 			held := session.Limits{MaxInFlight: n, MaxSessions: 1, ExpiryMs: 1, MaxHeld: fsm.MaxReceipts}

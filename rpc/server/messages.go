@@ -6,7 +6,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -23,14 +22,6 @@ func headsProto(h cursor.Heads) *pb.Heads {
 	return &pb.Heads{
 		Applied: h.Applied, Sealed: h.Sealed, Executed: h.Executed, Published: h.Published,
 		Committed: h.Committed, Proven: h.Proven, Finalized: h.Finalized,
-	}
-}
-
-func fillProto(f *state.Fill) *pb.Fill {
-	return &pb.Fill{
-		MakerOrderId: f.Maker, TakerOrderId: f.Taker, MakerAccount: f.MakerAccount, TakerAccount: f.TakerAccount,
-		Market: f.Market, Price: f.Price, Size: f.Size, Quote: f.Quote, MakerFee: f.MakerFee, TakerFee: f.TakerFee,
-		TakerSide: wire.SideProto(f.TakerSide),
 	}
 }
 
@@ -66,22 +57,11 @@ func receiptStatus(s session.Status) pb.ReceiptStatus {
 // receiptProto encodes a receipt. Only executed and duplicate submissions have
 // a result.
 func receiptProto(r *session.Receipt) *pb.Receipt {
-	m := &pb.Receipt{Session: r.Session, Sequence: r.Sequence, Status: receiptStatus(r.Status)}
-	if r.Status != session.Executed && r.Status != session.Duplicate {
-		return m
+	m := &pb.Receipt{}
+	if r.Status == session.Executed || r.Status == session.Duplicate {
+		m = wire.ReceiptProto(&r.Receipt, r.Batch, r.TimeMs)
+		m.Index = r.Index
 	}
-	m.Code, m.CodeName = uint32(r.Code), r.Code.String()
-	m.OrderId, m.AcceptedSequence = r.Order, r.Receipt.Sequence
-	m.Remaining, m.Filled, m.QuoteFilled = r.Remaining, r.Filled, r.QuoteFilled
-	m.Index, m.Batch = r.Index, r.Batch
-	if r.Code != state.Accepted {
-		m.Batch = 0
-	}
-	if len(r.Fills) > 0 {
-		m.Fills = make([]*pb.Fill, len(r.Fills))
-		for i := range r.Fills {
-			m.Fills[i] = fillProto(&r.Fills[i])
-		}
-	}
+	m.Session, m.Sequence, m.Status = r.Session, r.Sequence, receiptStatus(r.Status)
 	return m
 }

@@ -138,7 +138,10 @@ func selectTrades(runs []feed.Run, lineage [16]byte, market uint32, account uint
 				f, at := &run.Fills[i], mark{index: run.Index, offset: run.Offset + uint32(i)}
 				wanted := at.before(before) && (market == 0 || f.Market == market) &&
 					(account == 0 || f.MakerAccount == account || f.TakerAccount == account)
-				if wanted && !yield(&pb.Trade{Mark: at.proto(lineage), TimeMs: run.TimeMs, Fill: fillProto(f)}) {
+				if !wanted {
+					continue
+				}
+				if !yield(&pb.Trade{Mark: at.proto(lineage), TimeMs: run.TimeMs, Fill: wire.FillProto(f, run.Batch, run.TimeMs)}) {
 					return
 				}
 			}

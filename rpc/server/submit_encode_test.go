@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 func drawReceipt(t *rapid.T) session.Receipt {
@@ -28,6 +29,17 @@ func drawReceipt(t *rapid.T) session.Receipt {
 			Maker: n.Draw(t, "maker"), Taker: n.Draw(t, "taker"), MakerAccount: n.Draw(t, "a"), TakerAccount: n.Draw(t, "b"),
 			Market: rapid.Uint32().Draw(t, "market"), Price: n.Draw(t, "price"), Size: n.Draw(t, "size"), Quote: n.Draw(t, "quote"),
 			MakerFee: n.Draw(t, "maker fee"), TakerFee: n.Draw(t, "taker fee"), TakerSide: command.Side(rapid.Uint8Range(0, 1).Draw(t, "side")),
+			MakerClientID: n.Draw(t, "maker id"), TakerClientID: n.Draw(t, "taker id"), MakerRemaining: n.Draw(t, "rests"),
+		})
+	}
+	cause := rapid.Map(rapid.Uint8Max(7), func(c uint8) state.Cause { return state.Cause(c) })
+	r.TimeMs, r.RemainingOrders = int64(n.Draw(t, "time")), uint32(n.Draw(t, "remaining orders"))
+	r.Dropped, r.DropCause = n.Draw(t, "dropped"), cause.Draw(t, "drop cause")
+	for range rapid.IntRange(0, 3).Draw(t, "reductions") {
+		r.Reductions = append(r.Reductions, state.Reduction{
+			Order: n.Draw(t, "order"), Account: n.Draw(t, "account"), ClientID: n.Draw(t, "id"), Price: n.Draw(t, "price"),
+			Size: n.Draw(t, "size"), Remaining: n.Draw(t, "rests"), Market: rapid.Uint32().Draw(t, "market"),
+			Side: command.Side(rapid.Uint8Max(1).Draw(t, "side")), Cause: cause.Draw(t, "cause"),
 		})
 	}
 	return r
@@ -58,14 +70,18 @@ func TestAnswerAgainstGeneratedCode(t *testing.T) {
 // The hand-written encoder and the generated code give the same bytes for a watched fill.
 func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		for _, f := range drawReceipt(t).Fills {
-			m := mark{rapid.Uint64().Draw(t, "index"), rapid.Uint32().Draw(t, "offset")}
-			lineage := [16]byte{3: rapid.Byte().Draw(t, "lineage")}
-			want, err := proto.MarshalOptions{Deterministic: true}.Marshal(&pb.WatchFillsResponse{Mark: m.proto(lineage), Fill: fillProto(&f)})
+		r := drawReceipt(t)
+		e := fsm.Fills{Fills: r.Fills, Offset: rapid.Uint32().Draw(t, "offset"), InBatch: r.Batch, TimeMs: r.TimeMs}
+		e.Index, e.Lineage[3] = r.Index, rapid.Byte().Draw(t, "lineage")
+		for i, f := range r.Fills {
+			m := mark{r.Index, e.Offset + uint32(i)}
+			want, err := proto.MarshalOptions{Deterministic: true}.Marshal(&pb.WatchFillsResponse{
+				Mark: m.proto(e.Lineage), Fill: wire.FillProto(&f, r.Batch, r.TimeMs),
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := markFill(lineage, m, &f); !bytes.Equal(*got.response, want) || got.mark != m || got.maker != f.MakerAccount || got.taker != f.TakerAccount {
+			if got := markFill(&e, i); !bytes.Equal(*got.response, want) || got.mark != m || got.maker != f.MakerAccount || got.taker != f.TakerAccount {
 				t.Fatalf("encoded\n%x, the generated code\n%x", *got.response, want)
 			}
 		}

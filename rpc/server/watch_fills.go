@@ -6,7 +6,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -17,9 +16,11 @@ type markedFill struct {
 	response     *wire.Raw // a WatchFillsResponse, the same for every watcher
 }
 
-func markFill(lineage [16]byte, m mark, f *state.Fill) markedFill {
-	const size = 112 // approximately
-	response := wire.Raw(appendWatched(make([]byte, 0, size), lineage, m, f))
+// markFill encodes fill i of an event.
+func markFill(e *fsm.Fills, i int) markedFill {
+	const size = 144 // approximately
+	f, m := &e.Fills[i], mark{e.Index, e.Offset + uint32(i)}
+	response := wire.Raw(appendWatched(make([]byte, 0, size), e.Lineage, m, f, e.InBatch, e.TimeMs))
 	return markedFill{mark: m, maker: f.MakerAccount, taker: f.TakerAccount, response: &response}
 }
 
@@ -64,7 +65,7 @@ func (l *fillLog) add(f fsm.Fills) {
 		return
 	}
 	for i := range f.Fills {
-		l.entries = append(l.entries, markFill(f.Lineage, mark{f.Index, uint32(i)}, &f.Fills[i]))
+		l.entries = append(l.entries, markFill(&f, i))
 	}
 	l.trimAndWake()
 }

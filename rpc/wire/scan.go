@@ -2,6 +2,17 @@ package wire
 
 import "encoding/binary"
 
+// A tag is a field's number and wire type, number<<3 | type. One byte holds the tags of the numbers up to 31. From
+// number 16 on, the varint of a tag is that byte, followed by a 1.
+const longTag = 16 << 3
+
+func appendTag(dst []byte, tag byte) []byte {
+	if tag >= longTag {
+		return append(dst, tag, 1)
+	}
+	return append(dst, tag)
+}
+
 // Scan reads the encoding of a message whose shape is known. It accepts less than protocol buffers do. Its callers
 // have the generated code decode the messages that it does not accept.
 type Scan struct {
@@ -18,15 +29,19 @@ func (s *Scan) Tag() byte {
 		return 0
 	}
 	tag := s.rest[0]
-	if tag >= 0x80 || tag < 0x08 {
+	switch {
+	case 0x08 <= tag && tag < longTag:
+		s.rest = s.rest[1:]
+	case tag >= longTag && len(s.rest) > 1 && s.rest[1] == 1:
+		s.rest = s.rest[2:]
+	default:
 		s.bad = true
 		return 0
 	}
-	s.rest = s.rest[1:]
 	return tag
 }
 
-// Is reads a tag if it comes next.
+// Is reads a tag if it comes next. The field's number is below 16.
 func (s *Scan) Is(tag byte) bool {
 	if len(s.rest) == 0 || s.bad || s.rest[0] != tag {
 		return false
@@ -88,7 +103,7 @@ func AppendUvarint(dst []byte, tag byte, v uint64) []byte {
 	if v == 0 {
 		return dst
 	}
-	return binary.AppendUvarint(append(dst, tag), v)
+	return binary.AppendUvarint(appendTag(dst, tag), v)
 }
 
 // AppendBytes appends a field of wire type 2, unless it is empty.
@@ -96,13 +111,13 @@ func AppendBytes[T ~string | ~[]byte](dst []byte, tag byte, v T) []byte {
 	if len(v) == 0 {
 		return dst
 	}
-	dst = binary.AppendUvarint(append(dst, tag), uint64(len(v)))
+	dst = binary.AppendUvarint(appendTag(dst, tag), uint64(len(v)))
 	return append(dst, v...)
 }
 
 // Open begins a message field; Close ends it, given what Open returned.
 func Open(dst []byte, tag byte) (body []byte, at int) {
-	dst = append(dst, tag, 0)
+	dst = append(appendTag(dst, tag), 0)
 	return dst, len(dst)
 }
 

@@ -325,6 +325,79 @@ func (MarketStatus) EnumDescriptor() ([]byte, []int) {
 	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{4}
 }
 
+// Cause says why an order lost size without trading it.
+type Cause int32
+
+const (
+	// Nothing was lost.
+	Cause_CAUSE_UNSPECIFIED Cause = 0
+	// A cancel or a cancel-all removed the order.
+	Cause_CAUSE_CANCEL Cause = 1
+	// An amend made the order smaller. It keeps its id and its priority.
+	Cause_CAUSE_AMEND Cause = 2
+	// An amend removed the order and entered it again. The receipt's order_id is its new id.
+	Cause_CAUSE_REPLACE Cause = 3
+	// Self-trade prevention.
+	Cause_CAUSE_SELF_TRADE Cause = 4
+	// The incoming order may not rest, and the book had nothing more at its price.
+	Cause_CAUSE_NO_LIQUIDITY Cause = 5
+	// The account of a market bid could not pay for another lot.
+	Cause_CAUSE_INSUFFICIENT_BALANCE Cause = 6
+	// The incoming order met 4,096 resting orders, which is the limit for one transition.
+	Cause_CAUSE_MATCH_LIMIT Cause = 7
+)
+
+// Enum value maps for Cause.
+var (
+	Cause_name = map[int32]string{
+		0: "CAUSE_UNSPECIFIED",
+		1: "CAUSE_CANCEL",
+		2: "CAUSE_AMEND",
+		3: "CAUSE_REPLACE",
+		4: "CAUSE_SELF_TRADE",
+		5: "CAUSE_NO_LIQUIDITY",
+		6: "CAUSE_INSUFFICIENT_BALANCE",
+		7: "CAUSE_MATCH_LIMIT",
+	}
+	Cause_value = map[string]int32{
+		"CAUSE_UNSPECIFIED":          0,
+		"CAUSE_CANCEL":               1,
+		"CAUSE_AMEND":                2,
+		"CAUSE_REPLACE":              3,
+		"CAUSE_SELF_TRADE":           4,
+		"CAUSE_NO_LIQUIDITY":         5,
+		"CAUSE_INSUFFICIENT_BALANCE": 6,
+		"CAUSE_MATCH_LIMIT":          7,
+	}
+)
+
+func (x Cause) Enum() *Cause {
+	p := new(Cause)
+	*p = x
+	return p
+}
+
+func (x Cause) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Cause) Descriptor() protoreflect.EnumDescriptor {
+	return file_holdfast_v1_types_proto_enumTypes[5].Descriptor()
+}
+
+func (Cause) Type() protoreflect.EnumType {
+	return &file_holdfast_v1_types_proto_enumTypes[5]
+}
+
+func (x Cause) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Cause.Descriptor instead.
+func (Cause) EnumDescriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{5}
+}
+
 // ReceiptStatus says what the cluster did with a submission.
 type ReceiptStatus int32
 
@@ -348,7 +421,8 @@ const (
 	// The session has too many unacknowledged receipts, or the cluster holds too many used client ids; nothing happened and
 	// the number is still free.
 	ReceiptStatus_RECEIPT_STATUS_WINDOW_FULL ReceiptStatus = 8
-	// The cluster executed it, and dropped its receipt when the client acknowledged it.
+	// The sequence was used before, and the client has acknowledged its receipt; this request had no effect. The cluster
+	// no longer knows which transition used the number. For a new transition this means that the client's state is stale.
 	ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED ReceiptStatus = 9
 	// Another client has resumed the session; this request had no effect.
 	ReceiptStatus_RECEIPT_STATUS_FENCED ReceiptStatus = 10
@@ -400,11 +474,11 @@ func (x ReceiptStatus) String() string {
 }
 
 func (ReceiptStatus) Descriptor() protoreflect.EnumDescriptor {
-	return file_holdfast_v1_types_proto_enumTypes[5].Descriptor()
+	return file_holdfast_v1_types_proto_enumTypes[6].Descriptor()
 }
 
 func (ReceiptStatus) Type() protoreflect.EnumType {
-	return &file_holdfast_v1_types_proto_enumTypes[5]
+	return &file_holdfast_v1_types_proto_enumTypes[6]
 }
 
 func (x ReceiptStatus) Number() protoreflect.EnumNumber {
@@ -413,7 +487,7 @@ func (x ReceiptStatus) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReceiptStatus.Descriptor instead.
 func (ReceiptStatus) EnumDescriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{5}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
 // Consistency says how fresh a read must be.
@@ -461,11 +535,11 @@ func (x Consistency) String() string {
 }
 
 func (Consistency) Descriptor() protoreflect.EnumDescriptor {
-	return file_holdfast_v1_types_proto_enumTypes[6].Descriptor()
+	return file_holdfast_v1_types_proto_enumTypes[7].Descriptor()
 }
 
 func (Consistency) Type() protoreflect.EnumType {
-	return &file_holdfast_v1_types_proto_enumTypes[6]
+	return &file_holdfast_v1_types_proto_enumTypes[7]
 }
 
 func (x Consistency) Number() protoreflect.EnumNumber {
@@ -474,7 +548,7 @@ func (x Consistency) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Consistency.Descriptor instead.
 func (Consistency) EnumDescriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{6}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{7}
 }
 
 // Head names one of the heads of a layer.
@@ -535,11 +609,11 @@ func (x Head) String() string {
 }
 
 func (Head) Descriptor() protoreflect.EnumDescriptor {
-	return file_holdfast_v1_types_proto_enumTypes[7].Descriptor()
+	return file_holdfast_v1_types_proto_enumTypes[8].Descriptor()
 }
 
 func (Head) Type() protoreflect.EnumType {
-	return &file_holdfast_v1_types_proto_enumTypes[7]
+	return &file_holdfast_v1_types_proto_enumTypes[8]
 }
 
 func (x Head) Number() protoreflect.EnumNumber {
@@ -548,7 +622,7 @@ func (x Head) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Head.Descriptor instead.
 func (Head) EnumDescriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{7}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{8}
 }
 
 // ProofKind says what a proof shows.
@@ -592,11 +666,11 @@ func (x ProofKind) String() string {
 }
 
 func (ProofKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_holdfast_v1_types_proto_enumTypes[8].Descriptor()
+	return file_holdfast_v1_types_proto_enumTypes[9].Descriptor()
 }
 
 func (ProofKind) Type() protoreflect.EnumType {
-	return &file_holdfast_v1_types_proto_enumTypes[8]
+	return &file_holdfast_v1_types_proto_enumTypes[9]
 }
 
 func (x ProofKind) Number() protoreflect.EnumNumber {
@@ -605,7 +679,7 @@ func (x ProofKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ProofKind.Descriptor instead.
 func (ProofKind) EnumDescriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{9}
 }
 
 // Position identifies the state that a reply refers to.
@@ -1137,7 +1211,8 @@ func (x *Cancel) GetClientOrderId() uint64 {
 	return 0
 }
 
-// CancelAll cancels an account's resting orders.
+// CancelAll cancels an account's resting orders: the oldest 4,096, except those in halted markets. The receipt's
+// remaining_orders says how many are left.
 type CancelAll struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Account that owns the orders.
@@ -2205,7 +2280,18 @@ type Fill struct {
 	// Fee the taker paid.
 	TakerFee uint64 `protobuf:"varint,10,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
 	// Side of the order that came in.
-	TakerSide     Side `protobuf:"varint,11,opt,name=taker_side,json=takerSide,proto3,enum=holdfast.v1.Side" json:"taker_side,omitempty"`
+	TakerSide Side `protobuf:"varint,11,opt,name=taker_side,json=takerSide,proto3,enum=holdfast.v1.Side" json:"taker_side,omitempty"`
+	// Client id of the order that rested; 0 for none.
+	MakerClientOrderId uint64 `protobuf:"varint,12,opt,name=maker_client_order_id,json=makerClientOrderId,proto3" json:"maker_client_order_id,omitempty"`
+	// Client id of the order that came in; 0 for none. Payloads omit the client id of an order that cannot rest, so it is
+	// 0 too where such a fill is computed from a payload: in Follow, and in a batch that is adopted from L1.
+	TakerClientOrderId uint64 `protobuf:"varint,13,opt,name=taker_client_order_id,json=takerClientOrderId,proto3" json:"taker_client_order_id,omitempty"`
+	// Size of the maker's order that rests after the trade; 0 if the order has left the book.
+	MakerRemaining uint64 `protobuf:"varint,14,opt,name=maker_remaining,json=makerRemaining,proto3" json:"maker_remaining,omitempty"`
+	// Time of the trade by the log's clock.
+	TimeMs int64 `protobuf:"varint,15,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// Batch that holds the trade. A rollback to an earlier batch voids it.
+	Batch         uint64 `protobuf:"varint,16,opt,name=batch,proto3" json:"batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2317,7 +2403,162 @@ func (x *Fill) GetTakerSide() Side {
 	return Side_SIDE_UNSPECIFIED
 }
 
-// Receipt is the result of one submission.
+func (x *Fill) GetMakerClientOrderId() uint64 {
+	if x != nil {
+		return x.MakerClientOrderId
+	}
+	return 0
+}
+
+func (x *Fill) GetTakerClientOrderId() uint64 {
+	if x != nil {
+		return x.TakerClientOrderId
+	}
+	return 0
+}
+
+func (x *Fill) GetMakerRemaining() uint64 {
+	if x != nil {
+		return x.MakerRemaining
+	}
+	return 0
+}
+
+func (x *Fill) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *Fill) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+// Reduction is a resting order that a transition removed, shrank or replaced without a trade.
+type Reduction struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The order's id.
+	OrderId uint64 `protobuf:"varint,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// Account that owns it.
+	Account uint64 `protobuf:"varint,2,opt,name=account,proto3" json:"account,omitempty"`
+	// Its client id; 0 for none.
+	ClientOrderId uint64 `protobuf:"varint,3,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
+	// Its market.
+	Market uint32 `protobuf:"varint,4,opt,name=market,proto3" json:"market,omitempty"`
+	// Its side.
+	Side Side `protobuf:"varint,5,opt,name=side,proto3,enum=holdfast.v1.Side" json:"side,omitempty"`
+	// Its price.
+	Price uint64 `protobuf:"varint,6,opt,name=price,proto3" json:"price,omitempty"`
+	// Size that was taken from it, in base units.
+	Size uint64 `protobuf:"varint,7,opt,name=size,proto3" json:"size,omitempty"`
+	// Size that still rests under its id; 0 if it has left the book.
+	Remaining uint64 `protobuf:"varint,8,opt,name=remaining,proto3" json:"remaining,omitempty"`
+	// CANCEL, AMEND, REPLACE or SELF_TRADE.
+	Cause         Cause `protobuf:"varint,9,opt,name=cause,proto3,enum=holdfast.v1.Cause" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reduction) Reset() {
+	*x = Reduction{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reduction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reduction) ProtoMessage() {}
+
+func (x *Reduction) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reduction.ProtoReflect.Descriptor instead.
+func (*Reduction) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Reduction) GetOrderId() uint64 {
+	if x != nil {
+		return x.OrderId
+	}
+	return 0
+}
+
+func (x *Reduction) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *Reduction) GetClientOrderId() uint64 {
+	if x != nil {
+		return x.ClientOrderId
+	}
+	return 0
+}
+
+func (x *Reduction) GetMarket() uint32 {
+	if x != nil {
+		return x.Market
+	}
+	return 0
+}
+
+func (x *Reduction) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_UNSPECIFIED
+}
+
+func (x *Reduction) GetPrice() uint64 {
+	if x != nil {
+		return x.Price
+	}
+	return 0
+}
+
+func (x *Reduction) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *Reduction) GetRemaining() uint64 {
+	if x != nil {
+		return x.Remaining
+	}
+	return 0
+}
+
+func (x *Reduction) GetCause() Cause {
+	if x != nil {
+		return x.Cause
+	}
+	return Cause_CAUSE_UNSPECIFIED
+}
+
+// Receipt is the result of one submission. Only the statuses EXECUTED and DUPLICATE have a result, so read the status
+// before the code. A submission that was executed below minimum version 3 has time_ms 0, and lacks the fields after
+// time_ms and those of a fill after taker_side.
 type Receipt struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Session of the submission.
@@ -2326,7 +2567,7 @@ type Receipt struct {
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// How the cluster handled the submission.
 	Status ReceiptStatus `protobuf:"varint,3,opt,name=status,proto3,enum=holdfast.v1.ReceiptStatus" json:"status,omitempty"`
-	// 0 when accepted, else the number of the rejection.
+	// With EXECUTED and DUPLICATE: 0 when accepted, else the number of the rejection.
 	Code uint32 `protobuf:"varint,4,opt,name=code,proto3" json:"code,omitempty"`
 	// Name of the code, such as "insufficient balance".
 	CodeName string `protobuf:"bytes,5,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
@@ -2337,7 +2578,7 @@ type Receipt struct {
 	AcceptedSequence uint64 `protobuf:"varint,7,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
 	// Size of the order that still rests, in base units.
 	Remaining uint64 `protobuf:"varint,8,opt,name=remaining,proto3" json:"remaining,omitempty"`
-	// Size traded at once, in base units.
+	// Size that this transition traded, in base units. Earlier fills of a cancelled or amended order do not count.
 	Filled uint64 `protobuf:"varint,9,opt,name=filled,proto3" json:"filled,omitempty"`
 	// Amount traded at once, in quote units.
 	QuoteFilled uint64 `protobuf:"varint,10,opt,name=quote_filled,json=quoteFilled,proto3" json:"quote_filled,omitempty"`
@@ -2346,14 +2587,27 @@ type Receipt struct {
 	// Raft index of the command that held the submission.
 	Index uint64 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"`
 	// Batch the transition is or will be part of; 0 when rejected.
-	Batch         uint64 `protobuf:"varint,13,opt,name=batch,proto3" json:"batch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Batch uint64 `protobuf:"varint,13,opt,name=batch,proto3" json:"batch,omitempty"`
+	// Time of the execution by the log's clock.
+	TimeMs int64 `protobuf:"varint,14,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// The resting orders that it removed, shrank or replaced without a trade, in order. With the fills, these are all
+	// changes of orders that rested before.
+	Reductions []*Reduction `protobuf:"bytes,15,rep,name=reductions,proto3" json:"reductions,omitempty"`
+	// Size of the incoming order that neither traded nor rests. The order's size is filled + remaining + dropped.
+	Dropped uint64 `protobuf:"varint,16,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// Why the last part of that size was dropped: SELF_TRADE, NO_LIQUIDITY, INSUFFICIENT_BALANCE or MATCH_LIMIT.
+	DropCause Cause `protobuf:"varint,17,opt,name=drop_cause,json=dropCause,proto3,enum=holdfast.v1.Cause" json:"drop_cause,omitempty"`
+	// Number of orders that a cancel or a cancel-all removed.
+	CancelledOrders uint32 `protobuf:"varint,18,opt,name=cancelled_orders,json=cancelledOrders,proto3" json:"cancelled_orders,omitempty"`
+	// Number of orders that a cancel-all named and left in the book, also if it was rejected.
+	RemainingOrders uint32 `protobuf:"varint,19,opt,name=remaining_orders,json=remainingOrders,proto3" json:"remaining_orders,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2365,7 +2619,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2378,7 +2632,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Receipt) GetSession() uint64 {
@@ -2472,6 +2726,48 @@ func (x *Receipt) GetBatch() uint64 {
 	return 0
 }
 
+func (x *Receipt) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *Receipt) GetReductions() []*Reduction {
+	if x != nil {
+		return x.Reductions
+	}
+	return nil
+}
+
+func (x *Receipt) GetDropped() uint64 {
+	if x != nil {
+		return x.Dropped
+	}
+	return 0
+}
+
+func (x *Receipt) GetDropCause() Cause {
+	if x != nil {
+		return x.DropCause
+	}
+	return Cause_CAUSE_UNSPECIFIED
+}
+
+func (x *Receipt) GetCancelledOrders() uint32 {
+	if x != nil {
+		return x.CancelledOrders
+	}
+	return 0
+}
+
+func (x *Receipt) GetRemainingOrders() uint32 {
+	if x != nil {
+		return x.RemainingOrders
+	}
+	return 0
+}
+
 // ReadOptions select the state that a read may use.
 type ReadOptions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2494,7 +2790,7 @@ type ReadOptions struct {
 
 func (x *ReadOptions) Reset() {
 	*x = ReadOptions{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[21]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2802,7 @@ func (x *ReadOptions) String() string {
 func (*ReadOptions) ProtoMessage() {}
 
 func (x *ReadOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[21]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2815,7 @@ func (x *ReadOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOptions.ProtoReflect.Descriptor instead.
 func (*ReadOptions) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReadOptions) GetConsistency() Consistency {
@@ -2587,7 +2883,7 @@ type Heads struct {
 
 func (x *Heads) Reset() {
 	*x = Heads{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[22]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2895,7 @@ func (x *Heads) String() string {
 func (*Heads) ProtoMessage() {}
 
 func (x *Heads) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[22]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +2908,7 @@ func (x *Heads) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heads.ProtoReflect.Descriptor instead.
 func (*Heads) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Heads) GetApplied() uint64 {
@@ -2686,7 +2982,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[23]
+	mi := &file_holdfast_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2698,7 +2994,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[23]
+	mi := &file_holdfast_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2711,7 +3007,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Proof) GetKind() ProofKind {
@@ -2872,7 +3168,7 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x1c\n" +
 	"\trollbacks\x18\x02 \x01(\x04R\trollbacks\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x14\n" +
-	"\x05batch\x18\x04 \x01(\x04R\x05batch\"\xe0\x02\n" +
+	"\x05batch\x18\x04 \x01(\x04R\x05batch\"\x9e\x04\n" +
 	"\x04Fill\x12$\n" +
 	"\x0emaker_order_id\x18\x01 \x01(\x04R\fmakerOrderId\x12$\n" +
 	"\x0etaker_order_id\x18\x02 \x01(\x04R\ftakerOrderId\x12#\n" +
@@ -2886,7 +3182,22 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\ttaker_fee\x18\n" +
 	" \x01(\x04R\btakerFee\x120\n" +
 	"\n" +
-	"taker_side\x18\v \x01(\x0e2\x11.holdfast.v1.SideR\ttakerSide\"\x9a\x03\n" +
+	"taker_side\x18\v \x01(\x0e2\x11.holdfast.v1.SideR\ttakerSide\x121\n" +
+	"\x15maker_client_order_id\x18\f \x01(\x04R\x12makerClientOrderId\x121\n" +
+	"\x15taker_client_order_id\x18\r \x01(\x04R\x12takerClientOrderId\x12'\n" +
+	"\x0fmaker_remaining\x18\x0e \x01(\x04R\x0emakerRemaining\x12\x17\n" +
+	"\atime_ms\x18\x0f \x01(\x03R\x06timeMs\x12\x14\n" +
+	"\x05batch\x18\x10 \x01(\x04R\x05batch\"\x99\x02\n" +
+	"\tReduction\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\x04R\aorderId\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\x04R\aaccount\x12&\n" +
+	"\x0fclient_order_id\x18\x03 \x01(\x04R\rclientOrderId\x12\x16\n" +
+	"\x06market\x18\x04 \x01(\rR\x06market\x12%\n" +
+	"\x04side\x18\x05 \x01(\x0e2\x11.holdfast.v1.SideR\x04side\x12\x14\n" +
+	"\x05price\x18\x06 \x01(\x04R\x05price\x12\x12\n" +
+	"\x04size\x18\a \x01(\x04R\x04size\x12\x1c\n" +
+	"\tremaining\x18\b \x01(\x04R\tremaining\x12(\n" +
+	"\x05cause\x18\t \x01(\x0e2\x12.holdfast.v1.CauseR\x05cause\"\x8e\x05\n" +
 	"\aReceipt\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x122\n" +
@@ -2901,7 +3212,16 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	" \x01(\x04R\vquoteFilled\x12'\n" +
 	"\x05fills\x18\v \x03(\v2\x11.holdfast.v1.FillR\x05fills\x12\x14\n" +
 	"\x05index\x18\f \x01(\x04R\x05index\x12\x14\n" +
-	"\x05batch\x18\r \x01(\x04R\x05batch\"\xec\x01\n" +
+	"\x05batch\x18\r \x01(\x04R\x05batch\x12\x17\n" +
+	"\atime_ms\x18\x0e \x01(\x03R\x06timeMs\x126\n" +
+	"\n" +
+	"reductions\x18\x0f \x03(\v2\x16.holdfast.v1.ReductionR\n" +
+	"reductions\x12\x18\n" +
+	"\adropped\x18\x10 \x01(\x04R\adropped\x121\n" +
+	"\n" +
+	"drop_cause\x18\x11 \x01(\x0e2\x12.holdfast.v1.CauseR\tdropCause\x12)\n" +
+	"\x10cancelled_orders\x18\x12 \x01(\rR\x0fcancelledOrders\x12)\n" +
+	"\x10remaining_orders\x18\x13 \x01(\rR\x0fremainingOrders\"\xec\x01\n" +
 	"\vReadOptions\x12:\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12(\n" +
 	"\x10max_staleness_ms\x18\x02 \x01(\x03R\x0emaxStalenessMs\x12\x1b\n" +
@@ -2950,7 +3270,16 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x19MARKET_STATUS_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12MARKET_STATUS_OPEN\x10\x01\x12\x18\n" +
 	"\x14MARKET_STATUS_HALTED\x10\x02\x12\x1d\n" +
-	"\x19MARKET_STATUS_CANCEL_ONLY\x10\x03*\xf3\x02\n" +
+	"\x19MARKET_STATUS_CANCEL_ONLY\x10\x03*\xb9\x01\n" +
+	"\x05Cause\x12\x15\n" +
+	"\x11CAUSE_UNSPECIFIED\x10\x00\x12\x10\n" +
+	"\fCAUSE_CANCEL\x10\x01\x12\x0f\n" +
+	"\vCAUSE_AMEND\x10\x02\x12\x11\n" +
+	"\rCAUSE_REPLACE\x10\x03\x12\x14\n" +
+	"\x10CAUSE_SELF_TRADE\x10\x04\x12\x16\n" +
+	"\x12CAUSE_NO_LIQUIDITY\x10\x05\x12\x1e\n" +
+	"\x1aCAUSE_INSUFFICIENT_BALANCE\x10\x06\x12\x15\n" +
+	"\x11CAUSE_MATCH_LIMIT\x10\a*\xf3\x02\n" +
 	"\rReceiptStatus\x12\x1e\n" +
 	"\x1aRECEIPT_STATUS_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17RECEIPT_STATUS_EXECUTED\x10\x01\x12\x1c\n" +
@@ -2998,57 +3327,59 @@ func file_holdfast_v1_types_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_types_proto_rawDescData
 }
 
-var file_holdfast_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_holdfast_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_holdfast_v1_types_proto_goTypes = []any{
 	(Side)(0),                // 0: holdfast.v1.Side
 	(OrderType)(0),           // 1: holdfast.v1.OrderType
 	(TimeInForce)(0),         // 2: holdfast.v1.TimeInForce
 	(SelfTradePrevention)(0), // 3: holdfast.v1.SelfTradePrevention
 	(MarketStatus)(0),        // 4: holdfast.v1.MarketStatus
-	(ReceiptStatus)(0),       // 5: holdfast.v1.ReceiptStatus
-	(Consistency)(0),         // 6: holdfast.v1.Consistency
-	(Head)(0),                // 7: holdfast.v1.Head
-	(ProofKind)(0),           // 8: holdfast.v1.ProofKind
-	(*Position)(nil),         // 9: holdfast.v1.Position
-	(*Transition)(nil),       // 10: holdfast.v1.Transition
-	(*Place)(nil),            // 11: holdfast.v1.Place
-	(*Cancel)(nil),           // 12: holdfast.v1.Cancel
-	(*CancelAll)(nil),        // 13: holdfast.v1.CancelAll
-	(*Amend)(nil),            // 14: holdfast.v1.Amend
-	(*Deposit)(nil),          // 15: holdfast.v1.Deposit
-	(*Withdraw)(nil),         // 16: holdfast.v1.Withdraw
-	(*RegisterAsset)(nil),    // 17: holdfast.v1.RegisterAsset
-	(*CreateMarket)(nil),     // 18: holdfast.v1.CreateMarket
-	(*UpdateMarket)(nil),     // 19: holdfast.v1.UpdateMarket
-	(*ImportAccount)(nil),    // 20: holdfast.v1.ImportAccount
-	(*ImportBalance)(nil),    // 21: holdfast.v1.ImportBalance
-	(*ImportOrder)(nil),      // 22: holdfast.v1.ImportOrder
-	(*EndImport)(nil),        // 23: holdfast.v1.EndImport
-	(*Submission)(nil),       // 24: holdfast.v1.Submission
-	(*Claim)(nil),            // 25: holdfast.v1.Claim
-	(*Checksums)(nil),        // 26: holdfast.v1.Checksums
-	(*StreamMark)(nil),       // 27: holdfast.v1.StreamMark
-	(*Fill)(nil),             // 28: holdfast.v1.Fill
-	(*Receipt)(nil),          // 29: holdfast.v1.Receipt
-	(*ReadOptions)(nil),      // 30: holdfast.v1.ReadOptions
-	(*Heads)(nil),            // 31: holdfast.v1.Heads
-	(*Proof)(nil),            // 32: holdfast.v1.Proof
+	(Cause)(0),               // 5: holdfast.v1.Cause
+	(ReceiptStatus)(0),       // 6: holdfast.v1.ReceiptStatus
+	(Consistency)(0),         // 7: holdfast.v1.Consistency
+	(Head)(0),                // 8: holdfast.v1.Head
+	(ProofKind)(0),           // 9: holdfast.v1.ProofKind
+	(*Position)(nil),         // 10: holdfast.v1.Position
+	(*Transition)(nil),       // 11: holdfast.v1.Transition
+	(*Place)(nil),            // 12: holdfast.v1.Place
+	(*Cancel)(nil),           // 13: holdfast.v1.Cancel
+	(*CancelAll)(nil),        // 14: holdfast.v1.CancelAll
+	(*Amend)(nil),            // 15: holdfast.v1.Amend
+	(*Deposit)(nil),          // 16: holdfast.v1.Deposit
+	(*Withdraw)(nil),         // 17: holdfast.v1.Withdraw
+	(*RegisterAsset)(nil),    // 18: holdfast.v1.RegisterAsset
+	(*CreateMarket)(nil),     // 19: holdfast.v1.CreateMarket
+	(*UpdateMarket)(nil),     // 20: holdfast.v1.UpdateMarket
+	(*ImportAccount)(nil),    // 21: holdfast.v1.ImportAccount
+	(*ImportBalance)(nil),    // 22: holdfast.v1.ImportBalance
+	(*ImportOrder)(nil),      // 23: holdfast.v1.ImportOrder
+	(*EndImport)(nil),        // 24: holdfast.v1.EndImport
+	(*Submission)(nil),       // 25: holdfast.v1.Submission
+	(*Claim)(nil),            // 26: holdfast.v1.Claim
+	(*Checksums)(nil),        // 27: holdfast.v1.Checksums
+	(*StreamMark)(nil),       // 28: holdfast.v1.StreamMark
+	(*Fill)(nil),             // 29: holdfast.v1.Fill
+	(*Reduction)(nil),        // 30: holdfast.v1.Reduction
+	(*Receipt)(nil),          // 31: holdfast.v1.Receipt
+	(*ReadOptions)(nil),      // 32: holdfast.v1.ReadOptions
+	(*Heads)(nil),            // 33: holdfast.v1.Heads
+	(*Proof)(nil),            // 34: holdfast.v1.Proof
 }
 var file_holdfast_v1_types_proto_depIdxs = []int32{
-	11, // 0: holdfast.v1.Transition.place:type_name -> holdfast.v1.Place
-	12, // 1: holdfast.v1.Transition.cancel:type_name -> holdfast.v1.Cancel
-	13, // 2: holdfast.v1.Transition.cancel_all:type_name -> holdfast.v1.CancelAll
-	14, // 3: holdfast.v1.Transition.amend:type_name -> holdfast.v1.Amend
-	15, // 4: holdfast.v1.Transition.deposit:type_name -> holdfast.v1.Deposit
-	16, // 5: holdfast.v1.Transition.withdraw:type_name -> holdfast.v1.Withdraw
-	17, // 6: holdfast.v1.Transition.register_asset:type_name -> holdfast.v1.RegisterAsset
-	18, // 7: holdfast.v1.Transition.create_market:type_name -> holdfast.v1.CreateMarket
-	19, // 8: holdfast.v1.Transition.update_market:type_name -> holdfast.v1.UpdateMarket
-	20, // 9: holdfast.v1.Transition.import_account:type_name -> holdfast.v1.ImportAccount
-	21, // 10: holdfast.v1.Transition.import_balance:type_name -> holdfast.v1.ImportBalance
-	22, // 11: holdfast.v1.Transition.import_order:type_name -> holdfast.v1.ImportOrder
-	23, // 12: holdfast.v1.Transition.end_import:type_name -> holdfast.v1.EndImport
+	12, // 0: holdfast.v1.Transition.place:type_name -> holdfast.v1.Place
+	13, // 1: holdfast.v1.Transition.cancel:type_name -> holdfast.v1.Cancel
+	14, // 2: holdfast.v1.Transition.cancel_all:type_name -> holdfast.v1.CancelAll
+	15, // 3: holdfast.v1.Transition.amend:type_name -> holdfast.v1.Amend
+	16, // 4: holdfast.v1.Transition.deposit:type_name -> holdfast.v1.Deposit
+	17, // 5: holdfast.v1.Transition.withdraw:type_name -> holdfast.v1.Withdraw
+	18, // 6: holdfast.v1.Transition.register_asset:type_name -> holdfast.v1.RegisterAsset
+	19, // 7: holdfast.v1.Transition.create_market:type_name -> holdfast.v1.CreateMarket
+	20, // 8: holdfast.v1.Transition.update_market:type_name -> holdfast.v1.UpdateMarket
+	21, // 9: holdfast.v1.Transition.import_account:type_name -> holdfast.v1.ImportAccount
+	22, // 10: holdfast.v1.Transition.import_balance:type_name -> holdfast.v1.ImportBalance
+	23, // 11: holdfast.v1.Transition.import_order:type_name -> holdfast.v1.ImportOrder
+	24, // 12: holdfast.v1.Transition.end_import:type_name -> holdfast.v1.EndImport
 	0,  // 13: holdfast.v1.Place.side:type_name -> holdfast.v1.Side
 	1,  // 14: holdfast.v1.Place.type:type_name -> holdfast.v1.OrderType
 	2,  // 15: holdfast.v1.Place.time_in_force:type_name -> holdfast.v1.TimeInForce
@@ -3057,20 +3388,24 @@ var file_holdfast_v1_types_proto_depIdxs = []int32{
 	4,  // 18: holdfast.v1.CreateMarket.status:type_name -> holdfast.v1.MarketStatus
 	4,  // 19: holdfast.v1.UpdateMarket.status:type_name -> holdfast.v1.MarketStatus
 	0,  // 20: holdfast.v1.ImportOrder.side:type_name -> holdfast.v1.Side
-	10, // 21: holdfast.v1.Submission.transition:type_name -> holdfast.v1.Transition
-	25, // 22: holdfast.v1.Submission.claim:type_name -> holdfast.v1.Claim
-	26, // 23: holdfast.v1.Claim.checksums:type_name -> holdfast.v1.Checksums
+	11, // 21: holdfast.v1.Submission.transition:type_name -> holdfast.v1.Transition
+	26, // 22: holdfast.v1.Submission.claim:type_name -> holdfast.v1.Claim
+	27, // 23: holdfast.v1.Claim.checksums:type_name -> holdfast.v1.Checksums
 	0,  // 24: holdfast.v1.Fill.taker_side:type_name -> holdfast.v1.Side
-	5,  // 25: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
-	28, // 26: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
-	6,  // 27: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
-	7,  // 28: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
-	8,  // 29: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	0,  // 25: holdfast.v1.Reduction.side:type_name -> holdfast.v1.Side
+	5,  // 26: holdfast.v1.Reduction.cause:type_name -> holdfast.v1.Cause
+	6,  // 27: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
+	29, // 28: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
+	30, // 29: holdfast.v1.Receipt.reductions:type_name -> holdfast.v1.Reduction
+	5,  // 30: holdfast.v1.Receipt.drop_cause:type_name -> holdfast.v1.Cause
+	7,  // 31: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
+	8,  // 32: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
+	9,  // 33: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_types_proto_init() }
@@ -3099,8 +3434,8 @@ func file_holdfast_v1_types_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_types_proto_rawDesc), len(file_holdfast_v1_types_proto_rawDesc)),
-			NumEnums:      9,
-			NumMessages:   24,
+			NumEnums:      10,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

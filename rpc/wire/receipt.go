@@ -1,0 +1,42 @@
+package wire
+
+import (
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// ReceiptProto returns the message of a transition that was executed in a batch at a time; timeMs is 0 if that is not
+// known. The message has the status EXECUTED, and no session, sequence or index.
+func ReceiptProto(r *state.Receipt, batch uint64, timeMs int64) *pb.Receipt {
+	if r.Code != state.Accepted {
+		batch = 0
+	}
+	m := &pb.Receipt{
+		Status: pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, Code: uint32(r.Code), CodeName: r.Code.String(),
+		OrderId: r.Order, AcceptedSequence: r.Sequence, Batch: batch, TimeMs: timeMs,
+		Remaining: r.Remaining, Filled: r.Filled, QuoteFilled: r.QuoteFilled,
+		Dropped: r.Dropped, DropCause: pb.Cause(r.DropCause),
+		CancelledOrders: uint32(r.CancelledOrders()), RemainingOrders: r.RemainingOrders,
+	}
+	for i := range r.Fills {
+		m.Fills = append(m.Fills, FillProto(&r.Fills[i], batch, timeMs))
+	}
+	for i := range r.Reductions {
+		x := &r.Reductions[i]
+		m.Reductions = append(m.Reductions, &pb.Reduction{
+			OrderId: x.Order, Account: x.Account, ClientOrderId: x.ClientID, Market: x.Market, Side: SideProto(x.Side),
+			Price: x.Price, Size: x.Size, Remaining: x.Remaining, Cause: pb.Cause(x.Cause),
+		})
+	}
+	return m
+}
+
+// FillProto returns the message of a trade in a batch at a time.
+func FillProto(f *state.Fill, batch uint64, timeMs int64) *pb.Fill {
+	return &pb.Fill{
+		MakerOrderId: f.Maker, TakerOrderId: f.Taker, MakerAccount: f.MakerAccount, TakerAccount: f.TakerAccount,
+		Market: f.Market, Price: f.Price, Size: f.Size, Quote: f.Quote, MakerFee: f.MakerFee, TakerFee: f.TakerFee,
+		TakerSide: SideProto(f.TakerSide), MakerClientOrderId: f.MakerClientID, TakerClientOrderId: f.TakerClientID,
+		MakerRemaining: f.MakerRemaining, TimeMs: timeMs, Batch: batch,
+	}
+}
