@@ -49,7 +49,10 @@ type Creditable struct {
 func (m *Machine) Creditable() Creditable {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	r := m.r
+	return m.r.creditable()
+}
+
+func (r *replica) creditable() Creditable {
 	c := Creditable{From: r.store.Inbox().Next}
 	c.To = c.From
 	deep := min(r.cursor.Creditable(r.genesis.DepositDepth), c.From+command.MaxCredit)

@@ -101,6 +101,15 @@ func (o watchOpener[M]) notifying(
 func watch[M any](
 	ctx context.Context, c *Client, what string, open watchOpener[M], begun func(), take func(*M) (news bool, err error),
 ) error {
+	return resume(ctx, c, what, open.notifying(begun), take)
+}
+
+// resume is watch for a stream of any service.
+func resume[M any](
+	ctx context.Context, c *Client, what string,
+	open func(context.Context, grpc.ClientConnInterface) (grpc.ServerStreamingClient[M], error),
+	take func(*M) (news bool, err error),
+) error {
 	for n, released := 0, 0; ; n++ {
 		addr := c.target(false)
 		conn, err := c.conn(addr)
@@ -112,7 +121,7 @@ func watch[M any](
 					n, released = 0, 0
 				}
 				return stop
-			}, open.notifying(begun))
+			}, open)
 		}
 		if stop != nil {
 			return stop
@@ -124,8 +133,9 @@ func watch[M any](
 			err = status.Error(codes.Unavailable, "the replica ended the watch")
 		}
 		reason := wire.ErrorDetails(err).Reason
-		if reason == wire.ReasonMarkReleased && released < len(c.cfg.Endpoints) {
-			released++ // another replica may still have the entries after the mark
+		lacks := reason == wire.ReasonMarkReleased || status.Code(err) == codes.Unimplemented
+		if lacks && released < len(c.cfg.Endpoints) {
+			released++ // another replica may still have the entries after the mark, or run a newer release
 		} else if !retryable(err) && reason != wire.ReasonTooSlow {
 			return fmt.Errorf("watch %s: %w", what, err)
 		}

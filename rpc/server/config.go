@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
 // Config is the replica that a Server serves, and the server's limits.
@@ -28,6 +29,8 @@ type Config struct {
 	Observe    Observer   // nil for none
 	Logger     *slog.Logger
 
+	// History is the archive from which Follow reads old batches and checkpoints; nil serves only retained batches.
+	History *da.Archive
 	// SubmitLatency reads the histogram that Observe keeps of successful submissions; nil for none.
 	SubmitLatency func() (count uint64, buckets []*pb.LatencyBucket)
 	// LogLevel is the level of the replica's log; nil if it cannot be changed.

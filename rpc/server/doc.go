@@ -56,6 +56,8 @@
 //	watch_history.go        the bounded history behind watch_fills.go, watch_heads.go and watch_book*.go
 //	watch_reverted.go       WatchReverted, which reads the replicated state instead
 //
+// StreamService is served by package rpc/internal/stream; service_stream.go admits its readers, and paces them.
+//
 // The handlers share these parts:
 //
 //	forward.go              passes a write on to the leader; trace.go passes its span on

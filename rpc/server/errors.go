@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
@@ -126,6 +127,7 @@ func statusError(err error) error {
 		field     *wire.FieldError
 		own       *failure
 		no        *RefusedError
+		ended     *stream.Error
 	)
 	switch {
 	case errors.As(err, &unknown):
@@ -146,6 +148,8 @@ func statusError(err error) error {
 		return newStatus(wire.ReasonRefused, no.Error(), nil, 0, nil)
 	case errors.As(err, &own):
 		return newStatus(own.reason, own.message, own.meta, 0, nil)
+	case errors.As(err, &ended):
+		return newStatus(ended.Reason, ended.Message, ended.Metadata, 0, nil)
 	}
 	if reason, ok := sentinelReason(err); ok {
 		return newStatus(reason, err.Error(), nil, 0, nil)

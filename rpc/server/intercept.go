@@ -9,6 +9,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // Every call passes these interceptors, which run guards 4 to 7 (doc.go). A handler runs, and gets a message, only after they
@@ -166,7 +168,7 @@ func (e admittedCall) guard(stream grpc.ServerStream, info *grpc.StreamServerInf
 	ctx := e.context(stream.Context())
 	g := &guardedStream{ServerStream: stream, ctx: ctx, admitted: e, call: callOf(ctx), mayIdle: info.IsClientStream}
 	g.call.gotRequest(0) // the handler may wait for other things first
-	if strings.Contains(e.method, "/Watch") {
+	if strings.Contains(e.method, "/Watch") || e.method == pb.StreamService_Follow_FullMethodName {
 		// It has had no turn yet, so its first message waits for one.
 		g.watcher = &watcher{pacer: e.server.watchers, who: turnKey(ctx), http: g.call == nil, used: longestTurn}
 		g.ctx = context.WithValue(ctx, watcherKey{}, g.watcher)

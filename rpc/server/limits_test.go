@@ -459,7 +459,7 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 // row takes much memory.
 func TestLimits(t *testing.T) {
 	const allocated = 512 << 20
-	rows := slices.Concat(limitsOf(t), workLimits(), nameLimits())
+	rows := slices.Concat(limitsOf(t), streamLimits(), workLimits(), nameLimits())
 	for _, row := range httpLimitsOf(t) {
 		row.what = "HTTP: " + row.what
 		rows = append(rows, row)
@@ -492,7 +492,9 @@ func TestLimitsPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(pageHead)
 	writeRows(&page, limitsOf(t))
-	page.WriteString(sharesText + workHead)
+	page.WriteString(sharesText + streamHead)
+	writeRows(&page, streamLimits())
+	page.WriteString(workHead)
 	writeRows(&page, workLimits())
 	page.WriteString(namesHead)
 	writeRows(&page, nameLimits())
@@ -559,9 +561,9 @@ Work beside the order flow waits for its share, and identities take turns. So a 
 
 | work | gets |
 | --- | --- |
-| Watches of all kinds | an eighth of the processors; a watcher that had to wait gets its news in one piece |
+| Watches of all kinds, and Follow in the two newest batches | an eighth of the processors; a watcher that had to wait gets its news in one piece |
 | Reads of the open state | the state's lock for an eighth of the time |
-| Proofs and reads of sealed batches | a sixteenth of the processors, in threads that make way for orders |
+| Proofs and reads of sealed batches; snapshots and older batches of Follow | a sixteenth of the processors, in threads that make way for orders |
 | Reads of L1 and the archive | two calls of each method at a time, in such threads |
 | Snapshots and checkpoints | one at a time, in such threads |
 | Requests above 256 KiB | 31 MB a second |

@@ -53,6 +53,7 @@ type Server struct {
 	fills            *fillLog
 	heads            *headLog
 	books            *bookLog
+	stream           *streamService
 	withdrawals      *withdrawalIndex
 	fetches          chan struct{} // has an element for each input that is being sent to a prover
 	lastExpirySearch atomic.Int64  // when the sessions were last searched for expired ones (submit_once.go), in log time
@@ -78,7 +79,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	toLeader, contact := newForwarder(&cfg), newLeaderContact()
-	return &Server{
+	s := &Server{
 		cfg: cfg, log: cfg.Logger, codec: wire.NewCodec(),
 
 		conns:        newConnections(cfg.Logger),
@@ -104,7 +105,9 @@ func New(cfg Config) (*Server, error) {
 		books:       newBookLog(),
 		withdrawals: noted,
 		fetches:     make(chan struct{}, maxFetches),
-	}, nil
+	}
+	s.stream = newStreamService(s)
+	return s, nil
 }
 
 // streamWorkers is how many goroutines wait for calls. They are reused, so that their stacks need not grow anew in each
@@ -169,6 +172,7 @@ func (s *Server) registerServices(g registrar) []string {
 	q := &sequencerService{Server: s}
 	g.RegisterService(q.serviceDesc(), q)
 	pb.RegisterCoreServiceServer(g, &coreService{Server: s})
+	pb.RegisterStreamServiceServer(g, s.stream)
 	pb.RegisterStateServiceServer(g, &stateService{Server: s})
 	pb.RegisterMarketServiceServer(g, &marketService{Server: s})
 	pb.RegisterVerifyServiceServer(g, &verifyService{Server: s})

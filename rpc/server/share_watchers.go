@@ -39,12 +39,15 @@ func watcherOf(ctx context.Context) *watcher {
 }
 
 // turn waits until the watcher may look for news.
-func (w *watcher) turn(ctx context.Context) error {
+func (w *watcher) turn(ctx context.Context) error { return w.work(ctx, 0) }
+
+// work waits until the watcher may do short work of an estimated cost.
+func (w *watcher) work(ctx context.Context, cost time.Duration) error {
 	if w == nil {
 		return nil
 	}
 	w.used = 0
-	return w.pacer.turn(ctx, w.who, wakeCost)
+	return w.pacer.turn(ctx, w.who, wakeCost+cost)
 }
 
 // send waits until the watcher may send a message of so many bytes.

@@ -29,6 +29,9 @@ func asStream(r *http.Request, method protoreflect.MethodDescriptor) (*http.Requ
 	}
 	if id := r.Header.Get("Last-Event-ID"); id != "" {
 		request["after"] = json.RawMessage(id)
+		// A reader that reconnects repeats its URL. The mark replaces the other ways to say where Follow begins.
+		delete(request, "fromSequence")
+		delete(request, "fromTimeMs")
 	}
 	text, err := json.Marshal(request)
 	if err != nil {

@@ -53,6 +53,7 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"HeadsMark.lineage":        one(idBytes),
 		"RevertedMark.lineage":     one(idBytes),
 		"StreamMark.lineage":       one(idBytes),
+		"StreamMark.header_hash":   one(hashBytes),
 
 		"LeadRequest.nonce":         one(idBytes),
 		"AttestRequest.header_hash": one(hashBytes),

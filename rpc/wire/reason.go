@@ -77,6 +77,10 @@ const (
 	MetaBatch = "batch"
 	// MetaEnd says how a lease ended: "stale", "expired", "gone", "released", "refused" or "unknown".
 	MetaEnd = "end"
+	// MetaOldestMark is the oldest StreamMark from which the refused Follow would work, in JSON.
+	MetaOldestMark = "oldest_mark"
+	// MetaOldestSequence is the accepted sequence that follows that mark, in decimal.
+	MetaOldestSequence = "oldest_sequence"
 	// MetaProof is "invalid" (a proof that does not hold) or "malformed" (no proof).
 	MetaProof = "proof"
 	// MetaRoot is a root in hex.

@@ -256,6 +256,19 @@ func AppendSubmission(dst []byte, s *command.Submission) ([]byte, error) {
 	return AppendBytes(dst[:start], tagSubmission, encoded), nil
 }
 
+// AppendTransition appends the fields of a Transition. It checks none of them, so it also takes the normalized forms
+// that are no valid submissions.
+func AppendTransition(dst []byte, t *command.Transition) ([]byte, error) {
+	if out, ok := appendFrequent(dst, t); ok {
+		return out, nil
+	}
+	m, err := TransitionProto(t)
+	if err != nil {
+		return nil, err
+	}
+	return proto.MarshalOptions{}.MarshalAppend(dst, m)
+}
+
 // appendFrequent appends the transition of one of the three most frequent kinds.
 func appendFrequent(dst []byte, t *command.Transition) (_ []byte, ok bool) {
 	var at int

@@ -217,6 +217,19 @@ func (a *Archive) Load(ctx context.Context, headerHash tree.Hash) (Object, error
 	return Object{}, &failed
 }
 
+// Header reads the header with this hash. It reads whole objects, with their payloads, only if the first copy is
+// missing or damaged. The errors are those of Load.
+func (a *Archive) Header(ctx context.Context, headerHash tree.Hash) (batch.Header, error) {
+	head, err := a.Head(ctx, ObjectName(headerHash), int64(ObjectHead))
+	if err == nil {
+		if h, derr := DecodeObjectHead(head); derr == nil && h.Hash() == headerHash {
+			return h, nil
+		}
+	}
+	object, err := a.Load(ctx, headerHash)
+	return object.Header, err
+}
+
 // loadCopy reads one copy of a batch.
 func (a *Archive) loadCopy(ctx context.Context, headerHash tree.Hash, k int) (Object, error) {
 	name := copyName(headerHash, k)

@@ -141,7 +141,7 @@ func walkParents(
 		}
 		parent, ok := all[h.ParentHash]
 		if !ok { // its object may be damaged, and another copy intact
-			parent, err = headerAt(ctx, archive, h.ParentHash)
+			parent, err = archive.Header(ctx, h.ParentHash)
 		}
 		if err != nil {
 			wanted = append(wanted, Wanted{Number: h.Number - 1, HeaderHash: h.ParentHash})
@@ -153,16 +153,4 @@ func walkParents(
 		}
 		h = parent
 	}
-}
-
-// headerAt reads a header of the archive by its hash. It reads whole objects, with payloads, only if the first copy is damaged.
-func headerAt(ctx context.Context, archive *da.Archive, hash [32]byte) (batch.Header, error) {
-	head, err := archive.Head(ctx, da.ObjectName(hash), int64(da.ObjectHead))
-	if err == nil {
-		if h, derr := da.DecodeObjectHead(head); derr == nil && h.Hash() == hash {
-			return h, nil
-		}
-	}
-	object, err := archive.Load(ctx, hash)
-	return object.Header, err
 }

@@ -84,7 +84,7 @@ func PlanSpan(ctx context.Context, c Config, fromMs, toMs int64, out string) (*S
 
 // header reads a header to learn its times.
 func (s *SpanPlan) header(ctx context.Context, f *fetcher, e layer1.CommitEvent) (batch.Header, error) {
-	h, err := headerAt(ctx, s.plan.config.Set.Archive(), e.HeaderHash)
+	h, err := s.plan.config.Set.Archive().Header(ctx, e.HeaderHash)
 	s.Report.HeaderRead += batch.HeaderSize
 	if err == nil {
 		return h, nil

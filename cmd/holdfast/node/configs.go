@@ -103,7 +103,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 	}
 	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
-	sc.Archive = archiveReader{l.da.Archive()}
+	sc.Archive, sc.History = archiveReader{l.da.Archive()}, l.da.Archive()
 	if l.anchors != nil {
 		sc.L1, sc.Anchors = l.anchors, anchorControl{p.manager.Anchorer}
 	}

@@ -550,7 +550,8 @@ type AcceptedTransition struct {
 	// The transition in its normalized form, the same live and from the archive: a cancel or an amend names only the
 	// order's id, a cancel-all is one cancel for each order, and an order that cannot rest has no client id.
 	Transition *Transition `protobuf:"bytes,2,opt,name=transition,proto3" json:"transition,omitempty"`
-	// What it did, if the request asked for receipts. Session, sequence and index are not set.
+	// What it did, if the request asked for receipts. Session, sequence and index are not set. Its time, and that of
+	// its fills, is the time of the batch's first transition.
 	Receipt       *Receipt `protobuf:"bytes,3,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -607,7 +608,7 @@ func (x *AcceptedTransition) GetReceipt() *Receipt {
 	return nil
 }
 
-// Sealed is the end of a batch.
+// Sealed is the end of a batch. It comes before any transition of the next batch.
 type Sealed struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The batch's number. Numbers are used again after a rollback.
@@ -802,8 +803,8 @@ func (x *Creditable) GetDeposits() []*Deposit {
 	return nil
 }
 
-// CaughtUp comes when a reader first reaches the replica's newest state, whenever the lease changes, and every few
-// seconds after that.
+// CaughtUp comes when a reader first reaches the replica's newest state, whenever the lease changes, and every second
+// after that. The first one covers everything that was acknowledged before the call.
 type CaughtUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Checksums of the state at the mark.

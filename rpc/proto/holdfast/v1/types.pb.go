@@ -2193,7 +2193,10 @@ type StreamMark struct {
 	// Newest accepted sequence that the reader has.
 	Sequence uint64 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Newest batch whose seal the reader has.
-	Batch         uint64 `protobuf:"varint,4,opt,name=batch,proto3" json:"batch,omitempty"`
+	Batch uint64 `protobuf:"varint,4,opt,name=batch,proto3" json:"batch,omitempty"`
+	// SHA-256 of that batch's header, 32 bytes; empty for batch 0. It may be left out, but then the mark gets a snapshot
+	// after a recovery, instead of the last sequence that both lineages share.
+	HeaderHash    []byte `protobuf:"bytes,5,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2254,6 +2257,13 @@ func (x *StreamMark) GetBatch() uint64 {
 		return x.Batch
 	}
 	return 0
+}
+
+func (x *StreamMark) GetHeaderHash() []byte {
+	if x != nil {
+		return x.HeaderHash
+	}
+	return nil
 }
 
 // Fill is one trade between two orders.
@@ -3162,13 +3172,15 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\tChecksums\x12\x16\n" +
 	"\x06orders\x18\x01 \x01(\x06R\x06orders\x12\x19\n" +
 	"\x05funds\x18\x02 \x01(\x06H\x00R\x05funds\x88\x01\x01B\b\n" +
-	"\x06_funds\"v\n" +
+	"\x06_funds\"\x97\x01\n" +
 	"\n" +
 	"StreamMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x1c\n" +
 	"\trollbacks\x18\x02 \x01(\x04R\trollbacks\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x14\n" +
-	"\x05batch\x18\x04 \x01(\x04R\x05batch\"\x9e\x04\n" +
+	"\x05batch\x18\x04 \x01(\x04R\x05batch\x12\x1f\n" +
+	"\vheader_hash\x18\x05 \x01(\fR\n" +
+	"headerHash\"\x9e\x04\n" +
 	"\x04Fill\x12$\n" +
 	"\x0emaker_order_id\x18\x01 \x01(\x04R\fmakerOrderId\x12$\n" +
 	"\x0etaker_order_id\x18\x02 \x01(\x04R\ftakerOrderId\x12#\n" +

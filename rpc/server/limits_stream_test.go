@@ -1,0 +1,124 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+const streamHead = `
+## Following the history
+
+Nothing is buffered for a reader of ` + "`Follow`" + `, so it may be any number of batches behind. It holds one decoded batch at a time, and
+with receipts a copy of the state. The first reader with receipts is admitted whatever the size of the state. One identity may
+have half of the readers of each kind.
+
+` + tableHead
+
+func streamLimits() []limitRow {
+	const records = 1 << 20
+	return []limitRow{
+		{"Readers", maxReaders, "", "", false, "OVERLOADED", false, tryReaders(false)},
+		{"Readers with receipts", maxReceiptReaders, "", "", false, "OVERLOADED", false, tryReaders(true)},
+		{"Records in their copies of the state", maxCopiedRecords, "", "", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
+			var q quota
+			return reason(repeatUntilError((n+records-1)/records, func() error {
+				return q.take(fmt.Sprint(q.total), receiptPlaces(records), "")
+			}))
+		}},
+		{"Time to read a snapshot, which pins its version", int(stream.MaxPin / time.Second), "seconds", "", false, "TOO_SLOW", false, trySlowSnapshot},
+	}
+}
+
+// currentReplica passes every read barrier.
+type currentReplica struct{ followerOnly }
+
+func (currentReplica) ReadBarrier(context.Context) (uint64, error) { return 0, nil }
+
+// followCall is a call of Follow whose reader runs a function for each item.
+type followCall struct {
+	grpc.ServerStreamingServer[pb.FollowResponse]
+	ctx  context.Context
+	read func() error
+}
+
+func (c followCall) Context() context.Context { return c.ctx }
+func (c followCall) SendMsg(any) error        { return c.read() }
+
+// streamOf returns the service of a replica whose sealed state has so many accounts.
+func streamOf(t *testing.T, accounts int) *streamService {
+	t.Helper()
+	machine := fsm.New(fsm.Config{})
+	apply := func(kind command.Type, body []byte) *fsm.Result {
+		r := machine.Apply(&raft.Log{Index: machine.AppliedIndex() + 1, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
+		if r.Err != nil {
+			t.Fatal(r.Err)
+		}
+		return r
+	}
+	apply(command.TypeGenesis, command.Genesis{
+		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
+	}.Append(nil))
+	session := apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}}.Append(nil)).Session
+	var entry command.Entry
+	for id := uint64(1); id <= uint64(accounts); id++ {
+		account := command.Transition{Kind: command.ImportAccount, Account: id, Address: command.Address{1}}
+		entry.Submissions = append(entry.Submissions, command.Submission{Session: session, Sequence: id, Transition: account})
+	}
+	apply(command.TypeEntry, batch.EncodeEntry(nil, &entry))
+	apply(command.TypeSeal, command.Seal{Number: 1, ProgramVersion: 1}.Append(nil))
+	s, err := New(Config{NodeID: "n1", Cluster: currentReplica{}, Machine: machine})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.stream
+}
+
+// tryReaders opens readers of two identities. Each one stays in its first item while the next one is opened.
+func tryReaders(withReceipts bool) func(*testing.T, int) string {
+	return func(t *testing.T, n int) string {
+		t.Helper()
+		service := streamOf(t, 1)
+		var open func(left int) error
+		open = func(left int) error {
+			if left == 0 {
+				return context.Canceled
+			}
+			ctx := context.WithValue(t.Context(), callerKey{}, caller{who: fmt.Sprint(left % 2), proven: true})
+			call := followCall{ctx: ctx, read: func() error { return open(left - 1) }}
+			return service.Follow(&pb.FollowRequest{FromSequence: 1, WithReceipts: withReceipts}, call)
+		}
+		answer := reason(open(n))
+		if service.readers.total != 0 || service.receiptReaders.total != 0 {
+			t.Errorf("places are still taken after their readers have gone")
+		}
+		return answer
+	}
+}
+
+// trySlowSnapshot reads the first of two pages for almost so many seconds.
+func trySlowSnapshot(t *testing.T, seconds int) (answer string) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		pages := 0
+		answer = reason(streamOf(t, 3000).Follow(&pb.FollowRequest{}, followCall{ctx: t.Context(), read: func() error {
+			if pages++; pages > 1 {
+				return context.Canceled
+			}
+			time.Sleep(time.Duration(seconds)*time.Second - time.Millisecond)
+			return nil
+		}}))
+	})
+	return answer
+}
