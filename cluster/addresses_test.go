@@ -51,10 +51,12 @@ func (w *logBuffer) Write(p []byte) (int, error) {
 	return w.buf.Write(p)
 }
 
-func (w *logBuffer) has(s string) bool {
+func (w *logBuffer) has(s string) bool { return w.count(s) > 0 }
+
+func (w *logBuffer) count(s string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return strings.Contains(w.buf.String(), s)
+	return strings.Count(w.buf.String(), s)
 }
 
 // A cluster whose members have all moved says so, and goes on with its history once the new addresses are noted.

@@ -208,6 +208,7 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 			putBack(t, r, older[i])
 			g.open(r)
 		}
+		honest.log = &logBuffer{}
 		for _, r := range rest { // the last, so that the copies could have elected one of them
 			g.open(r)
 		}
@@ -218,11 +219,16 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2 * honest.cfg.HeartbeatTimeout) // two elections could have been held
+		leads := func(r *replica) bool { return r.node.IsLeader() }
+		campaigns := func() int { return honest.log.count("entering candidate state") }
+		before := campaigns()
+		eventually(t, "a whole election", func() bool { // it is over when the next one starts
+			return campaigns() >= before+2 || slices.ContainsFunc(g.replicas, leads)
+		})
 		if now, err := honest.node.stores.Reach(); err != nil || now < last {
 			t.Errorf("the honest one's log ended at %d and ends at %d, %v", last, now, err)
 		}
-		if slices.ContainsFunc(g.replicas, func(r *replica) bool { return r.node.IsLeader() }) {
+		if slices.ContainsFunc(g.replicas, leads) {
 			t.Error("somebody leads")
 		}
 		for i, r := range victims {

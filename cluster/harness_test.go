@@ -44,6 +44,7 @@ type replica struct {
 	cfg    Config
 	ledger *ledger
 	wrap   func(*ledger) Machine // around the next ledgers, if set
+	log    *logBuffer            // gets the log of the next nodes, if set
 	fatals chan error
 
 	mu   sync.Mutex // guards node against clients beside the test, which alone changes it
@@ -195,7 +196,11 @@ func (g *group) tryOpen(r *replica) error {
 	if r.wrap != nil {
 		machine = r.wrap(r.ledger)
 	}
-	node, err := Open(context.Background(), r.cfg, machine, testLogger(g.t))
+	logger := testLogger(g.t)
+	if r.log != nil {
+		logger = slog.New(slog.NewMultiHandler(logger.Handler(), slog.NewTextHandler(r.log, nil)))
+	}
+	node, err := Open(context.Background(), r.cfg, machine, logger)
 	if err != nil {
 		return err
 	}

@@ -39,7 +39,9 @@ func TestAFollowerThatRestoresSlowlyCatchesUp(t *testing.T) {
 		load.Go(func() {
 			c := &client{g: &group{replicas: g.replicas}, session: 1}
 			for ctx.Err() == nil {
-				_, _ = c.next(ctx)
+				if _, err := c.next(ctx); err != nil && ctx.Err() == nil {
+					t.Errorf("the load: %v", err)
+				}
 				time.Sleep(5 * time.Millisecond)
 			}
 		})
@@ -48,7 +50,15 @@ func TestAFollowerThatRestoresSlowlyCatchesUp(t *testing.T) {
 		machine := &slowLedger{restore: 3 * time.Second}
 		slow.wrap = func(l *ledger) Machine { machine.ledger = l; return machine }
 		g.open(slow)
+		before := leader.ledger.Position().Index
 		time.Sleep(30 * time.Second)
+		if machine.restores.Load() == 0 {
+			t.Error("the follower restored no snapshot")
+		}
+		// At that rate the log grows by several times the trailing entries during one restore.
+		if grown := leader.ledger.Position().Index - before; grown < 1000 {
+			t.Errorf("the load wrote only %d entries in 30 s", grown)
+		}
 		if behind := leader.ledger.Position().Index - slow.ledger.Position().Index; behind > 64 {
 			t.Errorf("after 30 s it is %d entries behind, and has restored %d snapshots", behind, machine.restores.Load())
 		}

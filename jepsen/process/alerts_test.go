@@ -232,10 +232,9 @@ func (c *cluster) monitor() *pager {
 		"--storage.path", filepath.Join(c.dir, "alertmanager"), "--web.listen-address", alertmanager, "--cluster.listen-address=")
 	c.background("prometheus", "--config.file", file("prometheus.yml", fmt.Sprintf(prometheusConfig, alertmanager, strings.Join(targets, ", "))),
 		"--storage.tsdb.path", filepath.Join(c.dir, "prometheus"), "--web.listen-address", prometheus, "--rules.alert.resend-delay", "5s")
-	await(t, "Prometheus to scrape every replica", func(ctx context.Context) error {
+	awaitEvery(t, 250*time.Millisecond, "Prometheus to scrape every replica", func(ctx context.Context) error {
 		text, err := fetch(ctx, http.MethodGet, prometheus+"/api/v1/query?query=count(holdfast_raft_term)", "", http.Header{})
 		if err == nil && !strings.Contains(text, `"3"]`) {
-			sleep(t, 250*time.Millisecond)
 			err = errors.New(text)
 		}
 		return err
@@ -260,8 +259,7 @@ func (c *cluster) background(program string, args ...string) (stop func()) {
 func (w *watched) awaitTop(alerts []string) {
 	w.t.Helper()
 	known := matches(`"(Holdfast\w+)"`, source(w.t, "cmd/holdfast/alerts.go"))
-	await(w.t, "top to say the same as the rules", func(context.Context) error {
-		sleep(w.t, time.Second)
+	awaitEvery(w.t, time.Second, "top to say the same as the rules", func(context.Context) error {
 		out, _ := w.runLine(w.commandLine("top --count 1")) // it fails without a leader
 		named := matches(`ALERT (\w+):`, out)
 		for _, name := range named {

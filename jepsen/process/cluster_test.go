@@ -76,12 +76,18 @@ const patience = 5 * time.Minute
 // await polls until ok returns nil. After patience it fails the test with the last error.
 func await(t *testing.T, what string, ok func(ctx context.Context) error) {
 	t.Helper()
-	if err := harness.Await(t.Context(), patience, 20*time.Millisecond, ok); err != nil {
+	awaitEvery(t, 20*time.Millisecond, what, ok)
+}
+
+// awaitEvery is await with another pause between the polls, for a condition that is costly to check.
+func awaitEvery(t *testing.T, pause time.Duration, what string, ok func(ctx context.Context) error) {
+	t.Helper()
+	if err := harness.Await(t.Context(), patience, pause, ok); err != nil {
 		t.Fatalf("wait for %s: %v", what, err)
 	}
 }
 
-// sleep lets a fault last, or slows a poll down. No test sleeps to wait for a condition.
+// sleep lets a fault last. No test sleeps to wait for a condition.
 func sleep(t *testing.T, d time.Duration) {
 	t.Helper()
 	if !harness.Sleep(t.Context(), d) {

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/clock"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -170,8 +171,7 @@ func layerIncidents() []incident {
 // awaitValue waits until a metric of a replica has reached a value.
 func (w *watched) awaitValue(r *replica, name string, least float64) {
 	w.t.Helper()
-	await(w.t, name+" of "+r.id, func(ctx context.Context) error {
-		sleep(w.t, 250*time.Millisecond)
+	awaitEvery(w.t, 250*time.Millisecond, name+" of "+r.id, func(ctx context.Context) error {
 		v, err := r.metric(ctx, name)
 		if err == nil && v < least {
 			err = fmt.Errorf("it is %v", v)
@@ -236,8 +236,9 @@ func chainIncidents() []incident {
 		name: "L1 is slow", fires: []string{"HoldfastVerificationSlow"},
 		cause: func(w *watched) func() {
 			return override(w.endpoints, func(out http.ResponseWriter, r *http.Request, usual http.Handler) {
-				time.Sleep(1200 * time.Millisecond)
-				usual.ServeHTTP(out, r)
+				if harness.Sleep(r.Context(), 1200*time.Millisecond) { // the fault itself: the latency of each call
+					usual.ServeHTTP(out, r)
+				}
 			})
 		},
 	}, {

@@ -102,10 +102,9 @@ func (c *cluster) runLine(line string) (string, error) {
 // repeat runs a line until it succeeds: a busy machine may cause an election at any time.
 func (c *cluster) repeat(line string) {
 	c.t.Helper()
-	await(c.t, line, func(context.Context) error {
+	awaitEvery(c.t, time.Second, line, func(context.Context) error {
 		output, err := c.runLine(line)
 		if err != nil {
-			sleep(c.t, time.Second)
 			return fmt.Errorf("%w: %s", err, output)
 		}
 		return nil

@@ -88,8 +88,7 @@ func watch(t *testing.T, x *incident) *watched {
 
 func (w *watched) awaitHeads(what string, ok func(*pb.Heads) bool) {
 	w.t.Helper()
-	await(w.t, what, func(ctx context.Context) error {
-		sleep(w.t, 250*time.Millisecond)
+	awaitEvery(w.t, 250*time.Millisecond, what, func(ctx context.Context) error {
 		s, err := w.status(ctx, w.node1)
 		if err == nil && !ok(s.GetHeads()) {
 			err = fmt.Errorf("the heads are %v", s.GetHeads())

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,14 +22,19 @@ import (
 // machineAtGenesis returns a machine that has applied the genesis of cfg.
 func machineAtGenesis(t *testing.T, cfg *config.Config) *fsm.Machine {
 	t.Helper()
+	m := fsm.New(fsm.Config{})
+	applyGenesis(t, m, cfg)
+	return m
+}
+
+func applyGenesis(t *testing.T, m *fsm.Machine, cfg *config.Config) {
+	t.Helper()
 	g := Genesis(cfg)
 	g.Lineage = [16]byte{1}
-	m := fsm.New(fsm.Config{})
 	frame := command.EncodeFrame(nil, command.TypeGenesis, g.Append(nil))
 	if r := m.Apply(&raft.Log{Index: 1, Type: raft.LogCommand, Data: frame}).(*fsm.Result); r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	return m
 }
 
 // Limits that decide replicated state belong to the cluster. A replica with other limits logs a warning for each.
@@ -82,13 +88,31 @@ func TestOtherContractIsRefused(t *testing.T) {
 	}
 }
 
-// A replica that ends before its cluster has begun ends cleanly.
+// The comparison waits for the genesis. A replica that stops before it exits cleanly.
 func TestNoGenesisYet(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
 	cfg := config.Default()
-	if err := compareGenesis(ctx, fsm.New(fsm.Config{}), &cfg); err != nil {
-		t.Error(err)
+	cfg.L1.Endpoints = []config.Endpoint{"http://127.0.0.1:8545"}
+	cfg.L1.Contract = "0x" + strings.Repeat("11", 20)
+	other := cfg
+	other.L1.Contract = "0x" + strings.Repeat("22", 20)
+	for _, want := range []error{nil, ErrOtherAnchor} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			m, result := fsm.New(fsm.Config{}), make(chan error, 1)
+			go func() { result <- compareGenesis(ctx, m, &cfg) }()
+			if synctest.Wait(); len(result) > 0 {
+				t.Fatalf("returned %v before the genesis", <-result)
+			}
+			if want == nil {
+				stop()
+			} else {
+				applyGenesis(t, m, &other)
+			}
+			if err := <-result; !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		})
 	}
 }
 

@@ -52,14 +52,22 @@ func TestCoderTwin(t *testing.T) {
 				case 1:
 					out = append(out, s.fresh(v, m, 3))
 				case 2:
-					out = append(out, s.symbol(v&0xff, 8, m, 4, 5))
+					out = append(out, s.symbol(v, 8, m, 4, 5))
 				default:
-					out = append(out, uint64(s.even(uint32(v&0xff), 8)))
+					out = append(out, uint64(s.even(uint32(v), 8)))
 				}
 			}
 			return out
 		}
-		want := code(&enc, func(i int) uint64 { return values[i] >> numbers[i] })
+		want := make([]uint64, len(values))
+		for i, v := range values {
+			if want[i] = v >> numbers[i]; i%4 >= 2 { // symbols and even bits have 8 bits
+				want[i] &= 0xff
+			}
+		}
+		if got := code(&enc, func(i int) uint64 { return want[i] }); !slices.Equal(got, want) {
+			t.Fatalf("the encoder returns %x, want %x", got, want)
+		}
 		b := enc.finish()
 		dec := stream{coder: decodeFrom(b), tables: newTables()}
 		if got := code(&dec, func(int) uint64 { return 0 }); !slices.Equal(got, want) || dec.over > 0 || len(dec.in) > 0 {

@@ -153,7 +153,7 @@ func Start(ctx context.Context, cfg Config) (*Chain, error) {
 		}
 	})
 	if cfg.Interval > 0 {
-		c.wg.Go(func() { c.loop(runCtx) })
+		c.wg.Go(func() { c.loop(runCtx, time.Tick(cfg.Interval)) })
 	}
 	return c, nil
 }
@@ -233,14 +233,13 @@ func (c *Chain) rpcServer() (*rpc.Server, error) {
 	return server, nil
 }
 
-func (c *Chain) loop(ctx context.Context) {
-	ticker := time.NewTicker(c.cfg.Interval)
-	defer ticker.Stop()
+// loop builds a block at each tick, unless the chain is stalled.
+func (c *Chain) loop(ctx context.Context, ticks <-chan time.Time) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-ticks:
 		}
 		c.mu.Lock()
 		if !c.stalled && !c.closed {

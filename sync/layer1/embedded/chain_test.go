@@ -16,6 +16,7 @@ import (
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
@@ -131,28 +132,28 @@ func TestForkAndReorg(t *testing.T) {
 	}
 }
 
-// The block loop builds blocks by itself, stops when stalled and goes on after.
+// The block loop builds blocks by itself: one at each tick, and none while the chain is stalled.
 func TestLoopAndStall(t *testing.T) {
-	c := start(t, embedded.Config{Interval: 20 * time.Millisecond})
-	grown := func(beyond uint64) {
-		t.Helper()
-		deadline := time.Now().Add(time.Minute)
-		for c.Head().Number <= beyond {
-			if time.Now().After(deadline) {
-				t.Fatalf("chain stands at %d", c.Head().Number)
-			}
-			time.Sleep(5 * time.Millisecond)
+	running := start(t, embedded.Config{Interval: 20 * time.Millisecond})
+	if err := harness.Await(t.Context(), time.Minute, 5*time.Millisecond, func(context.Context) error {
+		if head := running.Head().Number; head < 3 {
+			return fmt.Errorf("the head is block %d", head)
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	c := start(t, embedded.Config{})
+	want := c.Head().Number
+	for _, stalled := range []bool{false, true, false} {
+		c.Stall(stalled)
+		if c.Tick(t.Context(), 3); !stalled {
+			want += 3
+		}
+		if got := c.Head().Number; got != want {
+			t.Fatalf("stalled %v: the head is block %d, want %d", stalled, got, want)
 		}
 	}
-	grown(2)
-	c.Stall(true)
-	at := c.Head().Number
-	time.Sleep(100 * time.Millisecond)
-	if c.Head().Number != at {
-		t.Error("a stalled chain moved")
-	}
-	c.Stall(false)
-	grown(at)
 }
 
 // A dropped transaction stays dropped, also after the node's tracker of local transactions has run (10 s after its start).
