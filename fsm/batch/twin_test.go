@@ -1,44 +1,19 @@
 package batch_test
 
 import (
-	"bytes"
-	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/ulikunitz/xz"
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
-
-// recording opens the recorded flow, or skips; in CI it must be there.
-func recording(tb testing.TB) io.Reader {
-	tb.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "shared")
-	}
-	packed, err := os.ReadFile(filepath.Join(shared, "orderflow", "orders.csv.xz"))
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			tb.Fatal(err)
-		}
-		tb.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	r, err := xz.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return r
-}
 
 // failer has the methods of *testing.T and *rapid.T that these tests need.
 type failer interface {
@@ -104,7 +79,7 @@ func TestGeneratedFlowTwin(t *testing.T) {
 // The state-transition function and the model end the recorded flow in the same book. The test reports its payload and entry
 // sizes.
 func TestRecordedFlowTwin(t *testing.T) {
-	b, err := workload.Bitstamp(recording(t))
+	b, err := workload.Bitstamp(dataset.OrderFlow.Unpack(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +89,7 @@ func TestRecordedFlowTwin(t *testing.T) {
 	}
 	got := payloadBytes(payload, 20_000)
 	t.Logf("payloads of 20000: %d.%03d bytes per transition, ratio %d thousandths", got/1000, got%1000, batch.Ratio(1000, got))
-	again, err := workload.Bitstamp(recording(t))
+	again, err := workload.Bitstamp(dataset.OrderFlow.Unpack(t))
 	if err != nil {
 		t.Fatal(err)
 	}

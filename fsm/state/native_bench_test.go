@@ -1,42 +1,16 @@
 package state_test
 
 import (
-	"bytes"
-	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/ulikunitz/xz"
-
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
-
-// recording opens the recorded flow, or skips; in CI it must be there.
-func recording(tb testing.TB) io.Reader {
-	tb.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "shared")
-	}
-	packed, err := os.ReadFile(filepath.Join(shared, "orderflow", "orders.csv.xz"))
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			tb.Fatal(err)
-		}
-		tb.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	r, err := xz.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return r
-}
 
 // sideBySide gives blocks of transitions to a native store and to a tree store, both timed, and seals
 // outside the timer.
@@ -171,7 +145,7 @@ func benchmarkGenerated(b *testing.B, o workload.Options) {
 
 func benchmarkRecorded(b *testing.B) {
 	b.StopTimer()
-	f, err := workload.Bitstamp(recording(b))
+	f, err := workload.Bitstamp(dataset.OrderFlow.Unpack(b))
 	if err != nil {
 		b.Fatal(err)
 	}

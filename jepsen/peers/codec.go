@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
@@ -118,7 +119,7 @@ func measureCodecs(ctx context.Context, s settings, say progress) (*codecResults
 			return nil, err
 		}
 	}
-	path := s.recording()
+	path := dataset.OrderFlow.Path()
 	recorded, done, err := workload.OpenBitstamp(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

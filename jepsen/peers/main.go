@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -39,23 +38,19 @@ const (
 
 // settings are the command line.
 type settings struct {
-	out    string
-	root   string // of the checkout
-	shared string // test data beside it
-	short  bool
-	limit  time.Duration // of the whole run, about
-	only   []string
-	args   []string // for the report
+	out   string
+	root  string // of the checkout
+	short bool
+	limit time.Duration // of the whole run, about
+	only  []string
+	args  []string // for the report
 }
-
-// recording returns the path of the recorded order flow.
-func (s settings) recording() string { return filepath.Join(s.shared, "orderflow", "orders.csv.xz") }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) > 0 && args[0] == "member" {
 		return runMember(ctx, args[1:])
 	}
-	s := settings{args: args, shared: os.Getenv("HOLDFAST_SHARED")}
+	s := settings{args: args}
 	f := flag.NewFlagSet("peers", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&s.out, "o", "", "file to write (default: standard output)")
@@ -71,9 +66,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	if s.limit <= 0 {
 		return fmt.Errorf("-limit is %v; must be positive", s.limit)
-	}
-	if s.shared == "" {
-		s.shared = s.root + "/../shared"
 	}
 	for name := range strings.SplitSeq(*only, ",") {
 		if !slices.Contains(topics(), name) {

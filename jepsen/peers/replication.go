@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 )
 
 // levels are how many clients have one request outstanding.
@@ -247,7 +249,7 @@ func (r *replicationResults) measureSustained(ctx context.Context, s settings, p
 	if s.short {
 		length = 5 * time.Second
 	}
-	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + s.recording()}} {
+	for _, flow := range [][2]string{{"generated", "market"}, {"recorded (Bitstamp)", "bitstamp:" + dataset.OrderFlow.Path()}} {
 		say("sustained: devnet at full speed, flow %s", flow[0])
 		got := sustained{flow: flow[0]}
 		err := runJSON(ctx, &got, program, "devnet", "--processes", "--flow", flow[1], "--speed", "max", "--duration", length.String(), "--drain", "3m",

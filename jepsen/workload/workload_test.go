@@ -5,17 +5,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/ulikunitz/xz"
-
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
@@ -180,36 +177,9 @@ func TestSplitFlowsAreIndependent(t *testing.T) {
 	}
 }
 
-// recording opens the recorded flow, or skips; in CI it must be there.
-func recording(tb testing.TB) io.Reader {
-	tb.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "shared")
-	}
-	name := filepath.Join(shared, "orderflow", "orders.csv.xz")
-	f, err := os.Open(name)
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			tb.Fatal(err)
-		}
-		tb.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	tb.Cleanup(func() {
-		if closeErr := f.Close(); closeErr != nil {
-			tb.Error(closeErr)
-		}
-	})
-	r, err := xz.NewReader(f)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return r
-}
-
 // The flow consumes all 50,414 recorded messages, and ends with a pinned book.
 func TestBitstampFlow(t *testing.T) {
-	b, err := workload.Bitstamp(recording(t))
+	b, err := workload.Bitstamp(dataset.OrderFlow.Unpack(t))
 	if err != nil {
 		t.Fatal(err)
 	}

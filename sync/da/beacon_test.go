@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
@@ -27,25 +28,14 @@ const (
 	recordedBlobSlot  = 29
 )
 
-// fixture returns a recorded answer. If the file is missing, it skips the test, or fails it in CI.
+// fixture returns a recorded answer.
 func fixture(t *testing.T, name string) []byte {
 	t.Helper()
-	b, err := os.ReadFile(filepath.Join(sharedBeacon(), name))
+	b, err := os.ReadFile(filepath.Join(dataset.Beacon.Require(t), name))
 	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal(err)
-		}
-		t.Skipf("the recorded answers of a beacon node are not beside the checkout: %v", err)
+		t.Fatal(err)
 	}
 	return b
-}
-
-func sharedBeacon() string {
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "shared")
-	}
-	return filepath.Join(shared, "fixtures", "beacon")
 }
 
 // recorded answers as the recorded beacon node did. Any other request gets status 404.
@@ -63,7 +53,7 @@ func recorded(t *testing.T, asked *atomic.Int64) http.HandlerFunc {
 			return
 		}
 		name := strings.ReplaceAll(strings.Trim(r.URL.Path, "/"), "/", "_") + ".json"
-		b, err := os.ReadFile(filepath.Join(sharedBeacon(), name))
+		b, err := os.ReadFile(filepath.Join(dataset.Beacon.Path(), name))
 		if err != nil {
 			http.Error(w, `{"message":"Not found","code":404}`, http.StatusNotFound)
 			return

@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -87,7 +86,7 @@ func agreeOnFlows(t *testing.T, e *zkvm.Executor, version uint32) {
 		agree(t, e, l, l.seal().Header.Number)
 	})
 	t.Run("recorded", func(t *testing.T) {
-		f, closeFlow, err := workload.OpenBitstamp(recording(t))
+		f, closeFlow, err := workload.OpenBitstamp(dataset.OrderFlow.Require(t))
 		check(err)
 		defer func() { check(closeFlow()) }()
 		l := newLedger(batch.PayloadTransitions)
@@ -103,23 +102,6 @@ func agreeOnFlows(t *testing.T, e *zkvm.Executor, version uint32) {
 			t.Fatal(err)
 		}
 	})
-}
-
-// recording is the recorded flow's file, or skips; in CI it must be there.
-func recording(t *testing.T) string {
-	t.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "shared")
-	}
-	path := filepath.Join(shared, "orderflow", "orders.csv.xz")
-	if _, err := os.Stat(path); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal(err)
-		}
-		t.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	return path
 }
 
 // A refused input gives no output. The run ends with a status that no verifier accepts.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -232,7 +233,7 @@ func TestRecordedFlow(t *testing.T) {
 		t.Skip("replays the whole recording")
 	}
 	o := shortRun(t)
-	o.Flow, o.Speed, o.Duration = workload.FlowBitstamp+recording(t), 0, 0
+	o.Flow, o.Speed, o.Duration = workload.FlowBitstamp+dataset.OrderFlow.Require(t), 0, 0
 	o.BookOut = filepath.Join(t.TempDir(), "book.csv")
 	s, err := Run(context.Background(), o)
 	if err != nil {
@@ -281,23 +282,6 @@ func replay(t *testing.T, flow string) string {
 		t.Fatal(err)
 	}
 	return b.String()
-}
-
-// recording returns the path of the recorded flow. Without that file it skips the test, or fails it in CI.
-func recording(t *testing.T) string {
-	t.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "..", "shared")
-	}
-	path := filepath.Join(shared, "orderflow", "orders.csv.xz")
-	if _, err := os.Stat(path); err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatal(err)
-		}
-		t.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	return path
 }
 
 // A divergence that stood at any moment of the run counts, once; lag, silence and missing data do not.

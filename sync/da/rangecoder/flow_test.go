@@ -4,16 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/ulikunitz/xz"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/da/rangecoder"
@@ -47,22 +45,7 @@ func generated(tb testing.TB, n int) []command.Transition {
 
 func recorded(tb testing.TB) []command.Transition {
 	tb.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "..", "shared")
-	}
-	packed, err := os.ReadFile(filepath.Join(shared, "orderflow", "orders.csv.xz"))
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			tb.Fatal(err)
-		}
-		tb.Skipf("the recorded order flow is not beside the checkout: %v", err)
-	}
-	r, err := xz.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	flow, err := workload.Bitstamp(r)
+	flow, err := workload.Bitstamp(dataset.OrderFlow.Unpack(tb))
 	if err != nil {
 		tb.Fatal(err)
 	}

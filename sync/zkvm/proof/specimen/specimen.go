@@ -1,6 +1,5 @@
 // Package specimen reads real proofs of other programs for tests: of each proof system that package proof verifies,
-// with the keys for them. They are data beside the checkout (HOLDFAST_SHARED names another place) and never copied into
-// it. A test skips where they are missing, unless CI=true.
+// with the keys for them. They are not in the repository: package dataset finds them.
 //
 // They are Groth16 proofs. cmd/prover-sp1 is the prover of Holdfast's own program.
 package specimen
@@ -10,10 +9,10 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
 )
 
@@ -86,19 +85,7 @@ func Keys(tb testing.TB) []proof.Key {
 // Directory is where the specimens are.
 func Directory(tb testing.TB) string {
 	tb.Helper()
-	shared := os.Getenv("HOLDFAST_SHARED")
-	if shared == "" {
-		_, here, _, _ := runtime.Caller(0)
-		shared = filepath.Join(filepath.Dir(here), "..", "..", "..", "..", "..", "shared")
-	}
-	dir := filepath.Join(shared, "fixtures", "zkvm")
-	if _, err := os.Stat(dir); err != nil {
-		if os.Getenv("CI") == "true" {
-			tb.Fatal(err)
-		}
-		tb.Skipf("the real proofs are not beside the checkout: %v", err)
-	}
-	return dir
+	return dataset.Proofs.Require(tb)
 }
 
 func read(tb testing.TB, s Specimen) Specimen {
