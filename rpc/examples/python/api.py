@@ -3,9 +3,14 @@
 import os
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any, TypeVar
 
 import grpc
+
+Message = Any  # the classes of messages exist only at run time
+Result = TypeVar("Result")
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "proto"))
 types = grpc.protos("holdfast/v1/types.proto")
@@ -20,7 +25,7 @@ PASSING = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.ABORTED, grpc.StatusCode
 ATTEMPTS = 30
 
 
-def retry(attempt, *arguments):
+def retry(attempt: Callable[..., Result], *arguments: object) -> Result:
     """Repeats an attempt after the errors that pass, such as those of a change of leader."""
     for _ in range(ATTEMPTS - 1):
         try:

@@ -10,7 +10,7 @@ from api import retry, types, verify, verify_pb
 from proof import Refuted, verify_key
 
 
-def inspect(url, contract, batch):
+def inspect(url: str, contract: str, batch: int) -> tuple[int, bytes]:
     """Returns the newest verified batch and this batch's header hash, from L1's finalized block."""
     call = {"to": contract, "data": f"0xd1089980{batch:064x}"}
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_call", "params": [call, "finalized"]})
@@ -23,7 +23,7 @@ def inspect(url, contract, batch):
     return int.from_bytes(words[3 * 32 : 4 * 32], "big"), words[13 * 32 :]
 
 
-def main(url, contract, account=1, asset=1):
+def main(url: str, contract: str, account: int = 1, asset: int = 1) -> None:
     key = struct.pack(">BQI", 4, account, asset)
     answer = retry(verify.Prove, verify_pb.ProveRequest(head=types.HEAD_FINALIZED, keys=[{"raw": key}]))
     batch = answer.proof.batch
@@ -40,4 +40,4 @@ def main(url, contract, account=1, asset=1):
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit("usage: balance.py L1_URL CONTRACT")
-    main(*sys.argv[1:])
+    main(sys.argv[1], sys.argv[2])

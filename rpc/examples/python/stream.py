@@ -5,11 +5,11 @@ After an error it sends the unanswered ones again under the same numbers, so eac
 
 import os
 
-from api import retry, sequencer, sequencer_pb, types
+from api import Message, retry, sequencer, sequencer_pb, types
 from submit import bid, outcome
 
 
-def send(session, pending):
+def send(session: Message, pending: list[Message]) -> None:
     requests = [sequencer_pb.SubmitRequest(session=session, submissions=[submission]) for submission in pending]
     for response in sequencer.Submit(iter(requests)):
         print(f"{pending.pop(0).sequence}: {outcome(response.receipts[0])}")

@@ -2,10 +2,10 @@
 
 import uuid
 
-from api import retry, sequencer, sequencer_pb, types
+from api import Message, retry, sequencer, sequencer_pb, types
 
 
-def bid(ticks):
+def bid(ticks: int) -> Message:
     """A bid for one lot on a devnet's first market, too low to trade."""
     place = types.Place(
         market=1,
@@ -19,7 +19,7 @@ def bid(ticks):
     return types.Transition(place=place)
 
 
-def outcome(receipt):
+def outcome(receipt: Message) -> str:
     """A rejected order is no error: its receipt has a code. DUPLICATE repeats the receipt of an earlier attempt."""
     if receipt.status not in (types.RECEIPT_STATUS_EXECUTED, types.RECEIPT_STATUS_DUPLICATE):
         raise RuntimeError(f"the order was not executed: {types.ReceiptStatus.Name(receipt.status)}")

@@ -2,15 +2,17 @@
 
 import zlib
 
-from api import retry, sequencer, sequencer_pb
+from api import Message, retry, sequencer, sequencer_pb
 
 
 class Book:
-    def __init__(self):
-        self.bids, self.asks = {}, {}  # sizes by price
-        self.mark, self.updates = None, 0
+    def __init__(self) -> None:
+        self.bids: dict[int, int] = {}  # sizes by price
+        self.asks: dict[int, int] = {}
+        self.mark: Message = None
+        self.updates = 0
 
-    def apply(self, update):
+    def apply(self, update: list[Message]) -> None:
         if update[0].update != sequencer_pb.BOOK_UPDATE_CHANGE:
             self.bids, self.asks = {}, {}
         for message in update:
@@ -21,12 +23,12 @@ class Book:
                         del side[level.price]
         self.mark, self.updates = update[-1].mark, self.updates + 1
 
-    def checksum(self):
+    def checksum(self) -> int:
         best = sorted(self.asks.items())[:10] + sorted(self.bids.items(), reverse=True)[:10]
         return zlib.crc32("".join(f"{price}{size}" for price, size in best).encode())
 
 
-def follow(book):
+def follow(book: Book) -> None:
     update, messages = [], sequencer.WatchBook(sequencer_pb.WatchBookRequest(market=1, after=book.mark))
     for message in messages:
         update.append(message)
