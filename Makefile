@@ -1,14 +1,14 @@
 # README's two commands are `make devnet` and `make test`: they need Go, git and make, nothing else.
-# What needs more (a C compiler for the race detector, Node for solc, promtool, qemu, geth, anvil) is in `make test-full`,
-# whose script installs it.
+# The gate (.ci/run) and `make test-full` need more, and install it. .github/CONTRIBUTING.md describes both.
 
 GO      ?= go
 # No binary here keeps debug information, so the compiler need not make it. CI leaves that flag out: some of its checks set
 # GOFLAGS themselves, and would compile everything a second time.
 GOFLAGS ?= -buildvcs=false $(if $(CI),,-gcflags=all=-dwarf=false)
 TOOL     = $(GO) tool -modfile=.tools/go.mod
-# Without CI: no slow tests, no vet, which lint has, and two packages for each core, because the tests of clusters mostly wait.
-QUICK    = -skip "^($$(grep ^Test .ci/slow | paste -sd '|' -))$$" -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN)))
+BUF     ?= $(TOOL) buf
+SLOW    ?= $(if $(CI),1,0)
+QUICK    = -skip "^($$(grep ^Test .ci/slow | paste -sd '|' -))$$"
 CASES ?= 2000
 FUZZTIME ?= 20s
 BENCHTIME ?= 1s
@@ -31,13 +31,15 @@ build: ## bin/holdfast, a static binary
 devnet: build ## three replicas, an in-process L1 and an order flow, with a live view; end with ^C
 	./bin/holdfast devnet $(DEVNET_FLAGS)
 
-test: ## unit, property and cluster tests; those of .ci/slow only with CI=true
-	$(GO) test -timeout 40m $(if $(CI),,$(QUICK)) ./sync/manager ./sync/layer1 ./cluster ./... # the longest first
+# No vet, which lint has. Two packages for each core, because the tests of clusters mostly wait; the longest start first.
+test: ## unit, property and cluster tests; those of .ci/slow only with SLOW=1 or CI=true
+	$(GO) test -timeout 40m -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(if $(filter-out 0,$(SLOW)),,$(QUICK)) \
+		$(TEST_FLAGS) ./sync/manager ./sync/layer1 ./cluster ./...
 
-test-full: ## everything else: slow tests, race detector, generated files, alert rules, fuzzing, drills; installs what it needs
-	.ci/test-full
+test-full: ## the long and the randomized checks, which the gate leaves out, or those of STEPS=; installs what it needs
+	.ci/test-full $(STEPS)
 
-test-web: ## of test-full: the console in Chromium, the examples in TypeScript and Python, and their lint
+test-web: ## of the gate: the console in Chromium, and the examples in TypeScript and Python; installs what it needs
 	.ci/web
 
 test-ethrex: ## the suites of sync/layer1 and sync/manager against a node of ethrex's crates; installs what it needs
@@ -116,11 +118,11 @@ peers: ## etcd, raft stores, trees and codecs beside Holdfast in one run; writes
 
 lint: ## golangci-lint and buf, pinned in .tools/go.mod
 	$(TOOL) golangci-lint run ./...
-	$(TOOL) buf lint --config .tools/buf.yaml
+	$(BUF) lint --config .tools/buf.yaml
 
 generate: ## protobuf, contract artifact and bindings, guest, console; needs Node for the contract and the console
-	$(TOOL) buf generate --config .tools/buf.yaml --template .tools/buf.gen.yaml
-	$(TOOL) buf generate --template .tools/openapi/buf.gen.yaml
+	$(BUF) generate --config .tools/buf.yaml --template .tools/buf.gen.yaml
+	$(BUF) generate --template .tools/openapi/buf.gen.yaml
 	$(GO) generate ./...
 
 fuzz: ## every fuzz target for FUZZTIME
