@@ -147,6 +147,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	beside.Go(func() { cleanup.run(ctx) })
 	beside.Go(func() { refills.run(ctx) })
 	beside.Go(func() { n.migration.commit(ctx) })
+	beside.Go(func() { ls.watchLease(ctx) })
 	defer beside.Wait()
 	var spec dutySpec
 	select {

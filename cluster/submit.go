@@ -352,9 +352,15 @@ func (cm *committer) encode(group []*call) []byte {
 		e.Acks = append(e.Acks, c.acks...)
 	}
 	e.TimeMs = cm.node.TimeMs()
-	const head, row = 128, 24 // bytes, about the size of an entry
-	frame := command.EncodeFrame(make([]byte, 0, head+row*len(e.Submissions)), command.TypeEntry, nil)
-	return cm.encoder.Entry(frame, e)
+	const head, row, claim = 128, 24, 18 // bytes, about the size of an entry
+	size := head + row*len(e.Submissions)
+	for i := range e.Submissions {
+		if e.Submissions[i].Claim.Stated() {
+			frame := command.EncodeFrame(make([]byte, 0, size+claim*len(e.Submissions)), command.TypeClaimedEntry, nil)
+			return cm.encoder.Entry(command.AppendClaims(frame, e.Submissions), e)
+		}
+	}
+	return cm.encoder.Entry(command.EncodeFrame(make([]byte, 0, size), command.TypeEntry, nil), e)
 }
 
 // settle gives the entries in flight their outcomes, in order. Raft answers them in that order too.

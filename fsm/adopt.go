@@ -62,6 +62,7 @@ func (a *applier) applyAdopt(c command.Adopt, result *Result) error {
 	b := r.finishSealing()
 	r.clamp(header.SealTimeMs)
 	r.cursor.SetApplied(r.store.Counters().Sequence)
+	r.historyReplaced(header.FirstSequence-1, EndAdoption, fmt.Sprintf("batch %d was adopted from L1", header.Number))
 	a.recordSeal(b)
 	a.keepOrderChanges()
 	a.recordRun(header.Number, r.recorder.fills, 0)

@@ -28,6 +28,7 @@ type applier struct {
 	// Working memory of the FSM goroutine.
 	decoder batch.Decoder
 	entry   command.Entry
+	claims  []command.Claim
 	lists   receiptLists
 	effects effects
 }
@@ -48,6 +49,14 @@ func (a *applier) applyFrame(frame []byte, result *Result) error {
 	switch kind {
 	case command.TypeEntry:
 		return a.applyEntry(body, result)
+	case command.TypeClaimedEntry:
+		return a.applyClaimedEntry(body, result)
+	case command.TypeLead:
+		return decoded(body, command.DecodeLead, func(c command.Lead) error { return a.applyLead(c, result) })
+	case command.TypeLeaseChange:
+		return decoded(body, command.DecodeLeaseChange, func(c command.LeaseChange) error {
+			return a.applyLeaseChange(c, result)
+		})
 	case command.TypeTermMarker:
 		return decoded(body, command.DecodeTermMarker, func(c command.TermMarker) error {
 			a.r.clamp(c.TimeMs)
@@ -106,9 +115,21 @@ func decoded[T any](body []byte, decode func([]byte) (T, error), then func(T) er
 }
 
 func (a *applier) applyEntry(body []byte, result *Result) error {
+	if err := a.decodeEntry(body); err != nil {
+		return err
+	}
+	return a.executeEntry(result)
+}
+
+func (a *applier) decodeEntry(body []byte) error {
 	if err := a.decoder.Entry(body, &a.entry, batch.DefaultLimits()); err != nil {
 		return fmt.Errorf("decode committed entry: %w", err)
 	}
+	return nil
+}
+
+// executeEntry executes the entry that was decoded last.
+func (a *applier) executeEntry(result *Result) error {
 	r := a.r
 	a.stats.Entries.Add(1)
 	if !r.hasGenesis() {
@@ -128,7 +149,7 @@ func (a *applier) applyEntry(body []byte, result *Result) error {
 		if err := a.applySubmission(&a.entry.Submissions[i], halted, receipt); err != nil {
 			return err
 		}
-		if receipt.Status == session.Executed {
+		if tookEffect(receipt) {
 			traded += len(receipt.Fills)
 		}
 	}
@@ -144,6 +165,9 @@ func (a *applier) applyEntry(body []byte, result *Result) error {
 // repetition, or a new one.
 func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *session.Receipt) error {
 	r := a.r
+	if r.lease.heldBy(s.Session) {
+		r.lease.Renewed = r.index
+	}
 	answer, execute := r.sessions.Check(s, r.clockMs)
 	if !execute {
 		if answer.Status == session.Duplicate {
@@ -167,36 +191,30 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 		*receipt = answer
 		return nil
 	}
-	before := len(r.open.transitions)
+	before := r.undoPoint()
 	receipt.Session, receipt.Sequence, receipt.Status = answer.Session, s.Sequence, session.Executed
 	receipt.Index, receipt.Batch = r.index, r.openNumber()
-	switch t, rules := &s.Transition, r.openRules(); {
-	case answer.Code != state.Accepted:
-		receipt.Receipt = answer.Receipt
-	case !rules.Allows(t.Kind): // first, so that the receipt is that of a replica that does not know the kind
-		receipt.Code = state.Malformed
-	case t.Kind == command.Deposit: // only a Credit takes deposits, from the L1 queue
-		receipt.Code = state.NotSubmittable
-	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
-		receipt.Code = state.InvalidAddress
-	case addsRecord(t) && r.leaves >= r.maxRecords():
-		receipt.Code = state.StateFull
-	default:
+	if receipt.Receipt = answer.Receipt; receipt.Code == state.Accepted {
+		receipt.Code = r.admit(s)
+	}
+	if receipt.Code == state.Accepted {
 		a.lists.lend(&receipt.Receipt)
-		r.open.transitions = rules.Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
+		r.open.transitions = r.openRules().Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
 		a.lists.takeBack(&receipt.Receipt)
 	}
-	if err := r.store.Err(); err != nil {
+	err := r.store.Err()
+	if err == nil && r.lease.Checked() {
+		err = r.enforceChecked(s, receipt, before)
+	}
+	if err != nil {
 		return fmt.Errorf("apply session %d, sequence %d: %w", answer.Session, s.Sequence, err)
 	}
-	if len(r.open.transitions) > before {
+	if len(r.open.transitions) > before.transitions {
 		a.stats.Accepted.Add(1)
-		if before == 0 {
+		if before.transitions == 0 {
 			r.open.firstTimeMs = r.clockMs
 		}
-		if s.Transition.Kind == command.ImportAccount {
-			r.addresses.add(s.Transition.Address, s.Transition.Account)
-		}
+		r.addresses.apply(r.open.transitions[before.transitions:])
 	} else {
 		a.stats.Rejected.Add(1)
 	}
@@ -204,6 +222,31 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	r.stamp(receipt)
 	r.sessions.Record(*receipt, &s.Transition)
 	return nil
+}
+
+// admit returns the code with which the machine rejects a submission before package state sees it, or state.Accepted.
+func (r *replica) admit(s *command.Submission) state.Code {
+	switch t := &s.Transition; {
+	case !r.openRules().Allows(t.Kind): // first, so that the receipt is that of a replica that does not know the kind
+		return state.Malformed
+	case r.lease.excludes(s):
+		return state.LeaseRequired
+	case s.Claim.Stated() && !r.lease.checks(s): // its sender would believe that it was compared
+		return state.Malformed
+	case t.Kind == command.Deposit && !r.maySubmitDeposit(s): // deposits come from the L1 queue
+		return state.NotSubmittable
+	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
+		return state.InvalidAddress
+	case addsRecord(t) && r.leaves >= r.maxRecords():
+		return state.StateFull
+	}
+	return state.Accepted
+}
+
+// tookEffect reports whether the present command has accepted a submission. The receipts of a retry and of a disputed
+// transition have fills too, but these are no new trades.
+func tookEffect(r *session.Receipt) bool {
+	return r.Status == session.Executed && r.Code == state.Accepted
 }
 
 func (a *applier) applyGenesis(c command.Genesis, result *Result) error {

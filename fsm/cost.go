@@ -62,3 +62,16 @@ func (a *applier) makeRoom(more int) (ok bool, err error) {
 	r.enqueueSealing(true)
 	return true, nil
 }
+
+// reserve makes room in the open batch for n transitions of the machine's own, each of a cost, or refuses with ErrBatchFull.
+// If err is not nil, it poisons the machine.
+func (a *applier) reserve(n, cost int) (refusal, err error) {
+	if len(a.r.open.transitions)+n > MaxOpenTransitions {
+		return ErrBatchFull, nil
+	}
+	room, err := a.makeRoom(n * cost)
+	if err == nil && !room {
+		return ErrBatchFull, nil
+	}
+	return nil, err
+}

@@ -12,8 +12,9 @@ import (
 
 // A deposit is credited once (invariant 10).
 //
-// Clients cannot submit deposits. The cursor records the L1 queue as the chain shows it, and a Credit names entries of that
-// record by their positions. Each replica takes the deposits from its own record. It checks their depth on L1 (finalized, or
+// Clients cannot submit deposits, except as checked.go describes. The cursor records the L1 queue as the chain shows it, and a
+// Credit names entries of that record by their positions.
+// Each replica takes the deposits from its own record. It checks their depth on L1 (finalized, or
 // the genesis's DepositDepth), their asset and the queue's rolling hash, and credits all or none. The position is the queue's
 // own, so an entry is credited once, even if several Credits name it. An entry goes to the lowest account that has its
 // address. If there is none, the machine makes an account, numbered by the entry.
@@ -97,28 +98,31 @@ func (r *replica) checkedDeposits(from, to uint64) ([]cursor.Deposit, error) {
 	return deposits, nil
 }
 
-// applyCredit credits all deposits that the command names, or none.
 func (a *applier) applyCredit(c command.Credit, result *Result) error {
+	if a.r.lease.Checked() {
+		result.Err = ErrHolderCredits
+		return nil
+	}
+	return a.creditAll(c, result)
+}
+
+// creditAll credits all deposits that the command names, or none.
+func (a *applier) creditAll(c command.Credit, result *Result) (err error) {
 	r := a.r
 	deposits, refusal := r.mayCredit(c)
 	if refusal != nil {
 		result.Err = refusal
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
-	room, err := a.makeRoom(len(deposits) * depositCost)
-	if err != nil {
+	if result.Err, err = a.reserve(len(deposits), depositCost); err != nil || result.Err != nil {
 		return err
-	}
-	if !room {
-		result.Err = ErrBatchFull
-		return nil
 	}
 	r.clamp(c.TimeMs)
 	if len(r.open.transitions) == 0 {
 		r.open.firstTimeMs = r.clockMs
 	}
 	for i := range deposits {
-		if err := r.credit(&deposits[i]); err != nil {
+		if err = r.credit(&deposits[i]); err != nil {
 			return fmt.Errorf("credit deposit %d: %w", deposits[i].Index, err)
 		}
 	}
@@ -135,8 +139,6 @@ func (r *replica) mayCredit(c command.Credit) ([]cursor.Deposit, error) {
 		return nil, ErrIntakeHalted
 	case c.From != next:
 		return nil, fmt.Errorf("credit from %d, next is %d: %w", c.From, next, ErrStaleCredit)
-	case len(r.open.transitions)+int(c.To-c.From) > MaxOpenTransitions:
-		return nil, ErrBatchFull
 	}
 	if c.To > r.cursor.Inbox().To {
 		return nil, &DepositError{r.cursor.Inbox().To, ErrDepositUnknown}

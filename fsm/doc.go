@@ -77,6 +77,7 @@
 //	rollback.go, reverted.go  back to a batch that is not below the finalized one; later submissions answer REVERTED
 //	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is believed
 //	deposits.go               entries of the L1 queue become balances, once each
+//	lease.go, checked.go      one sequencer trades, and its claims are compared; deadman.go acts if it has no successor
 //	frames.go                 the bytes of a snapshot; snapshot.go writes them, and restore.go checks and loads them
 //	replayer.go, lineage.go   a state rebuilt from payloads without Raft, and its continuation under a new lineage
 //	genesis.go                a history that begins with an existing order book

@@ -20,7 +20,8 @@ import (
 //
 // in this order:
 //
-//	1 head      "HOLDFAST" | format u16 (=6) | meta: index, clock, minimum version, foldedBelow, genesis, activations
+//	1 head      "HOLDFAST" | format u16 (=6) | meta: index, clock, minimum version, foldedBelow, genesis, activations,
+//	            and the lease if it was ever taken
 //	2 version   batch uv | root 32                      the newest version, then
 //	3 leaves    chunks of tree.View.WriteTo, then one empty frame
 //	            and for each older version that is kept, newest first:
@@ -337,6 +338,7 @@ func (r *replica) writeMeta(w *command.Writer) {
 	for _, a := range r.activations {
 		w.Bytes(a.Append(nil), frameChunk)
 	}
+	r.lease.write(w)
 }
 
 func (r *replica) readMeta(in *command.Reader) {
@@ -357,6 +359,7 @@ func (r *replica) readMeta(in *command.Reader) {
 		}
 		r.activations = append(r.activations, a)
 	}
+	r.lease = readLease(in)
 }
 
 func writeVersion(w *command.Writer, v keptVersion) {

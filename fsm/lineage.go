@@ -100,6 +100,10 @@ func (r *replica) renew(s Standing) error {
 	if s.Halt != "" {
 		r.cursor.Halt(cursor.ScopeIntake|cursor.ScopeAnchoring, s.Halt, s.Exit, r.at())
 	}
+	if r.minVersion < Cores { // the new cluster's, which may be lower than that of a checkpoint
+		r.lease = Lease{}
+	}
+	r.historyReplaced(0, EndRecovery, "the cluster was recovered under a new lineage")
 	if s.KeepSessions {
 		r.sessions.Skip(s.FirstSession)
 	} else {

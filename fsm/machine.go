@@ -69,6 +69,7 @@ type Result struct {
 	Receipts []session.Receipt // one per submission of an entry, in order
 	Session  uint64            // from a command that opens or resumes a session: its reference (fsm/session)
 	Epoch    uint64            // from an epoch command: the new counter
+	Lease    *Lease            // from a command that takes or releases the lease: the lease afterwards
 	Err      error             // the typed refusal of a command, or ErrPoisoned
 }
 
@@ -176,6 +177,9 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 			}
 			return nil, poison
 		}
+	}
+	if was, is := &m.published.Load().status.Lease, &m.r.lease; was.Epoch != is.Epoch || was.State != is.State {
+		m.effects.events = append(m.effects.events, LeaseChanged{Lease: *is})
 	}
 	m.publish()
 	result.Position = m.published.Load().status.Position

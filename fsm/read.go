@@ -28,6 +28,7 @@ type Status struct {
 	Activations    []command.Activate // sorted by batch
 	ClockMs        int64              // log time, which never moves back
 	IntakeHalted   bool
+	Lease          Lease
 	Sessions       int
 	Receipts       int      // unacknowledged ones with their fills and reductions, of all sessions
 	Deposits       uint64   // entries of the L1 queue that were credited
@@ -81,7 +82,7 @@ func (r *replica) status() Status {
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
-		Receipts: r.sessions.Held(),
+		Receipts: r.sessions.Held(), Lease: r.lease,
 		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}
 }

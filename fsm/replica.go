@@ -38,6 +38,7 @@ type replica struct {
 	addresses *addressBook   // of the store's accounts
 	sessions  *session.Table
 	cursor    *cursor.Cursor
+	lease     Lease
 
 	// A batch is open, then cut, then sealed. A rollback makes it reverted.
 	open     openBatch

@@ -57,6 +57,7 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 		return nil, err
 	}
 	r.cursor.RewindInbox(r.base.inbox.Next, r.base.inbox.Hash)
+	r.historyReplaced(record.AppliedTo, EndRollback, fmt.Sprintf("the state was rolled back to batch %d", c.ToBatch))
 	a.journal = Journal{Floor: r.index, RolledBack: r.index}
 	a.trades.RollBack(c.ToBatch)
 	a.stats.Rollbacks.Add(1)

@@ -15,7 +15,7 @@ import (
 // it reads the state to learn the rest.
 
 // Event is one of the events that a subscription delivers: Sealed, Fills, HeadsMoved, Recorded, RolledBack,
-// Halted or Restored.
+// Halted, LeaseChanged or Restored.
 type Event interface{ event() }
 
 type (
@@ -50,6 +50,11 @@ type (
 		Position
 		Halts []cursor.HaltRecord
 	}
+	// LeaseChanged says that the lease was taken, has ended or was released. A renewal is no event.
+	LeaseChanged struct {
+		Position
+		Lease Lease
+	}
 	// Restored says that a snapshot replaced the state. The events in between were not delivered.
 	Restored struct{ Position }
 )
@@ -61,6 +66,8 @@ func (Recorded) event()   {}
 func (RolledBack) event() {}
 func (Halted) event()     {}
 func (Restored) event()   {}
+
+func (LeaseChanged) event() {}
 
 // withPosition returns the event with its position set.
 func withPosition(ev Event, p Position) Event {
@@ -78,6 +85,9 @@ func withPosition(ev Event, p Position) Event {
 		e.Position = p
 		return e
 	case Halted:
+		e.Position = p
+		return e
+	case LeaseChanged:
 		e.Position = p
 		return e
 	default:

@@ -16,7 +16,7 @@ func (a *applier) recordFills(receipts []session.Receipt, count int) {
 	first, batch := 0, uint64(0)
 	for i := range receipts {
 		r := &receipts[i]
-		if r.Status != session.Executed || len(r.Fills) == 0 {
+		if !tookEffect(r) || len(r.Fills) == 0 {
 			continue
 		}
 		if r.Batch != batch { // a full batch is cut within an entry

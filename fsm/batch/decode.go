@@ -437,7 +437,7 @@ func (d *Decoder) sequences(subs []command.Submission) {
 		}
 		for range length {
 			s := &subs[i]
-			s.Session, s.Sequence = d.sessions.keys[number], d.expect[number]
+			s.Session, s.Sequence, s.Claim = d.sessions.keys[number], d.expect[number], command.Claim{}
 			if nextBreak == uint64(i) {
 				z := breaks.uvarint()
 				if z == 0 {

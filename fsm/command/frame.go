@@ -30,15 +30,17 @@ const (
 	TypeCredit
 	TypeAdopt
 	TypeSessionResume
+	TypeLead
+	TypeLeaseChange
+	TypeClaimedEntry
+	typeCount
 )
-
-const maxType = TypeSessionResume
 
 func (t Type) String() string {
 	names := [...]string{
 		"", "entry", "term_marker", "genesis", "seal", "session_open", "session_close",
 		"cursor", "rollback", "halt", "resume", "quarantine", "epoch", "activate", "cut", "credit", "adopt",
-		"session_resume",
+		"session_resume", "lead", "lease_change", "claimed_entry",
 	}
 	if t == 0 || int(t) >= len(names) {
 		return "type_" + strconv.Itoa(int(t))
@@ -74,7 +76,7 @@ func DecodeFrame(b []byte) (Type, []byte, error) {
 		return 0, nil, &VersionError{Got: b[0]}
 	}
 	t := Type(b[1])
-	if t == 0 || t > maxType {
+	if t == 0 || t >= typeCount {
 		return 0, nil, &TypeError{Got: t}
 	}
 	return t, b[2:], nil

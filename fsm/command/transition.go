@@ -119,6 +119,7 @@ type Submission struct {
 	Session    uint64 // the session's id, or an owner's reference (fsm/session)
 	Sequence   uint64 // contiguous from 1 per session
 	Transition Transition
+	Claim      Claim // only under a lease in checked mode
 }
 
 // Ack says that a client no longer needs the receipts of its session up to Low.

@@ -35,6 +35,7 @@ const (
 	AuditReconciliation
 	AuditTakenBack // L1 no longer has batches that it had
 	AuditOutcome   // how the call of an AuditOperator entry ended
+	AuditLease     // the sequencer's lease was taken or has ended, or its dead man's switch ran
 )
 
 // AuditEntry is one line of the audit trail.
@@ -79,6 +80,12 @@ func (c *Cursor) Activation(batch uint64, detail string, at Context) {
 func (c *Cursor) Adoption(batch uint64, headerHash Hash, reason string, at Context) {
 	c.unshare()
 	c.addAudit(at, AuditAdoption, batch, fmt.Sprintf("%x", headerHash), reason)
+}
+
+// Lease notes in the audit trail what happened to the sequencer's lease.
+func (c *Cursor) Lease(holder, detail string, at Context) {
+	c.unshare()
+	c.addAudit(at, AuditLease, 0, holder, detail)
 }
 
 // Clip returns the longest beginning of s that has at most limit bytes and ends with a whole character.

@@ -33,7 +33,7 @@ func (k Kind) String() string { return nameFrom([]string{"", "commit", "verify"}
 
 var auditKindNames = [...]string{
 	"", "genesis", "epoch", "rollback", "reorg", "halt", "resume", "quarantine", "verdict", "activation", "anchor_failed",
-	"order", "operator", "adoption", "reconciliation", "taken_back", "outcome",
+	"order", "operator", "adoption", "reconciliation", "taken_back", "outcome", "lease",
 }
 
 const lastAuditKind = AuditKind(len(auditKindNames) - 1)

@@ -100,26 +100,29 @@ func (r *record) writeHead(w *command.Writer) {
 // writeOptions writes the last fields of a session's record, up to the last one
 // that is not 0.
 func (r *record) writeOptions(w *command.Writer) {
-	if r.resumed > 0 || r.refuseMs > 0 {
-		w.Uvarint(r.resumed)
+	options := []uint64{r.resumed, uint64(r.refuseMs), uint64(r.lease)}
+	for len(options) > 0 && options[len(options)-1] == 0 {
+		options = options[:len(options)-1]
 	}
-	if r.refuseMs > 0 {
-		w.Uvarint(uint64(r.refuseMs))
+	for _, v := range options {
+		w.Uvarint(v)
 	}
 }
 
 func (r *record) readOptions(in *command.Reader) {
-	if in.Err() != nil || in.Remaining() == 0 {
-		return
+	var refuseMs, lease uint64
+	for _, p := range []*uint64{&r.resumed, &refuseMs, &lease} {
+		if in.Remaining() == 0 {
+			break
+		}
+		if *p = in.Uvarint(); *p == 0 && in.Remaining() == 0 {
+			in.Fail(command.ErrValue)
+		}
 	}
-	last := in.Uvarint()
-	if r.resumed = last; in.Remaining() > 0 {
-		last = in.Uvarint()
-		r.refuseMs = int64(last)
-	}
-	if last == 0 || r.refuseMs < 0 || r.refuseMs > MaxRefuseMs {
+	if refuseMs > MaxRefuseMs || lease >= uint64(leasings) {
 		in.Fail(command.ErrValue)
 	}
+	r.refuseMs, r.lease = int64(refuseMs), leasing(lease)
 }
 
 // Loader builds a table from the records of a capture.
@@ -205,10 +208,12 @@ func (l *Loader) readSession(id uint64, r *command.Reader) {
 		t.addHeld(s, x.weight())
 	}
 	s.readOptions(r)
-	if _, taken := t.byNonce[s.nonce]; taken {
-		r.Fail(command.ErrValue)
+	if s.lease == notLeased {
+		if _, taken := t.byNonce[s.nonce]; taken {
+			r.Fail(command.ErrValue)
+		}
+		t.byNonce[s.nonce] = s.id
 	}
-	t.byNonce[s.nonce] = s.id
 	t.sessions = append(t.sessions, s)
 	t.markDirty(s)
 }

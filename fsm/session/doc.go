@@ -36,6 +36,8 @@
 //   - A session has one owner: the program that opened it, or the last one that resumed it ([Table.Resume]). Requests name
 //     the session by a reference, which also names the owner. Requests of an earlier owner are answered with [Fenced]. A
 //     plain id names no owner, and is always accepted.
+//   - The session of a lease ([Table.OpenLeased]) has one owner for good, and refuses its plain id. It cannot expire or be
+//     closed while the lease is held. Afterwards ([Table.EndLease]) it answers new sequence numbers with [Fenced].
 //   - A sequence number that was used for another transition answers [Conflict], so that no order gets another order's
 //     receipt.
 //   - An accepted order uses its client id. A session may ask the table to refuse used ids for a stated time
@@ -66,7 +68,7 @@
 //	table:   version u8 (=1) | next id uv | sessions uv | reverted sessions uv | per reverted session:
 //	         id uv | ranges uv | per range: from uv | to uv
 //	session: id uv | nonce 16 | owner string | next uv | low uv | last active i64 | receipts uv | receipts |
-//	         resumed uv (absent if it and the next are 0) | refuse ms uv (absent if 0)
+//	         resumed uv | refuse ms uv | lease uv (0 none, 1 held, 2 ended); these three up to the last that is not 0
 //	receipt: status u8 | fingerprint u64 (if the status has its highest bit set) | code u16 | order uv |
 //	         state sequence uv | remaining uv | filled uv | quote filled uv | index uv | batch uv | fills uv | per fill: maker uv | taker uv | maker account uv | taker account uv |
 //	         market uv | price uv | size uv | quote uv | maker fee uv | taker fee uv | taker side u8

@@ -19,6 +19,8 @@ func (t *Table) Receipt(id, sequence uint64) Receipt {
 	}
 	r := t.sessions[i]
 	switch {
+	case r.lease == leaseEnded && sequence >= r.next:
+		answer.Status = Fenced
 	case sequence == 0 || sequence >= r.next:
 		answer.Status = Gap
 	case sequence <= r.low:

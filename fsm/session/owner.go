@@ -46,9 +46,10 @@ func (t *Table) reference(r *record) uint64 {
 	return Reference(r.id, r.resumed%maxOwners+1)
 }
 
-// fences reports whether another program has resumed the session since this owner.
+// fences reports whether another program has resumed the session since this owner. The session of a lease refuses its plain
+// id too.
 func (t *Table) fences(r *record, owner uint64) bool {
-	return owner != 0 && Reference(r.id, owner) != t.reference(r)
+	return (owner != 0 || r.lease != notLeased) && Reference(r.id, owner) != t.reference(r)
 }
 
 // Own begins to give sessions owners, to record the transition of each receipt, and to bound the receipts of all sessions.
@@ -59,6 +60,9 @@ func (t *Table) Resume(id uint64, nowMs int64) (uint64, error) {
 	i, ok := t.live(id, nowMs)
 	if !ok {
 		return 0, ErrUnknown
+	}
+	if t.sessions[i].lease != notLeased {
+		return 0, ErrLeased
 	}
 	r := t.edit(i)
 	r.resumed++

@@ -49,7 +49,7 @@ func (t *Table) expireIdle(nowMs int64) {
 	}
 	var idle []*record
 	for _, r := range t.sessions {
-		if r.held > 0 && nowMs-r.lastMs > RestMs {
+		if r.held > 0 && nowMs-r.lastMs > RestMs && r.lease != leaseHeld {
 			idle = append(idle, r)
 		}
 	}

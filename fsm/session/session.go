@@ -35,7 +35,7 @@ const (
 	Halted                           // intake is halted; not executed, retry later
 	Acknowledged                     // took effect, and the client has acknowledged its receipt
 	WindowFull                       // too many unacknowledged receipts or used client ids; not executed
-	Fenced                           // another program has resumed the session; not executed
+	Fenced                           // another program has resumed the session, or its lease has ended; not executed
 	Conflict                         // the sequence number was used for another transition; not executed
 )
 
@@ -103,8 +103,9 @@ type record struct {
 	next     uint64
 	low      uint64
 	lastMs   int64
-	resumed  uint64          // how often the session was resumed; determines its owner
-	refuseMs int64           // how long the table keeps the client ids of its orders; 0 for not at all
+	resumed  uint64 // how often the session was resumed; determines its owner
+	refuseMs int64  // how long the table keeps the client ids of its orders; 0 for not at all
+	lease    leasing
 	receipts []storedReceipt // of sequences next-len(receipts) to next-1
 	array    []storedReceipt // the backing array of receipts, or nil
 	held     int             // receipts, with their fills and reductions
@@ -205,14 +206,19 @@ func (t *Table) open(nonce [16]byte, owner string, nowMs int64, most int) (uint6
 	if len(t.sessions) >= most {
 		return 0, fmt.Errorf("%d sessions: %w", len(t.sessions), ErrTooManySessions)
 	}
-	id := t.next
+	r := t.add(&record{nonce: nonce, owner: owner, lastMs: nowMs})
+	t.byNonce[nonce] = r.id
+	return t.reference(r), nil
+}
+
+// add gives a new session the next id.
+func (t *Table) add(r *record) *record {
+	r.id, r.next, r.written = t.next, 1, t.generation
 	t.next++
 	t.unshare()
-	r := &record{id: id, nonce: nonce, owner: owner, next: 1, lastMs: nowMs, written: t.generation}
 	t.sessions = append(t.sessions, r)
-	t.byNonce[nonce] = id
 	t.markDirty(r)
-	return t.reference(r), nil
+	return r
 }
 
 // Close ends a session. Afterwards the table answers for it as for an expired one.
@@ -221,6 +227,9 @@ func (t *Table) Close(reference uint64, nowMs int64) error {
 	i, ok := t.live(id, nowMs)
 	if !ok {
 		return fmt.Errorf("session %d: %w", id, ErrUnknown)
+	}
+	if r := t.sessions[i]; r.lease == leaseHeld || r.lease == leaseEnded && t.fences(r, owner) {
+		return fmt.Errorf("session %d: %w", id, ErrLeased)
 	}
 	if t.fences(t.sessions[i], owner) {
 		return fmt.Errorf("session %d: %w", id, ErrFenced)
@@ -255,6 +264,8 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 	r := t.edit(i)
 	r.lastMs = nowMs
 	switch {
+	case r.lease == leaseEnded && sequence >= r.next:
+		answer.Status = Fenced
 	case sequence == 0 || sequence > r.next:
 		answer.Status = Gap
 	case sequence == r.next:
@@ -438,7 +449,9 @@ func (t *Table) live(id uint64, nowMs int64) (int, bool) {
 	return i, ok
 }
 
-func (t *Table) expired(r *record, nowMs int64) bool { return nowMs-r.lastMs > t.limits.ExpiryMs }
+func (t *Table) expired(r *record, nowMs int64) bool {
+	return nowMs-r.lastMs > t.limits.ExpiryMs && r.lease != leaseHeld
+}
 
 func (t *Table) unshare() {
 	if t.shared {

@@ -27,6 +27,7 @@ type Session struct {
 	window int // receipts that the cluster keeps for the session until they are acknowledged
 	// reference is the session's name in requests; 0 until this program has resumed the session.
 	reference uint64
+	leased    bool // the session belongs to a Lease
 
 	unsettled []byte // encoded submissions of unknown fate, beginning with number state.Next
 	leader    string // the replica that answered last
@@ -150,7 +151,13 @@ func (s *Session) Close(ctx context.Context) error {
 // Submit submits one transition and returns its receipt, whether it was accepted or rejected. After an error that matches
 // ErrUnknownOutcome, submit the same transition next, to learn its fate. Any other transition gets an *UnsettledError.
 func (s *Session) Submit(ctx context.Context, t command.Transition) (*pb.Receipt, error) {
-	sub := command.Submission{Session: s.state.ID, Sequence: s.state.Next, Transition: t}
+	return s.SubmitClaimed(ctx, t, command.Claim{})
+}
+
+// SubmitClaimed is Submit for the session of a Lease in checked mode. If the claim differs, the receipt has the code
+// state.ClaimDiffers, and the lease has ended.
+func (s *Session) SubmitClaimed(ctx context.Context, t command.Transition, claim command.Claim) (*pb.Receipt, error) {
+	sub := command.Submission{Session: s.state.ID, Sequence: s.state.Next, Transition: t, Claim: claim}
 	one, err := wire.AppendSubmission(make([]byte, 0, 96), &sub)
 	if err != nil {
 		return nil, fmt.Errorf("submit: %w", err)
@@ -165,11 +172,14 @@ func (s *Session) Submit(ctx context.Context, t command.Transition) (*pb.Receipt
 			return err
 		}
 		req := wire.Raw(wire.AppendRequest(make([]byte, 0, len(one)+24), s.reference, one, s.state.Next-1))
-		if r, err = s.submitOne(ctx, conn, &req); err != nil {
+		if r, err = s.submitOne(ctx, conn, &req); err != nil || s.leaseEnded(r) {
 			return err
 		}
 		return checkSettled(r)
 	})
+	if err == nil && s.leaseEnded(r) {
+		err = ErrFenced
+	}
 	if err != nil {
 		switch {
 		case !errors.Is(err, ErrUnknownOutcome):

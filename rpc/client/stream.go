@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -52,6 +53,7 @@ type Stream struct {
 	ctx     context.Context //nolint:containedctx // the stream's own context, ended by Close
 	cancel  context.CancelCauseFunc
 	done    chan struct{} // closed when the worker has ended
+	fenced  atomic.Bool   // a receipt has shown that the session's lease has ended
 
 	mu          sync.Mutex // guards the fields below; nothing blocks under it
 	queue       []*queuedGroup
@@ -87,22 +89,41 @@ func (s *Session) Stream(ctx context.Context, cfg StreamConfig, results func(Res
 	return st
 }
 
-// typicalSubmission is about the size of an encoded submission, in bytes.
-const typicalSubmission = 40
+// About the size of an encoded submission, and of a claim in it, in bytes.
+const (
+	typicalSubmission = 40
+	claimBytes        = 24
+)
 
 // Send queues one group of at most wire.MaxGroup transitions. It blocks while the window is full. After an unknown outcome the
 // same transitions must come first, as in Submit. If the stream ends before all receipts have come, the next Send and Close
 // return the reason.
 func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
+	return st.SendClaimed(ctx, ts, nil)
+}
+
+// SendClaimed is Send with a claim for each transition, for the session of a Lease in checked mode.
+//
+// When a lease has ended, in either mode, the groups in flight still get their results. A receipt with the status FENCED says
+// that its transition has never run. From then on Send and Close return ErrFenced.
+func (st *Stream) SendClaimed(ctx context.Context, ts []command.Transition, claims []command.Claim) error {
+	if claims != nil && len(claims) != len(ts) {
+		return fmt.Errorf("send: %d claims for %d transitions", len(claims), len(ts))
+	}
+	if st.fenced.Load() {
+		return fmt.Errorf("send: %w", ErrFenced)
+	}
 	if len(ts) == 0 || len(ts) > wire.MaxGroup {
 		return fmt.Errorf("send: a group has 1 to %d transitions, this has %d", wire.MaxGroup, len(ts))
 	}
-	g := &queuedGroup{
-		first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, typicalSubmission*len(ts)), since: time.Now(),
-	}
+	size := typicalSubmission*len(ts) + claimBytes*len(claims)
+	g := &queuedGroup{first: st.session.state.Next, count: len(ts), subs: make([]byte, 0, size), since: time.Now()}
 	for i := range ts {
 		var err error
 		sub := command.Submission{Session: st.session.state.ID, Sequence: g.first + uint64(i), Transition: ts[i]}
+		if claims != nil {
+			sub.Claim = claims[i]
+		}
 		if g.subs, err = wire.AppendSubmission(g.subs, &sub); err != nil {
 			return fmt.Errorf("send: transition %d: %w", i, err)
 		}
@@ -174,6 +195,9 @@ func (st *Stream) Close(ctx context.Context) error {
 		s.unsettled, s.state.Next = append(subs, s.unsettled...), st.queue[0].first
 		st.queue = nil
 		st.err = fmt.Errorf("%w: sequences from %d on: %w", ErrUnknownOutcome, s.state.Next, st.err)
+	}
+	if st.err == nil && st.fenced.Load() {
+		return ErrFenced
 	}
 	return st.err
 }
@@ -381,7 +405,9 @@ func (st *Stream) deliver(raw []byte) error {
 			return fmt.Errorf("the server gave a receipt of session %d, sequence %d for session %d, sequence %d",
 				r.GetSession(), r.GetSequence(), st.session.state.ID, g.first+uint64(i))
 		}
-		if err := checkSettled(r); err != nil {
+		if st.session.leaseEnded(r) || r.GetCode() == uint32(state.ClaimDiffers) {
+			st.fenced.Store(true)
+		} else if err := checkSettled(r); err != nil {
 			return err
 		}
 	}

@@ -77,7 +77,8 @@ func codeOf(r wire.Reason) codes.Code {
 		return codes.NotFound
 	case wire.ReasonNotSealed, wire.ReasonVersionReleased, wire.ReasonMarkReleased:
 		return codes.OutOfRange
-	case wire.ReasonProofNeedsBatch, wire.ReasonLineageChanged, wire.ReasonRefused, wire.ReasonLeaseLost, wire.ReasonProofRefused:
+	case wire.ReasonProofNeedsBatch, wire.ReasonLineageChanged, wire.ReasonRefused, wire.ReasonLeaseLost, wire.ReasonProofRefused,
+		wire.ReasonFenced:
 		return codes.FailedPrecondition
 	case wire.ReasonUnauthenticated:
 		return codes.Unauthenticated
@@ -102,6 +103,7 @@ func sentinelReason(err error) (wire.Reason, bool) {
 		{fsm.ErrVersionReleased, wire.ReasonVersionReleased},
 		{fsm.ErrUnknownBatch, wire.ReasonNotSealed},
 		{fsm.ErrSlowSubscriber, wire.ReasonTooSlow},
+		{fsm.ErrFenced, wire.ReasonFenced},
 		{session.ErrTooManySessions, wire.ReasonSessionLimit},
 		{session.ErrUnknown, wire.ReasonNotFound},
 	} {

@@ -76,6 +76,8 @@ type rule struct {
 	large bool
 	// members marks a method that replicas may also call in their own name.
 	members bool
+	// ownRate gives the method a rate limit of its own, so that it passes when the identity's other calls have used up theirs.
+	ownRate bool
 }
 
 // authorize refuses a call for which the caller has no role.
@@ -120,7 +122,7 @@ func rules() map[string]rule {
 		pb.SequencerService_AcknowledgeReverted_FullMethodName: {role: RoleSequencer},
 
 		pb.CoreService_Lead_FullMethodName:    {role: RoleSequencer},
-		pb.CoreService_Renew_FullMethodName:   {role: RoleSequencer},
+		pb.CoreService_Renew_FullMethodName:   {role: RoleSequencer, ownRate: true},
 		pb.CoreService_Resign_FullMethodName:  {role: RoleSequencer},
 		pb.CoreService_Attest_FullMethodName:  {role: RoleSequencer},
 		pb.CoreService_Release_FullMethodName: {role: RoleOperator, audited: true},

@@ -110,7 +110,11 @@ func (s *Server) admit(ctx context.Context, method string) (admittedCall, error)
 		s.log.WarnContext(ctx, "call refused", "method", method, "who", e.caller.who, "error", err)
 		return admittedCall{}, err
 	}
-	e.limit = s.rates.forCaller(e.caller)
+	payer := e.caller
+	if row.ownRate {
+		payer.who += " " + method
+	}
+	e.limit = s.rates.forCaller(payer)
 	return e, nil
 }
 

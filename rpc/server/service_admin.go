@@ -38,6 +38,9 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 	}
 	resp.Halts, resp.ConfigDigest = a.halts(), a.cfg.ConfigDigest
 	resp.Disk = diskProto(&c)
+	if m.Lease.Epoch > 0 {
+		resp.Lease = leaseProto(&m.Lease)
+	}
 	if a.cfg.Operations != nil && a.cfg.Cluster.IsLeader() {
 		resp.Failing = failingProto(a.cfg.Operations.Status())
 	}

@@ -100,6 +100,8 @@ func (a *adminService) EndSessions(ctx context.Context, req *pb.EndSessionsReque
 				return fmt.Errorf("end session %d, after %d of %d: %w", id, ended.Load(), len(meant), err)
 			case errors.Is(r.Err, session.ErrUnknown): // its client has closed it, or it has expired
 				return nil
+			case errors.Is(r.Err, session.ErrLeased) && f.GetSession() == 0: // the lease's commands end its session
+				return nil
 			case r.Err != nil:
 				return refused(r.Err)
 			}

@@ -108,14 +108,14 @@ func (p *proverService) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (
 			Batch: a.Job.Batch, HeaderHash: hashBytes(a.Job.HeaderHash), System: a.System.String(), Program: hashBytes(a.Program),
 			ProgramVersion: a.ProgramVersion, PublicValues: a.Public, MaxProofBytes: cursor.MaxProof,
 		},
-		Lease: leaseProto(a.ID), ExpiresMs: ceilMs(time.Until(a.Expires)),
+		Lease: proofLeaseProto(a.ID), ExpiresMs: ceilMs(time.Until(a.Expires)),
 	}, nil
 }
 
 // ceilMs converts a duration to whole milliseconds, rounded up, so that a remaining time is never 0.
 func ceilMs(d time.Duration) uint64 { return uint64(max(0, d+time.Millisecond-1) / time.Millisecond) }
 
-func leaseProto(id queue.ID) *pb.ProofLease {
+func proofLeaseProto(id queue.ID) *pb.ProofLease {
 	return &pb.ProofLease{Term: id.Term, Number: id.Number, Worker: id.Worker[:]}
 }
 

@@ -38,10 +38,9 @@ type sequencerService struct {
 }
 
 func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
-	if len(req.GetNonce()) != 16 {
-		return nil, &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(req.GetNonce()))}
-	}
-	if err := cmp.Or(checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs())); err != nil {
+	if err := cmp.Or(
+		checkNonce(req.GetNonce()), checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs()),
+	); err != nil {
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
@@ -71,6 +70,13 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
 		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(),
 	}, nil
+}
+
+func checkNonce(nonce []byte) error {
+	if len(nonce) != 16 {
+		return &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(nonce))}
+	}
+	return nil
 }
 
 func checkRefusal(ms int64) error {
@@ -137,13 +143,13 @@ func (q *sequencerService) CloseSession(ctx context.Context, req *pb.CloseSessio
 
 // checkOwner refuses a session of another identity. Otherwise the caller could use up the session's sequence numbers, or close
 // it. An unknown session passes, because the state machine refuses it.
-func (q *sequencerService) checkOwner(ctx context.Context, reference uint64) error {
+func (s *Server) checkOwner(ctx context.Context, reference uint64) error {
 	c := callerOf(ctx)
 	if !c.proven {
 		return nil
 	}
 	id, _ := session.Split(reference)
-	return q.cfg.Machine.Read(func(r *fsm.Reader) error {
+	return s.cfg.Machine.Read(func(r *fsm.Reader) error {
 		if info, ok := r.Session(id); ok && info.Owner != c.who {
 			return fail(wire.ReasonDenied, "session %d does not belong to %s", id, c.who)
 		}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -60,7 +61,7 @@ func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.
 	if !q.cfg.Cluster.IsLeader() {
 		return q.forwardOne(ctx, raw)
 	}
-	if err := q.checkOwner(ctx, req.Session); err != nil {
+	if err := cmp.Or(q.checkOwner(ctx, req.Session), q.checkClaims(req)); err != nil {
 		return nil, err
 	}
 	return q.submitGroup(ctx, g)
@@ -111,7 +112,7 @@ func checkRequest(req wire.Request) error {
 		return &wire.FieldError{Field: "submissions", Problem: fmt.Sprintf("has 0; must be 1 to %d", wire.MaxGroup)}
 	}
 	for i := range subs {
-		if subs[i].Transition.Kind == command.Deposit {
+		if subs[i].Transition.Kind == command.Deposit && !subs[i].Claim.Stated() {
 			return &wire.FieldError{
 				Field:   fmt.Sprintf("submissions[%d].transition.deposit", i),
 				Problem: "comes from L1 alone, never from a client; accounts are funded by import",
@@ -126,6 +127,29 @@ func checkRequest(req wire.Request) error {
 	}
 	if req.Acknowledged >= subs[0].Sequence {
 		return &wire.FieldError{Field: "acknowledged", Problem: "must be below the first sequence of the request"}
+	}
+	return nil
+}
+
+// checkClaims refuses, on the leader, a request with claims that the log cannot take yet. For the session of the newest lease
+// it also names a claim that is missing or is one too many. The state machine would only reject the submission, and in checked
+// mode end the lease.
+func (q *sequencerService) checkClaims(req wire.Request) error {
+	status := q.cfg.Machine.Status()
+	lease := &status.Lease
+	for i := range req.Submissions {
+		claimed := req.Submissions[i].Claim.Stated()
+		if req.Session == lease.Session && claimed != (lease.Mode == command.Checked) {
+			return &wire.FieldError{
+				Field:   fmt.Sprintf("submissions[%d].claim", i),
+				Problem: fmt.Sprintf("must be given in checked mode, and in no other; the lease is in %s mode", lease.Mode),
+			}
+		}
+		if claimed {
+			if err := checkLeaseVersion(status.MinVersion); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

@@ -58,6 +58,9 @@ func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) 
 	if req.Session != s.session {
 		return nil, &wire.FieldError{Field: "session", Problem: "must be the same in all requests of a stream"}
 	}
+	if err = s.checkClaims(req); err != nil {
+		return nil, err
+	}
 	if g.waitFor != pb.Head_HEAD_UNSPECIFIED && g.waitMs == 0 {
 		if _, limited := ctx.Deadline(); !limited {
 			return nil, &wire.FieldError{Field: "wait_ms", Problem: "must be above 0 where the call has no deadline"}

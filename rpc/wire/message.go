@@ -91,5 +91,5 @@ func SubmissionProto(s *command.Submission) (*pb.Submission, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pb.Submission{Sequence: s.Sequence, Transition: t}, nil
+	return &pb.Submission{Sequence: s.Sequence, Transition: t, Claim: claimProto(s.Claim)}, nil
 }

@@ -59,6 +59,8 @@ const (
 	ReasonLeaseLost Reason = "LEASE_LOST"
 	// ReasonProofRefused: the proof does not hold, or is none; the metadata say which. The lease is lost.
 	ReasonProofRefused Reason = "PROOF_REFUSED"
+	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; the message has the lease's state.
+	ReasonFenced Reason = "FENCED"
 	// ReasonUnauthenticated: the caller has no valid identity.
 	ReasonUnauthenticated Reason = "UNAUTHENTICATED"
 	// ReasonDenied: the caller's identity may not do this; the message says which role may.

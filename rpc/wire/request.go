@@ -134,6 +134,9 @@ func scanSubmission(b []byte, into *command.Submission) bool {
 	t := NewScan(s.Bytes())
 	kind := t.Tag()
 	body := NewScan(t.Bytes())
+	if s.Is(tagClaim) && !scanClaim(s.Bytes(), &into.Claim) {
+		return false
+	}
 	if !s.Done() || !t.Done() || into.Sequence == 0 {
 		return false
 	}
@@ -237,7 +240,7 @@ func AppendSubmission(dst []byte, s *command.Submission) ([]byte, error) {
 	body, ok := appendFrequent(dst, &s.Transition)
 	var back command.Submission
 	if ok {
-		dst = Close(Close(body, middle), outer)
+		dst = Close(appendClaim(Close(body, middle), &s.Claim), outer)
 		if scanSubmission(dst[outer:], &back) { // all three kinds are shorter than 128 bytes
 			return dst, nil
 		}

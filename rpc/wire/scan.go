@@ -66,6 +66,17 @@ func (s *Scan) Uvarint() uint64 {
 	return v
 }
 
+// fixed64 reads a value of wire type 1.
+func (s *Scan) fixed64() uint64 {
+	if len(s.rest) < 8 {
+		s.bad = true
+		return 0
+	}
+	v := binary.LittleEndian.Uint64(s.rest)
+	s.rest = s.rest[8:]
+	return v
+}
+
 // Scalar reads the next field of a message that has only fields of wire type 0. It returns number 0 at the message's
 // end, or after something unknown.
 func (s *Scan) Scalar() (number byte, v uint64) {

@@ -270,6 +270,6 @@ func Submission(session uint64, m *pb.Submission) (command.Submission, error) {
 func submission(session uint64, m *pb.Submission) (command.Submission, *FieldError) {
 	c := &checker{}
 	c.notZero("sequence", m.GetSequence())
-	t := transition(c, m.GetTransition())
-	return command.Submission{Session: session, Sequence: m.GetSequence(), Transition: t}, c.err
+	t, claim := transition(c, m.GetTransition()), c.claim(m.GetClaim())
+	return command.Submission{Session: session, Sequence: m.GetSequence(), Transition: t, Claim: claim}, c.err
 }

@@ -150,7 +150,7 @@ func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	c := a.parts.Machine.Creditable()
-	if c.To == c.From {
+	if lease := a.parts.Machine.Status().Lease; c.To == c.From || lease.Checked() { // the holder submits the deposits
 		return false, c.Blocked
 	}
 	credit := command.Credit{From: c.From, To: c.To, TimeMs: a.parts.Cluster.TimeMs()}

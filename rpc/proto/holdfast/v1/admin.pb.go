@@ -363,7 +363,9 @@ type StatusResponse struct {
 	ClockMs int64 `protobuf:"varint,21,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	// Hash of the configured values that should be the same on all replicas. Compare it only between replicas that run the
 	// same version of the program.
-	ConfigDigest  []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
+	ConfigDigest []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
+	// The sequencer's lease. Not set if nobody has ever taken it.
+	Lease         *Lease `protobuf:"bytes,23,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -548,6 +550,13 @@ func (x *StatusResponse) GetClockMs() int64 {
 func (x *StatusResponse) GetConfigDigest() []byte {
 	if x != nil {
 		return x.ConfigDigest
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetLease() *Lease {
+	if x != nil {
+		return x.Lease
 	}
 	return nil
 }
@@ -2527,7 +2536,7 @@ var File_holdfast_v1_admin_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\n" +
-	"\x17holdfast/v1/admin.proto\x12\vholdfast.v1\x1a\x16holdfast/v1/disk.proto\x1a\x17holdfast/v1/types.proto\"\x0f\n" +
+	"\x17holdfast/v1/admin.proto\x12\vholdfast.v1\x1a\x16holdfast/v1/core.proto\x1a\x16holdfast/v1/disk.proto\x1a\x17holdfast/v1/types.proto\"\x0f\n" +
 	"\rStatusRequest\"\xae\x01\n" +
 	"\x04Peer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -2537,7 +2546,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe9\x05\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\x93\x06\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2563,7 +2572,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x04disk\x18\x13 \x01(\v2\x11.holdfast.v1.DiskR\x04disk\x122\n" +
 	"\afailing\x18\x14 \x03(\v2\x18.holdfast.v1.FailingDutyR\afailing\x12\x19\n" +
 	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\x12#\n" +
-	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\"S\n" +
+	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\x12(\n" +
+	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\"S\n" +
 	"\vFailingDuty\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\x04R\bfailures\x12\x14\n" +
@@ -2770,6 +2780,7 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*Heads)(nil),                      // 40: holdfast.v1.Heads
 	(*Position)(nil),                   // 41: holdfast.v1.Position
 	(*Disk)(nil),                       // 42: holdfast.v1.Disk
+	(*Lease)(nil),                      // 43: holdfast.v1.Lease
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
 	40, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
@@ -2778,60 +2789,61 @@ var file_holdfast_v1_admin_proto_depIdxs = []int32{
 	7,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
 	42, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
 	6,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
-	0,  // 6: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	41, // 7: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
-	0,  // 8: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	41, // 9: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
-	1,  // 10: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
-	2,  // 11: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
-	14, // 12: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
-	15, // 13: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	41, // 14: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
-	1,  // 15: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	15, // 16: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	1,  // 17: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	15, // 18: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	24, // 19: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	25, // 20: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
-	24, // 21: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	41, // 22: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	32, // 23: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
-	32, // 24: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
-	32, // 25: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
-	39, // 26: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 27: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	8,  // 28: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	10, // 29: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	12, // 30: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	16, // 31: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	18, // 32: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	20, // 33: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	22, // 34: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	26, // 35: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	28, // 36: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	30, // 37: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	33, // 38: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
-	35, // 39: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
-	37, // 40: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 41: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	9,  // 42: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	11, // 43: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	13, // 44: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	17, // 45: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	19, // 46: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	21, // 47: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	23, // 48: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	27, // 49: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	29, // 50: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	31, // 51: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	34, // 52: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
-	36, // 53: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
-	38, // 54: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	41, // [41:55] is the sub-list for method output_type
-	27, // [27:41] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	43, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
+	0,  // 7: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
+	41, // 8: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	0,  // 9: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
+	41, // 10: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	1,  // 11: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
+	2,  // 12: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
+	14, // 13: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
+	15, // 14: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
+	41, // 15: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	1,  // 16: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	15, // 17: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	1,  // 18: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	15, // 19: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	24, // 20: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	25, // 21: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
+	24, // 22: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	41, // 23: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	32, // 24: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	32, // 25: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	32, // 26: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	39, // 27: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 28: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	8,  // 29: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	10, // 30: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	12, // 31: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	16, // 32: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	18, // 33: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	20, // 34: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	22, // 35: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	26, // 36: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	28, // 37: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	30, // 38: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	33, // 39: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	35, // 40: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	37, // 41: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 42: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	9,  // 43: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	11, // 44: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	13, // 45: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	17, // 46: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	19, // 47: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	21, // 48: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	23, // 49: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	27, // 50: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	29, // 51: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	31, // 52: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	34, // 53: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	36, // 54: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	38, // 55: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	42, // [42:56] is the sub-list for method output_type
+	28, // [28:42] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -2839,6 +2851,7 @@ func file_holdfast_v1_admin_proto_init() {
 	if File_holdfast_v1_admin_proto != nil {
 		return
 	}
+	file_holdfast_v1_core_proto_init()
 	file_holdfast_v1_disk_proto_init()
 	file_holdfast_v1_types_proto_init()
 	type x struct{}

@@ -330,10 +330,12 @@ type LeadRequest struct {
 	DurationMs int64 `protobuf:"varint,6,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
 	// What follows if the lease ends and no successor comes in time.
 	DeadMansSwitch DeadMansSwitch `protobuf:"varint,7,opt,name=dead_mans_switch,json=deadMansSwitch,proto3,enum=holdfast.v1.DeadMansSwitch" json:"dead_mans_switch,omitempty"`
-	// How long after the lease's end a successor may take; 0 for 10,000.
-	GraceMs       int64 `protobuf:"varint,8,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// How long after the lease's end a successor may take, at most a day; 0 for 10,000.
+	GraceMs int64 `protobuf:"varint,8,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
+	// As in OpenSessionRequest, for the lease's session.
+	RefuseUsedIdsMs int64 `protobuf:"varint,9,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LeadRequest) Reset() {
@@ -418,6 +420,13 @@ func (x *LeadRequest) GetDeadMansSwitch() DeadMansSwitch {
 func (x *LeadRequest) GetGraceMs() int64 {
 	if x != nil {
 		return x.GraceMs
+	}
+	return 0
+}
+
+func (x *LeadRequest) GetRefuseUsedIdsMs() int64 {
+	if x != nil {
+		return x.RefuseUsedIdsMs
 	}
 	return 0
 }
@@ -701,7 +710,7 @@ func (x *ResignResponse) GetLeader() string {
 // ReleaseRequest is an operator's command.
 type ReleaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Why, for the audit trail.
+	// Why, for the audit trail; 1 to 512 bytes.
 	Reason        string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1074,7 +1083,7 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"end_detail\x18\t \x01(\tR\tendDetail\x12\x19\n" +
 	"\bsince_ms\x18\n" +
-	" \x01(\x03R\asinceMs\"\xad\x02\n" +
+	" \x01(\x03R\asinceMs\"\xda\x02\n" +
 	"\vLeadRequest\x12%\n" +
 	"\x0eexpected_epoch\x18\x01 \x01(\x04R\rexpectedEpoch\x12\x1b\n" +
 	"\ttake_over\x18\x02 \x01(\bR\btakeOver\x12\x14\n" +
@@ -1084,7 +1093,8 @@ const file_holdfast_v1_core_proto_rawDesc = "" +
 	"\vduration_ms\x18\x06 \x01(\x03R\n" +
 	"durationMs\x12E\n" +
 	"\x10dead_mans_switch\x18\a \x01(\x0e2\x1b.holdfast.v1.DeadMansSwitchR\x0edeadMansSwitch\x12\x19\n" +
-	"\bgrace_ms\x18\b \x01(\x03R\agraceMs\"\xf1\x01\n" +
+	"\bgrace_ms\x18\b \x01(\x03R\agraceMs\x12+\n" +
+	"\x12refuse_used_ids_ms\x18\t \x01(\x03R\x0frefuseUsedIdsMs\"\xf1\x01\n" +
 	"\fLeadResponse\x12(\n" +
 	"\x05lease\x18\x01 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\"\n" +

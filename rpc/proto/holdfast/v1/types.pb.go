@@ -424,7 +424,8 @@ const (
 	// The sequence was used before, and the client has acknowledged its receipt; this request had no effect. The cluster
 	// no longer knows which transition used the number. For a new transition this means that the client's state is stale.
 	ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED ReceiptStatus = 9
-	// Another client has resumed the session; this request had no effect.
+	// Another client has resumed the session; this request had no effect. For the session of a lease: the lease has ended,
+	// and the submission has never run.
 	ReceiptStatus_RECEIPT_STATUS_FENCED ReceiptStatus = 10
 	// Another transition has used this sequence; this request had no effect. Requests with a session's plain id get EXPIRED
 	// instead.

@@ -1,0 +1,167 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// The state machine alone decides who holds the lease (fsm/lease.go). Its commands go to Raft beside the submissions, so a
+// halt of intake or an overload does not delay them.
+
+// Terms of a lease whose request names none.
+const (
+	defaultLeaseMs = 2000
+	defaultGraceMs = 10_000
+)
+
+func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadResponse, error) {
+	terms, err := leaseTerms(req)
+	if err = cmp.Or(checkNonce(req.GetNonce()), err, checkRefusal(req.GetRefuseUsedIdsMs())); err != nil {
+		return nil, err
+	}
+	if !c.cfg.Cluster.IsLeader() {
+		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Lead, req)
+	}
+	lead := command.Lead{
+		ExpectedEpoch: req.GetExpectedEpoch(), TakeOver: req.GetTakeOver(), Nonce: [16]byte(req.GetNonce()),
+		Owner: terms.Holder, Terms: terms, RefuseUsedMs: req.GetRefuseUsedIdsMs(), TimeMs: c.cfg.Cluster.TimeMs(),
+	}
+	if from := callerOf(ctx); from.proven {
+		lead.Owner = from.who
+	}
+	r, err := c.proposeLease(ctx, command.TypeLead, lead.Append(nil))
+	if err != nil {
+		return nil, err
+	}
+	start := &r.Lease.Start
+	return &pb.LeadResponse{
+		Lease: leaseProto(r.Lease), Session: r.Lease.Session, MaxInFlight: c.cfg.Machine.Status().Limits.SessionInFlight,
+		Mark: streamMark(r.Lineage, start), Checksums: wire.Checksums(start.Checksums), Leader: c.cfg.NodeID,
+	}, nil
+}
+
+// leaseTerms checks the terms of a request, and fills in the defaults. The log must get no others: they would not decode.
+func leaseTerms(req *pb.LeadRequest) (command.LeaseTerms, error) {
+	t := command.LeaseTerms{
+		Holder: req.GetHolder(), Switch: command.DeadMansSwitch(req.GetDeadMansSwitch()),
+		DurationMs: cmp.Or(req.GetDurationMs(), defaultLeaseMs), GraceMs: cmp.Or(req.GetGraceMs(), defaultGraceMs),
+	}
+	if req.GetMode() == pb.CoreMode_CORE_MODE_CHECKED {
+		t.Mode = command.Checked
+	}
+	return t, cmp.Or(
+		checkLength("holder", t.Holder, 1, command.MaxHolder),
+		checkName("holder", t.Holder, command.MaxHolder),
+		checkRange("mode", req.GetMode(), 0, pb.CoreMode_CORE_MODE_CHECKED),
+		checkRange("duration_ms", t.DurationMs, command.MinLeaseMs, command.MaxLeaseMs),
+		checkRange("dead_mans_switch", req.GetDeadMansSwitch(), 0, pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL),
+		checkRange("grace_ms", t.GraceMs, 0, command.MaxGraceMs),
+	)
+}
+
+func checkRange[T ~int32 | ~int64](field string, v, least, most T) error {
+	if v < least || v > most {
+		return &wire.FieldError{Field: field, Problem: fmt.Sprintf("is %d; must be %d to %d", v, least, most)}
+	}
+	return nil
+}
+
+func (c *coreService) Renew(ctx context.Context, req *pb.RenewRequest) (*pb.RenewResponse, error) {
+	if !c.cfg.Cluster.IsLeader() {
+		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Renew, req)
+	}
+	if err := c.changeOwnLease(ctx, command.LeaseRenew, req.GetSession()); err != nil {
+		return nil, err
+	}
+	return &pb.RenewResponse{Leader: c.cfg.NodeID}, nil
+}
+
+func (c *coreService) Resign(ctx context.Context, req *pb.ResignRequest) (*pb.ResignResponse, error) {
+	if !c.cfg.Cluster.IsLeader() {
+		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, req)
+	}
+	if err := c.changeOwnLease(ctx, command.LeaseResign, req.GetSession()); err != nil {
+		return nil, err
+	}
+	return &pb.ResignResponse{Leader: c.cfg.NodeID}, nil
+}
+
+// changeOwnLease proposes an action of a lease's holder.
+func (c *coreService) changeOwnLease(ctx context.Context, action command.LeaseAction, reference uint64) error {
+	if _, owner := session.Split(reference); owner == 0 {
+		return &wire.FieldError{Field: "session", Problem: "must be the value that Lead returned"}
+	}
+	if err := c.checkOwner(ctx, reference); err != nil {
+		return err
+	}
+	change := command.LeaseChange{Action: action, Session: reference, TimeMs: c.cfg.Cluster.TimeMs()}
+	_, err := c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
+	return err
+}
+
+func (c *coreService) Release(ctx context.Context, req *pb.ReleaseRequest) (*pb.ReleaseResponse, error) {
+	if err := checkLength("reason", req.GetReason(), 1, maxHaltReason); err != nil {
+		return nil, err
+	}
+	if !c.cfg.Cluster.IsLeader() {
+		return forward(ctx, c.forwarder, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, req)
+	}
+	change := command.LeaseChange{Action: command.LeaseRelease, TimeMs: c.cfg.Cluster.TimeMs()}
+	r, err := c.proposeLease(ctx, command.TypeLeaseChange, change.Append(nil))
+	if err != nil {
+		return nil, err
+	}
+	return &pb.ReleaseResponse{Lease: leaseProto(r.Lease), Leader: c.cfg.NodeID}, nil
+}
+
+func (c *coreService) proposeLease(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
+	if err := checkLeaseVersion(c.cfg.Machine.Status().MinVersion); err != nil {
+		return nil, err
+	}
+	return propose(ctx, c.cfg.Cluster, t, body)
+}
+
+// checkLeaseVersion keeps leases and claims out of the log while a replica could still be too old to read them.
+func checkLeaseVersion(minVersion uint32) error {
+	if minVersion < fsm.Cores {
+		return fail(wire.ReasonRefused, "leases need the minimum version %d, and the cluster's is %d; see `holdfast upgrade`",
+			fsm.Cores, minVersion)
+	}
+	return nil
+}
+
+func (c *coreService) GetLease(ctx context.Context, req *pb.GetLeaseRequest) (*pb.GetLeaseResponse, error) {
+	var resp *pb.GetLeaseResponse
+	err := c.reader.readOpen(ctx, req.GetRead(), func(r *fsm.Reader) error {
+		status, end := r.Status(), r.StreamEnd()
+		resp = &pb.GetLeaseResponse{
+			Lease: leaseProto(&status.Lease), Mark: streamMark(status.Lineage, &end),
+			Checksums: wire.Checksums(end.Checksums), Position: positionProto(status.Position),
+		}
+		return nil
+	})
+	return resp, err
+}
+
+func leaseProto(l *fsm.Lease) *pb.Lease {
+	m := &pb.Lease{
+		Epoch: l.Epoch, State: pb.LeaseState(l.State + 1), Holder: l.Holder, DurationMs: l.DurationMs,
+		DeadMansSwitch: pb.DeadMansSwitch(l.Switch), GraceMs: l.GraceMs,
+		EndCause: string(l.Cause), EndDetail: l.Detail, SinceMs: l.SinceMs,
+	}
+	if l.Epoch > 0 {
+		m.Mode = pb.CoreMode(l.Mode + 1)
+	}
+	return m
+}
+
+func streamMark(lineage [16]byte, end *fsm.StreamEnd) *pb.StreamMark {
+	return &pb.StreamMark{Lineage: lineage[:], Rollbacks: end.Rollbacks, Sequence: end.Sequence, Batch: end.Batch}
+}

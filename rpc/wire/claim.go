@@ -1,0 +1,83 @@
+package wire
+
+import (
+	"encoding/binary"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// In checked mode every submission has a claim, so claims are encoded and decoded by hand too (request.go).
+
+// Tags of the fields: number << 3 | wire type (0 varint, 1 fixed64, 2 bytes).
+const (
+	tagClaim     = 3<<3 | 2 // Submission
+	tagChecksums = 1<<3 | 2 // Claim
+	tagAccepted  = 2 << 3
+	tagOrders    = 1<<3 | 1 // Checksums
+	tagFunds     = 2<<3 | 1
+)
+
+func (c *checker) claim(m *pb.Claim) command.Claim {
+	if m == nil {
+		return command.Claim{}
+	}
+	sums := m.GetChecksums()
+	if sums == nil {
+		c.fail("claim.checksums", "must be given")
+		return command.Claim{}
+	}
+	claim := command.Claim{Covers: command.OrdersOnly, Accepted: m.GetAccepted(), Orders: sums.GetOrders()}
+	if sums.Funds != nil {
+		claim.Covers, claim.Funds = command.OrdersAndFunds, sums.GetFunds()
+	}
+	return claim
+}
+
+// claimProto returns nil for no claim.
+func claimProto(c command.Claim) *pb.Claim {
+	if !c.Stated() {
+		return nil
+	}
+	m := &pb.Claim{Accepted: c.Accepted, Checksums: &pb.Checksums{Orders: c.Orders}}
+	if c.Covers == command.OrdersAndFunds {
+		m.Checksums.Funds = new(c.Funds)
+	}
+	return m
+}
+
+func scanClaim(b []byte, into *command.Claim) bool {
+	s := NewScan(b)
+	if !s.Is(tagChecksums) {
+		return false
+	}
+	sums := NewScan(s.Bytes())
+	into.Covers = command.OrdersOnly
+	if sums.Is(tagOrders) {
+		into.Orders = sums.fixed64()
+	}
+	if sums.Is(tagFunds) {
+		into.Covers, into.Funds = command.OrdersAndFunds, sums.fixed64()
+	}
+	into.Accepted = s.Is(tagAccepted) && s.Uvarint() != 0
+	return s.Done() && sums.Done()
+}
+
+// appendClaim appends a submission's field claim, if it has one.
+func appendClaim(dst []byte, c *command.Claim) []byte {
+	if !c.Stated() {
+		return dst
+	}
+	dst, claim := Open(dst, tagClaim)
+	dst, sums := Open(dst, tagChecksums)
+	if c.Orders != 0 {
+		dst = binary.LittleEndian.AppendUint64(append(dst, tagOrders), c.Orders)
+	}
+	if c.Covers == command.OrdersAndFunds {
+		dst = binary.LittleEndian.AppendUint64(append(dst, tagFunds), c.Funds)
+	}
+	if dst = Close(dst, sums); c.Accepted {
+		dst = AppendUvarint(dst, tagAccepted, 1)
+	}
+	return Close(dst, claim)
+}
