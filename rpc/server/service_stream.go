@@ -36,7 +36,9 @@ type streamService struct {
 
 func newStreamService(s *Server) *streamService {
 	f := &streamService{Server: s, fetches: newSlots(2, MaxWaitingReads)}
-	f.source = &stream.Source{Machine: s.cfg.Machine, Pace: f, Archive: s.cfg.History, AppendReceipt: appendReceipt}
+	f.source = &stream.Source{
+		Machine: s.cfg.Machine, Pace: f, Archive: s.cfg.History, AppendReceipt: appendReceipt, LeaseProto: leaseProto,
+	}
 	if s.cfg.L1 != nil {
 		f.source.Finalized = func(ctx context.Context, n uint64) ([32]byte, bool) {
 			a, err := s.cfg.L1.Anchored(ctx, n)

@@ -1,6 +1,6 @@
 // Package stream serves StreamService.Follow: a snapshot of the state, and then every accepted transition in order.
 //
-//	source := &stream.Source{Machine: machine, Pace: pace, Archive: archive, AppendReceipt: appendReceipt}
+//	source := &stream.Source{Machine: machine, Pace: pace, Archive: archive, AppendReceipt: encode, LeaseProto: convert}
 //	err := source.Follow(ctx, request, func(item *wire.Raw) error { return out.SendMsg(item) })
 //
 // rpc/README.md describes the stream as its readers see it.

@@ -12,7 +12,8 @@ import (
 
 // news tracks the items that describe the newest state, not the history: Creditable and CaughtUp.
 type news struct {
-	due time.Time // of the next CaughtUp; zero for at once
+	due   time.Time // of the next CaughtUp; zero for at once
+	lease fsm.Lease // in the last CaughtUp, without the fields that change with each submission
 
 	inbox        inboxState           // for which deposits was made
 	deposits     []command.Transition // creditable in the captured state
@@ -47,7 +48,8 @@ func (n *news) readDeposits(state *fsm.Reader, h *fsm.History) {
 	}
 }
 
-// sendNews sends Creditable if the list has changed, and CaughtUp if it is due. The reader is at the captured state.
+// sendNews sends Creditable if the list has changed, and CaughtUp if it is due or the lease has changed. The reader is
+// at the captured state.
 func (r *reader) sendNews() error {
 	n := &r.news
 	if !n.sentAny || !slices.Equal(n.deposits, n.sentDeposits) {
@@ -62,10 +64,12 @@ func (r *reader) sendNews() error {
 			return err
 		}
 	}
-	if time.Now().Before(n.due) {
+	lease := r.history.Lease
+	lease.Renewed, lease.Confirmed = 0, 0
+	if lease == n.lease && time.Now().Before(n.due) {
 		return nil
 	}
-	n.due = time.Now().Add(Heartbeat)
-	caughtUp := &pb.CaughtUp{Checksums: wire.Checksums(r.history.Checksums)}
+	n.lease, n.due = lease, time.Now().Add(Heartbeat)
+	caughtUp := &pb.CaughtUp{Checksums: wire.Checksums(r.history.Checksums), Lease: r.LeaseProto(&r.history.Lease)}
 	return r.sendItem(&pb.FollowResponse{Item: &pb.FollowResponse_CaughtUp{CaughtUp: caughtUp}})
 }

@@ -48,6 +48,8 @@ type Source struct {
 	Finalized func(ctx context.Context, batch uint64) (headerHash [32]byte, ok bool)
 	// AppendReceipt appends the fields of a Receipt.
 	AppendReceipt func(dst []byte, r *session.Receipt) []byte
+	// LeaseProto returns the message of a lease.
+	LeaseProto func(*fsm.Lease) *pb.Lease
 
 	waypoints sync.Map // header hashes of final batches, by waypoint
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"io"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,14 +63,21 @@ func emptyWorld(tb testing.TB, seed uint64, accounts int) *world {
 	return w
 }
 
-// newWorld returns a world whose batch 1 has the markets and accounts.
+// newWorld returns a world whose first batches have the markets and accounts.
 func newWorld(tb testing.TB, genesis command.Genesis, seed uint64, accounts int) *world {
 	tb.Helper()
 	w := emptyWorld(tb, seed, accounts)
-	w.must(command.TypeGenesis, genesis.Append(nil))
-	w.submit(w.flow.Setup()...)
-	w.seal()
+	w.begin(genesis)
 	return w
+}
+
+func (w *world) begin(genesis command.Genesis) {
+	w.Helper()
+	w.must(command.TypeGenesis, genesis.Append(nil))
+	for chunk := range slices.Chunk(w.flow.Setup(), 20_000) {
+		w.submit(chunk...)
+		w.seal()
+	}
 }
 
 func (w *world) check(err error) {
@@ -284,7 +292,10 @@ func (p unpaced) Bulk(_ context.Context, work func() error) error {
 }
 
 func (w *world) source() *stream.Source {
-	return &stream.Source{Machine: w.machine, Pace: unpaced{}, Archive: w.archive, AppendReceipt: appendReceipt}
+	return &stream.Source{
+		Machine: w.machine, Pace: unpaced{}, Archive: w.archive, AppendReceipt: appendReceipt,
+		LeaseProto: func(l *fsm.Lease) *pb.Lease { return &pb.Lease{Epoch: l.Epoch, EndCause: string(l.Cause)} },
+	}
 }
 
 // appendReceipt encodes the fields that the tests compare. The server's tests cover its own encoding.
