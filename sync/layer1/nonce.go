@@ -5,6 +5,7 @@ package layer1
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -130,4 +131,14 @@ func (m *TxManager) fill(ctx context.Context, nonce uint64, above cursor.Anchor)
 	m.cfg.Counters.Cancelled.Add(1)
 	m.log.Warn("L1 nonce filled, because no anchor has it", "nonce", nonce)
 	return m.send(ctx, cursor.Anchor{Kind: m.cfg.Kind, Account: ev.Account, Nonce: nonce}, attempt, nil)
+}
+
+// explainNonce adds to a refused nonce what an operator needs to know if anchoring waits for L1's finality.
+func explainNonce(cur *cursor.Cursor, kind cursor.Kind, refusal error) error {
+	a, ok := cur.Outdated(kind)
+	if !ok || a.Status == cursor.StatusPending || !errors.Is(refusal, cursor.ErrNonceOpen) {
+		return refusal
+	}
+	return fmt.Errorf("anchoring waits until L1 finalizes block %d, because until then a reorg could bring back batches "+
+		"that were rolled back; it continues by itself afterwards (%w)", a.Block.Number, refusal)
 }

@@ -2,7 +2,9 @@ package layer1_test
 
 import (
 	"errors"
+	"fmt"
 	"math/big"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -81,7 +83,9 @@ func TestRolledBackWhileInTheMempool(t *testing.T) {
 		t.Errorf("%d cancellations, want 3", got)
 	}
 	r.rep.seal(t, 3)
-	if err := r.commit(2, 2); !errors.Is(err, cursor.ErrNonceOpen) {
+	cancelled, _ := r.rep.cursors().Outdated(cursor.Commit)
+	waits := fmt.Sprintf("waits until L1 finalizes block %d,", cancelled.Block.Number)
+	if err := r.commit(2, 2); !errors.Is(err, cursor.ErrNonceOpen) || !strings.Contains(err.Error(), waits) {
 		t.Fatalf("new content while the cancellation may be reorganized away: %v", err)
 	}
 	if got := r.rep.cursors().Illegal(); got != 0 { // each refused intent would be a log entry, until finality

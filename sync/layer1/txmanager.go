@@ -314,7 +314,7 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 		in.HeaderHashes = append(in.HeaderHashes, headers[i].Hash())
 	}
 	if err = cur.NonceFree(in); err != nil {
-		return fmt.Errorf("batches %d to %d: %w", in.First, in.Last, err)
+		return fmt.Errorf("batches %d to %d: %w", in.First, in.Last, explainNonce(cur, in.Kind, err))
 	}
 	if len(pending) == 0 {
 		if err = m.rehearse(ctx, c); err != nil {
