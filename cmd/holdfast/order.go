@@ -1,8 +1,8 @@
 package main
 
 import (
+	"fmt"
 	"io"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -210,8 +210,32 @@ func orderTable(w io.Writer, r *pb.Receipt) {
 	row(w, "filled", r.GetFilled())
 	row(w, "for", r.GetQuoteFilled())
 	row(w, "remaining", r.GetRemaining())
-	row(w, "batch", r.GetBatch())
-	for _, f := range r.GetFills() {
-		row(w, "trade", strconv.FormatUint(f.GetSize(), 10)+" at "+strconv.FormatUint(f.GetPrice(), 10))
+	if r.GetDropped() > 0 {
+		row(w, "dropped", fmt.Sprintf("%d (%s)", r.GetDropped(), nameOf(r.GetDropCause())))
 	}
+	row(w, "batch", r.GetBatch())
+	if r.GetTimeMs() != 0 {
+		row(w, "time", timeText(r.GetTimeMs()))
+	}
+	if r.GetCancelledOrders() > 0 {
+		row(w, "orders cancelled", r.GetCancelledOrders())
+	}
+	if r.GetRemainingOrders() > 0 {
+		row(w, "orders left", r.GetRemainingOrders())
+	}
+	for _, f := range r.GetFills() {
+		row(w, "trade", fmt.Sprintf("%d at %d with %s", f.GetSize(), f.GetPrice(),
+			orderText(f.GetMakerOrderId(), f.GetMakerClientOrderId())))
+	}
+	for _, x := range r.GetReductions() {
+		row(w, "removed", fmt.Sprintf("%d at %d from %s, %d left (%s)", x.GetSize(), x.GetPrice(),
+			orderText(x.GetOrderId(), x.GetClientOrderId()), x.GetRemaining(), nameOf(x.GetCause())))
+	}
+}
+
+func orderText(id, clientID uint64) string {
+	if clientID == 0 {
+		return fmt.Sprintf("order %d", id)
+	}
+	return fmt.Sprintf("order %d (client id %d)", id, clientID)
 }

@@ -17,8 +17,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -373,7 +377,11 @@ func newRecoverRange(a *app) *cobra.Command {
 states at both ends, and the evidence that binds each batch to L1. It asks no cluster.
 From DA it reads only the period, and the batches between the nearest checkpoint and the
 period. Times are RFC 3339 or milliseconds since the Unix epoch, by the log's clock. If
-the payloads are net differences, it writes the states alone.`,
+the payloads are net differences, it writes the states alone.
+
+history.jsonl has a line for each transition with its receipt, named as in the API. Payloads
+have no time for each transition, so a line has the first time and the seal time of its
+batch. transitions.jsonl has the same transitions as raw Go values.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			fromMs, err := parseTime("--from", from)
 			if err != nil {
@@ -415,11 +423,24 @@ func (f *recoverFlags) span(ctx context.Context, a *app, fromMs, toMs int64, out
 		}
 		return errors.Join(a.printReport(dry, dry.Text), failed)
 	}
+	plan.Describe = describeExecuted
 	r, err := plan.Run(ctx)
 	if err != nil {
 		return recoveryError(err)
 	}
 	return a.printReport(r, r.Text)
+}
+
+// describeExecuted gives a transition and its receipt the form of the other commands' JSON.
+func describeExecuted(h *batch.Header, t *command.Transition, r *state.Receipt) (any, error) {
+	m, err := wire.TransitionProto(t)
+	if err != nil {
+		return nil, err
+	}
+	return map[string]any{
+		"batch": h.Number, "first_time_ms": h.FirstTimeMs, "seal_time_ms": h.SealTimeMs, "sequence": r.Sequence,
+		"transition": document(m), "receipt": document(wire.ReceiptProto(r, h.Number, 0)),
+	}, nil
 }
 
 func parseTime(flag, text string) (int64, error) {

@@ -73,6 +73,9 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	defer cancel()
 	_ = session.Close(closing) // if this fails, the session expires
 	switch {
+	case r.GetRemainingOrders() > 0 && !client.Accepted(r):
+		return nil, fmt.Errorf("the cluster rejected %s: %s; orders left in halted markets: %d",
+			s.what, r.GetCodeName(), r.GetRemainingOrders())
 	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
 		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id", s.what, r.GetCodeName(), r.GetOrderId())
 	case r != nil && !client.Accepted(r):

@@ -44,6 +44,8 @@ type SpanReport struct {
 // SpanPlan is a span whose batches are known. Run reads them.
 type SpanPlan struct {
 	Report SpanReport
+	// Describe, if set, returns a transition's line in history.jsonl, as a value for package json. It must not keep r.
+	Describe func(h *batch.Header, t *command.Transition, r *state.Receipt) (any, error)
 
 	plan   *Plan
 	out    string
@@ -140,6 +142,7 @@ type proof struct {
 //	<n>.payload        each batch's payload
 //	proofs.jsonl       for each batch the facts that bind it to L1
 //	transitions.jsonl  every transition, with its receipt
+//	history.jsonl      the same as Describe gives it
 //	<n>.state          the states at both ends, as tree.Load reads them
 //	recovery.json/.txt the report
 func (s *SpanPlan) Run(ctx context.Context) (*SpanReport, error) {
@@ -335,6 +338,12 @@ func (w *spanWriter) transitions(h batch.Header, payload []byte) error {
 	err = state.Rules(h.ProgramVersion).ReplayEach(w.store, ts, func(i int, r *state.Receipt) {
 		w.span.Report.Receipts++
 		failed = cmp.Or(failed, w.line("transitions.jsonl", executed{Batch: h.Number, Kind: ts[i].Kind.String(), Transition: ts[i], Receipt: *r}))
+		if w.span.Describe != nil && failed == nil {
+			var line any
+			if line, failed = w.span.Describe(&h, &ts[i], r); failed == nil {
+				failed = w.line("history.jsonl", line)
+			}
+		}
 	})
 	if err != nil {
 		return fmt.Errorf("%w: batch %d: %w", ErrUnanchored, h.Number, err)

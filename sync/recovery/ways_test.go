@@ -30,6 +30,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -444,6 +445,9 @@ func TestRecoverRange(t *testing.T) {
 	if r := plan.DryRun(); r.First != 6 || r.Last != 8 || r.From != "checkpoint "+checkpoint.Name() || r.Batches != 4 {
 		t.Fatalf("plan %+v", r)
 	}
+	plan.Describe = func(h *batch.Header, _ *command.Transition, r *state.Receipt) (any, error) {
+		return []uint64{h.Number, r.Sequence}, nil
+	}
 	r, err := plan.Run(t.Context())
 	w.check(err)
 	if got := r.Bytes - checkpoint.Bytes; got != want {
@@ -462,6 +466,10 @@ func TestRecoverRange(t *testing.T) {
 	lines := readLines(t, filepath.Join(out, "transitions.jsonl"))
 	if n := int(six.Header.Transitions) + int(eight.Header.LastSequence-six.Header.LastSequence); len(lines) != n || r.Receipts != uint64(n) {
 		t.Errorf("%d transitions, %d receipts; want %d", len(lines), r.Receipts, n)
+	}
+	described := readLines(t, filepath.Join(out, "history.jsonl"))
+	if len(described) != len(lines) || described[len(lines)-1] != fmt.Sprintf("[8,%d]", eight.Header.LastSequence) {
+		t.Errorf("%d transitions are described as %v", len(lines), described)
 	}
 	var last struct {
 		Batch   uint64
