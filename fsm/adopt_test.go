@@ -517,3 +517,31 @@ func TestAdoptedDepositsAreTheQueues(t *testing.T) {
 		t.Errorf("another queue: %v", r.Err)
 	}
 }
+
+// Subscribers get the trades of an adopted batch, which replace those that the rollback before it voided.
+func TestAdoptedTradesArePublished(t *testing.T) {
+	other, foreign := history(t, batch.PayloadTransitions, 1000, 1)
+	var want []state.Fill
+	_ = other.m.Read(func(r *fsm.Reader) error {
+		runs, _ := r.Trades()
+		want = runs[0].Fills
+		return nil
+	})
+	h, _ := begin(t, testLimits(), batch.PayloadTransitions)
+	h.seal()
+	h.ms = 100_000 // later than every seal
+	sub := h.m.Subscribe(16)
+	if r := h.adopt(header(foreign[1].Header), foreign[1].Payload, 1000); r.Err != nil {
+		t.Fatal(r.Err)
+	}
+	sub.Close()
+	var got fsm.Fills
+	for ev := range sub.C() {
+		if e, ok := ev.(fsm.Fills); ok {
+			got = e
+		}
+	}
+	if !slices.Equal(got.Fills, want) || got.InBatch != 2 || got.Index != h.index {
+		t.Errorf("published %+v, want the fills %+v", got, want)
+	}
+}

@@ -59,7 +59,7 @@ func trading(b *testing.B, accounts, live int) *exchange {
 		b.Fatal(err)
 	}
 	x := &exchange{harness: newHarness(b, benchConfig()), flow: flow}
-	x.limits = command.DefaultLimits()
+	x.limits, x.minVersion = command.DefaultLimits(), fsm.Version
 	x.genesis(batch.PayloadTransitions)
 	for n := range byte(16) {
 		x.sessions, x.next = append(x.sessions, x.openSession(n+1)), append(x.next, 0)

@@ -186,7 +186,7 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 	if len(m.effects.orders) > 0 {
 		m.journal.Add(BookChanges{Position: result.Position, Orders: m.effects.orders})
 	}
-	if after := m.r.cursor.Heads(); headsMoved(before, after) {
+	if after := m.r.cursor.Heads(); headsMoved(before, after) || m.journal.RolledBack == log.Index {
 		m.effects.events = append(m.effects.events, HeadsMoved{Heads: after})
 	}
 	for i := range m.effects.events {

@@ -1,6 +1,8 @@
 package fsm_test
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -82,6 +84,45 @@ func TestReceiptDetails(t *testing.T) {
 	for name, x := range map[string]*harness{"running": h, "restored": h.restart(testConfig())} {
 		if diff := cmp.Diff(first, x.submit(early, late, cancelAll).Receipts); diff != "" {
 			t.Errorf("%s: retries (-first +again):\n%s", name, diff)
+		}
+	}
+}
+
+// The cancels and amends that a rollback removed have their orders' owners from the minimum version Cores on, whether the
+// order survived the rollback or not. Below it the snapshot stays as older replicas write it.
+func TestRevertedCancelsHaveTheirOwners(t *testing.T) {
+	for version, want := range map[uint32][][2]uint64{
+		fsm.Cores - 1: {{}, {}, {}},
+		fsm.Cores:     {{1, 11}, {2, 22}, {2, 22}},
+	} {
+		h := newHarness(t, testConfig())
+		h.minVersion = version
+		f := h.begin(batch.PayloadTransitions)
+		h.submit(f.submission(limitOrder(1, command.Ask, 10, 11)))
+		h.seal()
+		h.submit(f.submission(command.Transition{Kind: command.Cancel, Account: 1, ClientID: 11}),
+			f.submission(limitOrder(2, command.Ask, 10, 22)))
+		h.seal()
+		h.submit(f.submission(command.Transition{Kind: command.Amend, Account: 2, ClientID: 22, Size: 20}),
+			f.submission(command.Transition{Kind: command.CancelAll, Account: 2}))
+		if r := h.rollback(1); r.Err != nil {
+			t.Fatal(r.Err)
+		}
+		for name, x := range map[string]*harness{"running": h, "restored": h.restart(testConfig())} {
+			reverted, err := x.m.Reverted(1)
+			var got [][2]uint64
+			for _, b := range reverted.Batches {
+				ts, failed := b.Decode()
+				err = errors.Join(err, failed)
+				for _, tr := range ts {
+					if tr.Kind != command.Place {
+						got = append(got, [2]uint64{tr.Account, tr.ClientID})
+					}
+				}
+			}
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("version %d, %s: accounts and client ids %v, want %v (%v)", version, name, got, want, err)
+			}
 		}
 	}
 }

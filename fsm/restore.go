@@ -47,6 +47,9 @@ func (m *Machine) Restore(in io.ReadCloser) error {
 	m.mu.Lock()
 	old := m.r
 	m.r, m.journal, m.trades = r, Journal{Floor: r.index}, feed.NewTrades(r.clockMs+1)
+	if all := r.cursor.Rollbacks(); len(all) > 0 {
+		m.journal.RolledBack = all[len(all)-1].Index
+	}
 	m.publish()
 	m.mu.Unlock()
 	_ = old.cuts.wait() // of a batch that is not sealed here any more

@@ -44,9 +44,12 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	r.adopting = nil
 	removed := r.removedBy(c.ToBatch)
 	number := uint64(len(r.cursor.Rollbacks())) + 1
-	r.reverted = append(slices.Clip(r.reverted), r.removedBatches(number, c.ToBatch)...)
+	batches := r.removedBatches(number, c.ToBatch)
 	if err = r.rewind(from, c.ToBatch); err != nil {
 		return nil, fmt.Errorf("roll back to batch %d: %w", c.ToBatch, err)
+	}
+	if err = r.keepReverted(batches); err != nil {
+		return nil, err
 	}
 	for _, o := range removed {
 		r.sessions.Revert(o.Session, session.Range{From: o.From, To: o.To})

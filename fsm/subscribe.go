@@ -29,8 +29,8 @@ type (
 		InBatch uint64 // the batch that holds them
 		TimeMs  int64
 	}
-	// HeadsMoved says that a command moved heads, or took accepted transitions back. There is one for each such command,
-	// after its other events.
+	// HeadsMoved says that a command moved heads or rolled back. There is one for each such command, after its other
+	// events.
 	HeadsMoved struct {
 		Position
 		Heads cursor.Heads

@@ -25,7 +25,7 @@ func newRevertedWatch(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := false
 			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return c.WatchReverted(ctx, nil, func() { began = true }, func(m *pb.WatchRevertedResponse) error {
+				return c.WatchRevertedFrom(ctx, rollback, func() { began = true }, func(m *pb.WatchRevertedResponse) error {
 					if m.GetMark().GetRollback() < rollback {
 						return nil
 					}
@@ -38,7 +38,7 @@ func newRevertedWatch(a *app) *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().Uint64Var(&rollback, "from", 0, "first rollback to print")
+	c.Flags().Uint64Var(&rollback, "from", 0, "first rollback to print; of an acknowledged one only its first entry is left")
 	return c
 }
 

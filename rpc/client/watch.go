@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -14,21 +15,35 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// WatchFills calls fn for each fill of an account (0 for all accounts) after the mark, or from now on if the mark is nil,
-// until ctx ends or fn fails. ready, if not nil, is called once, when no later fill can be missed.
-func (c *Client) WatchFills(ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.FillMark, *pb.Fill) error) error {
+// WatchTrades calls fn for each fill of an account (0 for all accounts) and for each rollback, after the mark, or from
+// now on if the mark is nil, until ctx ends or fn fails. A rollback voids the earlier fills whose batch is above its
+// ToBatch. ready, if not nil, is called once, when no later fill can be missed.
+func (c *Client) WatchTrades(
+	ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.WatchFillsResponse) error,
+) error {
 	begun := once(ready)
 	return watch(ctx, c, "fills", func(ctx context.Context, s pb.SequencerServiceClient) (grpc.ServerStreamingClient[pb.WatchFillsResponse], error) {
 		return s.WatchFills(ctx, &pb.WatchFillsRequest{Account: account, After: after})
 	}, func() {}, func(m *pb.WatchFillsResponse) (news bool, err error) {
-		if m.GetFill() != nil {
-			err = fn(m.GetMark(), m.GetFill())
+		if m.GetFill() != nil || m.GetRollback() != nil {
+			err = fn(m)
 		} else { // where the watch begins
 			begun()
 		}
 		news = !proto.Equal(after, m.GetMark())
 		after = m.GetMark()
 		return news, err
+	})
+}
+
+// WatchFills is WatchTrades without the rollbacks. A program that stores or sums up fills needs them, and uses
+// WatchTrades.
+func (c *Client) WatchFills(ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.FillMark, *pb.Fill) error) error {
+	return c.WatchTrades(ctx, account, after, ready, func(m *pb.WatchFillsResponse) error {
+		if m.GetFill() == nil {
+			return nil
+		}
+		return fn(m.GetMark(), m.GetFill())
 	})
 }
 
@@ -51,10 +66,33 @@ func (c *Client) WatchHeads(ctx context.Context, after *pb.HeadsMark, ready func
 // WatchReverted calls fn for each entry that rollbacks removed after the mark, until
 // ctx ends or fn fails. With a nil mark it begins at the oldest rollback that is not
 // acknowledged. It may continue at another replica, and no entry is missed or
-// repeated. ready, if not nil, is called once, when the watch has begun.
+// repeated. If another reader acknowledges a rollback first, fn gets only the rollback
+// itself, with Acknowledged set. ready, if not nil, is called once, when the watch has begun.
 func (c *Client) WatchReverted(ctx context.Context, after *pb.RevertedMark, ready func(), fn func(*pb.WatchRevertedResponse) error) error {
+	return c.watchReverted(ctx, after, 0, ready, fn)
+}
+
+// WatchRevertedFrom is WatchReverted for a reader without a mark. It begins no later than at a rollback, even if that is
+// acknowledged.
+func (c *Client) WatchRevertedFrom(
+	ctx context.Context, rollback uint64, ready func(), fn func(*pb.WatchRevertedResponse) error,
+) error {
+	return c.watchReverted(ctx, nil, rollback, ready, fn)
+}
+
+func (c *Client) watchReverted(
+	ctx context.Context, after *pb.RevertedMark, from uint64, ready func(), fn func(*pb.WatchRevertedResponse) error,
+) error {
 	return watch(ctx, c, "reverted transitions", func(ctx context.Context, s pb.SequencerServiceClient) (grpc.ServerStreamingClient[pb.WatchRevertedResponse], error) {
-		return s.WatchReverted(ctx, &pb.WatchRevertedRequest{After: after})
+		stream, err := s.WatchReverted(ctx, &pb.WatchRevertedRequest{After: after, FromRollback: from})
+		if err == nil && from == 0 {
+			// Until the first entry there is no mark, and a rollback may be acknowledged while this watch reconnects.
+			header, _ := stream.Header() // the first Recv returns the error
+			for _, first := range header.Get(wire.HeaderFirstRollback) {
+				from, _ = strconv.ParseUint(first, 10, 64)
+			}
+		}
+		return stream, err
 	}, once(ready), func(m *pb.WatchRevertedResponse) (bool, error) {
 		after = m.GetMark()
 		return true, fn(m)

@@ -46,10 +46,10 @@ type marketBook struct {
 
 	// The bookLog's mu guards the fields below.
 	bookCopy
-	snapshot *bookUpdate  // the newest one, for watchers that begin at about the same time
-	fresh    []bookUpdate // of the present round; watchers are woken once for all
-	users    int
-	left     time.Time // when the last user left
+	snapshots map[pb.BookUpdate]*bookUpdate // the newest of each kind, for watchers that begin at about the same time
+	fresh     []bookUpdate                  // of the present round; watchers are woken once for all
+	users     int
+	left      time.Time // when the last user left
 }
 
 // bookLog follows the watched books.
@@ -162,15 +162,13 @@ func distribute(c fsm.BookChanges, markets map[uint32]*marketChanges) {
 // replace reads a book that the journal cannot bring up to date, as after a rollback or a restore, and sends it whole.
 // The caller holds mu.
 func (l *bookLog) replace(m Machine, b *marketBook) {
-	fresh, journal, err := readBook(m, b.bookKey)
+	fresh, _, err := readBook(m, b.bookKey)
 	if err != nil {
 		return // a later command is the cause, so advance runs again
 	}
-	kind := pb.BookUpdate_BOOK_UPDATE_SNAPSHOT
-	if journal.RolledBack > b.position.Index {
-		kind = pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK
-	}
-	b.bookCopy, b.snapshot = fresh, nil
+	kind := fresh.kindAfter(b.position.Index)
+	b.bookCopy = fresh
+	clear(b.snapshots)
 	l.keep(b, b.asSnapshot(kind))
 }
 
@@ -227,12 +225,16 @@ func (l *bookLog) start(b *marketBook, after *uint64) (next uint64, from mark, f
 	if after != nil && !endOf(*after).before(b.floor) {
 		return b.after(endOf(*after)), endOf(*after), nil
 	}
-	if s := b.snapshot; s == nil || endOf(s.index).before(b.floor) ||
-		b.base+uint64(len(b.entries))-b.after(endOf(s.index)) > snapshotAge {
-		b.snapshot = new(b.asSnapshot(pb.BookUpdate_BOOK_UPDATE_SNAPSHOT))
+	kind := pb.BookUpdate_BOOK_UPDATE_SNAPSHOT
+	if after != nil {
+		kind = b.kindAfter(*after)
 	}
-	from = endOf(b.snapshot.index)
-	return b.after(from), from, b.snapshot
+	if s := b.snapshots[kind]; s == nil || endOf(s.index).before(b.floor) ||
+		b.base+uint64(len(b.entries))-b.after(endOf(s.index)) > snapshotAge {
+		b.snapshots[kind] = new(b.asSnapshot(kind))
+	}
+	from = endOf(b.snapshots[kind].index)
+	return b.after(from), from, b.snapshots[kind]
 }
 
 // join returns a book for one more user, who must leave it; nil if the book has no copy.
@@ -260,7 +262,7 @@ func (l *bookLog) add(c bookCopy, floor uint64, past []bookUpdate) *marketBook {
 	b := l.books[c.bookKey]
 	if b == nil {
 		b = &marketBook{history: newHistory[bookUpdate](l.capacity), bookCopy: c}
-		b.floor = endOf(floor)
+		b.floor, b.snapshots = endOf(floor), map[pb.BookUpdate]*bookUpdate{}
 		l.books[c.bookKey] = b
 		l.keep(b, past...)
 	}

@@ -27,8 +27,9 @@ type bookKey struct {
 // bookCopy is one market's book. It has the single orders only if its updates are by order.
 type bookCopy struct {
 	bookKey
-	book     *wire.Book
-	position fsm.Position
+	book       *wire.Book
+	position   fsm.Position
+	rolledBack uint64 // index of the newest rollback before the position; 0 for none
 }
 
 // journalOf returns the machine's journal and the position at its end.
@@ -57,7 +58,7 @@ func readBook(m Machine, key bookKey) (bookCopy, fsm.Journal, error) {
 	if journal.Floor > began {
 		return bookCopy{}, journal, fail(wire.ReasonStale, "the state changed too much while the book of market %d was read; ask again", key.market)
 	}
-	c := bookCopy{bookKey: key, book: wire.NewBook(), position: at}
+	c := bookCopy{bookKey: key, book: wire.NewBook(), position: at, rolledBack: journal.RolledBack}
 	lists := sides[:]
 	for _, meanwhile := range journal.After(began) {
 		lists = append(lists, meanwhile.Orders)
@@ -150,6 +151,14 @@ func byPriority(a, b fsm.OrderChange) int {
 	default:
 		return cmp.Compare(a.Price, b.Price)
 	}
+}
+
+// kindAfter returns the kind of a whole book for a watcher whose copy is at an index.
+func (c *bookCopy) kindAfter(index uint64) pb.BookUpdate {
+	if c.rolledBack > index {
+		return pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK
+	}
+	return pb.BookUpdate_BOOK_UPDATE_SNAPSHOT
 }
 
 // asSnapshot returns an update that replaces the watcher's copy.

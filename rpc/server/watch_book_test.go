@@ -571,3 +571,27 @@ func TestABookIsCopiedWhileItChanges(t *testing.T) {
 		}
 	})
 }
+
+// A watcher that resumes from before a rollback is told of it, even by a replica that had no copy of the book at the time,
+// or that knows the rollback only from a snapshot. Other watchers get a plain snapshot.
+func TestAResumedBookReportsARollback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newReplicaPair(t.Context(), t)
+		p.seal(1)
+		p.submit(bidOf(10, 1))
+		before := &pb.BookMark{Lineage: positionProto(p.machine.Position()).GetLineage(), Index: p.index}
+		p.rollBack(1)
+		p.restoreAfter(bidOf(11, 1))
+		for i, q := range p.servers {
+			for after, want := range map[*pb.BookMark]pb.BookUpdate{
+				before: pb.BookUpdate_BOOK_UPDATE_ROLLED_BACK, nil: pb.BookUpdate_BOOK_UPDATE_SNAPSHOT,
+			} {
+				w := p.watchBook(q, 1, after)
+				if w.compare(q); !slices.Equal(w.updates, []pb.BookUpdate{want}) {
+					t.Errorf("replica %d, after %v: %v, want %v", i, after, w.updates, want)
+				}
+				_ = w.end()
+			}
+		}
+	})
+}

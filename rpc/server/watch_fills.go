@@ -10,10 +10,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
+// markedFill is a fill or a rollback.
 type markedFill struct {
 	mark
-	maker, taker uint64    // accounts
-	response     *wire.Raw // a WatchFillsResponse, the same for every watcher
+	maker, taker uint64       // accounts
+	response     *wire.Raw    // a WatchFillsResponse, the same for every watcher
+	rollback     *pb.Rollback // if set, the fields above but the mark are zero
 }
 
 // markFill encodes fill i of an event.
@@ -28,8 +30,8 @@ func (m mark) proto(lineage [16]byte) *pb.FillMark {
 	return &pb.FillMark{Lineage: lineage[:], Index: m.index, Offset: m.offset}
 }
 
-// fillLog keeps the newest fills for watchers. It encodes each fill once for
-// all of them.
+// fillLog keeps the newest fills for watchers, with the rollbacks between them. It encodes each fill once for all
+// watchers. Voided fills stay, so that a resumed stream equals a live one.
 type fillLog struct{ history[markedFill] }
 
 func newFillLog(capacity int) *fillLog { return &fillLog{newHistory[markedFill](capacity)} }
@@ -46,6 +48,8 @@ func (l *fillLog) handle(ev fsm.Event) {
 	switch e := ev.(type) {
 	case fsm.Fills:
 		l.add(e)
+	case fsm.RolledBack:
+		l.addRollback(&e)
 	case fsm.Restored:
 		l.reset(e.Index)
 	}
@@ -67,6 +71,16 @@ func (l *fillLog) add(f fsm.Fills) {
 	for i := range f.Fills {
 		l.entries = append(l.entries, markFill(&f, i))
 	}
+	l.trimAndWake()
+}
+
+func (l *fillLog) addRollback(e *fsm.RolledBack) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.startsAfter(e.Index) {
+		return
+	}
+	l.entries = append(l.entries, markedFill{mark: mark{index: e.Index}, rollback: rollbackProto(&e.Record)})
 	l.trimAndWake()
 }
 
@@ -109,15 +123,17 @@ func (q *sequencerService) WatchFills(
 	}
 	skipped := 0 // fills of other accounts since the last message
 	return q.fills.watch(stream.Context(), q.contact.cutOff(), next, from, func(f *markedFill) error {
-		if a := req.GetAccount(); a == 0 || f.maker == a || f.taker == a {
-			skipped = 0
-			return stream.SendMsg(f.response)
+		if f.rollback == nil {
+			if a := req.GetAccount(); a == 0 || f.maker == a || f.taker == a {
+				skipped = 0
+				return stream.SendMsg(f.response)
+			}
+			if skipped++; skipped < q.fills.capacity/16 {
+				return nil
+			}
 		}
-		if skipped++; skipped < q.fills.capacity/16 {
-			return nil
-		}
-		skipped = 0
-		return stream.Send(&pb.WatchFillsResponse{Mark: f.proto(lineage)}) // a mark that is new enough to resume from
+		skipped = 0 // a rollback, or else only a mark that is new enough to resume from
+		return stream.Send(&pb.WatchFillsResponse{Mark: f.proto(lineage), Rollback: f.rollback})
 	})
 }
 

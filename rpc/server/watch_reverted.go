@@ -1,11 +1,16 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"strconv"
+	"strings"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -23,23 +28,27 @@ func (q *sequencerService) WatchReverted(
 	ctx := stream.Context()
 	sub := q.cfg.Machine.Subscribe(subscriptionBuffer)
 	defer func() { sub.Close() }()
-	next, offset, err := q.resumeReverted(req.GetAfter())
+	next, offset, err := q.resumeReverted(req)
 	if err != nil {
 		return err
 	}
-	if err := stream.SendHeader(nil); err != nil { // tells the caller that it is watching now
+	header := metadata.Pairs(wire.HeaderFirstRollback, strconv.FormatUint(next, 10))
+	if err := stream.SendHeader(header); err != nil { // tells the caller that it is watching now
 		return err
 	}
 	for {
 		for ; next <= uint64(len(q.cfg.Machine.Cursor().Rollbacks())); next, offset = next+1, 0 {
 			reverted, err := q.cfg.Machine.Reverted(next)
-			if errors.Is(err, fsm.ErrRevertedReleased) {
-				continue // acknowledged: its reader has all of it
+			switch {
+			case err == nil:
+				err = q.sendReverted(stream, &reverted, offset)
+			case !errors.Is(err, fsm.ErrRevertedReleased):
+			case offset > 0 && !req.GetAfter().GetMore(): // the reader has all of it
+				err = nil
+			default:
+				err = q.sendAcknowledged(stream, &reverted.Record, offset)
 			}
 			if err != nil {
-				return err
-			}
-			if err := q.sendReverted(stream, &reverted, offset); err != nil {
 				return err
 			}
 		}
@@ -51,11 +60,11 @@ func (q *sequencerService) WatchReverted(
 	}
 }
 
-// resumeReverted returns the position of the first entry after a mark.
-func (q *sequencerService) resumeReverted(m *pb.RevertedMark) (rollback, offset uint64, err error) {
-	c := q.cfg.Machine.Cursor()
+// resumeReverted returns the position of the first entry that a request asks for.
+func (q *sequencerService) resumeReverted(req *pb.WatchRevertedRequest) (rollback, offset uint64, err error) {
+	c, m := q.cfg.Machine.Cursor(), req.GetAfter()
 	if m == nil {
-		return c.RevertedAcknowledged() + 1, 0, nil
+		return min(c.RevertedAcknowledged()+1, cmp.Or(req.GetFromRollback(), math.MaxUint64)), 0, nil
 	}
 	if err := q.sameLineage(m.GetLineage()); err != nil {
 		return 0, 0, err
@@ -95,16 +104,22 @@ func (q *sequencerService) sendReverted(
 	stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *fsm.Reverted, offset uint64,
 ) error {
 	lineage := q.cfg.Machine.Position().Lineage
+	head := rollbackProto(&r.Record)
+	for _, b := range r.Batches {
+		head.Entries += uint64(len(b.Origins))
+		if b.Payload != nil {
+			head.Entries += b.Transitions
+		}
+	}
 	at := uint64(0)
 	send := func(m *pb.WatchRevertedResponse) error {
 		at++
 		if at <= offset {
 			return nil
 		}
-		m.Mark = &pb.RevertedMark{Lineage: lineage[:], Rollback: r.Record.Number, Offset: at - 1}
+		m.Mark = &pb.RevertedMark{Lineage: lineage[:], Rollback: r.Record.Number, Offset: at - 1, More: at <= head.GetEntries()}
 		return stream.Send(m)
 	}
-	head := rollbackProto(r)
 	if err := send(&pb.WatchRevertedResponse{Entry: &pb.WatchRevertedResponse_Rollback{Rollback: head}}); err != nil {
 		return err
 	}
@@ -120,11 +135,13 @@ func (q *sequencerService) sendReverted(
 			return err
 		}
 		for i := range ts {
-			t, err := wire.TransitionProto(&ts[i])
-			if err != nil {
+			t, m := &ts[i], &pb.RevertedTransition{Batch: b.Number, AcceptedSequence: b.FirstSequence + uint64(i)}
+			if t.Order != 0 { // a transition names its order by only one of the two ids
+				m.ClientOrderId, t.ClientID = t.ClientID, 0
+			}
+			if m.Transition, err = wire.TransitionProto(t); err != nil {
 				return fmt.Errorf("reverted batch %d: %w", b.Number, err)
 			}
-			m := &pb.RevertedTransition{Batch: b.Number, AcceptedSequence: b.FirstSequence + uint64(i), Transition: t}
 			if err := send(&pb.WatchRevertedResponse{Entry: &pb.WatchRevertedResponse_Transition{Transition: m}}); err != nil {
 				return err
 			}
@@ -133,18 +150,23 @@ func (q *sequencerService) sendReverted(
 	return nil
 }
 
-func rollbackProto(r *fsm.Reverted) *pb.Rollback {
-	m := &pb.Rollback{
-		ToBatch: r.Record.To, FromBatch: r.Record.From, ToSequence: r.Record.AppliedTo, FromSequence: r.Record.AppliedFrom,
-		Reason: r.Record.Reason, TimeMs: r.Record.TimeMs,
+// sendAcknowledged tells a reader of a rollback whose entries from offset on it can no longer get.
+func (q *sequencerService) sendAcknowledged(
+	stream grpc.ServerStreamingServer[pb.WatchRevertedResponse], r *cursor.RollbackRecord, offset uint64,
+) error {
+	lineage, head := q.cfg.Machine.Position().Lineage, rollbackProto(r)
+	head.Acknowledged = true
+	return stream.Send(&pb.WatchRevertedResponse{
+		Mark:  &pb.RevertedMark{Lineage: lineage[:], Rollback: r.Number, Offset: offset},
+		Entry: &pb.WatchRevertedResponse_Rollback{Rollback: head},
+	})
+}
+
+func rollbackProto(r *cursor.RollbackRecord) *pb.Rollback {
+	return &pb.Rollback{
+		Number: r.Number, ToBatch: r.To, FromBatch: r.From, ToSequence: r.AppliedTo, FromSequence: r.AppliedFrom,
+		Reason: strings.ToValidUTF8(r.Reason, "\uFFFD"), TimeMs: r.TimeMs,
 	}
-	for _, b := range r.Batches {
-		m.Entries += uint64(len(b.Origins))
-		if b.Payload != nil {
-			m.Entries += b.Transitions
-		}
-	}
-	return m
 }
 
 func (q *sequencerService) AcknowledgeReverted(

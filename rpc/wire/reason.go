@@ -89,6 +89,9 @@ const (
 	MetaRoot = "root"
 )
 
+// HeaderFirstRollback is the response header of WatchReverted that names the rollback at which the stream begins.
+const HeaderFirstRollback = "holdfast-first-rollback"
+
 // Details are the parts of a protocol error beside its code and message.
 type Details struct {
 	Reason     Reason

@@ -32,7 +32,8 @@ const (
 	// The levels are those that one command changed. A level of size 0 is gone.
 	BookUpdate_BOOK_UPDATE_CHANGE BookUpdate = 2
 	// A rollback removed batches. The levels are the whole book after it, and replace
-	// every level of the copy. WatchReverted tells which transitions are gone.
+	// every level of the copy. A watch that resumes from before a rollback gets this too.
+	// WatchReverted tells which transitions are gone.
 	BookUpdate_BOOK_UPDATE_ROLLED_BACK BookUpdate = 3
 )
 
@@ -89,7 +90,7 @@ const (
 	HeadsMove_HEADS_MOVE_CURRENT HeadsMove = 1
 	// Some moved forward, and none back.
 	HeadsMove_HEADS_MOVE_ADVANCED HeadsMove = 2
-	// A rollback removed batches; WatchReverted lists their transitions.
+	// A rollback happened, even if no head moved; WatchReverted lists what it removed.
 	HeadsMove_HEADS_MOVE_ROLLED_BACK HeadsMove = 3
 	// An L1 reorganization removed included anchors: committed and proven may be lower.
 	HeadsMove_HEADS_MOVE_REORGANIZED HeadsMove = 4
@@ -521,8 +522,9 @@ func (x *CloseSessionResponse) GetLeader() string {
 	return ""
 }
 
-// SubmitRequest is one group of submissions in a stream. The cluster applies the whole group or none of it; after a failure
-// the client may not know which.
+// SubmitRequest is one group of submissions in a stream. The whole group reaches the log, or none of it does; after a
+// failure the client may not know which. A group is not a transaction: each submission is accepted or rejected by
+// itself, so a cancel stands even if the order after it is rejected.
 type SubmitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The session, by its id or reference; the same in every request of a stream.
@@ -1193,14 +1195,16 @@ func (x *FillMark) GetOffset() uint32 {
 	return 0
 }
 
-// WatchFillsResponse is one fill, or only a mark from which the client can resume. The first mark says where the watch
-// begins. Later marks without a fill show progress past the fills of other accounts.
+// WatchFillsResponse is one fill, a rollback, or only a mark from which the client can resume. The first mark says where
+// the watch begins. Later marks that come alone show progress past the fills of other accounts.
 type WatchFillsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Position in the stream; to resume, pass the last mark as after.
 	Mark *FillMark `protobuf:"bytes,1,opt,name=mark,proto3" json:"mark,omitempty"`
-	// The trade; not set where the mark comes alone.
-	Fill          *Fill `protobuf:"bytes,2,opt,name=fill,proto3" json:"fill,omitempty"`
+	// The trade; not set with a rollback, or where the mark comes alone.
+	Fill *Fill `protobuf:"bytes,2,opt,name=fill,proto3" json:"fill,omitempty"`
+	// A rollback, which every watcher gets. It voids all earlier fills of the stream whose batch is above its to_batch.
+	Rollback      *Rollback `protobuf:"bytes,3,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1245,6 +1249,13 @@ func (x *WatchFillsResponse) GetMark() *FillMark {
 func (x *WatchFillsResponse) GetFill() *Fill {
 	if x != nil {
 		return x.Fill
+	}
+	return nil
+}
+
+func (x *WatchFillsResponse) GetRollback() *Rollback {
+	if x != nil {
+		return x.Rollback
 	}
 	return nil
 }
@@ -1754,7 +1765,9 @@ type RevertedMark struct {
 	// The rollback, from 1.
 	Rollback uint64 `protobuf:"varint,2,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	// Number of the entry within the rollback, from 0.
-	Offset        uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Whether more entries of this rollback follow.
+	More          bool `protobuf:"varint,4,opt,name=more,proto3" json:"more,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1810,12 +1823,22 @@ func (x *RevertedMark) GetOffset() uint64 {
 	return 0
 }
 
+func (x *RevertedMark) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
 // WatchRevertedRequest says where the stream begins.
 type WatchRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resumes after this mark (that of the last entry seen). Not given: from the
 	// oldest rollback that is not acknowledged.
-	After         *RevertedMark `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
+	After *RevertedMark `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
+	// Without a mark: begins no later than at this rollback, even if another reader has acknowledged it; 0 for no such
+	// bound. The response header holdfast-first-rollback has the value for a reader that must reconnect without a mark.
+	FromRollback  uint64 `protobuf:"varint,2,opt,name=from_rollback,json=fromRollback,proto3" json:"from_rollback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1855,6 +1878,13 @@ func (x *WatchRevertedRequest) GetAfter() *RevertedMark {
 		return x.After
 	}
 	return nil
+}
+
+func (x *WatchRevertedRequest) GetFromRollback() uint64 {
+	if x != nil {
+		return x.FromRollback
+	}
+	return 0
 }
 
 // WatchRevertedResponse is one entry. A rollback's first entry describes the rollback itself. Then follow, for each batch,
@@ -1986,8 +2016,13 @@ type Rollback struct {
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Time by the log's clock.
 	TimeMs int64 `protobuf:"varint,6,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// Number of entries that follow, so that the client can detect the end.
-	Entries       uint64 `protobuf:"varint,7,opt,name=entries,proto3" json:"entries,omitempty"`
+	// In WatchReverted: number of entries that follow, so that the client can detect the end.
+	Entries uint64 `protobuf:"varint,7,opt,name=entries,proto3" json:"entries,omitempty"`
+	// Number of the rollback in this history, from 1.
+	Number uint64 `protobuf:"varint,8,opt,name=number,proto3" json:"number,omitempty"`
+	// In WatchReverted: a client has acknowledged the rollback, so its entries are gone and none follow. A reader that
+	// resumes in the middle of such a rollback gets this message in place of the remaining entries.
+	Acknowledged  bool `protobuf:"varint,9,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2071,6 +2106,20 @@ func (x *Rollback) GetEntries() uint64 {
 	return 0
 }
 
+func (x *Rollback) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Rollback) GetAcknowledged() bool {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return false
+}
+
 // RevertedSubmissions are a run of one session's submissions, rejected ones included.
 type RevertedSubmissions struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2152,7 +2201,11 @@ type RevertedTransition struct {
 	// Number that it had among the accepted transitions.
 	AcceptedSequence uint64 `protobuf:"varint,2,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
 	// The transition in its normalised form. The cluster credits a deposit again automatically once L1 has it again.
-	Transition    *Transition `protobuf:"bytes,3,opt,name=transition,proto3" json:"transition,omitempty"`
+	// A cancel or an amend has the order's account if the rollback happened at minimum version 3 or above.
+	Transition *Transition `protobuf:"bytes,3,opt,name=transition,proto3" json:"transition,omitempty"`
+	// For such a cancel or amend: the order's client id. To submit it again, name the order by this id: an order id above
+	// the rollback's to_sequence may belong to another order now.
+	ClientOrderId uint64 `protobuf:"varint,4,opt,name=client_order_id,json=clientOrderId,proto3" json:"client_order_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2206,6 +2259,13 @@ func (x *RevertedTransition) GetTransition() *Transition {
 		return x.Transition
 	}
 	return nil
+}
+
+func (x *RevertedTransition) GetClientOrderId() uint64 {
+	if x != nil {
+		return x.ClientOrderId
+	}
+	return 0
 }
 
 // AcknowledgeRevertedRequest names the rollbacks that the client has read.
@@ -2383,10 +2443,11 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\bFillMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\rR\x06offset\"f\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\"\x99\x01\n" +
 	"\x12WatchFillsResponse\x12)\n" +
 	"\x04mark\x18\x01 \x01(\v2\x15.holdfast.v1.FillMarkR\x04mark\x12%\n" +
-	"\x04fill\x18\x02 \x01(\v2\x11.holdfast.v1.FillR\x04fill\":\n" +
+	"\x04fill\x18\x02 \x01(\v2\x11.holdfast.v1.FillR\x04fill\x121\n" +
+	"\brollback\x18\x03 \x01(\v2\x15.holdfast.v1.RollbackR\brollback\":\n" +
 	"\bBookMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"r\n" +
@@ -2421,13 +2482,15 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\x04mark\x18\x03 \x01(\v2\x16.holdfast.v1.HeadsMarkR\x04mark\x12*\n" +
 	"\x04move\x18\x04 \x01(\x0e2\x16.holdfast.v1.HeadsMoveR\x04move\x12\x10\n" +
 	"\x03gap\x18\x05 \x01(\bR\x03gap\x12\x1c\n" +
-	"\trollbacks\x18\x06 \x01(\x04R\trollbacks\"\\\n" +
+	"\trollbacks\x18\x06 \x01(\x04R\trollbacks\"p\n" +
 	"\fRevertedMark\x12\x18\n" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x1a\n" +
 	"\brollback\x18\x02 \x01(\x04R\brollback\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\x04R\x06offset\"G\n" +
+	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x12\n" +
+	"\x04more\x18\x04 \x01(\bR\x04more\"l\n" +
 	"\x14WatchRevertedRequest\x12/\n" +
-	"\x05after\x18\x01 \x01(\v2\x19.holdfast.v1.RevertedMarkR\x05after\"\x8d\x02\n" +
+	"\x05after\x18\x01 \x01(\v2\x19.holdfast.v1.RevertedMarkR\x05after\x12#\n" +
+	"\rfrom_rollback\x18\x02 \x01(\x04R\ffromRollback\"\x8d\x02\n" +
 	"\x15WatchRevertedResponse\x12-\n" +
 	"\x04mark\x18\x01 \x01(\v2\x19.holdfast.v1.RevertedMarkR\x04mark\x123\n" +
 	"\brollback\x18\x02 \x01(\v2\x15.holdfast.v1.RollbackH\x00R\brollback\x12D\n" +
@@ -2435,7 +2498,7 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\n" +
 	"transition\x18\x04 \x01(\v2\x1f.holdfast.v1.RevertedTransitionH\x00R\n" +
 	"transitionB\a\n" +
-	"\x05entry\"\xd5\x01\n" +
+	"\x05entry\"\x91\x02\n" +
 	"\bRollback\x12\x19\n" +
 	"\bto_batch\x18\x01 \x01(\x04R\atoBatch\x12\x1d\n" +
 	"\n" +
@@ -2445,18 +2508,21 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\rfrom_sequence\x18\x04 \x01(\x04R\ffromSequence\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x17\n" +
 	"\atime_ms\x18\x06 \x01(\x03R\x06timeMs\x12\x18\n" +
-	"\aentries\x18\a \x01(\x04R\aentries\"i\n" +
+	"\aentries\x18\a \x01(\x04R\aentries\x12\x16\n" +
+	"\x06number\x18\b \x01(\x04R\x06number\x12\"\n" +
+	"\facknowledged\x18\t \x01(\bR\facknowledged\"i\n" +
 	"\x13RevertedSubmissions\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
-	"\x02to\x18\x04 \x01(\x04R\x02to\"\x90\x01\n" +
+	"\x02to\x18\x04 \x01(\x04R\x02to\"\xb8\x01\n" +
 	"\x12RevertedTransition\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12+\n" +
 	"\x11accepted_sequence\x18\x02 \x01(\x04R\x10acceptedSequence\x127\n" +
 	"\n" +
 	"transition\x18\x03 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
-	"transition\"8\n" +
+	"transition\x12&\n" +
+	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\"8\n" +
 	"\x1aAcknowledgeRevertedRequest\x12\x1a\n" +
 	"\brollback\x18\x01 \x01(\x04R\brollback\"h\n" +
 	"\x1bAcknowledgeRevertedResponse\x121\n" +
@@ -2573,55 +2639,56 @@ var file_holdfast_v1_sequencer_proto_depIdxs = []int32{
 	17, // 19: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
 	17, // 20: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
 	40, // 21: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
-	19, // 22: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
-	0,  // 23: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
-	41, // 24: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
-	41, // 25: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
-	34, // 26: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
-	19, // 27: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
-	21, // 28: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
-	21, // 29: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
-	23, // 30: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
-	42, // 31: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
-	34, // 32: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
-	23, // 33: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
-	1,  // 34: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
-	26, // 35: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
-	26, // 36: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
-	29, // 37: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
-	30, // 38: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
-	31, // 39: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
-	39, // 40: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
-	34, // 41: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
-	2,  // 42: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
-	4,  // 43: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
-	6,  // 44: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
-	8,  // 45: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
-	10, // 46: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
-	12, // 47: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
-	14, // 48: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
-	16, // 49: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
-	20, // 50: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
-	24, // 51: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
-	27, // 52: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
-	32, // 53: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
-	3,  // 54: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
-	5,  // 55: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
-	7,  // 56: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
-	9,  // 57: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
-	11, // 58: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
-	13, // 59: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
-	15, // 60: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
-	18, // 61: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
-	22, // 62: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
-	25, // 63: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
-	28, // 64: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
-	33, // 65: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
-	54, // [54:66] is the sub-list for method output_type
-	42, // [42:54] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	29, // 22: holdfast.v1.WatchFillsResponse.rollback:type_name -> holdfast.v1.Rollback
+	19, // 23: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
+	0,  // 24: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
+	41, // 25: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
+	41, // 26: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
+	34, // 27: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
+	19, // 28: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
+	21, // 29: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
+	21, // 30: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
+	23, // 31: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
+	42, // 32: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
+	34, // 33: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
+	23, // 34: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
+	1,  // 35: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
+	26, // 36: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
+	26, // 37: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
+	29, // 38: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
+	30, // 39: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
+	31, // 40: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
+	39, // 41: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
+	34, // 42: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
+	2,  // 43: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
+	4,  // 44: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
+	6,  // 45: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
+	8,  // 46: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
+	10, // 47: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
+	12, // 48: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
+	14, // 49: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
+	16, // 50: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
+	20, // 51: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
+	24, // 52: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
+	27, // 53: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
+	32, // 54: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
+	3,  // 55: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
+	5,  // 56: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
+	7,  // 57: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
+	9,  // 58: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
+	11, // 59: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
+	13, // 60: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
+	15, // 61: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
+	18, // 62: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
+	22, // 63: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
+	25, // 64: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
+	28, // 65: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
+	33, // 66: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
+	55, // [55:67] is the sub-list for method output_type
+	43, // [43:55] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_sequencer_proto_init() }

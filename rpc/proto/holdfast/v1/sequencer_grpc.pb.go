@@ -60,7 +60,7 @@ type SequencerServiceClient interface {
 	// SubmitOnce submits one transition without a session of the caller's own. It is for
 	// scripts and for trying things out, and costs several times as much as SubmitOne.
 	SubmitOnce(ctx context.Context, in *SubmitOnceRequest, opts ...grpc.CallOption) (*SubmitOnceResponse, error)
-	// WatchFills follows the trades of one account, or of all.
+	// WatchFills follows the trades of one account, or of all, and the rollbacks that void trades.
 	WatchFills(ctx context.Context, in *WatchFillsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchFillsResponse], error)
 	// WatchBook follows the order book of one market, by level or by order. It sends the whole book, or the changes since a
 	// mark, and then each command's changes. A mark is valid on every replica.
@@ -69,7 +69,7 @@ type SequencerServiceClient interface {
 	// change. A mark is valid on every replica.
 	WatchHeads(ctx context.Context, in *WatchHeadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchHeadsResponse], error)
 	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
-	// keeps them until a client acknowledges them.
+	// keeps them until a client acknowledges them. After that a reader still gets the rollback itself.
 	WatchReverted(ctx context.Context, in *WatchRevertedRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRevertedResponse], error)
 	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them.
 	AcknowledgeReverted(ctx context.Context, in *AcknowledgeRevertedRequest, opts ...grpc.CallOption) (*AcknowledgeRevertedResponse, error)
@@ -272,7 +272,7 @@ type SequencerServiceServer interface {
 	// SubmitOnce submits one transition without a session of the caller's own. It is for
 	// scripts and for trying things out, and costs several times as much as SubmitOne.
 	SubmitOnce(context.Context, *SubmitOnceRequest) (*SubmitOnceResponse, error)
-	// WatchFills follows the trades of one account, or of all.
+	// WatchFills follows the trades of one account, or of all, and the rollbacks that void trades.
 	WatchFills(*WatchFillsRequest, grpc.ServerStreamingServer[WatchFillsResponse]) error
 	// WatchBook follows the order book of one market, by level or by order. It sends the whole book, or the changes since a
 	// mark, and then each command's changes. A mark is valid on every replica.
@@ -281,7 +281,7 @@ type SequencerServiceServer interface {
 	// change. A mark is valid on every replica.
 	WatchHeads(*WatchHeadsRequest, grpc.ServerStreamingServer[WatchHeadsResponse]) error
 	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
-	// keeps them until a client acknowledges them.
+	// keeps them until a client acknowledges them. After that a reader still gets the rollback itself.
 	WatchReverted(*WatchRevertedRequest, grpc.ServerStreamingServer[WatchRevertedResponse]) error
 	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them.
 	AcknowledgeReverted(context.Context, *AcknowledgeRevertedRequest) (*AcknowledgeRevertedResponse, error)
