@@ -271,7 +271,11 @@ func (a *applier) applyCursor(ev cursor.Event, result *Result) error {
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	before, halts := r.cursor.Heads(), r.cursor.Halts()
-	result.Err = r.cursor.Apply(ev, r.at())
+	if attested, ok := ev.(cursor.Attested); ok {
+		a.applyAttested(attested, result)
+	} else {
+		result.Err = r.cursor.Apply(ev, r.at())
+	}
 	if result.Err != nil {
 		a.stats.IllegalEvents.Add(1)
 		return nil //nolint:nilerr // the refusal stands in the result
@@ -345,6 +349,9 @@ func (a *applier) applyActivate(c command.Activate, result *Result) error {
 		return nil
 	}
 	r.clamp(c.TimeMs)
+	if r.minVersion < Cores && c.MinVersion >= Cores {
+		r.sealed = r.sealed.withoutOlderChecksums()
+	}
 	r.minVersion = c.MinVersion
 	if r.minVersion >= SessionOwners {
 		r.sessions.Own(MaxReceipts)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
 // A snapshot is one stream of frames, each
@@ -401,6 +402,14 @@ func writeSealed(w *command.Writer, b *SealedBatch) {
 	writeOrigins(w, b.Origins)
 }
 
+// writeChecksums writes the optional end of a sealed batch's frame.
+func writeChecksums(w *command.Writer, sums *state.Checksums) {
+	if sums != nil {
+		w.U64(sums.Orders)
+		w.U64(sums.Funds)
+	}
+}
+
 func readSealed(body []byte) (*SealedBatch, error) {
 	r := command.NewReader(body)
 	header := make([]byte, batch.HeaderSize)
@@ -411,6 +420,9 @@ func readSealed(body []byte) (*SealedBatch, error) {
 	b.FirstWithdrawal = r.U64()
 	r.Fixed(b.Digest[:])
 	b.Origins = readOrigins(r)
+	if r.Remaining() > 0 {
+		b.Checksums = &state.Checksums{Orders: r.U64(), Funds: r.U64()}
+	}
 	if err := r.Done(); err != nil {
 		return nil, err
 	}

@@ -39,6 +39,9 @@ func checkGenesis(c *command.Genesis) error {
 	if !c.Limits.Complete() {
 		return fmt.Errorf("limits %+v: %w", c.Limits, ErrGenesis)
 	}
+	if c.HasCore() && c.MinVersion < Cores || len(c.CoreName) > cursor.MaxCoreName {
+		return fmt.Errorf("core %q at minimum version %d: %w", c.CoreName, c.MinVersion, ErrGenesis)
+	}
 	return nil
 }
 
@@ -47,6 +50,7 @@ func (r *replica) begin(c command.Genesis) error {
 	r.clamp(c.TimeMs)
 	r.genesis, r.minVersion = c, c.MinVersion
 	r.sessions = session.New(r.sessionLimits()) // before the genesis no session could be opened
+	r.cursor.SetCoreDefaults(c.CoreRequired, c.CoreName)
 	return r.cursor.Genesis(c.Lineage, r.at())
 }
 

@@ -66,11 +66,12 @@ type Position struct {
 // Result is the response of every applied command.
 type Result struct {
 	Position
-	Receipts []session.Receipt // one per submission of an entry, in order
-	Session  uint64            // from a command that opens or resumes a session: its reference (fsm/session)
-	Epoch    uint64            // from an epoch command: the new counter
-	Lease    *Lease            // from a command that takes or releases the lease: the lease afterwards
-	Err      error             // the typed refusal of a command, or ErrPoisoned
+	Receipts    []session.Receipt // one per submission of an entry, in order
+	Session     uint64            // from a command that opens or resumes a session: its reference (fsm/session)
+	Epoch       uint64            // from an epoch command: the new counter
+	Lease       *Lease            // from a command that takes or releases the lease: the lease afterwards
+	Attestation *Attestation      // from a cursor.Attested event
+	Err         error             // the typed refusal of a command, or ErrPoisoned
 }
 
 // PoisonError says why the machine is poisoned. It wraps ErrPoisoned and the cause.

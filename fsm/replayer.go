@@ -112,7 +112,7 @@ func (p *Replayer) reload() error {
 	if err := p.r.reload(); err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
-	p.stale = false
+	p.r.sealed, p.stale = p.r.sealed.withNewestChecksums(p.r.store.Checksums()), false
 	return nil
 }
 
@@ -198,6 +198,7 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 	out.genesis, out.activations, out.index = h.Genesis, nil, h.Index
 	out.minVersion = h.Genesis.MinVersion
 	out.cursor = cursor.New()
+	out.cursor.SetCoreDefaults(h.Genesis.CoreRequired, h.Genesis.CoreName)
 	out.sealed = slices.Clone(out.sealed)
 	for i, b := range out.sealed { // the new log's batches of the same numbers are newer
 		moved := *b

@@ -200,6 +200,10 @@ func (r *replica) digest() [32]byte {
 	for _, b := range r.sealed {
 		w.Fixed(b.Hash[:])
 		w.Bool(b.Payload != nil)
+		if r.minVersion >= Cores {
+			w.Bool(b.Checksums != nil)
+			writeChecksums(&w, b.Checksums)
+		}
 	}
 	w.Uvarint(uint64(len(r.reverted)))
 	return sha256.Sum256(w.Buf)

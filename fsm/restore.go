@@ -98,6 +98,8 @@ func load(config *Config, in io.Reader) (*replica, error) {
 type loader struct {
 	in *frameReader
 	r  *replica
+
+	sums state.Checksums // of the newest version
 }
 
 func (l *loader) head() error {
@@ -163,7 +165,7 @@ func (l *loader) versions() error {
 	if folded := l.r.versions.foldedBelow; folded > l.r.newestBatch() {
 		return fmt.Errorf("versions below batch %d are folded, the newest is %d: %w", folded, l.r.newestBatch(), errInconsistent)
 	}
-	l.r.size = l.r.tree.Stats()
+	l.r.size, l.sums = l.r.tree.Stats(), l.r.store.Checksums()
 	return l.r.readBase()
 }
 
@@ -324,6 +326,10 @@ func (l *loader) batches() error {
 	}
 	if b := l.r.sealed.newest(); b == nil && l.r.newestBatch() != 0 || b != nil && b.Header.Number != l.r.newestBatch() {
 		return fmt.Errorf("retained batches do not end at batch %d: %w", l.r.newestBatch(), errInconsistent)
+	}
+	l.r.sealed = l.r.sealed.withNewestChecksums(l.sums)
+	if b := l.r.sealed.newest(); b != nil && *b.Checksums != l.sums {
+		return fmt.Errorf("checksums of batch %d: %w", b.Header.Number, errInconsistent)
 	}
 	l.r.summarize()
 	return nil

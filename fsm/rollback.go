@@ -123,6 +123,7 @@ func (r *replica) rewind(from keptVersion, n uint64) error {
 		}
 	}
 	r.sealed = slices.DeleteFunc(slices.Clone(r.sealed), func(b *SealedBatch) bool { return b.Header.Number > n })
+	r.sealed = r.sealed.withNewestChecksums(r.store.Checksums())
 	r.open = openBatch{}
 	r.size = r.tree.Stats()
 	return r.readBase()

@@ -26,7 +26,7 @@ type SealedBatch struct {
 
 	Digest [32]byte // of the replicated state outside the root, when the batch was sealed
 
-	Checksums *state.Checksums // of the state after it; nil if the replica does not know them
+	Checksums *state.Checksums // of the state after it; nil if the replica does not know them (attest.go)
 }
 
 // Content returns the bytes that are published, and that the header's payload hash covers.

@@ -270,6 +270,9 @@ func (c *capture) writeBatches(w *frameWriter) error {
 	for _, b := range c.sealed {
 		body := command.Writer{}
 		writeSealed(&body, b)
+		if c.trailer.minVersion >= Cores {
+			writeChecksums(&body, b.Checksums)
+		}
 		if err := w.frame(frameBatch, body.Buf); err != nil {
 			return err
 		}

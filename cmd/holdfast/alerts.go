@@ -112,6 +112,9 @@ func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 		if lag.GetHead() == pb.Head_HEAD_PROVEN && s.layers.GetProofPolicy() != config.ProofsExecution {
 			continue // a proof may take an hour: HoldfastProofsWaiting
 		}
+		if lag.GetHead() == pb.Head_HEAD_ATTESTED {
+			continue
+		}
 		limit := layerLag
 		switch lag.GetHead() { //nolint:exhaustive // the other heads need no L1
 		case pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN:

@@ -105,7 +105,13 @@ type Genesis struct {
 	TimeMs       int64
 	// MinVersion is the cluster's first minimum version.
 	MinVersion uint32
+	// CoreRequired and CoreName are the first values of the settings core.required and core.name. They need MinVersion 3.
+	CoreRequired bool
+	CoreName     string
 }
+
+// HasCore reports whether the genesis says anything about a trading core.
+func (g Genesis) HasCore() bool { return g.CoreRequired || g.CoreName != "" }
 
 // Append appends the encoding.
 func (g Genesis) Append(dst []byte) []byte {
@@ -118,8 +124,12 @@ func (g Genesis) Append(dst []byte) []byte {
 	g.Limits.write(&w)
 	w.U32(g.DepositDepth)
 	w.I64(g.TimeMs)
-	if g.MinVersion > 0 {
+	if g.MinVersion > 0 || g.HasCore() {
 		w.U32(g.MinVersion)
+	}
+	if g.HasCore() {
+		w.Bool(g.CoreRequired)
+		w.String(g.CoreName, MaxReason)
 	}
 	return w.Buf
 }
@@ -137,6 +147,11 @@ func DecodeGenesis(body []byte) (Genesis, error) {
 	g.TimeMs = r.I64()
 	if r.Err() == nil && r.Remaining() >= 4 {
 		if g.MinVersion = r.U32(); g.MinVersion == 0 {
+			r.Fail(ErrValue)
+		}
+	}
+	if r.Err() == nil && g.MinVersion > 0 && r.Remaining() >= 2 {
+		if g.CoreRequired, g.CoreName = r.Bool(), r.String(MaxReason); !g.HasCore() {
 			r.Fail(ErrValue)
 		}
 	}

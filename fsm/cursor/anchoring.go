@@ -91,6 +91,8 @@ func (c *Cursor) anchorable(e Intent) error {
 		return ErrUnknownBatch
 	case e.Last > c.heads.Executed:
 		return ErrNotExecuted
+	case e.Last > c.Anchorable():
+		return ErrNotAttested
 	case e.Kind == Commit && e.Last > c.heads.Published:
 		return ErrNotPublished
 	case e.Kind == Verify && e.Last > c.heads.Committed:

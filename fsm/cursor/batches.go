@@ -69,6 +69,15 @@ func (l *batchList) Batch(n uint64) (Batch, bool) {
 	return Batch{}, false
 }
 
+// OldestAbove returns the oldest record of a batch that a head has not reached. That is the head's next batch, unless the
+// head is behind the finalized one, as the attested head may be.
+func (l *batchList) OldestAbove(head uint64) (Batch, bool) {
+	if len(l.batches) == 0 {
+		return Batch{}, false
+	}
+	return l.Batch(max(head+1, l.batches[0].Number))
+}
+
 // Full reports whether the cursor has no room for another batch, because too many wait for finality. A further one could
 // not be encoded: it would end every replica, and again after each restart. waiting is the number of batches that were cut
 // and are not sealed, which take places too.

@@ -38,6 +38,7 @@ type Heads struct {
 	Committed uint64 // its commit transaction is on L1 at depth
 	Proven    uint64 // its verification is on L1 at depth
 	Finalized uint64 // both are in finalized L1 blocks
+	Attested  uint64 // the trading core stated the same checksums; 0 without a core
 }
 
 // Context is the position of an event in the replicated log.
@@ -65,6 +66,7 @@ type Cursor struct {
 	illegal        uint64
 	reconciliation *Reconciliation // the newest one; replaced, never written
 	settings       []Configured    // sorted by setting; replaced, never written
+	core           coreRecord
 
 	shared bool // a clone shares the slices above: copy them before a write
 }
@@ -168,6 +170,8 @@ func (c *Cursor) check() {
 		panic(&InvariantError{Rule: "sealed >= executed >= committed >= proven >= finalized", Heads: h})
 	case h.Sealed < h.Published || h.Published < h.Committed:
 		panic(&InvariantError{Rule: "sealed >= published >= committed", Heads: h})
+	case h.Sealed < h.Attested:
+		panic(&InvariantError{Rule: "sealed >= attested", Heads: h})
 	}
 }
 

@@ -71,19 +71,8 @@ func (w *world) refused(ev cursor.Event, want error) {
 		w.t.Errorf("%T: the refusal was not counted", ev)
 	}
 	after := w.c.Clone()
-	if !bytes.Equal(uncounted(after), uncounted(before)) {
+	if !bytes.Equal(cursor.Uncounted(after), cursor.Uncounted(before)) {
 		w.t.Errorf("%T: a refused event changed the cursor", ev)
-	}
-}
-
-// uncounted is the encoding without the last field, the count of refusals.
-func uncounted(c *cursor.Cursor) []byte {
-	b := c.Append(nil)
-	for n := c.Illegal(); ; n >>= 7 {
-		b = b[:len(b)-1]
-		if n < 128 {
-			return b
-		}
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package cursor is the layer-sync cursor: the replicated record of how far every layer (local, DA, zkVM, L1) has come,
-// and of the evidence for it.
+// Package cursor is the layer-sync cursor: the replicated record of how far every layer (trading core, local, DA, zkVM,
+// L1) has come, and of the evidence for it.
 //
 //	c := cursor.New()
 //	err := c.Genesis(lineage, at)
@@ -15,8 +15,8 @@
 //   - Call [Cursor.Apply] for each event in the order of the Raft log, with the log's index and time. It takes an event whole,
 //     or returns an [*IllegalError], counts it, and changes nothing else.
 //   - Repeat an event freely. An event that says what the cursor already holds is no error, because duties send again after a
-//     failover. The exceptions: a repeated [TakenBack] is refused, and a repeated [OperatorAction] or [Ordered] is audited
-//     again.
+//     failover. The exceptions: a repeated [TakenBack] is refused, a repeated [OperatorAction] or [Ordered] is audited
+//     again, and a repeated [Attested] that differs begins a new dispute if the last one has ended.
 //   - Write from one goroutine. [Cursor.Clone] is cheap and belongs to the writer. Any number of goroutines may read a clone
 //     while nobody changes it: records are immutable once stored, and a change copies what it writes.
 //
@@ -28,6 +28,7 @@
 //	Seal          the batch has a header and a root. The next leader has it executed and published
 //	Executed      the zkVM program computed the same root
 //	Published     a DA provider gave the payload back
+//	Attested      the trading core stated the same checksums. An Intent needs this only where the core is required
 //	Intent        a signed transaction is recorded, and perhaps was never sent. The next leader sends the same bytes
 //	Included      the transaction is in a block. A reorganization ([L1Reorg]) takes it back to pending
 //	AtDepth       the block is deep enough: the batch is committed. A second transaction, at depth, makes it proven
@@ -37,6 +38,7 @@
 //
 //	sealed >= executed >= committed >= proven >= finalized
 //	sealed >= published >= committed
+//	sealed >= attested
 //
 // Heads move back only by [Cursor.RollbackTo], an [L1Reorg] or a [TakenBack], each with an audit entry; finalized never does. A
 // broken invariant panics with an [*InvariantError], which poisons the replica.
@@ -52,6 +54,7 @@
 //   - the anchor [Epoch], the last [Verdict] for each pair of layers, halts, quarantines, and a bounded audit trail whose digest
 //     covers all entries ever made;
 //   - the newest [Reconciliation]: its plan and its last step;
+//   - the newest statement of each trading core, and which core counts (core.go);
 //   - the values that operators gave to a [Setting].
 //
 // # Why not ask the layers

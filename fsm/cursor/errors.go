@@ -14,6 +14,7 @@ var (
 	ErrOutOfOrder        = errors.New("not the next batch")
 	ErrCovered           = errors.New("another live anchor carries the batch")
 	ErrNotExecuted       = errors.New("the zkVM has not stated the same root")
+	ErrNotAttested       = errors.New("the trading core is required, and has not attested it")
 	ErrNotPublished      = errors.New("not readable from any DA provider")
 	ErrNotCommitted      = errors.New("not committed on L1 at depth")
 	ErrHeaderMismatch    = errors.New("header hash is not the batch's")

@@ -45,6 +45,7 @@ var eventTypes = []eventType{
 	row[Stepped](70, "stepped", always, nil),
 	row[Configured](71, "configured", 2, nil),
 	row[Concluded](72, "concluded", 2, nil),
+	row(73, "attested", 3, func(e Attested) (batch, nonce uint64) { return e.Batch, 0 }),
 }
 
 type eventType struct {

@@ -167,7 +167,29 @@ func (c *codec) cursor(x *Cursor) {
 	c.inboxRecord(x)
 	optional(c, &x.reconciliation, (*codec).reconciliationRecord)
 	c.uint(&x.illegal)
+	c.additions(x)
+}
+
+// additions walks the fields that later minimum versions added: the settings, then the record of cores. Empty ones at
+// the end are left out, so a cursor that does not use them has the bytes that older versions know.
+func (c *codec) additions(x *Cursor) {
+	if !c.follows(len(x.settings) > 0 || !x.core.empty()) {
+		return
+	}
 	c.settings(&x.settings)
+	if c.follows(!x.core.empty()) {
+		c.coreRecord(x)
+	} else if c.r != nil && len(x.settings) == 0 {
+		c.r.Fail(command.ErrValue)
+	}
+}
+
+// follows reports whether an optional last field is there. The encoder is told, and the decoder looks.
+func (c *codec) follows(written bool) bool {
+	if c.w != nil {
+		return written
+	}
+	return c.r.Err() == nil && c.r.Remaining() > 0
 }
 
 // wellFormed checks the order of records and the invariants, which the decoder's walk over the fields does not.

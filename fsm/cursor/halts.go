@@ -90,8 +90,13 @@ func (c *Cursor) halt(scope command.Scope, reason, exit string, at Context) {
 	}
 }
 
-// Resume ends the halts of the scopes.
+// Resume ends the halts of the scopes, and with the halt of anchoring a dispute with a required core.
 func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
+	dispute, _ := c.Dispute()
+	disputed := c.HaltsOn(dispute)
+	if disputed && causeOf(reason) == L1Differs { // the reconciliation decided to resume before the dispute began
+		scope &^= ScopeAnchoring
+	}
 	if !c.Halted(scope) {
 		return c.refuse("resume", 0, ErrNothingHalted)
 	}
@@ -102,6 +107,10 @@ func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
 		}
 	}
 	c.halts = slices.DeleteFunc(c.halts, func(h HaltRecord) bool { return h.Scope&scope != 0 })
+	if disputed && scope&ScopeAnchoring != 0 {
+		c.recordAgreement(at)
+		c.settleCore(at)
+	}
 	return nil
 }
 
@@ -112,6 +121,9 @@ func (v Verdict) Exit() string {
 		return "`holdfast reconcile --re-anchor --reason WHY`, or `holdfast reconcile --to BATCH --reason WHY`"
 	case v.Pair == LocalL1:
 		return "`holdfast reconcile --dry-run` says what can be done: `holdfast reconcile`, `holdfast reconcile --accept-foreign --reason WHY`, or a revert by the contract's guardian"
+	case v.Pair == LocalCore:
+		return "find the cause with `holdfast core diff`; if the order flow was wrong, roll it back with " +
+			"`holdfast reconcile --to BATCH --reason WHY`; then `holdfast resume --scope anchoring --reason WHY`"
 	}
 	return haltExit
 }

@@ -60,20 +60,24 @@ type Standing struct {
 }
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
-// rollbacks and settings stay. Anchors, verdicts, the follow point, recorded
-// deposits and the reconciliation are removed.
+// rollbacks, settings and the record of cores stay. Anchors, verdicts, the follow
+// point, recorded deposits and the reconciliation are removed; a dispute with
+// the trading core is the one verdict that stays.
 func (c *Cursor) Renew(s Standing, at Context) error {
 	if s.Lineage == ([16]byte{}) || s.Lineage == c.epoch.Lineage {
 		return fmt.Errorf("renew as %x: %w", s.Lineage, ErrLineage)
 	}
 	next := &Cursor{
 		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
-		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings,
+		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
 		depositQueue: depositQueue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,
-			Proven: s.Proven, Finalized: s.Finalized,
+			Proven: s.Proven, Finalized: s.Finalized, Attested: c.heads.Attested,
 		},
+	}
+	if last, _ := c.LastVerdict(LocalCore); last.Finding == Divergent {
+		next.verdicts = []VerdictRecord{last}
 	}
 	for i := range s.Batches {
 		b := s.Batches[i]
@@ -91,6 +95,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 	*c = *next
 	c.shared = true // earlier clones share the slices that stayed
 	c.unshare()
+	c.rollBackCore(c.heads.Sealed, at)
 	c.addAudit(at, AuditGenesis, s.Committed, fmt.Sprintf("%x", s.Lineage),
 		fmt.Sprintf("goes on from lineage %x: %s", before, s.Detail))
 	return nil

@@ -8,9 +8,10 @@ const (
 	LocalZKVM Pair = 1 + iota
 	LocalDA
 	LocalL1
-	L1DA     // the payload that L1 names, and the data at the providers
-	Replicas // the replicas' roots
-	Audit    // the leader's record of L1, and the view of the other replicas' endpoints
+	L1DA      // the payload that L1 names, and the data at the providers
+	Replicas  // the replicas' roots
+	Audit     // the leader's record of L1, and the view of the other replicas' endpoints
+	LocalCore // the checksums of a batch, and those that the trading core states
 )
 
 // pairRows declares the pairs. The package comment says how to add one.
@@ -24,7 +25,8 @@ var pairRows = [...]pairRow{
 	// until its batch is final, so a halt would never end.
 	Replicas: {name: "replicas", since: always, divergence: blocksBatch},
 	// One replica's endpoint must not stop the others.
-	Audit: {name: "audit", since: always, divergence: alertsOnly},
+	Audit:     {name: "audit", since: always, divergence: alertsOnly},
+	LocalCore: {name: "local_core", since: 3, divergence: haltsIfCoreRequired},
 }
 
 const lastPair = Pair(len(pairRows) - 1)
@@ -42,6 +44,7 @@ const (
 	haltsAnchoring consequence = iota
 	blocksBatch                // no halt, because the rules for an Intent keep the batch from L1
 	alertsOnly
+	haltsIfCoreRequired
 )
 
 // row returns the pair's row, which is empty for an unknown pair.
@@ -65,6 +68,10 @@ func (p Pair) Advisory() bool { return p.row().divergence == alertsOnly }
 func (c *Cursor) HaltsOn(v Verdict) bool {
 	if v.Finding != Divergent {
 		return v.Finding.Stops()
+	}
+	if v.Pair.row().divergence == haltsIfCoreRequired {
+		_, disputed := c.Dispute() // the verdict may be older than the end of the dispute
+		return disputed && c.CoreRequired()
 	}
 	return v.Pair.row().divergence == haltsAnchoring
 }

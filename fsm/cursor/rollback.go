@@ -66,6 +66,7 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 	h := &c.heads
 	h.Applied, h.Sealed, h.Executed, h.Published = applied, n, min(h.Executed, n), min(h.Published, n)
 	h.Committed, h.Proven = min(h.Committed, n), min(h.Proven, n)
+	c.rollBackCore(n, at)
 	c.advance()
 	c.addAudit(at, AuditRollback, n, "",
 		fmt.Sprintf("from batch %d, sequence %d to %d: %s", rec.From, rec.AppliedFrom, applied, reason))

@@ -24,8 +24,10 @@ const (
 	SettingMaxTip
 	SettingMaxBlobFee
 	SettingDailyBudget
-	SettingLogLevel // an index of LogLevels
-	SettingRecords  // no file has this key
+	SettingLogLevel     // an index of LogLevels
+	SettingRecords      // no file has this key
+	SettingCoreRequired // 0 or 1
+	SettingCoreName     // a text
 )
 
 // MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
@@ -46,6 +48,8 @@ var settingRules = [...]struct {
 	SettingDailyBudget:     {"l1.daily_budget_gwei", 2, 0, math.MaxUint64},
 	SettingLogLevel:        {"log.level", 2, 0, 3},
 	SettingRecords:         {"state.max_records", 2, 1, MaxRecords},
+	SettingCoreRequired:    {"core.required", 3, 0, 1},
+	SettingCoreName:        {"core.name", 3, 1, MaxCoreName},
 }
 
 const lastSetting = Setting(len(settingRules) - 1)
@@ -67,7 +71,10 @@ func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }
 // Key returns the setting's key in a configuration.
 func (s Setting) Key() string { return settingRules[s].key }
 
-// Bounds returns the setting's smallest and largest value.
+// IsText reports whether the setting's value is a text, not a number.
+func (s Setting) IsText() bool { return s == SettingCoreName }
+
+// Bounds returns the setting's smallest and largest value; for a text, its length in bytes.
 func (s Setting) Bounds() (least, most uint64) { return settingRules[s].least, settingRules[s].most }
 
 // Configured states that an operator gave a setting a value, or with Unset took the value back.
@@ -75,12 +82,16 @@ type Configured struct {
 	Setting Setting
 	Value   uint64 // 0 with Unset
 	Unset   bool
+	Text    string // in place of Value if the setting is a text; empty with Unset
 }
 
 func (e *Configured) fields(c *codec) {
 	enum(c, &e.Setting, lastSetting)
 	c.uint(&e.Value)
 	c.flag(&e.Unset)
+	if e.Setting.IsText() {
+		c.text(&e.Text)
+	}
 }
 
 func (e Configured) since() uint32 {
@@ -95,13 +106,16 @@ func (e Configured) valid() bool {
 		return false
 	}
 	if e.Unset {
-		return e.Value == 0
+		return e.Value == 0 && e.Text == ""
 	}
 	least, most := e.Setting.Bounds()
-	return least <= e.Value && e.Value <= most
+	if n := uint64(len(e.Text)); e.Setting.IsText() {
+		return e.Value == 0 && least <= n && n <= most
+	}
+	return e.Text == "" && least <= e.Value && e.Value <= most
 }
 
-func (e Configured) apply(c *Cursor, _ Context) error {
+func (e Configured) apply(c *Cursor, at Context) error {
 	if !e.valid() {
 		return ErrMalformed
 	}
@@ -111,6 +125,7 @@ func (e Configured) apply(c *Cursor, _ Context) error {
 		slices.SortFunc(next, func(a, b Configured) int { return cmp.Compare(a.Setting, b.Setting) })
 	}
 	c.settings = next
+	c.settleCore(at)
 	return nil
 }
 
@@ -124,16 +139,20 @@ func (c *Cursor) Setting(s Setting, otherwise uint64) (value uint64, given bool)
 	return otherwise, false
 }
 
-// settings walks the last field of a cursor, which is absent if the list is empty.
-func (c *codec) settings(p *[]Configured) {
-	if c.w != nil && len(*p) == 0 || c.r != nil && (c.r.Err() != nil || c.r.Remaining() == 0) {
-		return
+// TextSetting is [Cursor.Setting] for a setting whose value is a text.
+func (c *Cursor) TextSetting(s Setting, otherwise string) (value string, given bool) {
+	if i := slices.IndexFunc(c.settings, func(e Configured) bool { return e.Setting == s }); i >= 0 {
+		return c.settings[i].Text, true
 	}
+	return otherwise, false
+}
+
+func (c *codec) settings(p *[]Configured) {
 	list(c, p, int(lastSetting), 3, func(c *codec, e *Configured) { e.fields(c) })
 	if c.r == nil {
 		return
 	}
-	canonical := len(*p) > 0
+	canonical := true
 	for i, e := range *p {
 		canonical = canonical && e.valid() && !e.Unset && (i == 0 || (*p)[i-1].Setting < e.Setting)
 	}

@@ -25,6 +25,11 @@ import (
 //	included nonce= block= [fork=]
 //	failed nonce= block= [fork= lost]  lost: none of the attempts consumed the nonce
 //	at-depth nonce=
+//	attest core= batch= [differs]      a trading core's statement
+//	set required= | name=              changes core.required or core.name
+//	lease [holder= ended confirmed=]   the sequencer's lease; free without a holder
+//	halt, resume [reconciled]          of anchoring, by an operator or by a reconciliation
+//	core                               the attested head, the core that counts, the verdict, and each core's statement
 //	show                               the anchors in flight, the next one, halts
 //	audit                              the newest entry of the audit trail
 //	digest                             pins the cursor's bytes, which replicas of different releases compare
@@ -37,7 +42,7 @@ func TestCursorStories(t *testing.T) {
 			if _, bad := cursor.Decode(w.c.Append(nil)); bad != nil {
 				d.Fatalf(t, "%v", bad)
 			}
-			same, h := bytes.Equal(uncounted(before), uncounted(w.c)), w.c.Heads()
+			same, h := bytes.Equal(cursor.Uncounted(before), cursor.Uncounted(w.c)), w.c.Heads()
 			switch {
 			case err != nil && (!same || w.c.Illegal() != before.Illegal()+1):
 				d.Fatalf(t, "a refusal must be counted and change nothing else: %v", err)
@@ -101,9 +106,50 @@ func (w *world) step(d *datadriven.TestData) (said string, err error) {
 	case "digest":
 		said = fmt.Sprintf("%x", w.c.Digest())
 	default:
-		d.Fatalf(w.t, "no step is called %s", d.Cmd)
+		return w.coreStep(d)
 	}
 	return said, err
+}
+
+func (w *world) coreStep(d *datadriven.TestData) (said string, err error) {
+	arg := func(name string) (n uint64) { d.MaybeScanArgs(w.t, name, &n); return n }
+	text := func(name string) (s string) { d.MaybeScanArgs(w.t, name, &s); return s }
+	switch d.Cmd {
+	case "attest":
+		ev := cursor.Attested{Core: text("core"), Batch: arg("batch"), Sealed: hash(1000 + arg("batch"))}
+		if d.HasArg("differs") {
+			ev.Stated.Orders++
+		}
+		err = w.apply(ev)
+	case "set":
+		ev := cursor.Configured{Setting: cursor.SettingCoreRequired, Value: arg("required")}
+		if d.HasArg("name") {
+			ev = cursor.Configured{Setting: cursor.SettingCoreName, Text: text("name")}
+		}
+		err = w.apply(ev)
+	case "lease":
+		w.c.FollowLease(text("holder"), d.HasArg("holder") && !d.HasArg("ended"), arg("confirmed"), w.at)
+	case "halt":
+		w.c.Halt(cursor.ScopeAnchoring, "maintenance", "resume", w.at)
+	case "resume":
+		cause := cursor.NeedsOperator
+		if d.HasArg("reconciled") {
+			cause = cursor.L1Differs
+		}
+		err = w.c.Resume(cursor.ScopeAnchoring, cause.Mark("why"), w.at)
+	case "core":
+		for _, a := range w.c.Attestations() {
+			said += fmt.Sprintf("\n%s at batch %d: equal %t", a.Core, a.Batch, a.Equal)
+		}
+	default:
+		d.Fatalf(w.t, "no step is called %s", d.Cmd)
+	}
+	verdict := "no verdict"
+	if v, ok := w.c.LastVerdict(cursor.LocalCore); ok {
+		verdict = fmt.Sprintf("%s at batch %d", v.Finding, v.Batch)
+	}
+	return fmt.Sprintf("attested %d by %q, %s, halted %t%s",
+		w.c.Heads().Attested, w.c.CountingCore(), verdict, w.c.Halted(cursor.ScopeAnchoring), said), err
 }
 
 func (w *world) show() string {

@@ -113,6 +113,9 @@ func (v Verdict) apply(c *Cursor, at Context) error {
 	if last, ok := c.LastVerdict(v.Pair); ok && last.Verdict == v {
 		return errRepeat
 	}
+	if _, disputed := c.Dispute(); v.Pair == LocalCore && (disputed || v.Finding.Stops() || !c.UsesCore()) {
+		return errRepeat // the check is out of date: only the rules in core.go begin and end a dispute, or the use of a core
+	}
 	c.setVerdict(v, at)
 	return nil
 }
@@ -137,8 +140,12 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	}
 	c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
 	if c.HaltsOn(v) {
-		c.halt(ScopeAnchoring, v.Pair.String()+" "+v.Finding.String()+": "+v.Detail, v.Exit(), at)
+		c.halt(ScopeAnchoring, v.haltReason(), v.Exit(), at)
 	}
+}
+
+func (v Verdict) haltReason() string {
+	return v.Pair.String() + " " + v.Finding.String() + ": " + v.Detail
 }
 
 func (v Verdict) since() uint32 { return v.Pair.row().since }

@@ -21,7 +21,7 @@ func positionProto(p fsm.Position) *pb.Position {
 func headsProto(h cursor.Heads) *pb.Heads {
 	return &pb.Heads{
 		Applied: h.Applied, Sealed: h.Sealed, Executed: h.Executed, Published: h.Published,
-		Committed: h.Committed, Proven: h.Proven, Finalized: h.Finalized,
+		Committed: h.Committed, Proven: h.Proven, Finalized: h.Finalized, Attested: h.Attested,
 	}
 }
 

@@ -239,6 +239,8 @@ func headBatch(h cursor.Heads, head pb.Head) (uint64, bool) {
 		return h.Proven, true
 	case pb.Head_HEAD_FINALIZED:
 		return h.Finalized, true
+	case pb.Head_HEAD_ATTESTED:
+		return h.Attested, true
 	default:
 		return 0, false
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -47,19 +48,27 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 
 // setting returns the value in force at this replica, and its source.
 func (a *adminService) setting(s cursor.Setting) *pb.Setting {
+	genesis, c := a.cfg.Machine.Status().Genesis, a.cfg.Machine.Cursor()
 	source := "genesis"
-	value, ofGenesis := GenesisSetting(a.cfg.Machine.Status().Genesis.Limits, s)
+	value, ofGenesis := GenesisSetting(genesis.Limits, s)
 	switch {
 	case s == cursor.SettingRecords:
 		value, source = cursor.MaxRecords, "default"
+	case s == cursor.SettingCoreRequired && genesis.CoreRequired:
+		value = 1
+	case s == cursor.SettingCoreRequired, s == cursor.SettingCoreName:
 	case !ofGenesis:
 		value, source = a.cfg.Settings[s], "file"
 	}
-	value, given := a.cfg.Machine.Cursor().Setting(s, value)
+	value, given := c.Setting(s, value)
 	if given {
 		source = "operator"
 	}
-	return &pb.Setting{Name: s.Key(), Value: SettingText(s, value), Source: source}
+	text := SettingText(s, value)
+	if s == cursor.SettingCoreName {
+		text, _ = c.TextSetting(s, cmp.Or(genesis.CoreName, cursor.NoCore))
+	}
+	return &pb.Setting{Name: s.Key(), Value: text, Source: source}
 }
 
 // GenesisSetting returns the value that the limits of a genesis have for a setting; ok is false if a genesis has none.
@@ -78,6 +87,8 @@ func SettingText(s cursor.Setting, value uint64) string {
 		return (time.Duration(value) * time.Millisecond).String()
 	case cursor.SettingLogLevel:
 		return cursor.LogLevels()[value]
+	case cursor.SettingCoreRequired:
+		return strconv.FormatBool(value == 1)
 	}
 	return strconv.FormatUint(value, 10)
 }
@@ -90,6 +101,9 @@ func settingValue(s cursor.Setting, text string) (value uint64, ok bool) {
 		return uint64(d.Milliseconds()), err == nil && d >= 0
 	case cursor.SettingLogLevel:
 		i := slices.Index(cursor.LogLevels(), text)
+		return uint64(i), i >= 0
+	case cursor.SettingCoreRequired:
+		i := slices.Index([]string{"false", "true"}, text)
 		return uint64(i), i >= 0
 	}
 	value, err := strconv.ParseUint(text, 10, 64)
@@ -108,11 +122,18 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 	if req.GetValue() == "" {
 		return cursor.Configured{Setting: s, Unset: true}, nil
 	}
+	least, most := s.Bounds()
+	if s.IsText() {
+		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkLength("value", req.GetValue(), int(least), int(most))
+	}
 	value, ok := settingValue(s, req.GetValue())
-	if least, most := s.Bounds(); !ok || value < least || value > most {
+	if !ok || value < least || value > most {
 		want := SettingText(s, least) + " to " + SettingText(s, most)
-		if s == cursor.SettingLogLevel {
+		switch s { //nolint:exhaustive // the others are ranges
+		case cursor.SettingLogLevel:
 			want = "one of " + strings.Join(cursor.LogLevels(), ", ")
+		case cursor.SettingCoreRequired:
+			want = "true or false"
 		}
 		return cursor.Configured{}, &wire.FieldError{Field: "value", Problem: fmt.Sprintf("is %q; %s must be %s", req.GetValue(), s.Key(), want)}
 	}

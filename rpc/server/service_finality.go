@@ -268,8 +268,11 @@ func furthestHead(h cursor.Heads, n uint64) pb.Head {
 }
 
 // reached reports whether the subject of f has reached a head. A transition in a finalized batch of unknown number has
-// reached all.
+// reached all but the attested head, which may be behind the finalized one.
 func reached(h cursor.Heads, head pb.Head, f *pb.Finality) bool {
+	if head == pb.Head_HEAD_ATTESTED && f.GetHead() == pb.Head_HEAD_FINALIZED {
+		return h.Attested >= cmp.Or(f.GetBatch(), h.Finalized, 1)
+	}
 	if head == pb.Head_HEAD_APPLIED || f.GetHead() == pb.Head_HEAD_FINALIZED {
 		return f.GetHead() != pb.Head_HEAD_UNSPECIFIED
 	}

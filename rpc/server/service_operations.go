@@ -82,6 +82,8 @@ func parseUntil(h pb.Head) (manager.Head, error) {
 		return manager.HeadSealed, nil
 	case pb.Head_HEAD_EXECUTED:
 		return manager.HeadExecuted, nil
+	case pb.Head_HEAD_ATTESTED:
+		return manager.HeadAttested, nil
 	case pb.Head_HEAD_PUBLISHED:
 		return manager.HeadPublished, nil
 	case pb.Head_HEAD_PROVEN:
@@ -105,7 +107,7 @@ func operationError(err error) error {
 	case errors.Is(err, manager.ErrNotLeading):
 		return fail(wire.ReasonNotLeader, "%v", err)
 	case blocked, errors.Is(err, manager.ErrNotAnchoring), errors.Is(err, manager.ErrReconcileStopped), errors.Is(err, cursor.ErrReconciling),
-		errors.Is(err, manager.ErrSuperseded):
+		errors.Is(err, manager.ErrSuperseded), errors.Is(err, manager.ErrNoCore):
 		return fail(wire.ReasonRefused, "%v", err)
 	default:
 		return err

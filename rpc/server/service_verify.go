@@ -253,12 +253,18 @@ func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.La
 	resp := &pb.LayersResponse{
 		Heads: headsProto(heads), ProofPolicy: v.cfg.ProofPolicy, Position: positionProto(v.cfg.Machine.Position()),
 		L1Latest: blockProto(follow.Latest), L1Safe: blockProto(follow.Safe), L1Finalized: blockProto(follow.Finalized),
-		L1Configured: v.cfg.L1 != nil,
+		L1Configured: v.cfg.L1 != nil, Cores: coreProto(c),
 	}
-	for h := pb.Head_HEAD_EXECUTED; h <= pb.Head_HEAD_FINALIZED; h++ {
+	lagging := []pb.Head{
+		pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
+	}
+	if c.UsesCore() {
+		lagging = append(lagging, pb.Head_HEAD_ATTESTED)
+	}
+	for _, h := range lagging {
 		at, _ := headBatch(heads, h)
 		l := &pb.Lag{Head: h, Batches: heads.Sealed - min(heads.Sealed, at)}
-		if rec, ok := c.Batch(at + 1); ok && l.GetBatches() > 0 {
+		if rec, ok := c.OldestAbove(at); ok && l.GetBatches() > 0 {
 			l.AgeMs = max(0, time.Now().UnixMilli()-rec.SealedMs)
 		}
 		resp.Lags = append(resp.Lags, l)

@@ -84,7 +84,8 @@ func (l *headLog) add(e fsm.HeadsMoved, rolledBack bool) {
 // movedBack reports whether a head is lower than before.
 func movedBack(now, before cursor.Heads) bool {
 	return now.Sealed < before.Sealed || now.Executed < before.Executed || now.Published < before.Published ||
-		now.Committed < before.Committed || now.Proven < before.Proven || now.Finalized < before.Finalized
+		now.Committed < before.Committed || now.Proven < before.Proven || now.Finalized < before.Finalized ||
+		now.Attested < before.Attested
 }
 
 // start returns the place where a watcher begins: after its mark if the later changes are kept, or else with the

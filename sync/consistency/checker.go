@@ -6,6 +6,7 @@ package consistency
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -127,6 +128,11 @@ func (c *Checker) Check(ctx context.Context) Report {
 	if c.config.Replicas != nil {
 		report.Verdicts = append(report.Verdicts, c.checkReplicas(cur))
 	}
+	if cur.UsesCore() {
+		report.Verdicts = append(report.Verdicts, c.checkCore(cur))
+	} else {
+		delete(c.moved, cursor.LocalCore)
+	}
 	slices.SortFunc(report.Verdicts, func(a, b cursor.Verdict) int { return cmp.Compare(a.Pair, b.Pair) })
 	report.Took = time.Since(start)
 	return report
@@ -149,6 +155,23 @@ func (c *Checker) checkZKVM(cur *cursor.Cursor) cursor.Verdict {
 	}
 	return c.lag(cursor.LocalZKVM, "executed", heads.Executed, heads.Sealed)
 }
+
+// checkCore judges the trading core's attestations, which the cursor has compared.
+func (c *Checker) checkCore(cur *cursor.Cursor) cursor.Verdict {
+	if v, disputed := cur.Dispute(); disputed {
+		return v
+	}
+	heads := cur.Heads()
+	switch core := cur.CountingCore(); {
+	case core == "":
+		return unknown(cursor.LocalCore, heads.Attested, cursor.CauseUnreachable, errNoCore)
+	case heads.Attested == 0 && heads.Sealed > 0:
+		return unknown(cursor.LocalCore, 0, cursor.CauseUnreachable, fmt.Errorf("core %s has attested no batch", core))
+	}
+	return c.lag(cursor.LocalCore, "attested", heads.Attested, heads.Sealed)
+}
+
+var errNoCore = errors.New("a trading core is required, but none holds the lease and core.name names none")
 
 // checkReplicas compares the roots that the replicas reported with the recorded ones.
 func (c *Checker) checkReplicas(cur *cursor.Cursor) cursor.Verdict {

@@ -5,9 +5,10 @@
 //	worst := checker.Check(ctx).Worst()
 //	worst.Finding.Stops() // true if two layers contradict each other
 //
-// A [Checker] reads the replica's sealed batches and cursor, the zkVM's statements in the cursor, the contract on L1, the DA
-// providers and the roots that the other replicas reported. [Watch] runs it at every interval and soon after events. An
-// [Auditor] compares the leader's record of L1 with this replica's own endpoints.
+// A [Checker] reads the replica's sealed batches and cursor, the statements of the zkVM and the trading core in the
+// cursor, the contract on L1, the DA providers and the roots that the other replicas reported. [Watch] runs it at every
+// interval and soon after events. An [Auditor] compares the leader's record of L1 with this replica's own
+// endpoints.
 //
 // # Duties of the caller
 //
@@ -23,7 +24,8 @@
 //   - lagging: one layer is behind by more than [Tolerance] allows; lag within it is consistent;
 //   - stalled: one layer is behind, however little, and its head has not moved for [Tolerance].Blocks L1 blocks;
 //   - missing: no DA provider gives the payload; wrong bytes are absent bytes;
-//   - divergent: two layers state different roots or header hashes for the same batch. There is no tolerance for it;
+//   - divergent: two layers state different roots, header hashes or checksums for the same batch. There is no tolerance
+//     for it;
 //   - foreign: the contract holds a batch that this cluster never sealed;
 //   - reverted: the contract no longer holds a batch that was committed at depth;
 //   - unknown: a layer could not be read. It says nothing about the batches. A chain that moves while it is read, or

@@ -284,7 +284,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	cur := a.parts.Machine.Cursor()
 	heads := cur.Heads()
 	first, limit := cur.NextAnchor(cursor.Commit)
-	last := min(heads.Executed, heads.Published, limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
+	last := min(heads.Executed, heads.Published, cur.Anchorable(), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
 	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) {
 		return false, nil
 	}
@@ -330,7 +330,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
 	cur := a.parts.Machine.Cursor()
 	first, limit := cur.NextAnchor(cursor.Verify)
-	last := min(cur.Heads().Committed, limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
+	last := min(cur.Heads().Committed, cur.Anchorable(), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
 	if first > last || a.verifies.Free() == 0 {
 		return false, nil
 	}

@@ -46,13 +46,14 @@ const (
 	HeadCommitted Head = "committed"
 	HeadProven    Head = "proven"
 	HeadFinalized Head = "finalized"
+	HeadAttested  Head = "attested"
 )
 
 // of returns how far the head has come; false if there is no such head.
 func (h Head) of(heads cursor.Heads) (batch uint64, ok bool) {
 	batch, ok = map[Head]uint64{
 		HeadSealed: heads.Sealed, HeadExecuted: heads.Executed, HeadPublished: heads.Published,
-		HeadCommitted: heads.Committed, HeadProven: heads.Proven, HeadFinalized: heads.Finalized,
+		HeadCommitted: heads.Committed, HeadProven: heads.Proven, HeadFinalized: heads.Finalized, HeadAttested: heads.Attested,
 	}[h]
 	return batch, ok
 }
@@ -74,6 +75,9 @@ func (e *BlockedError) Error() string {
 // ErrNotLeading says that this replica runs no duties.
 var ErrNotLeading = errors.New("this replica does not lead")
 
+// ErrNoCore says that an operation waits for a trading core, and no core's attestations count.
+var ErrNoCore = errors.New("no trading core holds the lease, and core.name names none")
+
 // Synchronize seals the open batch and waits until a head covers everything that was accepted before the call. The duties
 // bring the layers there. A *BlockedError says that a halt stands in the way.
 func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress) (cursor.Heads, error) {
@@ -85,6 +89,9 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 	}
 	if m.l1 == nil && (until == HeadCommitted || until == HeadProven || until == HeadFinalized) {
 		return cursor.Heads{}, fmt.Errorf("%w: without an L1 no batch is ever %s; wait for published instead", ErrNotAnchoring, until)
+	}
+	if until == HeadAttested && m.parts.Machine.Cursor().CountingCore() == "" {
+		return cursor.Heads{}, fmt.Errorf("no batch can be attested: %w", ErrNoCore)
 	}
 	target, err := m.sealer.sealNow(ctx)
 	if err != nil {
@@ -101,8 +108,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 		}
 		if heads != told {
 			told = heads
-			progress.tell(string(until), at, target, "sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
-				heads.Sealed, heads.Executed, heads.Published, heads.Committed, heads.Proven, heads.Finalized)
+			progress.tell(string(until), at, target, "%s", describeHeads(cur))
 		}
 		if blocked(cur, until, target) {
 			return heads, &BlockedError{Heads: heads, Halts: cur.Halts()}
@@ -111,6 +117,19 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 			return heads, context.Cause(ctx)
 		}
 	}
+}
+
+func describeHeads(cur *cursor.Cursor) string {
+	h := cur.Heads()
+	text := fmt.Sprintf("sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
+		h.Sealed, h.Executed, h.Published, h.Committed, h.Proven, h.Finalized)
+	if cur.UsesCore() {
+		text += fmt.Sprintf(", attested %d", h.Attested)
+	}
+	if cur.Anchorable() < h.Sealed {
+		text += " (anchoring waits for the trading core)"
+	}
+	return text
 }
 
 // blocked says whether a head cannot reach a batch until an operator acts.
@@ -124,6 +143,9 @@ func blocked(cur *cursor.Cursor, until Head, target uint64) bool {
 		return cur.Halted(command.ScopeAnchoring) && slices.ContainsFunc(next.Reports, func(r cursor.Report) bool {
 			return r.Root != next.Root && !cur.Quarantined(r.Node)
 		})
+	case until == HeadAttested: // the head stalls during a dispute, and only an operator ends one that halts
+		dispute, _ := cur.Dispute()
+		return cur.HaltsOn(dispute)
 	case until == HeadExecuted:
 		next, _ := cur.Batch(heads.Executed + 1)
 		return givenUp(cur, next)

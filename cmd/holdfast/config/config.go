@@ -28,6 +28,7 @@ type Config struct {
 	Checkpoints Checkpoints `yaml:"checkpoints"`
 	Recovery    Recovery    `yaml:"recovery"`
 	ZKVM        ZKVM        `yaml:"zkvm"`
+	Core        Core        `yaml:"core"`
 	Risk        Risk        `yaml:"risk"`
 	Log         Log         `yaml:"log"`
 	Traces      Traces      `yaml:"traces"`
@@ -374,6 +375,15 @@ type Program struct {
 	Version uint32 `yaml:"version"`
 	// Key is the hash of the verifying key, or the image id: 0x and 64 hex digits.
 	Key string `yaml:"key"`
+}
+
+// Core says how the sequencer's trading core takes part in the comparison of layers. It needs minimum version 3.
+type Core struct {
+	// Required makes anchoring wait until the core has attested a batch, and halts anchoring if the core's checksums differ.
+	// While no core attests, withdrawals wait too. Without it a difference is only reported.
+	Required bool `yaml:"required" replicated:"true"`
+	// Name is the core whose attestations count while nobody holds the lease, at most 64 bytes; empty or "none" for no core.
+	Name string `yaml:"name" replicated:"true"`
 }
 
 // Risk holds settings that are risky and must be chosen explicitly.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
@@ -34,6 +35,9 @@ func (c *Config) Validate() error {
 	v.oneOf("log.format", c.Log.Format, "text", "json")
 	c.validateZKVM(v)
 	c.validateTraces(v)
+	if n := len(c.Core.Name); n > cursor.MaxCoreName {
+		v.fault("core.name", fmt.Sprintf("has %d bytes; must have at most %d", n, cursor.MaxCoreName))
+	}
 	if c.Risk.ShallowDeposits != (c.Risk.DepositDepth > 0) {
 		v.fault("risk.deposit_depth", "must be above 0 if risk.shallow_deposits is true, and 0 if not")
 	}

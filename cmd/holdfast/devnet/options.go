@@ -54,6 +54,9 @@ type Options struct {
 	Profiles        bool          // replicas serve Go's profiles over HTTP
 	Origins         []string      // the value of http.allow_origins
 
+	// CoreSettings are the values of core.required and core.name with which the cluster begins.
+	CoreSettings config.Core
+
 	Logger *slog.Logger
 	// Ready is called once, before the flow begins; nil for none. With it the replicas serve HTTP on the usual ports.
 	Ready func(*Opening)

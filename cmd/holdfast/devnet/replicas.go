@@ -106,7 +106,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		if c.ZKVM.Executor = cmp.Or(o.Executor, c.ZKVM.Executor); c.ZKVM.Executor == config.ExecutorRun {
 			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
 		}
-		c.ZKVM.Proofs = cmp.Or(o.Proofs, c.ZKVM.Proofs)
+		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.CoreSettings
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}

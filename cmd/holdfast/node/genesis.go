@@ -30,6 +30,7 @@ func Genesis(cfg *config.Config) command.Genesis {
 			RecentVersions:  uint32(cfg.Versions.Recent), RetainedBytes: cfg.Versions.MaxBytes,
 		},
 		DepositDepth: cfg.Risk.DepositDepth, MinVersion: fsm.Version,
+		CoreRequired: cfg.Core.Required, CoreName: cfg.Core.Name,
 	}
 }
 

@@ -55,6 +55,12 @@ func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 	differs("versions.recent", uint32(cfg.Versions.Recent), genesis.Limits.RecentVersions)
 	differs("versions.max_bytes", cfg.Versions.MaxBytes, genesis.Limits.RetainedBytes)
 	differs("risk.deposit_depth", cfg.Risk.DepositDepth, genesis.DepositDepth)
+	if _, given := m.Cursor().Setting(cursor.SettingCoreRequired, 0); !given || cfg.Core.Required {
+		differs("core.required", cfg.Core.Required, m.Cursor().CoreRequired())
+	}
+	if name, given := m.Cursor().TextSetting(cursor.SettingCoreName, genesis.CoreName); !given || cfg.Core.Name != "" {
+		differs("core.name", cfg.Core.Name, name)
+	}
 	configured, defaults := cfg.Settings(), standard.Settings()
 	for _, s := range cursor.Settings() {
 		begun, ofGenesis := server.GenesisSetting(genesis.Limits, s)

@@ -932,7 +932,9 @@ type AttestRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the core, 1 to 64 bytes.
 	Core string `protobuf:"bytes,1,opt,name=core,proto3" json:"core,omitempty"`
-	// Header hash of the batch, from the stream's Sealed. A batch that a rollback removed gives NOT_FOUND.
+	// Header hash of the batch, from the stream's Sealed. A batch that a rollback removed gives NOT_FOUND. So does one that
+	// cannot be compared any more: a final one that is no longer retained, or one from before minimum version 3. Continue
+	// with the next batch then.
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	// Checksums of the core's own state at the end of the batch.
 	Checksums     *Checksums `protobuf:"bytes,3,opt,name=checksums,proto3" json:"checksums,omitempty"`
@@ -998,8 +1000,8 @@ type AttestResponse struct {
 	Equal bool `protobuf:"varint,1,opt,name=equal,proto3" json:"equal,omitempty"`
 	// Holdfast's checksums at the end of the batch.
 	Checksums *Checksums `protobuf:"bytes,2,opt,name=checksums,proto3" json:"checksums,omitempty"`
-	// Whether the statement counts for the head attested. It does if the core holds the lease, or is the core that the
-	// cluster's settings name. Other cores are only reported.
+	// Whether the statement counts for the head attested. One core counts: the holder of the lease, or else the core that
+	// the setting core.name names, or else the last holder of a lease that has ended. Other cores are only reported.
 	Counted bool `protobuf:"varint,3,opt,name=counted,proto3" json:"counted,omitempty"`
 	// Name of the leader that handled the call.
 	Leader        string `protobuf:"bytes,4,opt,name=leader,proto3" json:"leader,omitempty"`

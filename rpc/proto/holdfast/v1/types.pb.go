@@ -573,6 +573,9 @@ const (
 	// Executed locally and replicated, possibly not sealed yet. Only for waits and their answers: use LINEARIZABLE to read
 	// this state. Proofs exist only at sealed batches.
 	Head_HEAD_APPLIED Head = 7
+	// Newest batch whose checksums the trading core stated as well. The heads on L1 wait for it only with core.required, so
+	// no answer gives it as the furthest head of a batch.
+	Head_HEAD_ATTESTED Head = 8
 )
 
 // Enum value maps for Head.
@@ -586,6 +589,7 @@ var (
 		5: "HEAD_PROVEN",
 		6: "HEAD_FINALIZED",
 		7: "HEAD_APPLIED",
+		8: "HEAD_ATTESTED",
 	}
 	Head_value = map[string]int32{
 		"HEAD_UNSPECIFIED": 0,
@@ -596,6 +600,7 @@ var (
 		"HEAD_PROVEN":      5,
 		"HEAD_FINALIZED":   6,
 		"HEAD_APPLIED":     7,
+		"HEAD_ATTESTED":    8,
 	}
 )
 
@@ -2887,7 +2892,9 @@ type Heads struct {
 	// Newest proven batch.
 	Proven uint64 `protobuf:"varint,6,opt,name=proven,proto3" json:"proven,omitempty"`
 	// Newest finalized batch.
-	Finalized     uint64 `protobuf:"varint,7,opt,name=finalized,proto3" json:"finalized,omitempty"`
+	Finalized uint64 `protobuf:"varint,7,opt,name=finalized,proto3" json:"finalized,omitempty"`
+	// Newest attested batch; 0 if no trading core has attested one.
+	Attested      uint64 `protobuf:"varint,8,opt,name=attested,proto3" json:"attested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2967,6 +2974,13 @@ func (x *Heads) GetProven() uint64 {
 func (x *Heads) GetFinalized() uint64 {
 	if x != nil {
 		return x.Finalized
+	}
+	return 0
+}
+
+func (x *Heads) GetAttested() uint64 {
+	if x != nil {
+		return x.Attested
 	}
 	return 0
 }
@@ -3242,7 +3256,7 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x04head\x18\x04 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\x12\x14\n" +
 	"\x05batch\x18\x05 \x01(\x04R\x05batch\x12\x1d\n" +
 	"\n" +
-	"with_proof\x18\x06 \x01(\bR\twithProof\"\xc7\x01\n" +
+	"with_proof\x18\x06 \x01(\bR\twithProof\"\xe3\x01\n" +
 	"\x05Heads\x12\x18\n" +
 	"\aapplied\x18\x01 \x01(\x04R\aapplied\x12\x16\n" +
 	"\x06sealed\x18\x02 \x01(\x04R\x06sealed\x12\x1a\n" +
@@ -3250,7 +3264,8 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\tpublished\x18\x04 \x01(\x04R\tpublished\x12\x1c\n" +
 	"\tcommitted\x18\x05 \x01(\x04R\tcommitted\x12\x16\n" +
 	"\x06proven\x18\x06 \x01(\x04R\x06proven\x12\x1c\n" +
-	"\tfinalized\x18\a \x01(\x04R\tfinalized\"\xa7\x01\n" +
+	"\tfinalized\x18\a \x01(\x04R\tfinalized\x12\x1a\n" +
+	"\battested\x18\b \x01(\x04R\battested\"\xa7\x01\n" +
 	"\x05Proof\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.holdfast.v1.ProofKindR\x04kind\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x12\n" +
@@ -3312,7 +3327,7 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x18CONSISTENCY_LINEARIZABLE\x10\x01\x12\x17\n" +
 	"\x13CONSISTENCY_BOUNDED\x10\x02\x12\x15\n" +
 	"\x11CONSISTENCY_LOCAL\x10\x03\x12\x18\n" +
-	"\x14CONSISTENCY_ANCHORED\x10\x04*\x9f\x01\n" +
+	"\x14CONSISTENCY_ANCHORED\x10\x04*\xb2\x01\n" +
 	"\x04Head\x12\x14\n" +
 	"\x10HEAD_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vHEAD_SEALED\x10\x01\x12\x11\n" +
@@ -3321,7 +3336,8 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x0eHEAD_COMMITTED\x10\x04\x12\x0f\n" +
 	"\vHEAD_PROVEN\x10\x05\x12\x12\n" +
 	"\x0eHEAD_FINALIZED\x10\x06\x12\x10\n" +
-	"\fHEAD_APPLIED\x10\a*j\n" +
+	"\fHEAD_APPLIED\x10\a\x12\x11\n" +
+	"\rHEAD_ATTESTED\x10\b*j\n" +
 	"\tProofKind\x12\x1a\n" +
 	"\x16PROOF_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11PROOF_KIND_SINGLE\x10\x01\x12\x14\n" +

@@ -1457,7 +1457,7 @@ type LayersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The heads.
 	Heads *Heads `protobuf:"bytes,1,opt,name=heads,proto3" json:"heads,omitempty"`
-	// The lag of each head behind sealed.
+	// The lag of each head behind sealed. The attested head comes last, and only if the cluster uses a trading core.
 	Lags []*Lag `protobuf:"bytes,2,rep,name=lags,proto3" json:"lags,omitempty"`
 	// Newest L1 block followed.
 	L1Latest *BlockRef `protobuf:"bytes,3,opt,name=l1_latest,json=l1Latest,proto3" json:"l1_latest,omitempty"`
@@ -1472,7 +1472,9 @@ type LayersResponse struct {
 	// State they were read from.
 	Position *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
 	// Whether this replica is configured with an L1. Until the cluster has reached that L1, the three blocks are 0.
-	L1Configured  bool `protobuf:"varint,9,opt,name=l1_configured,json=l1Configured,proto3" json:"l1_configured,omitempty"`
+	L1Configured bool `protobuf:"varint,9,opt,name=l1_configured,json=l1Configured,proto3" json:"l1_configured,omitempty"`
+	// The trading cores; absent if none is required and none has attested.
+	Cores         *Cores `protobuf:"bytes,10,opt,name=cores,proto3" json:"cores,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1570,6 +1572,150 @@ func (x *LayersResponse) GetL1Configured() bool {
 	return false
 }
 
+func (x *LayersResponse) GetCores() *Cores {
+	if x != nil {
+		return x.Cores
+	}
+	return nil
+}
+
+// Cores describes the trading cores that attest batches.
+type Cores struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether a batch is anchored only once it is attested: the setting core.required.
+	Required bool `protobuf:"varint,1,opt,name=required,proto3" json:"required,omitempty"`
+	// Name of the core whose attestations move the attested head; empty if there is none.
+	Counted string `protobuf:"bytes,2,opt,name=counted,proto3" json:"counted,omitempty"`
+	// The newest attestation of each core, standbys included, sorted by name. At most 16 are kept.
+	Attestations  []*Attestation `protobuf:"bytes,3,rep,name=attestations,proto3" json:"attestations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Cores) Reset() {
+	*x = Cores{}
+	mi := &file_holdfast_v1_verify_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Cores) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Cores) ProtoMessage() {}
+
+func (x *Cores) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_verify_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Cores.ProtoReflect.Descriptor instead.
+func (*Cores) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *Cores) GetRequired() bool {
+	if x != nil {
+		return x.Required
+	}
+	return false
+}
+
+func (x *Cores) GetCounted() string {
+	if x != nil {
+		return x.Counted
+	}
+	return ""
+}
+
+func (x *Cores) GetAttestations() []*Attestation {
+	if x != nil {
+		return x.Attestations
+	}
+	return nil
+}
+
+// Attestation is the result of a core's newest call of Attest.
+type Attestation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Name of the core.
+	Core string `protobuf:"bytes,1,opt,name=core,proto3" json:"core,omitempty"`
+	// The batch.
+	Batch uint64 `protobuf:"varint,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	// Whether its checksums were equal to Holdfast's.
+	Equal bool `protobuf:"varint,3,opt,name=equal,proto3" json:"equal,omitempty"`
+	// When it was recorded, by the log's clock.
+	TimeMs        int64 `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Attestation) Reset() {
+	*x = Attestation{}
+	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Attestation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Attestation) ProtoMessage() {}
+
+func (x *Attestation) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Attestation.ProtoReflect.Descriptor instead.
+func (*Attestation) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Attestation) GetCore() string {
+	if x != nil {
+		return x.Core
+	}
+	return ""
+}
+
+func (x *Attestation) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+func (x *Attestation) GetEqual() bool {
+	if x != nil {
+		return x.Equal
+	}
+	return false
+}
+
+func (x *Attestation) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
 // Withdrawal is one recorded withdrawal.
 type Withdrawal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1591,7 +1737,7 @@ type Withdrawal struct {
 
 func (x *Withdrawal) Reset() {
 	*x = Withdrawal{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[19]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +1749,7 @@ func (x *Withdrawal) String() string {
 func (*Withdrawal) ProtoMessage() {}
 
 func (x *Withdrawal) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[19]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1762,7 @@ func (x *Withdrawal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Withdrawal.ProtoReflect.Descriptor instead.
 func (*Withdrawal) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Withdrawal) GetIndex() uint64 {
@@ -1676,7 +1822,7 @@ type ListWithdrawalsRequest struct {
 
 func (x *ListWithdrawalsRequest) Reset() {
 	*x = ListWithdrawalsRequest{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1688,7 +1834,7 @@ func (x *ListWithdrawalsRequest) String() string {
 func (*ListWithdrawalsRequest) ProtoMessage() {}
 
 func (x *ListWithdrawalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[20]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1701,7 +1847,7 @@ func (x *ListWithdrawalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWithdrawalsRequest.ProtoReflect.Descriptor instead.
 func (*ListWithdrawalsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListWithdrawalsRequest) GetAddress() []byte {
@@ -1738,7 +1884,7 @@ type ListWithdrawalsResponse struct {
 
 func (x *ListWithdrawalsResponse) Reset() {
 	*x = ListWithdrawalsResponse{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1896,7 @@ func (x *ListWithdrawalsResponse) String() string {
 func (*ListWithdrawalsResponse) ProtoMessage() {}
 
 func (x *ListWithdrawalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[21]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1909,7 @@ func (x *ListWithdrawalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWithdrawalsResponse.ProtoReflect.Descriptor instead.
 func (*ListWithdrawalsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListWithdrawalsResponse) GetWithdrawals() []*Withdrawal {
@@ -1793,7 +1939,7 @@ type ProveWithdrawalRequest struct {
 
 func (x *ProveWithdrawalRequest) Reset() {
 	*x = ProveWithdrawalRequest{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1951,7 @@ func (x *ProveWithdrawalRequest) String() string {
 func (*ProveWithdrawalRequest) ProtoMessage() {}
 
 func (x *ProveWithdrawalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[22]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1964,7 @@ func (x *ProveWithdrawalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProveWithdrawalRequest.ProtoReflect.Descriptor instead.
 func (*ProveWithdrawalRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ProveWithdrawalRequest) GetIndex() uint64 {
@@ -1853,7 +1999,7 @@ type ProveWithdrawalResponse struct {
 
 func (x *ProveWithdrawalResponse) Reset() {
 	*x = ProveWithdrawalResponse{}
-	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1865,7 +2011,7 @@ func (x *ProveWithdrawalResponse) String() string {
 func (*ProveWithdrawalResponse) ProtoMessage() {}
 
 func (x *ProveWithdrawalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_verify_proto_msgTypes[23]
+	mi := &file_holdfast_v1_verify_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1878,7 +2024,7 @@ func (x *ProveWithdrawalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProveWithdrawalResponse.ProtoReflect.Descriptor instead.
 func (*ProveWithdrawalResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_verify_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ProveWithdrawalResponse) GetWithdrawal() *Withdrawal {
@@ -2013,7 +2159,7 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"last_batch\x18\x03 \x01(\x04R\tlastBatch\x12\x14\n" +
 	"\x05nonce\x18\x04 \x01(\x04R\x05nonce\x12\x17\n" +
 	"\atx_hash\x18\x05 \x01(\fR\x06txHash\x12\x14\n" +
-	"\x05block\x18\x06 \x01(\x04R\x05block\"\xa8\x03\n" +
+	"\x05block\x18\x06 \x01(\x04R\x05block\"\xd2\x03\n" +
 	"\x0eLayersResponse\x12(\n" +
 	"\x05heads\x18\x01 \x01(\v2\x12.holdfast.v1.HeadsR\x05heads\x12$\n" +
 	"\x04lags\x18\x02 \x03(\v2\x10.holdfast.v1.LagR\x04lags\x122\n" +
@@ -2023,7 +2169,18 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\aanchors\x18\x06 \x03(\v2\x13.holdfast.v1.AnchorR\aanchors\x12!\n" +
 	"\fproof_policy\x18\a \x01(\tR\vproofPolicy\x121\n" +
 	"\bposition\x18\b \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12#\n" +
-	"\rl1_configured\x18\t \x01(\bR\fl1Configured\"\xa7\x01\n" +
+	"\rl1_configured\x18\t \x01(\bR\fl1Configured\x12(\n" +
+	"\x05cores\x18\n" +
+	" \x01(\v2\x12.holdfast.v1.CoresR\x05cores\"{\n" +
+	"\x05Cores\x12\x1a\n" +
+	"\brequired\x18\x01 \x01(\bR\brequired\x12\x18\n" +
+	"\acounted\x18\x02 \x01(\tR\acounted\x12<\n" +
+	"\fattestations\x18\x03 \x03(\v2\x18.holdfast.v1.AttestationR\fattestations\"f\n" +
+	"\vAttestation\x12\x12\n" +
+	"\x04core\x18\x01 \x01(\tR\x04core\x12\x14\n" +
+	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x14\n" +
+	"\x05equal\x18\x03 \x01(\bR\x05equal\x12\x17\n" +
+	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"\xa7\x01\n" +
 	"\n" +
 	"Withdrawal\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
@@ -2081,7 +2238,7 @@ func file_holdfast_v1_verify_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_verify_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_holdfast_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_holdfast_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_holdfast_v1_verify_proto_goTypes = []any{
 	(VerdictKind)(0),                // 0: holdfast.v1.VerdictKind
 	(*RecordKey)(nil),               // 1: holdfast.v1.RecordKey
@@ -2103,65 +2260,69 @@ var file_holdfast_v1_verify_proto_goTypes = []any{
 	(*Lag)(nil),                     // 17: holdfast.v1.Lag
 	(*Anchor)(nil),                  // 18: holdfast.v1.Anchor
 	(*LayersResponse)(nil),          // 19: holdfast.v1.LayersResponse
-	(*Withdrawal)(nil),              // 20: holdfast.v1.Withdrawal
-	(*ListWithdrawalsRequest)(nil),  // 21: holdfast.v1.ListWithdrawalsRequest
-	(*ListWithdrawalsResponse)(nil), // 22: holdfast.v1.ListWithdrawalsResponse
-	(*ProveWithdrawalRequest)(nil),  // 23: holdfast.v1.ProveWithdrawalRequest
-	(*ProveWithdrawalResponse)(nil), // 24: holdfast.v1.ProveWithdrawalResponse
-	(Side)(0),                       // 25: holdfast.v1.Side
-	(Head)(0),                       // 26: holdfast.v1.Head
-	(*Proof)(nil),                   // 27: holdfast.v1.Proof
-	(*Position)(nil),                // 28: holdfast.v1.Position
-	(*Heads)(nil),                   // 29: holdfast.v1.Heads
+	(*Cores)(nil),                   // 20: holdfast.v1.Cores
+	(*Attestation)(nil),             // 21: holdfast.v1.Attestation
+	(*Withdrawal)(nil),              // 22: holdfast.v1.Withdrawal
+	(*ListWithdrawalsRequest)(nil),  // 23: holdfast.v1.ListWithdrawalsRequest
+	(*ListWithdrawalsResponse)(nil), // 24: holdfast.v1.ListWithdrawalsResponse
+	(*ProveWithdrawalRequest)(nil),  // 25: holdfast.v1.ProveWithdrawalRequest
+	(*ProveWithdrawalResponse)(nil), // 26: holdfast.v1.ProveWithdrawalResponse
+	(Side)(0),                       // 27: holdfast.v1.Side
+	(Head)(0),                       // 28: holdfast.v1.Head
+	(*Proof)(nil),                   // 29: holdfast.v1.Proof
+	(*Position)(nil),                // 30: holdfast.v1.Position
+	(*Heads)(nil),                   // 31: holdfast.v1.Heads
 }
 var file_holdfast_v1_verify_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.RecordKey.balance:type_name -> holdfast.v1.BalanceKey
 	3,  // 1: holdfast.v1.RecordKey.order:type_name -> holdfast.v1.OrderKey
-	25, // 2: holdfast.v1.OrderKey.side:type_name -> holdfast.v1.Side
-	26, // 3: holdfast.v1.ProveRequest.head:type_name -> holdfast.v1.Head
+	27, // 2: holdfast.v1.OrderKey.side:type_name -> holdfast.v1.Side
+	28, // 3: holdfast.v1.ProveRequest.head:type_name -> holdfast.v1.Head
 	1,  // 4: holdfast.v1.ProveRequest.keys:type_name -> holdfast.v1.RecordKey
 	4,  // 5: holdfast.v1.ProveRequest.range:type_name -> holdfast.v1.KeyRange
-	27, // 6: holdfast.v1.ProveResponse.proof:type_name -> holdfast.v1.Proof
-	28, // 7: holdfast.v1.ProveResponse.position:type_name -> holdfast.v1.Position
-	27, // 8: holdfast.v1.VerifyProofRequest.proof:type_name -> holdfast.v1.Proof
+	29, // 6: holdfast.v1.ProveResponse.proof:type_name -> holdfast.v1.Proof
+	30, // 7: holdfast.v1.ProveResponse.position:type_name -> holdfast.v1.Position
+	29, // 8: holdfast.v1.VerifyProofRequest.proof:type_name -> holdfast.v1.Proof
 	8,  // 9: holdfast.v1.VerifyProofResponse.records:type_name -> holdfast.v1.ProvenRecord
-	28, // 10: holdfast.v1.VerifyProofResponse.position:type_name -> holdfast.v1.Position
-	28, // 11: holdfast.v1.VerifyAnchorResponse.position:type_name -> holdfast.v1.Position
+	30, // 10: holdfast.v1.VerifyProofResponse.position:type_name -> holdfast.v1.Position
+	30, // 11: holdfast.v1.VerifyAnchorResponse.position:type_name -> holdfast.v1.Position
 	0,  // 12: holdfast.v1.Verdict.kind:type_name -> holdfast.v1.VerdictKind
 	13, // 13: holdfast.v1.ConsistencyResponse.verdicts:type_name -> holdfast.v1.Verdict
-	28, // 14: holdfast.v1.ConsistencyResponse.position:type_name -> holdfast.v1.Position
-	26, // 15: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
-	29, // 16: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
+	30, // 14: holdfast.v1.ConsistencyResponse.position:type_name -> holdfast.v1.Position
+	28, // 15: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
+	31, // 16: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
 	17, // 17: holdfast.v1.LayersResponse.lags:type_name -> holdfast.v1.Lag
 	16, // 18: holdfast.v1.LayersResponse.l1_latest:type_name -> holdfast.v1.BlockRef
 	16, // 19: holdfast.v1.LayersResponse.l1_safe:type_name -> holdfast.v1.BlockRef
 	16, // 20: holdfast.v1.LayersResponse.l1_finalized:type_name -> holdfast.v1.BlockRef
 	18, // 21: holdfast.v1.LayersResponse.anchors:type_name -> holdfast.v1.Anchor
-	28, // 22: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
-	26, // 23: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
-	20, // 24: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
-	28, // 25: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
-	20, // 26: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
-	28, // 27: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
-	5,  // 28: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
-	7,  // 29: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
-	10, // 30: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
-	12, // 31: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
-	15, // 32: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
-	21, // 33: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
-	23, // 34: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
-	6,  // 35: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
-	9,  // 36: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
-	11, // 37: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
-	14, // 38: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
-	19, // 39: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
-	22, // 40: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
-	24, // 41: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
-	35, // [35:42] is the sub-list for method output_type
-	28, // [28:35] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	30, // 22: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
+	20, // 23: holdfast.v1.LayersResponse.cores:type_name -> holdfast.v1.Cores
+	21, // 24: holdfast.v1.Cores.attestations:type_name -> holdfast.v1.Attestation
+	28, // 25: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
+	22, // 26: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
+	30, // 27: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
+	22, // 28: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
+	30, // 29: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
+	5,  // 30: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
+	7,  // 31: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
+	10, // 32: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
+	12, // 33: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
+	15, // 34: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
+	23, // 35: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
+	25, // 36: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
+	6,  // 37: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
+	9,  // 38: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
+	11, // 39: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
+	14, // 40: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
+	19, // 41: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
+	24, // 42: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
+	26, // 43: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
+	37, // [37:44] is the sub-list for method output_type
+	30, // [30:37] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_verify_proto_init() }
@@ -2184,7 +2345,7 @@ func file_holdfast_v1_verify_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_verify_proto_rawDesc), len(file_holdfast_v1_verify_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,76 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
+
+// Every replica compares a core's attestation with its own checksums of the batch, so all must know the checksums of the
+// same batches. From the minimum version Cores on they are in snapshots and digests.
+//
+// Below that version a replica knows the checksums of the batches that it sealed itself, but not of those that came in a
+// snapshot. Only those of the newest batch are always known, because a restore and a rollback both pass through its state.
+// So the activation keeps these and drops the others. An attestation covers earlier batches, so none is left out.
+
+// Attestation is the result of a cursor.Attested event.
+type Attestation struct {
+	Own     state.Checksums // of the batch
+	Equal   bool
+	Counted bool // the core is the one that moves the attested head
+}
+
+// ownChecksums returns this replica's checksums of the batch that an attestation names.
+func (r *replica) ownChecksums(e *cursor.Attested) (state.Checksums, error) {
+	b, err := r.sealed.find(e.Batch)
+	switch {
+	case err != nil:
+		return state.Checksums{}, err
+	case b.Hash != e.Sealed:
+		return state.Checksums{}, fmt.Errorf("header %x: %w", e.Sealed, ErrUnknownBatch)
+	case b.Checksums == nil:
+		return state.Checksums{}, fmt.Errorf("checksums of batch %d: %w", e.Batch, ErrVersionReleased)
+	}
+	return *b.Checksums, nil
+}
+
+// applyAttested compares an attestation and records it.
+func (a *applier) applyAttested(e cursor.Attested, result *Result) {
+	r := a.r
+	if e.Own, result.Err = r.ownChecksums(&e); result.Err != nil {
+		return
+	}
+	r.clamp(e.TimeMs)
+	if result.Err = r.cursor.Apply(e, r.at()); result.Err != nil {
+		return
+	}
+	difference := e.Difference()
+	result.Attestation = &Attestation{Own: e.Own, Equal: difference == "", Counted: e.Core == r.cursor.CountingCore()}
+}
+
+// Retained returns the sealed batches that the machine retains, in ascending order. The caller may keep the slice, but
+// must not write it.
+func (r *Reader) Retained() []*SealedBatch { return r.r.sealed }
+
+// withNewestChecksums returns the list with the given checksums for its newest batch, if that has none.
+func (l sealedBatches) withNewestChecksums(sums state.Checksums) sealedBatches {
+	if b := l.newest(); b != nil && b.Checksums == nil {
+		known := *b
+		known.Checksums = &sums
+		return append(slices.Clip(l[:len(l)-1]), &known)
+	}
+	return l
+}
+
+// withoutOlderChecksums returns the list in which only the newest batch has checksums.
+func (l sealedBatches) withoutOlderChecksums() sealedBatches {
+	l = slices.Clone(l)
+	for i := range len(l) - 1 {
+		unknown := *l[i]
+		unknown.Checksums = nil
+		l[i] = &unknown
+	}
+	return l
+}
