@@ -22,12 +22,17 @@ type alert struct {
 
 // Limits of the rules.
 const (
-	layerLag      = 30 * time.Second // executed, published
+	layerLag      = 30 * time.Second // attested, executed, published
+	coreLag       = time.Minute      // attested, if the core is required
 	anchorLag     = 3 * time.Minute  // committed, proven
 	finalLag      = time.Hour
 	behindEntries = 5000 // Raft entries
 	dutyFailures  = 5    // failures of a duty in a row
 )
+
+// waitsForCore says what follows while a required core does not attest, and what an operator can do.
+const waitsForCore = "anchoring waits for the trading core, and so do withdrawals and exit requests; " +
+	"`holdfast config set core.required false` anchors without it"
 
 // silenceLimit is the time without an answer after which a member's own figures are out of date.
 const silenceLimit = 2 * time.Second
@@ -102,18 +107,25 @@ func verdictAlert(v *pb.Verdict) string {
 	case pb.VerdictKind_VERDICT_KIND_MISSING:
 		return "HoldfastDataMissing"
 	case pb.VerdictKind_VERDICT_KIND_UNKNOWN:
-		return "HoldfastLayerUnreadable"
+		if v.GetLayers() != cursor.LocalCore.String() { // HoldfastCoreMissing, once a batch waits
+			return "HoldfastLayerUnreadable"
+		}
 	}
 	return ""
+}
+
+// disputed reports whether the trading core has stated other checksums. The attested head stalls then although the core
+// is there.
+func (s *topSample) disputed() bool {
+	return slices.ContainsFunc(s.verdicts.GetVerdicts(), func(v *pb.Verdict) bool {
+		return v.GetLayers() == cursor.LocalCore.String() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_DIVERGENT
+	})
 }
 
 func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 	for _, lag := range s.layers.GetLags() {
 		if lag.GetHead() == pb.Head_HEAD_PROVEN && s.layers.GetProofPolicy() != config.ProofsExecution {
 			continue // a proof may take an hour: HoldfastProofsWaiting
-		}
-		if lag.GetHead() == pb.Head_HEAD_ATTESTED {
-			continue
 		}
 		limit := layerLag
 		switch lag.GetHead() { //nolint:exhaustive // the other heads need no L1
@@ -124,7 +136,12 @@ func (s *topSample) lagAlerts(add func(name, format string, args ...any)) {
 		}
 		anchored := lag.GetHead() != pb.Head_HEAD_EXECUTED && lag.GetHead() != pb.Head_HEAD_PUBLISHED
 		age := time.Duration(lag.GetAgeMs()) * time.Millisecond
-		if age > limit && (!anchored || hasL1(s.layers)) {
+		switch attested := lag.GetHead() == pb.Head_HEAD_ATTESTED; {
+		case attested && s.layers.GetCores().GetRequired():
+			if age > coreLag && !s.disputed() {
+				add("HoldfastCoreMissing", "no attestation for %v: %s", age.Round(time.Second), waitsForCore)
+			}
+		case age > limit && (attested || !anchored || hasL1(s.layers)):
 			add("HoldfastHeadLagging", "%s is %d batches behind, the oldest for %v",
 				nameOf(lag.GetHead()), lag.GetBatches(), age.Round(time.Second))
 		}

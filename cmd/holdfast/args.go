@@ -113,6 +113,17 @@ func checkLimit(limit uint32) error {
 	return nil
 }
 
+// batchHeads returns the short names of the heads of batches.
+func batchHeads() []string {
+	return []string{"sealed", "attested", "executed", "published", "committed", "proven", "finalized"}
+}
+
+// batchHeadsText lists those names for help and errors.
+func batchHeadsText() string {
+	names := batchHeads()
+	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
+}
+
 // headNamed reads the short name of a head, such as "sealed".
 func headNamed(name string) (pb.Head, bool) {
 	h, ok := pb.Head_value["HEAD_"+strings.ToUpper(name)]
@@ -128,7 +139,7 @@ func layerFlag(text string) (pb.Head, bool) {
 func waitHead(name string) (pb.Head, error) {
 	head, ok := headNamed(name)
 	if !ok {
-		return 0, usage("--wait is %q; must be applied, sealed, executed, published, committed, proven or finalized", name)
+		return 0, usage("--wait is %q; must be applied, %s", name, batchHeadsText())
 	}
 	return head, nil
 }

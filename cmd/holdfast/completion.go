@@ -26,7 +26,7 @@ const completionTimeout = 2 * time.Second
 // completions returns the completion function of each place. A place is "--flag" (in every command that has this flag
 // with a text value), "command --flag", or "command" for its arguments. The more specific place has priority.
 func completions(a *app) map[string]cobra.CompletionFunc {
-	layers := []string{"sealed", "executed", "published", "committed", "proven", "finalized"}
+	layers := batchHeads()
 	var roles []string
 	for _, r := range server.Roles() {
 		roles = append(roles, string(r))

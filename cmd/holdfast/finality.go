@@ -40,7 +40,7 @@ rollback has removed the subject, or after --timeout.`,
 			})
 		},
 	}
-	c.Flags().StringVar(&wait, "wait", "applied", "head to wait for: applied, sealed, executed, published, committed, proven or finalized")
+	c.Flags().StringVar(&wait, "wait", "applied", "head to wait for: applied, "+batchHeadsText())
 	return c
 }
 
@@ -75,6 +75,9 @@ func printFinality(out *output, name string, head pb.Head, resp *pb.FinalityResp
 			row(w, "head", nameOf(f.GetHead()))
 			row(w, "batch", dashZero(f.GetBatch()))
 			row(w, "header hash", hex.EncodeToString(f.GetHeaderHash()))
+			if at := resp.GetHeads().GetAttested(); at > 0 && f.GetBatch() > 0 {
+				row(w, "attested", yesNo(at >= f.GetBatch()))
+			}
 			if f.GetRemovals() > 0 {
 				row(w, "rollbacks that removed this number", f.GetRemovals())
 			}

@@ -23,14 +23,14 @@ type atFlags struct {
 }
 
 func (f *atFlags) add(c *cobra.Command, head string) {
-	c.Flags().StringVar(&f.head, "at", head, "use the newest batch of this head: sealed, executed, published, committed, proven or finalized")
+	c.Flags().StringVar(&f.head, "at", head, "use the newest batch of this head: "+batchHeadsText())
 	c.Flags().Uint64Var(&f.batch, "batch", 0, "an exact batch instead of a head")
 }
 
 func (f *atFlags) value() (pb.Head, error) {
 	h, ok := layerFlag(f.head)
 	if !ok {
-		return 0, usage("--at is %q; must be sealed, executed, published, committed, proven or finalized", f.head)
+		return 0, usage("--at is %q; must be %s", f.head, batchHeadsText())
 	}
 	return h, nil
 }

@@ -172,6 +172,7 @@ func layersTable(w io.Writer, l *pb.LayersResponse) {
 	row(w, "HEAD", "BATCH", "LAG", "AGE")
 	headRows(w, l)
 	row(w, "accepted transitions", l.GetHeads().GetApplied())
+	coresTable(w, l)
 	_, _ = fmt.Fprintln(w)
 	row(w, "L1", "BLOCK", "HASH")
 	row(w, "latest", l.GetL1Latest().GetNumber(), shortHash(l.GetL1Latest().GetHash()))
@@ -197,6 +198,34 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 			name += " (" + caveat + ")"
 		}
 		row(w, name, at[lag.GetHead()], lag.GetBatches(), time.Duration(lag.GetAgeMs())*time.Millisecond)
+	}
+}
+
+// coresTable shows the newest attestation of each trading core, if the cluster has any or requires one.
+func coresTable(w io.Writer, l *pb.LayersResponse) {
+	cores := l.GetCores()
+	if cores == nil {
+		return
+	}
+	role := "counts"
+	if cores.GetRequired() {
+		role = "required"
+	}
+	_, _ = fmt.Fprintln(w)
+	row(w, "CORE", "BATCH", "CHECKSUMS", "ROLE")
+	counted := func(a *pb.Attestation) bool { return a.GetCore() == cores.GetCounted() }
+	if !slices.ContainsFunc(cores.GetAttestations(), counted) && (cores.GetCounted() != "" || cores.GetRequired()) {
+		row(w, orDash(cores.GetCounted()), "-", "-", role) // it is missing, or in checked mode
+	}
+	for _, a := range cores.GetAttestations() {
+		result, its := "differ", "standby"
+		if a.GetEqual() {
+			result = "equal"
+		}
+		if counted(a) {
+			its = role
+		}
+		row(w, a.GetCore(), a.GetBatch(), result, its)
 	}
 }
 

@@ -25,7 +25,7 @@ type submission struct {
 }
 
 func (s *submission) add(c *cobra.Command) {
-	c.Flags().StringVar(&s.wait, "wait", "applied", "head to wait for: applied, sealed, executed, published, committed, proven or finalized")
+	c.Flags().StringVar(&s.wait, "wait", "applied", "head to wait for: applied, "+batchHeadsText())
 }
 
 // run submits t and calls show with the receipt.

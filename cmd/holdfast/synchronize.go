@@ -26,7 +26,7 @@ func newSynchronize(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			head, ok := layerFlag(until)
 			if !ok {
-				return usage("--until is %q; must be sealed, executed, published, committed, proven or finalized", until)
+				return usage("--until is %q; must be %s", until, batchHeadsText())
 			}
 			heads, err := obtain(cmd.Context(), a.allowing(wait), func(ctx context.Context, c *client.Client) (*pb.Heads, error) {
 				return awaitHead(ctx, a.output, c, head)
@@ -40,7 +40,7 @@ func newSynchronize(a *app) *cobra.Command {
 			return a.print(document(heads), func(w io.Writer) { printHeads(w, heads) })
 		},
 	}
-	c.Flags().StringVar(&until, "until", "committed", "layer to wait for: sealed, executed, published, committed, proven or finalized")
+	c.Flags().StringVar(&until, "until", "committed", "layer to wait for: "+batchHeadsText())
 	c.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait in all")
 	return c
 }
@@ -58,6 +58,12 @@ func notSynchronized(ctx context.Context, rem *remote, until string, wait time.D
 	var text strings.Builder
 	_, _ = fmt.Fprintf(&text, "not everything was %s within %s: sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
 		until, wait, h.GetSealed(), h.GetExecuted(), h.GetPublished(), h.GetCommitted(), h.GetProven(), h.GetFinalized())
+	if now.layers.GetCores() != nil {
+		_, _ = fmt.Fprintf(&text, ", attested %d", h.GetAttested())
+	}
+	if now.layers.GetCores().GetRequired() && h.GetAttested() < h.GetSealed() {
+		text.WriteString("; " + waitsForCore)
+	}
 	for _, r := range now.Replicas {
 		for _, d := range r.reply.GetFailing() {
 			_, _ = fmt.Fprintf(&text, "; duty %s fails: %s", d.GetName(), strings.ReplaceAll(d.GetError(), "\n", "; "))
@@ -82,6 +88,9 @@ func awaitHead(ctx context.Context, out *output, c *client.Client, until pb.Head
 func printHeads(w io.Writer, h *pb.Heads) {
 	row(w, "HEAD", "BATCH")
 	row(w, "sealed", h.GetSealed())
+	if h.GetAttested() > 0 {
+		row(w, "attested", h.GetAttested())
+	}
 	row(w, "executed", h.GetExecuted())
 	row(w, "published", h.GetPublished())
 	row(w, "committed", h.GetCommitted())

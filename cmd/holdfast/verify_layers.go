@@ -10,14 +10,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 func newVerifyLayers(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "layers", Short: "Have a replica compare all layers now", Args: noArgs,
-		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1 and with the other replicas'.\n" +
+		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1, with the other replicas'\n" +
+			"and with the attestations of the trading core.\n" +
 			"It ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
@@ -31,13 +34,23 @@ func newVerifyLayers(a *app) *cobra.Command {
 				}
 			})
 			if err == nil && !result.GetConsistent() {
-				err = inconsistent("the layers differ; `holdfast reconcile --dry-run` shows what to do")
+				err = inconsistent("the layers differ; %s", whereToLook(result.GetVerdicts()))
 			}
 			return err
 		},
 	}
 	c.Flags().DurationVar(&wait, "wait", time.Minute, "how long to wait in all")
 	return c
+}
+
+// whereToLook names the command that shows more about the verdicts' contradiction.
+func whereToLook(verdicts []*pb.Verdict) string {
+	for _, v := range verdicts {
+		if cursor.Finding(v.GetKind()).Stops() && v.GetLayers() != cursor.LocalCore.String() {
+			return "`holdfast reconcile --dry-run` shows what to do"
+		}
+	}
+	return "`holdfast core diff` shows the records in which the trading core differs"
 }
 
 func newVerifyRecoverable(a *app) *cobra.Command {

@@ -55,8 +55,12 @@ func TestOtherLimitsAreNamed(t *testing.T) {
 	cfg.Sessions.Expiry *= 2
 	cfg.Versions.Recent++
 	cfg.Versions.MaxBytes++
+	cfg.Core = config.Core{Required: true, Name: "engine"}
 	compareLimits(m, &cfg, log)
-	for _, setting := range []string{"l1.max_fee_gwei", "sessions.max_in_flight", "sessions.max_sessions", "sessions.expiry", "versions.recent", "versions.max_bytes"} {
+	for _, setting := range []string{
+		"l1.max_fee_gwei", "sessions.max_in_flight", "sessions.max_sessions", "sessions.expiry", "versions.recent",
+		"versions.max_bytes", "core.required", "core.name",
+	} {
 		if !strings.Contains(out.String(), "setting="+setting+" ") {
 			t.Errorf("no warning about %s in:\n%s", setting, &out)
 		}
@@ -133,6 +137,8 @@ func TestReplicatedKeys(t *testing.T) {
 				continue
 			case v.Kind() == reflect.String:
 				v.SetString("0x0101010101010101010101010101010101010101")
+			case v.Kind() == reflect.Bool:
+				v.SetBool(!v.Bool())
 			case v.CanInt():
 				v.SetInt(v.Int() + int64(time.Second))
 			case v.CanUint():

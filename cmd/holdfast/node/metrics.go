@@ -30,7 +30,7 @@ import (
 // Only the histograms and the submission counter keep values of their own. All
 // other metrics are read from the replica at each scrape, so they cannot
 // disagree with its state. Labels have few values: heads, layer pairs,
-// findings, peers, duties, methods.
+// findings, peers, cores, duties, methods.
 
 // metrics are the metrics of one replica. They implement server.Observer and
 // prometheus.Collector.
@@ -267,26 +267,32 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 
 func (w writer) layers(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 	w.gauge("applied_sequence", "Accepted transitions in the whole history.", float64(h.Applied))
-	for _, head := range []struct {
+	type namedHead struct {
 		name string
 		at   uint64
-	}{
+	}
+	heads := []namedHead{
 		{"sealed", h.Sealed},
 		{"executed", h.Executed},
 		{"published", h.Published},
 		{"committed", h.Committed},
 		{"proven", h.Proven},
 		{"finalized", h.Finalized},
-	} {
+	}
+	if c.UsesCore() {
+		heads = append(heads, namedHead{"attested", h.Attested})
+	}
+	for _, head := range heads {
 		w.gauge("head_batch", "Newest batch of a head.", float64(head.at), "head", head.name)
 		w.gauge("head_lag_batches", "Batches that a head is behind sealed.", float64(h.Sealed-min(h.Sealed, head.at)), "head", head.name)
 		age := 0.0
-		if rec, ok := c.Batch(head.at + 1); ok && head.at < h.Sealed {
+		if rec, ok := c.OldestAbove(head.at); ok && head.at < h.Sealed {
 			age = max(0, now.Sub(time.UnixMilli(rec.SealedMs)).Seconds())
 		}
 		w.gauge("head_lag_seconds", "Age of the oldest batch that a head has not reached; 0 when level.", age, "head", head.name)
 	}
 	w.verdicts(c)
+	w.cores(c)
 	w.anchors(c, now)
 	w.published(c, h)
 	f := c.Follow()

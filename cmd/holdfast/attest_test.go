@@ -1,0 +1,169 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+)
+
+// attester plays a trading core that learns the right checksums from the answer to a standby.
+type attester struct {
+	t *testing.T
+	c *client.Client
+}
+
+func newAttester(t *testing.T, cfg client.Config) *attester {
+	t.Helper()
+	c, err := client.New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	return &attester{t, c}
+}
+
+func (a *attester) send(req *pb.AttestRequest) (*pb.AttestResponse, error) {
+	return client.Ask(a.t.Context(), a.c, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
+}
+
+func (a *attester) layers() *pb.LayersResponse {
+	a.t.Helper()
+	l, err := client.Ask(a.t.Context(), a.c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	return l
+}
+
+// newest returns the right attestation of the newest sealed batch by the core "engine", and the batch's number.
+func (a *attester) newest() (*pb.AttestRequest, uint64) {
+	a.t.Helper()
+	n := a.layers().GetHeads().GetSealed()
+	sealed, err := a.c.WaitFor(a.t.Context(), client.OfBatch(n), pb.Head_HEAD_SEALED)
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	hash := sealed.GetFinality().GetHeaderHash()
+	probe, err := a.send(&pb.AttestRequest{Core: "standby", HeaderHash: hash, Checksums: &pb.Checksums{Orders: 1}})
+	if err != nil || probe.GetEqual() || probe.GetCounted() {
+		a.t.Fatalf("a standby with wrong checksums: %v, %v", probe, err)
+	}
+	return &pb.AttestRequest{Core: "engine", HeaderHash: hash, Checksums: probe.GetChecksums()}, n
+}
+
+// attest states the checksums of the newest sealed batch with an error of drift, and returns the batch's number.
+func (a *attester) attest(drift uint64) uint64 {
+	a.t.Helper()
+	req, n := a.newest()
+	req.Checksums.Orders += drift
+	if resp, err := a.send(req); err != nil || resp.GetEqual() != (drift == 0) || !resp.GetCounted() {
+		a.t.Fatalf("attest batch %d with a drift of %d: %v, %v", n, drift, resp, err)
+	}
+	return n
+}
+
+// httpText returns the body of a successful answer. With a request body it posts JSON.
+func httpText(t *testing.T, url, body string) string {
+	t.Helper()
+	method := http.MethodGet
+	if body != "" {
+		method = http.MethodPost
+	}
+	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode != http.StatusOK {
+		t.Fatalf("%s: %s, %v: %s", url, resp.Status, err, text)
+	}
+	return string(text)
+}
+
+func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
+	x := initReplica(t, startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4}))
+	x.editConfig(t, func(c *config.Config) { c.Core = config.Core{Required: true, Name: "engine"} })
+	web := "http://" + startNode(t, x.config)
+	at := func(args ...string) []string { return append(args, "--endpoints", x.endpoint) }
+	core := newAttester(t, client.Config{Endpoints: []string{x.endpoint}})
+
+	mustTrade(t, x.endpoint, true)
+	x.awaitHead(t, "executed")
+	x.awaitHead(t, "published")
+	mustRefuse(t, exitFailed, "anchoring waits for the trading core", at("synchronize", "--wait", "1s")...)
+	if l := core.layers(); len(l.GetAnchors()) > 0 || l.GetHeads().GetCommitted() > 0 {
+		t.Fatalf("anchored without an attestation: %v", l)
+	}
+	req, good := core.newest()
+	var answer struct{ Equal, Counted bool }
+	text := httpText(t, web+pb.CoreService_Attest_FullMethodName, protojson.Format(req))
+	if err := json.Unmarshal([]byte(text), &answer); err != nil || !answer.Equal || !answer.Counted {
+		t.Fatalf("over HTTP: %s, %v", text, err)
+	}
+	x.awaitHead(t, "attested")
+	x.awaitHead(t, "committed")
+	httpText(t, web+"/v1/accounts/1/balances?read.consistency=CONSISTENCY_ANCHORED&read.head=HEAD_ATTESTED", "")
+
+	// The core drifts, reloads, and attests a later batch.
+	mustTrade(t, x.endpoint, false)
+	disputed, _ := core.newest()
+	core.attest(1)
+	mustTrade(t, x.endpoint, false)
+	core.attest(0)
+	mustRefuse(t, exitInconsistent, "the layers differ", at("consistency")...)
+	mustRefuse(t, exitInconsistent, "holdfast core diff", at("verify", "layers")...)
+	for _, head := range []string{"attested", "committed"} {
+		mustRefuse(t, exitFailed, "local_core divergent", at("synchronize", "--until", head)...)
+	}
+	metrics := httpText(t, web+"/metrics", "")
+	for _, want := range []string{
+		`holdfast_verdict{finding="divergent",layers="local_core"} 1`, `holdfast_halted{scope="anchoring"} 1`,
+		fmt.Sprintf(`holdfast_head_batch{head="attested"} %d`, good), `holdfast_core_agrees{core="standby"} 0`,
+		"holdfast_core_required 1",
+	} {
+		if !strings.Contains(metrics, want+"\n") {
+			t.Errorf("no metric %s", want)
+		}
+	}
+
+	mustRun(t, at("reconcile", "--to", strconv.FormatUint(good, 10), "--reason", "drift")...)
+	if h := core.layers().GetHeads(); h.GetSealed() != good || h.GetCommitted() != good {
+		t.Fatalf("heads after the rollback to %d: %v", good, h)
+	}
+	if _, err := core.send(disputed); status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
+		t.Errorf("a removed batch: %v", err)
+	}
+	mustRun(t, at("resume", "--scope", "anchoring", "--reason", "looked")...)
+	mustRun(t, at("consistency")...)
+
+	// Without the core, an operator lifts the requirement. A final batch is then still not attested.
+	mustTrade(t, x.endpoint, false)
+	mustRun(t, at("config", "set", "core.required", "false")...)
+	x.awaitHead(t, "finalized")
+	f, err := client.Ask(t.Context(), core.c, pb.NewFinalityServiceClient, pb.FinalityServiceClient.Finality,
+		&pb.FinalityRequest{Subject: client.OfBatch(good + 1).GetSubject(), WaitFor: pb.Head_HEAD_ATTESTED})
+	if err != nil || f.GetFinality().GetOutcome() != pb.FinalityOutcome_FINALITY_OUTCOME_PENDING {
+		t.Errorf("a final batch that nobody attested: %v, %v", f, err)
+	}
+	mustRun(t, at("finality", fmt.Sprintf("batch/%d", core.attest(0)), "--wait", "attested")...)
+}
