@@ -48,11 +48,21 @@ func (a *applier) applyAttested(e cursor.Attested, result *Result) {
 	}
 	difference := e.Difference()
 	result.Attestation = &Attestation{Own: e.Own, Equal: difference == "", Counted: e.Core == r.cursor.CountingCore()}
+	if difference != "" && result.Attestation.Counted {
+		r.endLease(EndAttestationDiffers, difference) // while the lease is held, only its holder counts
+		r.lease.Confirmed = 0                         // claims from before the dispute must not settle it
+	}
 }
 
-// Retained returns the sealed batches that the machine retains, in ascending order. The caller may keep the slice, but
-// must not write it.
-func (r *Reader) Retained() []*SealedBatch { return r.r.sealed }
+// followLease tells the cursor whose attestations count, and which batches the claims of checked mode attest. It runs
+// after every command.
+func (r *replica) followLease() {
+	holder := r.lease.Holder
+	if r.lease.State == LeaseFree {
+		holder = ""
+	}
+	r.cursor.FollowLease(holder, r.lease.State == LeaseHeld, r.lease.Confirmed, r.at())
+}
 
 // withNewestChecksums returns the list with the given checksums for its newest batch, if that has none.
 func (l sealedBatches) withNewestChecksums(sums state.Checksums) sealedBatches {

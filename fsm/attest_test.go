@@ -33,9 +33,7 @@ func (h *harness) mustAttest(e cursor.Attested) fsm.Attestation {
 // beginWithCore begins a history at minimum version Cores in which the core "a" counts.
 func beginWithCore(t *testing.T) (*harness, *flow) {
 	t.Helper()
-	h := newHarness(t, testConfig())
-	h.minVersion = fsm.Cores
-	f := h.begin(batch.PayloadTransitions)
+	h, f := beginCores(t)
 	h.must(command.TypeCursor, cursor.Append(nil, cursor.Configured{Setting: cursor.SettingCoreName, Text: "a"}))
 	return h, f
 }
@@ -86,6 +84,44 @@ func TestAttestationOfARemovedBatchIsRefused(t *testing.T) {
 	if !h.mustAttest(kept).Equal || !h.mustAttest(successor).Equal {
 		t.Error("the checksums are wrong after the rollback")
 	}
+}
+
+func TestDifferingAttestationOfTheHolderEndsTheLease(t *testing.T) {
+	h, f := beginWithCore(t)
+	e := h.attestable(f)
+	h.lead("primary", command.Attested, 0)
+	e.Stated.Orders++
+	if got := h.mustAttest(e); got.Counted || h.lease().State != fsm.LeaseHeld {
+		t.Fatalf("the named core counts beside the holder: %+v, %+v", got, h.lease())
+	}
+	e.Core = "primary"
+	if got := h.mustAttest(e); !got.Counted || got.Equal {
+		t.Fatalf("the holder: %+v", got)
+	}
+	h.expectEnd(fsm.EndAttestationDiffers)
+	if v, disputed := h.restart(testConfig()).m.Cursor().Dispute(); !disputed || v.Batch != e.Batch {
+		t.Errorf("the dispute: %+v", v)
+	}
+}
+
+func TestClaimsAttestEachSeal(t *testing.T) {
+	h, f, core := beginChecked(t)
+	trade := func() { h.submitClaimed(core.claimed(f.transition(0))) }
+	sealAndExpect := func(attested uint64) {
+		t.Helper()
+		if h.seal(); h.m.Status().Heads.Attested != attested {
+			t.Fatalf("heads %+v, want attested %d", h.m.Status().Heads, attested)
+		}
+	}
+	trade()
+	n := h.m.Status().Open.Number
+	sealAndExpect(n)
+	trade()
+	h.mustChangeLease(command.LeaseResign, h.lease().Session, 0)
+	sealAndExpect(n + 1) // every transition of it was checked
+	h.mustChangeLease(command.LeaseRelease, 0, 0)
+	h.submit(f.submission(f.transition(0)))
+	sealAndExpect(n + 1)
 }
 
 // One replica has sealed the early batches itself, and another has them from a snapshot without checksums. From the

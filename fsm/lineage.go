@@ -104,6 +104,7 @@ func (r *replica) renew(s Standing) error {
 		r.lease = Lease{}
 	}
 	r.historyReplaced(0, EndRecovery, "the cluster was recovered under a new lineage")
+	r.followLease()
 	if s.KeepSessions {
 		r.sessions.Skip(s.FirstSession)
 	} else {

@@ -179,6 +179,7 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 			return nil, poison
 		}
 	}
+	m.r.followLease()
 	if was, is := &m.published.Load().status.Lease, &m.r.lease; was.Epoch != is.Epoch || was.State != is.State {
 		m.effects.events = append(m.effects.events, LeaseChanged{Lease: *is})
 	}

@@ -84,7 +84,7 @@ func (c *coreService) batchToAttest(ctx context.Context, hash cursor.Hash) (uint
 func (c *coreService) retainedBatch(hash cursor.Hash) *fsm.SealedBatch {
 	var retained []*fsm.SealedBatch
 	_ = c.cfg.Machine.Read(func(r *fsm.Reader) error { // fails only if this function does
-		retained = r.Retained()
+		retained = r.History().Retained
 		return nil
 	})
 	for _, b := range slices.Backward(retained) {
