@@ -42,8 +42,8 @@ func (a *applier) applyClaimedEntry(body []byte, result *Result) (err error) {
 	return a.executeEntry(result)
 }
 
-// checks reports whether a submission comes from the holder of a lease in checked mode.
-func (l *Lease) checks(s *command.Submission) bool { return l.Checked() && l.Session == s.Session }
+// checks reports whether a session holds the lease in checked mode.
+func (l *Lease) checks(reference uint64) bool { return l.Checked() && l.Session == reference }
 
 // undoPoint is the state before one submission, as lengths of the lists that it extends.
 type undoPoint struct{ transitions, changes int }
@@ -56,7 +56,7 @@ func (r *replica) undoPoint() undoPoint {
 func (r *replica) enforceChecked(s *command.Submission, receipt *session.Receipt, before undoPoint) error {
 	accepted := receipt.Code == state.Accepted
 	switch {
-	case !r.lease.checks(s):
+	case !r.lease.checks(s.Session):
 		if accepted {
 			r.endLease(EndOtherSession, fmt.Sprintf("a %s of session %d was accepted", s.Transition.Kind, receipt.Session))
 		}
@@ -108,7 +108,7 @@ func (r *replica) undo(to undoPoint) error {
 // could take next. Only its account is the holder's choice, and package state checks that against the address.
 func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 	t := &s.Transition
-	if !r.lease.checks(s) || t.Inbox != r.store.Inbox().Next {
+	if !r.lease.checks(s.Session) || t.Inbox != r.store.Inbox().Next {
 		return false
 	}
 	next, refusal := r.mayCredit(command.Credit{From: t.Inbox, To: t.Inbox + 1})
@@ -120,7 +120,7 @@ func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 func (a *applier) creditIgnored(c command.LeaseChange, result *Result) error {
 	r := a.r
 	due := r.creditable()
-	if !r.lease.heldBy(c.Session) || due.From >= c.Seen || due.From == due.To {
+	if !r.lease.checks(c.Session) || due.From >= c.Seen || due.From == due.To {
 		result.Err = ErrStaleTimer
 		return nil
 	}

@@ -198,6 +198,9 @@ func TestDepositsInAttestedModeStayWithTheLeader(t *testing.T) {
 	chain.mine(1)
 	deposit := command.Transition{Kind: command.Deposit, Account: 77, Asset: 1, Amount: 109, Address: command.Address{9}}
 	h.expect(holder.submission(deposit), session.Executed, state.NotSubmittable)
+	if err := h.changeLease(command.LeaseCredit, holder.session, 1); !errors.Is(err, fsm.ErrStaleTimer) {
+		t.Errorf("the timer that an earlier lease in checked mode began: %v", err)
+	}
 	if err := h.credit(0, 1); err != nil || h.lease().State != fsm.LeaseHeld {
 		t.Errorf("credit: %v, lease %+v", err, h.lease())
 	}

@@ -231,7 +231,7 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.Malformed
 	case r.lease.excludes(s):
 		return state.LeaseRequired
-	case s.Claim.Stated() && !r.lease.checks(s): // its sender would believe that it was compared
+	case s.Claim.Stated() && !r.lease.checks(s.Session): // its sender would believe that it was compared
 		return state.Malformed
 	case t.Kind == command.Deposit && !r.maySubmitDeposit(s): // deposits come from the L1 queue
 		return state.NotSubmittable
