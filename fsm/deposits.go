@@ -12,12 +12,12 @@ import (
 
 // A deposit is credited once (invariant 10).
 //
-// Clients cannot submit deposits, except as checked.go describes. The cursor records the L1 queue as the chain shows it, and a
-// Credit names entries of that record by their positions.
-// Each replica takes the deposits from its own record. It checks their depth on L1 (finalized, or
-// the genesis's DepositDepth), their asset and the queue's rolling hash, and credits all or none. The position is the queue's
-// own, so an entry is credited once, even if several Credits name it. An entry goes to the lowest account that has its
-// address. If there is none, the machine makes an account, numbered by the entry.
+// Clients cannot submit deposits; checked.go has the one exception. The cursor records the L1 queue as the chain shows
+// it, and a Credit names entries of that record by their positions. Each replica takes the deposits from its own
+// record. It checks their depth on L1 (finalized, or the genesis's DepositDepth), their asset and the queue's rolling
+// hash, and credits all or none. The position is the queue's own, so an entry is credited once, even if several Credits
+// name it. An entry goes to the lowest account that has its address. If there is none, the machine makes an account,
+// numbered by the entry.
 //
 // If a reorganization takes entries out of the record, the same command rolls the state back to the newest batch that consumed
 // none of them. If that rollback is refused, the command halts intake and anchoring. Neither can happen if deposits are

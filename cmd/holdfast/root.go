@@ -69,7 +69,8 @@ func helpSections(a *app) []helpSection {
 		}},
 		{"Trade", []*cobra.Command{newMarket(a), newOrder(a), newBook(a), newTrades(a), newAccount(a), newBalances(a), newWithdraw(a)}},
 		{"Operate it", []*cobra.Command{
-			newMembers(a), newLeader(a), newSessions(a), newUpgrade(a), newHalt(a), newResume(a), newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),
+			newMembers(a), newLeader(a), newSessions(a), newCore(a), newUpgrade(a), newHalt(a), newResume(a),
+			newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),
 		}},
 		{"Layers, assets and L1", []*cobra.Command{
 			newAnchor(a), newContract(a), newDA(a), newProof(a), newEvidence(a), newAsset(a), newDeposit(a), newWithdrawals(a), newClaim(a), newReverted(a),

@@ -157,6 +157,10 @@ func statusTable(w io.Writer, r *statusReport) {
 				strings.ReplaceAll(d.GetError(), "\n", "; ")))
 		}
 	}
+	if lease := r.lease(); lease != nil {
+		row(w)
+		row(w, "lease: "+leaseText(lease))
+	}
 	if one, other, ok := r.drifted(); ok {
 		row(w)
 		row(w, fmt.Sprintf("%s and %s are configured differently: `holdfast config diff` shows the keys", one, other))
@@ -251,6 +255,17 @@ func disksTable(w io.Writer, r *statusReport) {
 }
 
 func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
+
+// lease returns the lease as the replica that has applied the most knows it; nil if nobody has ever taken it.
+func (r *statusReport) lease() *pb.Lease {
+	var newest *pb.StatusResponse
+	for _, rs := range r.Replicas {
+		if rs.reply.GetAppliedIndex() > newest.GetAppliedIndex() {
+			newest = rs.reply
+		}
+	}
+	return newest.GetLease()
+}
 
 // drifted returns two replicas of one release whose configurations differ; ok is false if there are none.
 func (r *statusReport) drifted() (one, other string, ok bool) {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -78,6 +79,9 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 			s.what, r.GetCodeName(), r.GetRemainingOrders())
 	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
 		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id", s.what, r.GetCodeName(), r.GetOrderId())
+	case r.GetCode() == uint32(state.LeaseRequired):
+		return nil, fmt.Errorf("the cluster rejected %s: %s; only the holder of the lease trades, see `holdfast core status`",
+			s.what, r.GetCodeName())
 	case r != nil && !client.Accepted(r):
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())
 	case r != nil && err != nil:

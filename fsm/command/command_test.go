@@ -88,6 +88,23 @@ func codecs() []codec {
 		pair("session_resume", func(t *rapid.T) command.SessionResume {
 			return command.SessionResume{Session: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeSessionResume),
+		pair("lead", func(t *rapid.T) command.Lead {
+			return command.Lead{
+				ExpectedEpoch: word(t), TakeOver: rapid.Bool().Draw(t, "take over"), Nonce: fixed[[16]byte](t), Owner: text(t),
+				RefuseUsedMs: timeMs(t), TimeMs: timeMs(t),
+				Terms: command.LeaseTerms{
+					Holder:     rapid.StringN(1, 16, command.MaxHolder).Draw(t, "holder"),
+					Mode:       command.CoreMode(rapid.IntRange(0, 1).Draw(t, "mode")),
+					DurationMs: rapid.Int64Range(command.MinLeaseMs, command.MaxLeaseMs).Draw(t, "duration"),
+					Switch:     command.DeadMansSwitch(rapid.IntRange(0, 2).Draw(t, "switch")),
+					GraceMs:    rapid.Int64Range(0, command.MaxGraceMs).Draw(t, "grace"),
+				},
+			}
+		}, command.DecodeLead),
+		pair("lease_change", func(t *rapid.T) command.LeaseChange {
+			action := command.LeaseAction(rapid.IntRange(0, int(command.LeaseSwitch)).Draw(t, "action"))
+			return command.LeaseChange{Action: action, Session: word(t), Seen: word(t), TimeMs: timeMs(t)}
+		}, command.DecodeLeaseChange),
 		pair("session_close", func(t *rapid.T) command.SessionClose {
 			return command.SessionClose{Session: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeSessionClose),

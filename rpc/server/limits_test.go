@@ -171,6 +171,14 @@ func limitsOf(t *testing.T) []limitRow {
 		}},
 		{"Client ids that sessions refuse after their use, of one account", session.MaxUsedOfAccount, "", "", true, "WINDOW_FULL", false, usedIDs(t, 1)},
 		{"Client ids that sessions refuse after their use", session.MaxUsed, "", "", true, "WINDOW_FULL", false, usedIDs(t, session.MaxUsed/session.MaxUsedOfAccount+1)},
+		{"Duration of the lease, from 100 ms on", command.MaxLeaseMs, "ms", "", true, "INVALID", false, func(t *testing.T, n int) string {
+			t.Helper()
+			return tryLead(t, &pb.LeadRequest{Holder: "core", DurationMs: int64(n)})
+		}},
+		{"Grace time before the dead man's switch", command.MaxGraceMs, "ms", "", true, "INVALID", false, func(t *testing.T, n int) string {
+			t.Helper()
+			return tryLead(t, &pb.LeadRequest{Holder: "core", GraceMs: int64(n)})
+		}},
 	}
 }
 

@@ -63,6 +63,10 @@ func nameLimits() []limitRow {
 			t.Helper()
 			return reason(newSoloSequencer(t).open(name))
 		})},
+		{"Holder of the lease: one line of printable text", command.MaxHolder, "bytes", "", false, "INVALID", false, named(func(t *testing.T, name string) string {
+			t.Helper()
+			return tryLead(t, &pb.LeadRequest{Holder: name})
+		})},
 	}
 }
 
@@ -99,6 +103,13 @@ func (d *soloSequencer) open(owner string) error {
 	resp, err := d.OpenSession(d.t.Context(), &pb.OpenSessionRequest{Nonce: nonce[:], Owner: owner})
 	d.session, d.sequence = resp.GetReference(), 0
 	return err
+}
+
+func tryLead(t *testing.T, req *pb.LeadRequest) string {
+	t.Helper()
+	req.Nonce = make([]byte, 16)
+	_, err := (&coreService{Server: newSoloSequencer(t).Server}).Lead(t.Context(), req)
+	return reason(err)
 }
 
 // trade submits transitions as one group, and returns the last receipt.

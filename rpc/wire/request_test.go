@@ -100,9 +100,21 @@ func compareDecoders(t interface {
 func drawRequest(t *rapid.T) (session, acknowledged uint64, subs []command.Submission) {
 	session, acknowledged = rapid.Uint64().Draw(t, "session"), rapid.Uint64().Draw(t, "acknowledged")
 	for i := range rapid.IntRange(0, 6).Draw(t, "group") {
-		subs = append(subs, command.Submission{Session: session, Sequence: uint64(i + 1), Transition: drawTransition(t)})
+		subs = append(subs, command.Submission{
+			Session: session, Sequence: uint64(i + 1), Transition: drawTransition(t), Claim: drawClaim(t),
+		})
 	}
 	return session, acknowledged, subs
+}
+
+func drawClaim(t *rapid.T) (c command.Claim) {
+	if c.Covers = command.Coverage(rapid.IntRange(0, 2).Draw(t, "covers")); c.Stated() {
+		c.Accepted, c.Orders = rapid.Bool().Draw(t, "accepted"), rapid.Uint64().Draw(t, "orders")
+	}
+	if c.Covers == command.OrdersAndFunds {
+		c.Funds = rapid.Uint64().Draw(t, "funds")
+	}
+	return c
 }
 
 // AppendRequest gives the same bytes as the generated code, and they decode to the same submissions.
