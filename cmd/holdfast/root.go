@@ -67,7 +67,9 @@ func helpSections(a *app) []helpSection {
 		{"See how it is", []*cobra.Command{
 			newStatus(a), newTop(a), newDoctor(a), newConsistency(a), newVerify(a), newProve(a), newFinality(a), newBatch(a), newAudit(a), newVersion(a),
 		}},
-		{"Trade", []*cobra.Command{newMarket(a), newOrder(a), newBook(a), newTrades(a), newAccount(a), newBalances(a), newWithdraw(a)}},
+		{"Trade", []*cobra.Command{
+			newMarket(a), newOrder(a), newBook(a), newTrades(a), newFollow(a), newAccount(a), newBalances(a), newWithdraw(a),
+		}},
 		{"Operate it", []*cobra.Command{
 			newMembers(a), newLeader(a), newSessions(a), newCore(a), newUpgrade(a), newHalt(a), newResume(a),
 			newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),

@@ -4,12 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -119,4 +127,64 @@ func TestFollowRefusesAMarkOfNoReplica(t *testing.T) {
 	if wire.ErrorDetails(err).Reason != wire.ReasonInvalid {
 		t.Errorf("got %v, want INVALID", err)
 	}
+}
+
+// scriptedStream answers each call of Follow with the next function of a script.
+type scriptedStream struct {
+	pb.UnimplementedStreamServiceServer
+	script   chan func(grpc.ServerStreamingServer[pb.FollowResponse]) error
+	requests chan *pb.FollowRequest
+}
+
+func (s *scriptedStream) Follow(req *pb.FollowRequest, out grpc.ServerStreamingServer[pb.FollowResponse]) error {
+	s.requests <- req
+	return (<-s.script)(out)
+}
+
+// The client leaves a replica of an older release, one that hangs, and one that fails. It asks for what comes after
+// the last mark, but for a new snapshot once the reader has begun to replace its state.
+func TestFollowAsksForWhatTheReaderLacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		type out = grpc.ServerStreamingServer[pb.FollowResponse]
+		mark := &pb.StreamMark{Sequence: 7}
+		caughtUp := &pb.FollowResponse{Mark: mark, Item: &pb.FollowResponse_CaughtUp{CaughtUp: &pb.CaughtUp{}}}
+		firstPage := &pb.FollowResponse{Item: &pb.FollowResponse_Records{Records: &pb.Records{First: true, More: true}}}
+		script := []func(out) error{
+			func(out) error { return status.Error(codes.Unimplemented, "unknown service") },
+			func(o out) error {
+				time.Sleep(time.Hour) // a long search in the archive is no hang
+				err := o.Send(caughtUp)
+				<-o.Context().Done()
+				return err
+			},
+			func(o out) error { return errors.Join(o.Send(firstPage), status.Error(codes.Unavailable, "gone")) },
+			func(out) error { return status.Error(codes.PermissionDenied, "the end") },
+		}
+		fake := &scriptedStream{script: make(chan func(out) error, len(script)), requests: make(chan *pb.FollowRequest, len(script))}
+		for _, answer := range script {
+			fake.script <- answer
+		}
+		listener := bufconn.Listen(1 << 16)
+		server := grpc.NewServer(grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second}))
+		pb.RegisterStreamServiceServer(server, fake)
+		go func() { _ = server.Serve(listener) }()
+		defer server.Stop()
+		dial := grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) })
+		c, err := client.New(client.Config{Endpoints: []string{"replica"}, DialOptions: []grpc.DialOption{dial}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close() //nolint:errcheck // the test is over
+
+		first := &pb.FollowRequest{FromTimeMs: 5, WithReceipts: true}
+		err = c.Follow(within(t, 2*time.Hour), first, func(*pb.FollowResponse) error { return nil })
+		if status.Code(err) != codes.PermissionDenied {
+			t.Fatal(err)
+		}
+		for i, want := range []*pb.FollowRequest{first, first, {After: mark, WithReceipts: true}, {WithReceipts: true}} {
+			if got := <-fake.requests; !proto.Equal(got, want) {
+				t.Errorf("request %d is %v, want %v", i+1, got, want)
+			}
+		}
+	})
 }

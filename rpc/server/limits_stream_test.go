@@ -7,12 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-	"google.golang.org/grpc"
-
-	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -39,50 +33,6 @@ func streamLimits() []limitRow {
 		}},
 		{"Time to read a snapshot, which pins its version", int(stream.MaxPin / time.Second), "seconds", "", false, "TOO_SLOW", false, trySlowSnapshot},
 	}
-}
-
-// currentReplica passes every read barrier.
-type currentReplica struct{ followerOnly }
-
-func (currentReplica) ReadBarrier(context.Context) (uint64, error) { return 0, nil }
-
-// followCall is a call of Follow whose reader runs a function for each item.
-type followCall struct {
-	grpc.ServerStreamingServer[pb.FollowResponse]
-	ctx  context.Context
-	read func() error
-}
-
-func (c followCall) Context() context.Context { return c.ctx }
-func (c followCall) SendMsg(any) error        { return c.read() }
-
-// streamOf returns the service of a replica whose sealed state has so many accounts.
-func streamOf(t *testing.T, accounts int) *streamService {
-	t.Helper()
-	machine := fsm.New(fsm.Config{})
-	apply := func(kind command.Type, body []byte) *fsm.Result {
-		r := machine.Apply(&raft.Log{Index: machine.AppliedIndex() + 1, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
-		if r.Err != nil {
-			t.Fatal(r.Err)
-		}
-		return r
-	}
-	apply(command.TypeGenesis, command.Genesis{
-		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
-	}.Append(nil))
-	session := apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}}.Append(nil)).Session
-	var entry command.Entry
-	for id := uint64(1); id <= uint64(accounts); id++ {
-		account := command.Transition{Kind: command.ImportAccount, Account: id, Address: command.Address{1}}
-		entry.Submissions = append(entry.Submissions, command.Submission{Session: session, Sequence: id, Transition: account})
-	}
-	apply(command.TypeEntry, batch.EncodeEntry(nil, &entry))
-	apply(command.TypeSeal, command.Seal{Number: 1, ProgramVersion: 1}.Append(nil))
-	s, err := New(Config{NodeID: "n1", Cluster: currentReplica{}, Machine: machine})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s.stream
 }
 
 // tryReaders opens readers of two identities. Each one stays in its first item while the next one is opened.

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/encoding/protojson"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func newFollow(a *app) *cobra.Command {
+	var (
+		after, fromTime string
+		untilCaughtUp   bool
+		req             pb.FollowRequest
+	)
+	c := &cobra.Command{
+		Use: "follow", Short: "Print the state and then every accepted transition, one JSON line for each item", Args: noArgs,
+		Long: "Follow begins with a snapshot, unless a flag names another start. If a replica fails, it continues at another one\n" +
+			"without a gap. It ends with ^C, or after --timeout if that is given. A line has the JSON of the HTTP API. To continue\n" +
+			"later, pass the mark of the last line to --after. A line with rolledBack voids the transitions after its sequence.",
+		Example: "  holdfast follow --from-time 24h --receipts | jq -c '.transitions.accepted[]?.receipt.fills[]?'\n" +
+			"  holdfast follow --after \"$(tail -n 1 history.jsonl | jq -c .mark)\" >> history.jsonl",
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			given := cmd.Flags().Changed
+			switch {
+			case countGiven(given("after"), given("from-sequence"), given("from-time")) > 1:
+				return usage("give only one of --after, --from-sequence and --from-time")
+			case given("from-sequence") && req.GetFromSequence() == 0:
+				return usage("--from-sequence is 0; the first transition has sequence 1")
+			case given("after"):
+				req.After, err = parseStreamMark(after)
+			case given("from-time"):
+				req.FromTimeMs, err = parseStartTime(fromTime)
+			}
+			if err != nil {
+				return err
+			}
+			ctx := cmd.Context()
+			if given("timeout") {
+				var cancel context.CancelFunc
+				ctx, cancel = context.WithTimeout(ctx, a.timeout)
+				defer cancel()
+			}
+			return runFollow(ctx, a, &req, untilCaughtUp)
+		},
+	}
+	f := c.Flags()
+	f.StringVar(&after, "after", "", "continue after this mark, in JSON as a line has it")
+	f.Uint64Var(&req.FromSequence, "from-sequence", 0, "begin with the transition of this accepted sequence")
+	f.StringVar(&fromTime, "from-time", "",
+		"begin with the first batch sealed at or after this time: 2026-01-02T15:04:05Z, milliseconds, or an age such as 24h")
+	f.BoolVar(&req.WithReceipts, "receipts", false, "add its receipt to each transition, with the fills")
+	f.BoolVar(&untilCaughtUp, "until-caught-up", false, "exit after everything that was acknowledged before the start")
+	return c
+}
+
+func parseStreamMark(text string) (*pb.StreamMark, error) {
+	mark := &pb.StreamMark{}
+	if err := protojson.Unmarshal([]byte(text), mark); err != nil || len(mark.GetLineage()) == 0 {
+		return nil, usage("--after is %.200q; must be the value of \"mark\" in a line that follow printed", text)
+	}
+	return mark, nil
+}
+
+// parseStartTime reads a time or an age. The result is never 0, which would ask for a snapshot.
+func parseStartTime(text string) (int64, error) {
+	if age, err := time.ParseDuration(text); err == nil && age > 0 {
+		return max(time.Now().Add(-age).UnixMilli(), 1), nil
+	}
+	ms, err := parseTime("--from-time", text)
+	if err != nil {
+		return 0, usage("%v, or an age such as 24h", err)
+	}
+	return max(ms, 1), nil
+}
+
+var errCaughtUp = errors.New("caught up")
+
+func runFollow(ctx context.Context, a *app, req *pb.FollowRequest, untilCaughtUp bool) (err error) {
+	// The stream itself tries for ever, and its first item may take long. So a short call finds wrong endpoints first.
+	if _, err = ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{}); err != nil {
+		return err
+	}
+	c, err := a.newClient()
+	if err != nil {
+		return err
+	}
+	defer func() { err = cmp.Or(err, c.Close()) }()
+	began := false
+	err = c.Follow(ctx, req, func(m *pb.FollowResponse) error {
+		began = true
+		if failed := a.printLine(m); failed != nil || !untilCaughtUp || m.GetCaughtUp() == nil {
+			return failed
+		}
+		return errCaughtUp
+	})
+	if errors.Is(err, errCaughtUp) || began && !untilCaughtUp && ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
