@@ -127,11 +127,11 @@ func (r *reader) knownHash(ctx context.Context, n uint64) (uint64, [32]byte) {
 }
 
 // fetch runs work, which reads the archive in order to serve batch n.
-func (r *reader) fetch(ctx context.Context, n uint64, work func() error) error {
-	if r.Archive == nil {
+func (s *Source) fetch(ctx context.Context, n uint64, work func() error) error {
+	if s.Archive == nil {
 		return &missingError{batch: n}
 	}
-	return r.Pace.Fetch(ctx, work)
+	return s.Pace.Fetch(ctx, work)
 }
 
 func (r *reader) archivedHeader(ctx context.Context, n uint64, hash [32]byte) (batch.Header, error) {
@@ -158,11 +158,8 @@ func archiveError(n uint64, err error) error {
 // too. It returns 0 if there is none.
 func (r *reader) newestWith(ctx context.Context, has func(*batch.Header) bool) (uint64, error) {
 	n := r.history.Batch
-	for n > 1 { // skips whole segments, at the cost of one header each
+	for n > segmentBatches { // skips whole segments, at the cost of one header each
 		below := (n - 1) / segmentBatches * segmentBatches
-		if below == 0 {
-			break
-		}
 		if h, err := r.header(ctx, below); err != nil || has(&h) {
 			break // the search below reports the error if it needs this header
 		}

@@ -23,9 +23,11 @@ type reader struct {
 
 	at      mark        // zero until the reader has a state
 	history fsm.History // as of this step
-	segment map[uint64]batch.Header
-	replay  *replay // nil without receipts, and while it is not loaded
+	replay  *replay     // nil without receipts, and while it is not loaded
 	news    news
+
+	segment map[uint64]batch.Header // the headers that were last read from the archive, by number
+	ahead   *load                   // of the next batch from the archive; nil if none was started
 }
 
 func (r *reader) run(ctx context.Context, req *pb.FollowRequest) error {

@@ -101,7 +101,9 @@ func (r *reader) loadReplay(ctx context.Context) error {
 	if _, missing := errors.AsType[*missingError](err); missing || err == nil && first.start.sequence != 0 {
 		return &missingError{batch: r.at.batch + 1, noState: true}
 	}
-	r.replay = &replay{store: state.NewNative(rand.Uint64())}
+	if err == nil {
+		r.replay = &replay{store: state.NewNative(rand.Uint64())}
+	}
 	return err
 }
 
@@ -161,7 +163,10 @@ func (r *reader) loadCheckpoint(ctx context.Context, c *recovery.Manifest) error
 	var view *tree.View
 	err := r.Pace.Fetch(ctx, func() (failed error) {
 		view, failed = r.openCheckpoint(ctx, c)
-		return failed
+		if errors.Is(failed, recovery.ErrDamaged) || errors.Is(failed, recovery.ErrNoCheckpoint) {
+			return errUnusable
+		}
+		return archiveError(c.Batch, failed) // an outage is no reason to replay from much further back
 	})
 	if err != nil {
 		return err
@@ -173,15 +178,15 @@ func (r *reader) loadCheckpoint(ctx context.Context, c *recovery.Manifest) error
 func (r *reader) openCheckpoint(ctx context.Context, c *recovery.Manifest) (*tree.View, error) {
 	in, err := recovery.NewCheckpoints(r.Archive).Open(ctx, c)
 	if err != nil {
-		return nil, errUnusable
+		return nil, err
 	}
 	defer in.Close() //nolint:errcheck // read only
 	loaded, err := fsm.ReplayFrom(fsm.Config{Seed: rand.Uint64()}, in)
 	if err != nil {
-		return nil, errUnusable
+		return nil, err
 	}
 	if _, root := loaded.Newest(); root != c.Root {
-		return nil, errUnusable
+		return nil, recovery.ErrDamaged
 	}
 	return loaded.View()
 }

@@ -58,6 +58,8 @@ type Source struct {
 // replica must have applied everything that was committed when the reader made its request. Errors about the request
 // are a *wire.FieldError or an *Error.
 func (s *Source) Follow(ctx context.Context, req *pb.FollowRequest, send func(*wire.Raw) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // ends a load that is ahead
 	r := &reader{Source: s, send: send, withReceipts: req.GetWithReceipts()}
 	return r.explain(ctx, r.run(ctx, req))
 }

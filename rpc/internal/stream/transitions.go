@@ -86,22 +86,6 @@ func (r *reader) transitions(ctx context.Context, b span, after, last uint64) ([
 	return all[after-b.start.sequence : last-b.start.sequence], nil
 }
 
-// payload returns the encoded transitions of a sealed batch.
-func (r *reader) payload(ctx context.Context, h *batch.Header) (payload []byte, err error) {
-	if b := r.retained(h.Number); b != nil && b.Payload != nil {
-		return b.Payload, nil
-	}
-	if h.PayloadKind != batch.PayloadTransitions {
-		return nil, &missingError{batch: h.Number}
-	}
-	err = r.fetch(ctx, h.Number, func() error {
-		object, failed := r.Archive.Load(ctx, h.Hash())
-		payload = object.Payload
-		return archiveError(h.Number, failed)
-	})
-	return payload, err
-}
-
 // transitionPages encodes transitions as FollowResponses.
 type transitionPages struct {
 	at            mark // after the last transition that was added

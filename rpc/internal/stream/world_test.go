@@ -282,7 +282,8 @@ type unpaced struct{ between func() }
 
 func (p unpaced) Live(ctx context.Context, _ time.Duration) error { return p.Bulk(ctx, ctx.Err) }
 
-func (p unpaced) Fetch(ctx context.Context, work func() error) error { return p.Bulk(ctx, work) }
+// Fetch does not call between, because it also runs concurrently with its reader.
+func (unpaced) Fetch(_ context.Context, work func() error) error { return work() }
 
 func (p unpaced) Bulk(_ context.Context, work func() error) error {
 	if p.between != nil {
