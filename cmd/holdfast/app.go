@@ -22,11 +22,24 @@ func newApp(args, env []string, stdout, stderr io.Writer) *app {
 	return &app{output: &output{stdout: stdout, stderr: stderr}, remote: &remote{asked: new(bool)}, env: env, args: args}
 }
 
-// loadConfig reads a replica's configuration file, and applies the environment and the overrides to it.
+// loadConfig is readConfig that prints the warnings.
 func (a *app) loadConfig(file string, set []string) (*config.Config, error) {
-	return config.Load(config.Sources{
-		File: file, Env: a.env, Set: set, Arguments: a.args, Warn: func(w config.Fault) { a.progress("warning: %s", w) },
-	})
+	cfg, warnings, err := a.readConfig(file, set)
+	a.printWarnings(warnings)
+	return cfg, err
+}
+
+// readConfig reads a replica's configuration file, and applies the environment and the overrides to it.
+func (a *app) readConfig(file string, set []string) (cfg *config.Config, warnings []string, err error) {
+	warn := func(w config.Fault) { warnings = append(warnings, w.String()) }
+	cfg, err = config.Load(config.Sources{File: file, Env: a.env, Set: set, Arguments: a.args, Warn: warn})
+	return cfg, warnings, err
+}
+
+func (a *app) printWarnings(warnings []string) {
+	for _, w := range warnings {
+		a.progress("warning: %s", w)
+	}
 }
 
 // environmentValue returns the first value of a variable.

@@ -27,10 +27,15 @@ func newConfigCheck(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "check", Short: "Report everything that is wrong with a configuration", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if _, err := a.loadConfig(flags.file, flags.set); err != nil {
+			_, warnings, err := a.readConfig(flags.file, flags.set)
+			if a.printWarnings(warnings); err != nil {
 				return err
 			}
-			return a.print(map[string]bool{"valid": true}, func(w io.Writer) { row(w, "the configuration is valid") })
+			result := struct {
+				Valid    bool     `json:"valid"`
+				Warnings []string `json:"warnings,omitempty"`
+			}{true, warnings}
+			return a.print(result, func(w io.Writer) { row(w, "the configuration is valid") })
 		},
 	}
 	flags.add(c)

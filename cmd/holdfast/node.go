@@ -22,14 +22,16 @@ func newNode(a *app) *cobra.Command {
 		Long: "Node runs one replica until it is interrupted. It then hands over leadership, waits for pending calls, and stops.\n" +
 			"Every key of the configuration is also an environment variable: rpc.bind is HOLDFAST_RPC_BIND.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cfg, err := a.loadConfig(flags.file, flags.set)
+			cfg, warnings, err := a.readConfig(flags.file, flags.set)
 			if err != nil {
+				a.printWarnings(warnings)
 				return err
 			}
 			log, level, err := newLogger(a.stderr, cfg.Log)
 			if err != nil {
 				return err
 			}
+			logWarnings(log, level, warnings)
 			if err = os.MkdirAll(cfg.Node.DataDir, 0o750); err != nil {
 				return fmt.Errorf("make node.data_dir: %w", err)
 			}
@@ -50,6 +52,15 @@ func newNode(a *app) *cobra.Command {
 	}
 	flags.add(c)
 	return c
+}
+
+// logWarnings logs the warnings about the configuration whatever log.level is, because they come only once.
+func logWarnings(log *slog.Logger, level *slog.LevelVar, warnings []string) {
+	defer level.Set(level.Level())
+	level.Set(slog.LevelWarn)
+	for _, w := range warnings {
+		log.Warn("the configuration should be changed", "warning", w)
+	}
 }
 
 // newLogger returns a logger and its level, which can be changed while the logger is in use.

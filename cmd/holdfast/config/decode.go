@@ -14,25 +14,60 @@ import (
 	"github.com/goccy/go-yaml/parser"
 )
 
-// plainPunctuation replaces characters that a word processor or a web page puts in place of those that YAML knows.
-var plainPunctuation = strings.NewReplacer("\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u2018", "'", "\u2019", "'", "\u00a0", " ", "\u202f", " ", "\u200b", "")
+// decoder reads the sources of one configuration, and collects their faults.
+type decoder struct {
+	config *Config
+	dir    string // where relative paths begin
+	strict bool   // forms that only release 0.1.0 accepted are faults
+	warn   func(Fault)
+	faults []Fault
 
-func decodeFile(c *Config, name string, text []byte, warn func(Fault)) []Fault {
-	plain := plainPunctuation.Replace(string(text))
-	file, err := parser.ParseBytes([]byte(plain), 0, parser.AllowDuplicateMapKey())
-	if err != nil {
-		return []Fault{syntaxFault(name, plain, err)}
+	source string            // the file or the override that is being read
+	inFile bool              // the source is a file
+	given  map[string]bool   // paths of the given keys
+	texts  map[string]string // the texts that were read, by path
+	typed  map[string]string // the file's texts with the typographic characters around them, by path
+}
+
+func newDecoder(c *Config, dir string, warn func(Fault)) *decoder {
+	if warn == nil {
+		warn = func(Fault) {}
 	}
-	d := decoder{name: name, config: c, warn: warn, given: map[string]bool{}}
-	if len(file.Docs) > 1 {
-		return []Fault{{Path: "(file)", Source: name, Problem: "holds more than one document"}}
+	return &decoder{config: c, dir: dir, warn: warn, given: map[string]bool{}, texts: map[string]string{}}
+}
+
+// file reads the text of a configuration file.
+func (d *decoder) file(name, text string) {
+	plain, line := plainSyntax(text)
+	if line == 0 {
+		d.document(name, text)
+		return
 	}
-	for _, doc := range file.Docs {
-		if doc.Body != nil {
-			d.object(doc.Body, reflect.ValueOf(c).Elem(), "")
-		}
+	asTyped := newDecoder(new(Config), d.dir, nil)
+	asTyped.document(name, text)
+	if _, err := parser.ParseBytes([]byte(plain), 0); err != nil && len(asTyped.faults) == 0 {
+		d.document(name, text) // the characters are inside a value of several lines
+		return
 	}
-	return d.faults
+	d.warn(Fault{
+		Path: "(file)", Source: fmt.Sprintf("%s:%d", name, line),
+		Problem: "has typographic quotes or spaces around a key or a value, which are read as plain ones: replace them",
+	})
+	d.typed = asTyped.texts
+	d.document(name, plain)
+}
+
+func (d *decoder) document(name, text string) {
+	d.source, d.inFile = name, true
+	file, err := parser.ParseBytes([]byte(text), 0, parser.AllowDuplicateMapKey())
+	switch {
+	case err != nil:
+		d.faults = append(d.faults, syntaxFault(name, text, err))
+	case len(file.Docs) > 1:
+		d.faults = append(d.faults, Fault{Path: "(file)", Source: name, Problem: "holds more than one document"})
+	case len(file.Docs) == 1 && file.Docs[0].Body != nil:
+		d.object(file.Docs[0].Body, reflect.ValueOf(d.config).Elem(), "")
+	}
 }
 
 // syntaxFault describes how to correct a text that is not YAML.
@@ -52,17 +87,13 @@ func syntaxFault(name, text string, err error) Fault {
 		at.Line, at.Column, wrong.Message)}
 }
 
-type decoder struct {
-	name   string
-	config *Config
-	warn   func(Fault)
-	given  map[string]bool // paths of the given keys
-	faults []Fault
-}
-
+// at describes a problem of the value at a node. The node of an override may be nil.
 func (d *decoder) at(n ast.Node, path, problem string) Fault {
-	path = cmp.Or(path, "(file)")
-	return Fault{Path: path, Source: fmt.Sprintf("%s:%d", d.name, n.GetToken().Position.Line), Problem: problem}
+	f := Fault{Path: cmp.Or(path, "(file)"), Source: d.source, Problem: problem}
+	if d.inFile {
+		f.Source = fmt.Sprintf("%s:%d", d.source, n.GetToken().Position.Line)
+	}
+	return f
 }
 
 func (d *decoder) fault(n ast.Node, path, problem string) {
@@ -82,18 +113,19 @@ func (d *decoder) object(n ast.Node, v reflect.Value, path string) {
 	seen := map[string]int{}
 	for it := m.MapRange(); it.Next(); {
 		token := it.Key().GetToken()
-		at := join(path, token.Value)
-		field, ok := fieldByKey(v, token.Value)
+		key := token.Value
+		at := join(path, key)
+		field, ok := fieldByKey(v, key)
 		switch {
 		case !ok && d.retired(it.Key(), it.Value(), at):
 		case !ok:
-			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, token.Value))
-		case seen[token.Value] > 0:
-			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one", seen[token.Value]))
+			d.fault(it.Key(), at, "unknown key; "+suggestKey(v, path, key))
+		case seen[key] > 0:
+			d.fault(it.Key(), at, fmt.Sprintf("is given twice; line %d has it too: remove one", seen[key]))
 		default:
 			d.value(it.Value(), field, at)
 		}
-		seen[token.Value] = token.Position.Line
+		seen[key] = token.Position.Line
 	}
 }
 
@@ -127,14 +159,25 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string) {
 	case n.Type() == ast.NullType: // a key without a value keeps its default
 	case isSection(v):
 		d.object(n, v, path)
-	case v.Kind() == reflect.Slice:
-		d.list(n, v, path)
 	case v.Type() == reflect.TypeFor[Key]():
-		if err := yaml.NodeToValue(n, v.Addr().Interface(), yaml.Strict()); err != nil {
-			d.fault(n, path, ErrLiteralKey.Error())
-		}
+		d.key(n, v, path)
+	case v.Kind() == reflect.Slice:
+		defer d.tolerate(len(d.faults), n, v, path)
+		d.list(n, v, path)
 	default:
+		defer d.tolerate(len(d.faults), n, v, path)
 		d.scalar(n, v, path)
+	}
+}
+
+// key decodes the reference to a key.
+func (d *decoder) key(n ast.Node, v reflect.Value, path string) {
+	if !libraryReads(n, v.Addr().Interface()) {
+		d.fault(n, path, ErrLiteralKey.Error())
+		return
+	}
+	for i, name := range keys(v) {
+		d.reconcileText(n, v.Field(i), join(path, name))
 	}
 }
 
@@ -143,7 +186,6 @@ func (d *decoder) scalar(n ast.Node, v reflect.Value, path string) {
 	if a, ok := n.(*ast.AnchorNode); ok {
 		n = a.Value
 	}
-	_, key := cutLast(path)
 	text := ""
 	switch n := n.(type) {
 	case *ast.StringNode:
@@ -152,13 +194,26 @@ func (d *decoder) scalar(n ast.Node, v reflect.Value, path string) {
 		text = n.Value.Value
 	case *ast.IntegerNode, *ast.FloatNode, *ast.BoolNode, *ast.InfinityNode, *ast.NanNode:
 		text = n.GetToken().Value
+	case *ast.AliasNode:
+		d.fault(n, path, "must be a value, not an alias: write the value again")
+		return
 	default:
 		d.fault(n, path, "must be one value, not a list or a section")
 		return
 	}
+	d.setScalar(n, v, path, text)
+}
+
+func (d *decoder) setScalar(n ast.Node, v reflect.Value, path, text string) {
+	if v.Kind() != reflect.String {
+		text = plainPunctuation.Replace(text)
+	}
+	_, key := cutLast(path)
 	if err := setText(v, key, text); err != nil {
 		d.fault(n, path, err.Error())
+		return
 	}
+	d.reconcile(n, v, path)
 }
 
 // list decodes a sequence. It accepts a single value as a list of one.

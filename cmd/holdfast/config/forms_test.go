@@ -94,8 +94,11 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 		"rpc:\n  max_rate=5\n":                                   "each with a colon and a space behind it",
 		"rpc:\n  max_rate: 5\n  max_rate: 6\n":                   "rpc.max_rate (node.yaml:3): is given twice; line 2 has it too",
 		"rpc:\n  max_rate: 5\nlog: {}\nrpc:\n  max_streams: 5\n": "rpc (node.yaml:4): is given twice; line 1 has it too",
-		"rpc:\n  max_rate: 5.5\n":                                `rpc.max_rate (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,
-		"rpc:\n  max_rate: 010\n":                                "octal",
+		"l1:\n  max_tip_gwei: 5.5\n":                             `l1.max_tip_gwei (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,
+		"da:\n  beacon: !!str 5\n":                               "must be a list",
+		"l1:\n  prover_key: &a [*a]\n":                           "a key is never written here",
+		"l1:\n  max_tip_gwei: 010\n":                             "octal",
+		"node:\n  id: &a x\n  cluster: *a\n":                     "not an alias",
 		"rpc:\n  max_rate: 5 MB\n":                               `is "5 MB"; must be a whole number`,
 		"rpc:\n  max_streams: 5000000000\n":                      "must be 0 to 4294967295",
 		"disk:\n  reserve_bytes: one GB\n":                       "must be a number of bytes, such as 1073741824, or with a unit, such as 1GiB",
@@ -137,16 +140,16 @@ func TestUnits(t *testing.T) {
 	}
 }
 
-// An unknown HOLDFAST_ variable is a fault, unless a command reads it or Kubernetes sets it.
+// An unknown HOLDFAST_ variable gives a warning, unless a command reads it or Kubernetes sets it.
 func TestUnknownVariable(t *testing.T) {
 	for name, says := range map[string]string{
-		"HOLDFAST_RPC_BNID": "HOLDFAST_RPC_BNID (environment): is not the variable of a key; did you mean HOLDFAST_RPC_BIND?",
+		"HOLDFAST_RPC_BNID": "HOLDFAST_RPC_BNID (environment): is not the variable of a key, and is ignored; did you mean HOLDFAST_RPC_BIND?",
 		"HOLDFAST_LOGLEVEL": "did you mean HOLDFAST_LOG_LEVEL?",
 		"HOLDFAST_RPC_PORT": "not the variable of a key",
 		"HOLDFAST_ZQ":       "not the variable of a key",
 	} {
-		if _, err := config.Load(config.Sources{Env: []string{name + "=1"}}); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", name, err)
+		if _, warnings := warned(t, config.Sources{Env: []string{name + "=1"}}); !strings.Contains(warnings, says) {
+			t.Errorf("%s: %q", name, warnings)
 		}
 	}
 	path := write(t, "l1: {submitter_key: {env: HOLDFAST_MY_KEY}}\nda: {altda: 'env:HOLDFAST_ALTDA_URL'}\n")
@@ -154,8 +157,9 @@ func TestUnknownVariable(t *testing.T) {
 		"HOLDFAST_MY_KEY=1", "HOLDFAST_ALTDA_URL=1", "HOLDFAST_ENDPOINTS=1", "HOLDFAST_CREDENTIALS=1",
 		"HOLDFAST_SERVICE_HOST=10.0.0.1", "HOLDFAST_RPC_SERVICE_PORT_GRPC=7101", "HOLDFAST_RPC_PORT=tcp://10.0.0.1:7101", "HOLDFAST_PORT_7101_TCP_ADDR=10.0.0.1",
 	}
-	if _, err := config.Load(config.Sources{File: path, Env: append(env, "HOLDFAST_MY_L1=1"), Arguments: []string{"--l1=env:HOLDFAST_MY_L1"}}); err != nil {
-		t.Error(err)
+	src := config.Sources{File: path, Env: append(env, "HOLDFAST_MY_L1=1"), Arguments: []string{"--l1=env:HOLDFAST_MY_L1"}}
+	if _, warnings := warned(t, src); warnings != "" {
+		t.Error(warnings)
 	}
 }
 

@@ -15,8 +15,9 @@ import (
 // Values that the member masked stay masked, as ****.
 func Joining(reported, name, address string, members []Peer) (string, error) {
 	c := Default()
-	if faults := decodeFile(&c, "the member's configuration", []byte(reported), func(Fault) {}); len(faults) > 0 {
-		return "", &FaultsError{Faults: faults}
+	d := newDecoder(&c, "", nil)
+	if d.file("the member's configuration", reported); len(d.faults) > 0 {
+		return "", &FaultsError{Faults: d.faults}
 	}
 	from := cmp.Or(c.Raft.Advertise, c.Raft.Bind)
 	var err error

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -52,7 +51,7 @@ type Sources struct {
 	// Arguments are the arguments of the command. If one of them names a variable as env:NAME, this variable is not a
 	// mistyped key.
 	Arguments []string
-	// Warn is called with each key that still works but should be changed. It may be nil.
+	// Warn is called with each key, value or variable that works but should be changed. It may be nil.
 	Warn func(Fault)
 }
 
@@ -62,29 +61,24 @@ const maxFile = 1 << 20
 // Load reads the configuration and validates it. If it has faults, the error is a *FaultsError with all of them.
 func Load(src Sources) (*Config, error) {
 	c := Default()
-	warn := src.Warn
-	if warn == nil {
-		warn = func(Fault) {}
-	}
-	var faults []Fault
-	base, err := os.Getwd()
+	dir, err := filepath.Abs(filepath.Dir(src.File)) // the working directory if there is no file
 	if err != nil {
-		return nil, fmt.Errorf("find working directory: %w", err)
+		return nil, fmt.Errorf("find the configuration's directory: %w", err)
 	}
+	d := newDecoder(&c, dir, src.Warn)
 	if src.File != "" {
 		text, err := textfile.Read(src.File, maxFile)
 		if err != nil {
 			return nil, fmt.Errorf("read configuration: %w", err)
 		}
-		faults = append(faults, decodeFile(&c, filepath.Base(src.File), text, warn)...)
-		if base, err = filepath.Abs(filepath.Dir(src.File)); err != nil {
-			return nil, fmt.Errorf("find the configuration's directory: %w", err)
-		}
+		d.file(filepath.Base(src.File), string(text))
 	}
-	faults = append(faults, overrideEnv(&c, src.Env, warn)...)
-	faults = append(faults, overrideSet(&c, src.Set, warn)...)
-	faults = append(faults, unknownVariables(&c, src)...)
-	c.rebase(base)
+	d.environment(src.Env)
+	d.flags(src.Set)
+	d.warnOfUnknownVariables(src)
+	d.warnOfTipCap()
+	c.rebase(dir)
+	faults := d.faults
 	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {
 		faults = append(faults, withoutRepeats(invalid.Faults, faults)...)
 	}

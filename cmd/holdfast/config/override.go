@@ -51,36 +51,32 @@ func variables() map[string]string {
 	return out
 }
 
-func overrideEnv(c *Config, env []string, warn func(Fault)) []Fault {
-	var faults []Fault
+func (d *decoder) environment(env []string) {
 	paths := variables()
 	for _, kv := range env {
 		name, value, _ := strings.Cut(kv, "=")
 		if p, ok := paths[name]; ok {
-			faults = append(faults, set(c, p, value, name, warn)...)
+			d.override(name, p, value)
 		}
 	}
-	return faults
 }
 
-// unknownVariables reports variables that begin with HOLDFAST_ and that nothing reads, so that a mistyped one is
-// noticed.
-func unknownVariables(c *Config, src Sources) []Fault {
-	var faults []Fault
-	paths, named := variables(), c.namedVariables(src.Arguments)
+// warnOfUnknownVariables reports variables that begin with HOLDFAST_ and that nothing reads, so that a mistyped one is
+// noticed. They are no faults, because a deployment may have its own.
+func (d *decoder) warnOfUnknownVariables(src Sources) {
+	paths, named := variables(), d.config.namedVariables(src.Arguments)
 	for _, kv := range src.Env {
 		name, _, _ := strings.Cut(kv, "=")
 		short, ours := strings.CutPrefix(name, envPrefix)
 		if !ours || paths[name] != "" || slices.Contains(otherVariables(), short) || slices.Contains(named, name) || serviceVariable.MatchString(kv) {
 			continue
 		}
-		problem := "is not the variable of a key: remove it, or see `holdfast config print` for the keys"
+		problem := "is not the variable of a key, and is ignored; `holdfast config print` shows the keys"
 		if near := nearest(name, slices.Sorted(maps.Keys(paths))); near != "" {
-			problem = fmt.Sprintf("is not the variable of a key; did you mean %s?", near)
+			problem = fmt.Sprintf("is not the variable of a key, and is ignored; did you mean %s?", near)
 		}
-		faults = append(faults, Fault{Path: name, Source: "environment", Problem: problem})
+		d.warn(Fault{Path: name, Source: "environment", Problem: problem})
 	}
-	return faults
 }
 
 // namedVariables returns the variables that the configuration or an argument names as the place of a key or a URL.
@@ -101,58 +97,59 @@ func (c *Config) namedVariables(arguments []string) []string {
 // reference matches a value that names a variable.
 var reference = regexp.MustCompile(`env:([A-Za-z0-9_]+)`)
 
-func overrideSet(c *Config, sets []string, warn func(Fault)) []Fault {
-	var faults []Fault
+func (d *decoder) flags(sets []string) {
 	for _, s := range sets {
-		path, value, ok := strings.Cut(s, "=")
-		if !ok {
-			faults = append(faults, Fault{Path: s, Source: "--set", Problem: "must have the form path=value"})
-			continue
+		if path, value, ok := strings.Cut(s, "="); ok {
+			d.override("--set", path, value)
+		} else {
+			d.faults = append(d.faults, Fault{Path: s, Source: "--set", Problem: "must have the form path=value"})
 		}
-		faults = append(faults, set(c, path, value, "--set", warn)...)
 	}
-	return faults
 }
 
-// set decodes one overriding value and stores it.
-func set(c *Config, path, value, source string, warn func(Fault)) []Fault {
-	fault := func(format string, args ...any) []Fault {
-		return []Fault{{Path: path, Source: source, Problem: fmt.Sprintf(format, args...)}}
-	}
+// override decodes the value of a variable or a flag, and stores it.
+func (d *decoder) override(source, path, value string) {
+	d.source, d.inFile = source, false
 	if now, old := retired()[path]; old {
 		if now == "" {
-			warn(fault("has no effect: remove it")[0])
-			return nil
+			d.warn(d.at(nil, path, "has no effect: remove it"))
+			return
 		}
-		warn(fault("is now %s: rename it", now)[0])
+		d.warn(d.at(nil, path, "is now "+now+": rename it"))
 		path = now
 	}
 	if !slices.Contains(Paths(), path) {
-		v := reflect.ValueOf(c).Elem()
-		if field, ok := fieldByKey(v, path); ok {
-			return fault("is a section; set one of its keys: %s", strings.Join(keys(field), ", "))
+		d.fault(nil, path, d.unknownKey(path))
+		return
+	}
+	d.given[path] = true
+	var n ast.Node // nil unless the value is YAML
+	if file, err := parser.ParseBytes([]byte(value), 0); err == nil && len(file.Docs) == 1 {
+		n = file.Docs[0].Body
+	}
+	switch v, text := valueAt(d.config, path), textfile.Value([]byte(value)); {
+	case v.Kind() == reflect.String:
+		if v.SetString(text); text != value {
+			d.differs(nil, v, path, value, "release 0.1.0 took the quotes or spaces around it as part of it")
 		}
-		if near := nearest(path, Paths()); near != "" {
-			return fault("unknown key; did you mean %s?", near)
-		}
-		return fault("unknown key")
+	case v.Kind() != reflect.Slice && v.Type() != reflect.TypeFor[Key]():
+		defer d.tolerate(len(d.faults), n, v, path)
+		d.setScalar(n, v, path, text)
+	case n == nil || n.Type() == ast.NullType:
+		defer d.tolerate(len(d.faults), n, v, path)
+		d.fault(n, path, "must have the form of YAML, such as [A, B] or {file: PATH}")
+	default:
+		d.value(n, v, path)
 	}
-	v := valueAt(c, path)
-	if v.Kind() != reflect.Slice && v.Type() != reflect.TypeFor[Key]() {
-		_, key := cutLast(path)
-		if err := setText(v, key, textfile.Value([]byte(value))); err != nil {
-			return fault("%v", err)
-		}
-		return nil
+}
+
+// unknownKey says what is wrong with a path that names no key.
+func (d *decoder) unknownKey(path string) string {
+	if field, ok := fieldByKey(reflect.ValueOf(d.config).Elem(), path); ok {
+		return "is a section; set one of its keys: " + strings.Join(keys(field), ", ")
 	}
-	file, err := parser.ParseBytes([]byte(value), 0)
-	if err != nil || len(file.Docs) != 1 || file.Docs[0].Body == nil || file.Docs[0].Body.Type() == ast.NullType {
-		return fault("must have the form of YAML, such as [A, B] or {file: PATH}")
+	if near := nearest(path, Paths()); near != "" {
+		return fmt.Sprintf("unknown key; did you mean %s?", near)
 	}
-	d := decoder{name: source, config: c, warn: warn, given: map[string]bool{}}
-	d.value(file.Docs[0].Body, v, path)
-	for i := range d.faults {
-		d.faults[i].Source = source
-	}
-	return d.faults
+	return "unknown key"
 }

@@ -27,7 +27,10 @@ const pageHead = `# Configuration
 Every key of a replica's configuration. ` + "`go generate ./cmd/holdfast/config`" + ` writes this page from the code.
 
 - A replica reads one YAML file (` + "`holdfast node --config FILE`" + `). The environment variable ` + "`HOLDFAST_RPC_BIND`" + ` goes over the file's
-  ` + "`rpc.bind`" + `, and ` + "`--set rpc.bind=127.0.0.1:7101`" + ` over both. An unknown key or variable is a fault.
+  ` + "`rpc.bind`" + `, and ` + "`--set rpc.bind=127.0.0.1:7101`" + ` over both. An unknown key is a fault, an unknown variable a warning.
+- What an earlier release accepted still works, with a warning if it should be changed. A replica logs the warnings when it starts,
+  and ` + "`holdfast config check`" + ` prints them. Where releases read a value differently, the newer meaning applies.
+- Paths and URLs stay as typed. If a path does not exist and an earlier release read it as one that does, that one is used.
 - Leave out what you do not change: later releases may have better defaults. ` + "`holdfast config print`" + ` shows the values in force.
 - A duration has a unit: ` + "`250ms`, `10s`, `1.5h`, `2d`" + `. Bytes are a number, or have one: ` + "`1GiB`, `500 MB`" + `.
 - Relative paths begin at the file's directory.

@@ -47,12 +47,14 @@ func (c *Config) eachPath(change func(path string) string) {
 
 // rebase makes relative paths relative to dir.
 func (c *Config) rebase(dir string) {
-	c.eachPath(func(path string) string {
-		if filepath.IsAbs(path) {
-			return path
-		}
-		return filepath.Join(dir, path)
-	})
+	c.eachPath(func(path string) string { return absolute(dir, path) })
+}
+
+func absolute(dir, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(dir, path)
 }
 
 // Portable returns a copy for a file in the directory dir. Each path below root becomes relative to dir, so that root

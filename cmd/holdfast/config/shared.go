@@ -86,8 +86,10 @@ func PlainValue(key, text string) (string, error) {
 		return text, nil
 	}
 	c := Default()
-	if faults := set(&c, key, text, "", func(Fault) {}); len(faults) > 0 {
-		return "", fmt.Errorf("%s %s", key, faults[0].Problem)
+	d := newDecoder(&c, "", nil)
+	d.strict = true // release 0.1.0 had no settings
+	if d.override("", key, text); len(d.faults) > 0 {
+		return "", fmt.Errorf("%s %s", key, d.faults[0].Problem)
 	}
 	return fmt.Sprint(valueAt(&c, key).Interface()), nil
 }

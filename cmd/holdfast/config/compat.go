@@ -1,0 +1,169 @@
+package config
+
+// Every configuration that a release accepted still works. Release 0.1.0 left values to the YAML library. Release 0.2.0
+// read their text itself, and replaced typographic characters everywhere. So:
+//
+//   - A form that only 0.1.0 accepted has its old meaning.
+//   - A form that both accepted has the meaning of 0.2.0, but paths and URLs keep their typographic characters.
+//   - If a path does not exist and a release read it as one that does, that one is used. Otherwise a replica would begin
+//     an empty history next to its data.
+//
+// Each of these cases gives a warning. A warning never repeats a text, which may be a secret.
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+	"github.com/goccy/go-yaml/ast"
+)
+
+// firstNumbers are the whole numbers of 0.1.0, which read 0100 as octal and cut fractions off. Later keys refuse both.
+const firstNumbers = `
+	disk.reserve_bytes disk.budget_bytes disk.log_budget_bytes raft.clean_up_voters raft.max_in_flight
+	raft.max_entry_bytes raft.snapshot_entries raft.trailing_entries rpc.max_message_bytes rpc.max_streams
+	rpc.stream_window rpc.fill_history rpc.max_rate rpc.max_byte_rate intake.max_unexecuted intake.max_uncommitted
+	intake.slow_rate sessions.max_in_flight sessions.max_sessions versions.recent versions.max_bytes
+	batches.max_transitions batches.max_bytes consistency.tolerance_threshold.batches
+	consistency.tolerance_threshold.blocks l1.quorum l1.chain_id l1.confirmations l1.max_fee_gwei
+	l1.max_blob_fee_gwei l1.batches_per_anchor l1.anchors_in_flight l1.blob_wait_batches l1.blob_patience
+	da.max_blobs da.max_calldata_bytes checkpoints.batches checkpoints.keep zkvm.program.version
+	zkvm.max_inputs_bytes risk.deposit_depth`
+
+// listIndex matches the position of an element in a path.
+var listIndex = regexp.MustCompile(`\[\d+\]`)
+
+// firstReading returns what 0.1.0 made of a value that replaces v, if it accepted it.
+func firstReading(n ast.Node, v reflect.Value, path string) (reflect.Value, bool) {
+	switch {
+	case n == nil, v.Kind() == reflect.Slice && isSection(reflect.Zero(v.Type().Elem())):
+		return v, false
+	case isNumber(v) && !slices.Contains(strings.Fields(firstNumbers), listIndex.ReplaceAllString(path, "")):
+		return v, false
+	}
+	old := reflect.New(v.Type())
+	old.Elem().Set(v)
+	return old.Elem(), libraryReads(n, old.Interface())
+}
+
+// libraryReads decodes a node with the YAML library, and reports whether that succeeded. The library panics on a tagged
+// scalar where it expects a list, and overflows the stack on an alias inside its own anchor.
+func libraryReads(n ast.Node, into any) (ok bool) {
+	for _, anchor := range ast.Filter(ast.AnchorType, n) {
+		for _, alias := range ast.Filter(ast.AliasType, anchor) {
+			if alias.GetToken().Next.Value == anchor.GetToken().Next.Value { // the name follows its * or &
+				return false
+			}
+		}
+	}
+	defer func() { ok = recover() == nil && ok }()
+	return yaml.NodeToValue(n, into, yaml.Strict()) == nil
+}
+
+func isNumber(v reflect.Value) bool { return v.Kind() == reflect.Int || v.CanUint() }
+
+// tolerate takes back the faults of a value, which begin at index from, if 0.1.0 accepted it.
+func (d *decoder) tolerate(from int, n ast.Node, v reflect.Value, path string) {
+	if len(d.faults) == from || d.strict {
+		return
+	}
+	old, ok := firstReading(n, v, path)
+	if !ok {
+		return
+	}
+	v.Set(old)
+	d.faults = d.faults[:from]
+	problem := "is read as in release 0.1.0: write the plain value, without a tag, an anchor, an alias or a comment"
+	if isNumber(v) {
+		problem = fmt.Sprintf("is read as %v, as in release 0.1.0: write the whole number that you mean, in plain digits", v)
+	}
+	d.warn(d.at(n, path, problem))
+	if v.Kind() == reflect.String {
+		d.reconcileText(n, v, path)
+	}
+}
+
+// reconcile compares a scalar that was just read into v with the readings of the releases.
+func (d *decoder) reconcile(n ast.Node, v reflect.Value, path string) {
+	if v.Kind() != reflect.String {
+		if old, ok := firstReading(n, v, path); ok && !old.Equal(v) {
+			d.warn(d.at(n, path, fmt.Sprintf("is %v, which release 0.1.0 read as %v: write it in plain digits", v, old)))
+		}
+		return
+	}
+	d.reconcileText(n, v, path)
+	if n.Type() == ast.StringType || n.Type() == ast.LiteralType {
+		return
+	}
+	switch old, ok := firstReading(n, v, path); { // of a text that looks like a number or a truth value
+	case !ok || old.Equal(v):
+	case !namesFile(path, v.String()) && !nodeID.MatchString(v.String()): // such as True, which 0.2.0 refused as a name
+		v.Set(old)
+		d.warn(d.at(n, path, fmt.Sprintf("is read as %s, as in release 0.1.0: write that, in quotes", old)))
+	default:
+		d.differs(n, v, path, old.String(), fmt.Sprintf("release 0.1.0 read it as %s; put it in quotes", old))
+	}
+}
+
+// reconcileText deals with typographic characters in and around the text that v holds.
+func (d *decoder) reconcileText(n ast.Node, v reflect.Value, path string) {
+	text := v.String()
+	d.texts[path] = text
+	plain, visible := plainPunctuation.Replace(text), strings.ReplaceAll(text, "\u200b", "")
+	free := namesFile(path, text) || strings.Contains(text, "://") && plain != visible || strings.HasSuffix(path, ".env")
+	switch typed, known := d.typed[path]; {
+	case !d.inFile: // no release changed these characters in an override
+	case plain != text && !free: // a name, an address or a choice, or a URL with an invisible space: invalid as typed
+		v.SetString(plain)
+		d.warn(d.at(n, path, "has typographic quotes or spaces, which are read as plain ones: replace them"))
+	case plain != text:
+		d.differs(n, v, path, plain, "release 0.2.0 replaced its typographic quotes and spaces by plain ones")
+	case known && typed != text && namesFile(path, text):
+		d.differs(n, v, path, typed, "release 0.1.0 took the typographic quotes or spaces around it as part of it")
+	}
+}
+
+// differs warns that a release read a text as other, and says how. It takes other if only that exists on the disk.
+func (d *decoder) differs(n ast.Node, v reflect.Value, path, other, how string) {
+	problem := "had another meaning: " + how
+	if namesFile(path, v.String()) && !d.exists(v.String()) && d.exists(other) {
+		v.SetString(other)
+		problem = fmt.Sprintf("does not exist, so %q is used, which does: %s", diskPath(other), how)
+	}
+	d.warn(d.at(n, path, problem))
+}
+
+// namesFile reports whether a key's value names a file or a directory.
+func namesFile(path, value string) bool {
+	_, key := cutLast(listIndex.ReplaceAllString(path, ""))
+	paths := []string{"data_dir", "directory", "cache_dir", "keys", "file", "keystore", "passphrase", "archive"}
+	return slices.Contains(paths, key) || strings.HasPrefix(value, "file:")
+}
+
+// diskPath returns the path in a value that is a path, a reference to a file, or a file URL.
+func diskPath(value string) string {
+	if path, isURL := strings.CutPrefix(value, "file://"); isURL {
+		path, _, _ = strings.Cut(path, "?")
+		return path
+	}
+	return strings.TrimPrefix(value, "file:")
+}
+
+func (d *decoder) exists(value string) bool {
+	_, err := os.Stat(absolute(d.dir, diskPath(value)))
+	return value != "" && !os.IsNotExist(err)
+}
+
+// warnOfTipCap warns if a configuration chooses a cap for fees and leaves tips a lower one, which 0.1.0 did not have.
+func (d *decoder) warnOfTipCap() {
+	l1 := &d.config.L1
+	if d.config.Anchoring() && d.given["l1.max_fee_gwei"] && !d.given["l1.max_tip_gwei"] && l1.MaxFeeGwei > l1.MaxTipGwei {
+		d.warn(Fault{Path: "l1.max_tip_gwei", Problem: fmt.Sprintf(
+			"is not set, so tips are capped at %d gwei; in release 0.1.0 only l1.max_fee_gwei (%d) capped them: set it",
+			l1.MaxTipGwei, l1.MaxFeeGwei)})
+	}
+}
