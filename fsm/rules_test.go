@@ -12,7 +12,7 @@ import (
 // jepsen/process runs this test in a source whose version 2 books fees differently, where a wrong version gives a wrong
 // root.
 func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
-	const switchAt, last = 4, 40
+	const switchAt, last = 20, 100 // so many that old versions are released, and a rollback has to replay batches
 	limits := testLimits()
 	limits.RetainedBytes = 1 << 30
 	h, f := begin(t, limits, batch.PayloadTransitions)
@@ -40,6 +40,7 @@ func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		sealed = append(sealed, b)
+		h.executed(n)
 	}
 
 	replayer := fsm.NewReplayer(testConfig())
