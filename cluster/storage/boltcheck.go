@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -16,9 +17,9 @@ import (
 )
 
 // bbolt maps its file into memory and trusts its content. If the file is shorter than its meta pages say, the process ends
-// with SIGBUS. If a page number leads outside the file, it ends with SIGSEGV, and if a page has the wrong kind, with a
-// panic. So this file checks length and structure before bbolt opens the file. The layout is that of bbolt's file format
-// 2, in the machine's own byte order.
+// with SIGBUS. If a page number leads outside the file, it ends with SIGSEGV, and if a page has the wrong kind or keys
+// are out of order, with a panic. So this file checks length and structure before bbolt opens the file. The layout is that
+// of bbolt's file format 2, in the machine's own byte order.
 
 const (
 	boltMagic      = 0xED0CDAED
@@ -160,16 +161,18 @@ const (
 	boltDepth      = 64        // of buckets and branches, more than any file has
 )
 
-// boltWalk follows a file's pages from the root as bbolt does. Of each page it reads the header and the table of elements.
+// boltWalk follows a file's pages from the root as bbolt does. Of each page it reads the header, the table of elements
+// and the keys.
 type boltWalk struct {
 	r    io.ReaderAt
 	meta boltMeta
 	seen []uint64 // a bit for each page
+	last []byte   // the key that the walk saw last in the current bucket
 }
 
 // checkPages refuses a file in which bbolt would follow a page number outside the file, take a page of another kind for a
-// page of its tree, or read beyond the end of a page. It does not check keys and values: each record of the log has its
-// own checksum.
+// page of its tree, read beyond the end of a page, or find keys out of order. It does not check values: each record of the
+// log has its own checksum.
 func checkPages(r io.ReaderAt, meta boltMeta) error {
 	w := &boltWalk{r: r, meta: meta, seen: make([]uint64, meta.pages/64+1)}
 	if err := w.page(meta.root, 0); err != nil {
@@ -279,6 +282,9 @@ func (w *boltWalk) elements(name string, kind []byte, at, size int64, depth int)
 			if from+word(0)+word(1) > size {
 				return fmt.Errorf("%s: the key of element %d lies outside", name, i)
 			}
+			if err := w.key(name, i, at+from+word(0), word(1)); err != nil {
+				return err
+			}
 			if err := w.page(binary.NativeEndian.Uint64(e[8:]), depth+1); err != nil {
 				return err
 			}
@@ -287,6 +293,9 @@ func (w *boltWalk) elements(name string, kind []byte, at, size int64, depth int)
 		value := from + word(1) + word(2)
 		if value+word(3) > size {
 			return fmt.Errorf("%s: element %d lies outside", name, i)
+		}
+		if err := w.key(name, i, at+from+word(1), word(2)); err != nil {
+			return err
 		}
 		if word(0)&boltBucketLeaf != 0 {
 			if err := w.bucket(fmt.Sprintf("%s: bucket %d", name, i), at+value, word(3), depth); err != nil {
@@ -297,8 +306,27 @@ func (w *boltWalk) elements(name string, kind []byte, at, size int64, depth int)
 	return nil
 }
 
+// key checks that the key of a page's element i, whose size bytes are at an offset of the file, follows the one before.
+// Only the first key of a page may equal it, because the branch above repeats that key.
+func (w *boltWalk) key(name string, i, at, size int64) error {
+	if size > bbolt.MaxKeySize {
+		return fmt.Errorf("%s: the key of element %d has %d bytes", name, i, size)
+	}
+	key := make([]byte, size)
+	if _, err := w.r.ReadAt(key, at); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if order := bytes.Compare(key, w.last); order < 0 || order == 0 && i > 0 {
+		return fmt.Errorf("%s: the key of element %d is out of order", name, i)
+	}
+	w.last = key
+	return nil
+}
+
 // bucket checks the bucket whose size bytes are at an offset of the file.
 func (w *boltWalk) bucket(name string, at, size int64, depth int) error {
+	defer func(outer []byte) { w.last = outer }(w.last)
+	w.last = nil // a bucket has an order of its own
 	var head [boltBucketSize + boltPageHeader]byte
 	n := min(size, int64(len(head)))
 	if _, err := w.r.ReadAt(head[:n], at); err != nil || n < boltBucketSize {

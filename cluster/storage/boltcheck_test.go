@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,6 +83,25 @@ func TestDamagedPagesDoNotReachTheStore(t *testing.T) {
 		}
 	}
 	seen.bothSides(t, 10)
+}
+
+// bbolt panics when it opens a file whose keys are out of order, so the check must refuse each such file.
+func TestDamagedKeysDoNotReachTheStore(t *testing.T) {
+	good := boltFile(t)
+	path := filepath.Join(t.TempDir(), stableFile)
+	for _, change := range []int{-2, -1, 1, 200} {
+		for _, index := range []int{501, 1008, 2990} {
+			key, other := binary.BigEndian.AppendUint64(nil, uint64(index)), binary.BigEndian.AppendUint64(nil, uint64(index+change))
+			// A record follows its key, and begins as a MessagePack map of six fields.
+			b := bytes.ReplaceAll(good, append(key, 0x86), append(other, 0x86))
+			if err := os.WriteFile(path, b, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if err := checkBolt(path, true); !errors.Is(err, ErrDamagedLog) || !strings.Contains(err.Error(), "out of order") {
+				t.Errorf("index %d changed by %d: %v", index, change, err)
+			}
+		}
+	}
 }
 
 // damaged is a file with n other bytes at an offset.
