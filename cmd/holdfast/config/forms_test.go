@@ -146,6 +146,7 @@ func TestUnknownVariable(t *testing.T) {
 		"HOLDFAST_RPC_BNID": "HOLDFAST_RPC_BNID (environment): is not the variable of a key, and is ignored; did you mean HOLDFAST_RPC_BIND?",
 		"HOLDFAST_LOGLEVEL": "did you mean HOLDFAST_LOG_LEVEL?",
 		"HOLDFAST_RPC_PORT": "not the variable of a key",
+		"HOLDFAST_HOME":     "is ignored; `holdfast config print` shows the keys",
 		"HOLDFAST_ZQ":       "not the variable of a key",
 	} {
 		if _, warnings := warned(t, config.Sources{Env: []string{name + "=1"}}); !strings.Contains(warnings, says) {

@@ -65,6 +65,10 @@ func (d *decoder) environment(env []string) {
 // noticed. They are no faults, because a deployment may have its own.
 func (d *decoder) warnOfUnknownVariables(src Sources) {
 	paths, named := variables(), d.config.namedVariables(src.Arguments)
+	var known []string // without the prefix, which would make any two names look alike
+	for _, name := range slices.Sorted(maps.Keys(paths)) {
+		known = append(known, strings.TrimPrefix(name, envPrefix))
+	}
 	for _, kv := range src.Env {
 		name, _, _ := strings.Cut(kv, "=")
 		short, ours := strings.CutPrefix(name, envPrefix)
@@ -72,8 +76,8 @@ func (d *decoder) warnOfUnknownVariables(src Sources) {
 			continue
 		}
 		problem := "is not the variable of a key, and is ignored; `holdfast config print` shows the keys"
-		if near := nearest(name, slices.Sorted(maps.Keys(paths))); near != "" {
-			problem = fmt.Sprintf("is not the variable of a key, and is ignored; did you mean %s?", near)
+		if near := nearest(short, known); near != "" {
+			problem = fmt.Sprintf("is not the variable of a key, and is ignored; did you mean %s?", envPrefix+near)
 		}
 		d.warn(Fault{Path: name, Source: "environment", Problem: problem})
 	}
