@@ -3,7 +3,8 @@ package rv64im
 // Op is an operation of RV64IM. Operations on a constant are those on a register, with Instruction.Constant set.
 type Op uint8
 
-// The operations. Invalid stands for every word that is no instruction of RV64IM. The order serves Op's methods.
+// The operations. Invalid stands for every word that is no instruction of RV64IM. Keep their order: code tells
+// groups of operations apart by comparing with the first and the last of a group.
 const (
 	Invalid Op = iota
 	AUIPC
