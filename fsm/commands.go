@@ -76,6 +76,11 @@ func (a *applier) applyFrame(frame []byte, result *Result) error {
 		return a.applySessionOpen(body, result)
 	case command.TypeSessionResume:
 		return a.applySessionResume(body, result)
+	case command.TypeSessionRollback:
+		return decoded(body, command.DecodeSessionRollback, func(c command.SessionRollback) error {
+			result.Err = a.r.applySessionRollback(c)
+			return nil
+		})
 	case command.TypeSessionClose:
 		return decoded(body, command.DecodeSessionClose, func(c command.SessionClose) error {
 			a.r.clamp(c.TimeMs)
@@ -199,7 +204,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	}
 	if receipt.Code == state.Accepted {
 		a.lists.lend(&receipt.Receipt)
-		r.open.transitions = r.openRules().Apply(&r.recorder, &s.Transition, &receipt.Receipt, r.open.transitions)
+		r.open.transitions = r.openRules().Apply(&r.recorder, r.withFees(&s.Transition), &receipt.Receipt, r.open.transitions)
 		a.lists.takeBack(&receipt.Receipt)
 	}
 	err := r.store.Err()
@@ -241,6 +246,17 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.StateFull
 	}
 	return state.Accepted
+}
+
+// withFees returns the transition to execute: for an UpdateMarket with command.KeepFees a copy with the market's fees.
+func (r *replica) withFees(t *command.Transition) *command.Transition {
+	if t.Kind != command.UpdateMarket || t.Status&command.KeepFees == 0 || r.minVersion < Cores {
+		return t
+	}
+	m, _ := r.store.Market(t.Market) // package state rejects an unknown market
+	return &command.Transition{
+		Kind: t.Kind, Market: t.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee, Status: t.Status &^ command.KeepFees,
+	}
 }
 
 // tookEffect reports whether the present command has accepted a submission. The receipts of a retry and of a disputed

@@ -53,6 +53,7 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	}
 	for _, o := range removed {
 		r.sessions.Revert(o.Session, session.Range{From: o.From, To: o.To})
+		r.sessions.Stop(o.Session, number)
 	}
 	r.sessions.ReleaseIDs(r.base.counters.Sequence)
 	record, err := r.cursor.RollbackTo(c.ToBatch, r.base.counters.Sequence, c.Reason, c.Evidence, r.at())

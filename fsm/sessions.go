@@ -70,6 +70,12 @@ func (a *applier) applySessionOpen(body []byte, result *Result) error {
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
 	r.clamp(c.TimeMs)
+	if r.minVersion >= Cores {
+		if id, found := r.sessions.Superseded(c.Nonce, c.Owner, r.clockMs); found {
+			result.Session = session.Opener(id) // the first answer again, which is fenced by now
+			return nil
+		}
+	}
 	result.Session, result.Err = open(c.Nonce, c.Owner, r.clockMs)
 	r.refuseUsed(result, refuseMs)
 	return nil
@@ -87,6 +93,26 @@ func (a *applier) applySessionResume(body []byte, result *Result) error {
 	r.clamp(c.TimeMs)
 	result.Session, result.Err = r.sessions.Resume(c.Session, r.clockMs)
 	r.refuseUsed(result, refuseMs)
+	return nil
+}
+
+// applySessionRollback returns the command's refusal.
+func (r *replica) applySessionRollback(c command.SessionRollback) error {
+	if err := r.requireVersion(Cores); err != nil {
+		return err
+	}
+	if known := uint64(len(r.cursor.Rollbacks())); c.Acknowledged > known {
+		return fmt.Errorf("rollback %d of %d: %w", c.Acknowledged, known, ErrUnknownRollback)
+	}
+	r.clamp(c.TimeMs)
+	if c.Acknowledged > 0 {
+		if err := r.sessions.Continue(c.Session, c.Acknowledged, r.clockMs); err != nil {
+			return err
+		}
+	}
+	if c.Stop {
+		return r.sessions.StopOnRollback(c.Session, r.clockMs)
+	}
 	return nil
 }
 

@@ -116,3 +116,74 @@ func TestLongerExpiryRevivesNoSession(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+// From the minimum version Cores on, a fenced opener that repeats its command gets its own reference again, and changes
+// nothing. Below it, the command keeps the effect that older replicas compute.
+func TestAFencedOpenerStaysFenced(t *testing.T) {
+	for _, version := range []uint32{fsm.Cores - 1, fsm.Cores} {
+		h := newHarness(t, testConfig())
+		h.minVersion = version
+		opened := h.begin(batch.PayloadTransitions).session
+		id, _ := session.Split(opened)
+		h.must(command.TypeSessionResume, command.SessionResume{Session: id, TimeMs: h.now()}.Append(nil))
+		again := h.openSession(1)
+		_ = h.m.Read(func(r *fsm.Reader) error {
+			info, _ := r.Session(id)
+			if fenced := version >= fsm.Cores; (again == opened) != fenced || (info.LastActiveMs < h.ms) != fenced {
+				t.Errorf("version %d: opened as %x, then as %x at %d: %+v", version, opened, again, h.ms, info)
+			}
+			return nil
+		})
+	}
+}
+
+// A session that asked for it stops when a rollback removes one of its submissions, on a restored replica too. Only its
+// owner's acknowledgement of the newest such rollback lets it continue. What it submitted meanwhile never runs.
+func TestASessionStopsOnARollback(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Cores - 1
+	plain := h.begin(batch.PayloadTransitions)
+	loser, bystander := &flow{session: h.openSession(2)}, &flow{session: h.openSession(3)}
+	rule := func(h *harness, c command.SessionRollback) error {
+		return h.apply(command.TypeSessionRollback, c.Append(nil)).Err
+	}
+	if err := rule(h, command.SessionRollback{Session: loser.session, Stop: true}); !errors.Is(err, fsm.ErrActivation) {
+		t.Errorf("below the version: %v", err)
+	}
+	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2, TimeMs: h.now()}.Append(nil))
+	h.seal()
+	order := limitOrder(1, command.Bid, 10, 0)
+	for _, f := range []*flow{loser, bystander} {
+		h.must(command.TypeSessionRollback, command.SessionRollback{Session: f.session, Stop: true}.Append(nil))
+	}
+	for range 2 {
+		h.submit(plain.submission(order), loser.submission(order))
+		if r := h.rollback(1); r.Err != nil {
+			t.Fatal(r.Err)
+		}
+	}
+	id, _ := session.Split(loser.session)
+	stopped, others := loser.submission(order), []command.Submission{plain.submission(order), bystander.submission(order)}
+	next := loser.submission(order)
+	for name, x := range map[string]*harness{"running": h, "restored": h.restart(testConfig())} {
+		for want, c := range map[error]command.SessionRollback{
+			session.ErrStopped:     {Session: loser.session, Acknowledged: 1},
+			fsm.ErrUnknownRollback: {Session: loser.session, Acknowledged: 3},
+			session.ErrFenced:      {Session: session.Reference(id, 2), Acknowledged: 2},
+			session.ErrUnknown:     {Session: 99, Acknowledged: 2},
+		} {
+			if err := rule(x, c); !errors.Is(err, want) {
+				t.Errorf("%s: %+v: %v, want %v", name, c, err, want)
+			}
+		}
+		x.must(command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: 2})) // by another reader
+		before := x.submit(stopped, others[0], others[1]).Receipts
+		x.must(command.TypeSessionRollback, command.SessionRollback{Session: loser.session, Acknowledged: 2}.Append(nil))
+		want := []state.Code{state.RollbackUnacknowledged, state.Accepted, state.Accepted, state.RollbackUnacknowledged, state.Accepted}
+		for i, r := range append(before, x.submit(stopped, next).Receipts...) {
+			if r.Code != want[i] || (r.Order != 0) != (want[i] == state.Accepted) {
+				t.Errorf("%s: receipt %d is %+v, want %v", name, i, r, want[i])
+			}
+		}
+	}
+}

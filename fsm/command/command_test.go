@@ -105,6 +105,9 @@ func codecs() []codec {
 			action := command.LeaseAction(rapid.IntRange(0, int(command.LeaseSwitch)).Draw(t, "action"))
 			return command.LeaseChange{Action: action, Session: word(t), Seen: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeLeaseChange),
+		pair("session_rollback", func(t *rapid.T) command.SessionRollback {
+			return command.SessionRollback{Session: word(t), Stop: rapid.Bool().Draw(t, "stop"), Acknowledged: word(t), TimeMs: timeMs(t)}
+		}, command.DecodeSessionRollback),
 		pair("session_close", func(t *rapid.T) command.SessionClose {
 			return command.SessionClose{Session: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeSessionClose),
@@ -212,7 +215,7 @@ func TestFrame(t *testing.T) {
 	if _, _, err := command.DecodeFrame([]byte{2, 1}); !errors.As(err, &version) || version.Got != 2 {
 		t.Errorf("version 2: %v", err)
 	}
-	for _, unknown := range []byte{0, 21, 255} {
+	for _, unknown := range []byte{0, 22, 255} {
 		var typ *command.TypeError
 		if _, _, err := command.DecodeFrame([]byte{1, unknown}); !errors.As(err, &typ) || typ.Got != command.Type(unknown) {
 			t.Errorf("type %d: %v", unknown, err)

@@ -47,7 +47,7 @@
 //	RegisterAsset  Asset Decimals Address                             the same
 //	CreateMarket   Market Asset Quote Tick Lot MakerFee TakerFee      the same
 //	               Status
-//	UpdateMarket   Market MakerFee TakerFee Status                    the same
+//	UpdateMarket   Market MakerFee TakerFee Status (with KeepFees)    the same, without KeepFees
 //	ImportAccount  Account Address                                    the same
 //	ImportBalance  Account Asset Amount                               the same
 //	ImportOrder    Side Market Account ClientID Price Size            the same

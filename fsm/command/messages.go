@@ -283,6 +283,34 @@ func DecodeSessionResume(body []byte) (SessionResume, error) {
 	return SessionResume(s), err
 }
 
+// SessionRollback says how a session, which it may name by a reference, deals with rollbacks. Replicas accept it from
+// minimum version 3 on.
+//
+//	session u64 | stop bool | acknowledged u64 | time i64
+type SessionRollback struct {
+	Session      uint64
+	Stop         bool   // from now on, a rollback that removes a submission of the session stops it
+	Acknowledged uint64 // the client has seen the rollbacks up to this one; 0 for no statement
+	TimeMs       int64
+}
+
+// Append appends the encoding.
+func (s SessionRollback) Append(dst []byte) []byte {
+	w := Writer{Buf: dst}
+	w.U64(s.Session)
+	w.Bool(s.Stop)
+	w.U64(s.Acknowledged)
+	w.I64(s.TimeMs)
+	return w.Buf
+}
+
+// DecodeSessionRollback decodes a TypeSessionRollback body.
+func DecodeSessionRollback(body []byte) (SessionRollback, error) {
+	r := NewReader(body)
+	s := SessionRollback{Session: r.U64(), Stop: r.Bool(), Acknowledged: r.U64(), TimeMs: r.I64()}
+	return s, done(r, TypeSessionRollback)
+}
+
 // SessionClose closes a session, which it may name by a reference.
 //
 //	session u64 | time i64

@@ -82,6 +82,10 @@ const (
 	CancelOnly MarketStatus = 2 // cancels, and amends that reduce in place
 )
 
+// KeepFees may be added to the Status of a submitted UpdateMarket: Halted | KeepFees. From minimum version 3 on, the
+// replicas then put in the market's fees before they execute it. No payload has the flag, and package state rejects it.
+const KeepFees = 0x80
+
 // Address is an L1 address.
 type Address [20]byte
 

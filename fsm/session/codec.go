@@ -100,7 +100,11 @@ func (r *record) writeHead(w *command.Writer) {
 // writeOptions writes the last fields of a session's record, up to the last one
 // that is not 0.
 func (r *record) writeOptions(w *command.Writer) {
-	options := []uint64{r.resumed, uint64(r.refuseMs), uint64(r.lease)}
+	var stops uint64
+	if r.stops {
+		stops = 1
+	}
+	options := []uint64{r.resumed, uint64(r.refuseMs), uint64(r.lease), stops, r.stoppedBy}
 	for len(options) > 0 && options[len(options)-1] == 0 {
 		options = options[:len(options)-1]
 	}
@@ -110,8 +114,8 @@ func (r *record) writeOptions(w *command.Writer) {
 }
 
 func (r *record) readOptions(in *command.Reader) {
-	var refuseMs, lease uint64
-	for _, p := range []*uint64{&r.resumed, &refuseMs, &lease} {
+	var refuseMs, lease, stops uint64
+	for _, p := range []*uint64{&r.resumed, &refuseMs, &lease, &stops, &r.stoppedBy} {
 		if in.Remaining() == 0 {
 			break
 		}
@@ -119,10 +123,10 @@ func (r *record) readOptions(in *command.Reader) {
 			in.Fail(command.ErrValue)
 		}
 	}
-	if refuseMs > MaxRefuseMs || lease >= uint64(leasings) {
+	if refuseMs > MaxRefuseMs || lease >= uint64(leasings) || stops > 1 || stops == 0 && r.stoppedBy != 0 {
 		in.Fail(command.ErrValue)
 	}
-	r.refuseMs, r.lease = int64(refuseMs), leasing(lease)
+	r.refuseMs, r.lease, r.stops = int64(refuseMs), leasing(lease), stops == 1
 }
 
 // Loader builds a table from the records of a capture.

@@ -48,6 +48,8 @@
 //     order of a session that refuses used ids is [WindowFull].
 //   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for ever: the removed ranges are kept after
 //     receipts, expiry and close.
+//   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its submissions,
+//     until its owner acknowledges the rollback ([Table.Continue]).
 //
 // # Why not an id for each submission
 //
@@ -68,7 +70,8 @@
 //	table:   version u8 (=1) | next id uv | sessions uv | reverted sessions uv | per reverted session:
 //	         id uv | ranges uv | per range: from uv | to uv
 //	session: id uv | nonce 16 | owner string | next uv | low uv | last active i64 | receipts uv | receipts |
-//	         resumed uv | refuse ms uv | lease uv (0 none, 1 held, 2 ended); these three up to the last that is not 0
+//	         resumed uv | refuse ms uv | lease uv (0 none, 1 held, 2 ended) | stops uv (0 or 1) | stopped by uv;
+//	         these five up to the last that is not 0
 //	receipt: status u8 | fingerprint u64 (if the status has its highest bit set) | code u16 | order uv |
 //	         state sequence uv | remaining uv | filled uv | quote filled uv | index uv | batch uv | fills uv | per fill: maker uv | taker uv | maker account uv | taker account uv |
 //	         market uv | price uv | size uv | quote uv | maker fee uv | taker fee uv | taker side u8

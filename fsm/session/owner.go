@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"fmt"
 	"math/bits"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -50,6 +51,32 @@ func (t *Table) reference(r *record) uint64 {
 // id too.
 func (t *Table) fences(r *record, owner uint64) bool {
 	return (owner != 0 || r.lease != notLeased) && Reference(r.id, owner) != t.reference(r)
+}
+
+// owned finds an open session for the owner that a reference names.
+func (t *Table) owned(reference uint64, nowMs int64) (int, error) {
+	id, owner := t.split(reference)
+	i, ok := t.live(id, nowMs)
+	switch {
+	case !ok:
+		return 0, fmt.Errorf("session %d: %w", id, ErrUnknown)
+	case t.fences(t.sessions[i], owner):
+		return 0, fmt.Errorf("session %d: %w", id, ErrFenced)
+	}
+	return i, nil
+}
+
+// Opener returns the reference of a session's first owner, who opened it.
+func Opener(id uint64) uint64 { return Reference(id, 1) }
+
+// Superseded finds the session that was opened with a nonce and an owner's name, if it has been resumed since. Open
+// would give the opener the reference of the present owner, and let it change the session.
+func (t *Table) Superseded(nonce [16]byte, owner string, nowMs int64) (id uint64, found bool) {
+	i, ok := t.live(t.byNonce[nonce], nowMs)
+	if !ok || t.sessions[i].resumed == 0 || t.sessions[i].owner != owner {
+		return 0, false
+	}
+	return t.sessions[i].id, true
 }
 
 // Own begins to give sessions owners, to record the transition of each receipt, and to bound the receipts of all sessions.

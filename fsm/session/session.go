@@ -33,7 +33,7 @@ const (
 	Expired                          // the session expired or was closed; not executed now
 	Reverted                         // a rollback removed it; never executed again
 	Halted                           // intake is halted; not executed, retry later
-	Acknowledged                     // took effect, and the client has acknowledged its receipt
+	Acknowledged                     // the number was used, and the client has acknowledged its receipt; not executed
 	WindowFull                       // too many unacknowledged receipts or used client ids; not executed
 	Fenced                           // another program has resumed the session, or its lease has ended; not executed
 	Conflict                         // the sequence number was used for another transition; not executed
@@ -69,7 +69,10 @@ type Info struct {
 	Next         uint64 // next sequence number
 	Low          uint64 // newest acknowledged sequence number
 	LastActiveMs int64
-	Held         int // unacknowledged receipts, with their fills and reductions
+	Resumed      bool   // its opener is not its owner any more
+	Stops        bool   // on a rollback that removes one of its submissions
+	StoppedBy    uint64 // the rollback that it must acknowledge; 0 for none
+	Held         int    // unacknowledged receipts, with their fills and reductions
 }
 
 // Limits bounds a table. They must be the same on every replica.
@@ -109,6 +112,9 @@ type record struct {
 	receipts []storedReceipt // of sequences next-len(receipts) to next-1
 	array    []storedReceipt // the backing array of receipts, or nil
 	held     int             // receipts, with their fills and reductions
+
+	stops     bool   // on a rollback; see stop.go
+	stoppedBy uint64 // the newest such rollback, until it is acknowledged
 
 	written uint64   // generation of the last write
 	digest  [32]byte // its part of the table's sum
@@ -162,7 +168,10 @@ func (t *Table) Info(id uint64) (Info, bool) {
 }
 
 func (r *record) info() Info {
-	return Info{ID: r.id, Owner: r.owner, Next: r.next, Low: r.low, LastActiveMs: r.lastMs, Held: r.held}
+	return Info{
+		ID: r.id, Owner: r.owner, Next: r.next, Low: r.low, LastActiveMs: r.lastMs, Held: r.held,
+		Resumed: r.resumed > 0, Stops: r.stops, StoppedBy: r.stoppedBy,
+	}
 }
 
 // Each calls fn for each session, beginning at an id, until fn returns false.
@@ -268,6 +277,9 @@ func (t *Table) Check(s *command.Submission, nowMs int64) (answer Receipt, execu
 		answer.Status = Fenced
 	case sequence == 0 || sequence > r.next:
 		answer.Status = Gap
+	case sequence == r.next && r.stoppedBy != 0 && !t.full(r):
+		answer.Code = state.RollbackUnacknowledged
+		return answer, true
 	case sequence == r.next:
 		if t.full(r) || r.refuseMs > 0 && !t.checkID(&s.Transition, nowMs, &answer) {
 			answer.Status = WindowFull

@@ -48,6 +48,9 @@ const (
 	LeaseRequired       Code = 33 // only the session of the lease's holder may trade; set by package fsm
 	ClaimDiffers        Code = 34 // the trading core claimed another result, and the transition was undone; set by package fsm
 
+	// RollbackUnacknowledged says that a rollback has stopped the session; set by package session.
+	RollbackUnacknowledged Code = 35
+
 	// StoreFailed marks a receipt without meaning, because the store failed
 	// (Store.Err). It is never replicated.
 	StoreFailed Code = 65535
@@ -60,6 +63,7 @@ var codeNames = [...]string{
 	"self_trade", "no_change", "nothing_to_cancel", "invalid_id", "asset_exists", "market_exists",
 	"account_exists", "invalid_decimals", "invalid_market", "invalid_address", "address_mismatch",
 	"inbox_gap", "import_closed", "not_submittable", "state_full", "lease_required", "claim_differs",
+	"rollback_unacknowledged",
 }
 
 func (c Code) String() string {

@@ -21,10 +21,11 @@ func checkSettled(r *pb.Receipt) error {
 	case pb.ReceiptStatus_RECEIPT_STATUS_UNKNOWN_SESSION, pb.ReceiptStatus_RECEIPT_STATUS_EXPIRED:
 		return fmt.Errorf("%w: sequence %d of session %d is %v", ErrSessionLost, r.GetSequence(), r.GetSession(), r.GetStatus())
 	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED:
-		return fmt.Errorf("%w: another program has resumed session %d; open a session for this one", ErrSessionLost, r.GetSession())
+		return fmt.Errorf("%w; this program must stop submitting (session %d)", ErrTakenOver, r.GetSession())
 	case pb.ReceiptStatus_RECEIPT_STATUS_CONFLICT:
-		return fmt.Errorf("%w: sequence %d of session %d was used for another transition, by another program or from an older state of this one; open a session for this one",
-			ErrSessionLost, r.GetSequence(), r.GetSession())
+		return fmt.Errorf("%w: sequence %d of session %d was used for another transition", ErrStaleState, r.GetSequence(), r.GetSession())
+	case pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED: // a Session never repeats a number that it has acknowledged
+		return fmt.Errorf("%w: sequence %d of session %d was used and acknowledged", ErrStaleState, r.GetSequence(), r.GetSession())
 	default:
 		return nil
 	}

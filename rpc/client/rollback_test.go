@@ -189,3 +189,37 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 		}
 	}
 }
+
+// With StopOnRollback no order trades with one whose cancel a rollback has removed, until the program says that it knows.
+func TestStopOnRollback(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
+	saved := openWith(t, g.client(nil), setup()...).State()
+	c, err := client.New(client.Config{Endpoints: g.endpoints(), TryTimeout: patientTry, StopOnRollback: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for i, s := range []*client.Session{openWith(t, c), c.ResumeSession(saved)} {
+		mustAccept(t, s, ask(100, 10, 1))
+		kept := g.seal().Header.Number
+		mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 2, ClientID: 1})
+		g.rollBack(kept)
+		if r, err := s.Submit(within(t, time.Minute), bid(100, 10, 0)); err != nil || r.GetCodeName() != "rollback_unacknowledged" {
+			t.Fatalf("session %d, after the rollback: %v, %v", i, r, err)
+		}
+		rollback := uint64(i + 1)
+		if err := s.AcknowledgeRollback(within(t, time.Minute), rollback-1); err == nil {
+			t.Errorf("session %d continued without its rollback", i)
+		}
+		if err := s.AcknowledgeRollback(within(t, time.Minute), rollback); err != nil {
+			t.Fatal(err)
+		}
+		if r := mustAccept(t, s, bid(100, 10, 0)); r.GetFilled() != 10 {
+			t.Errorf("session %d, after the acknowledgement: %v", i, r)
+		}
+	}
+	if first := entries(t, c, nil, 1)[0].GetRollback(); first.GetNumber() != 1 || first.GetAcknowledged() {
+		t.Errorf("a session's acknowledgement dropped the entries of other readers: %v", first)
+	}
+}

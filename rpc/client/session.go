@@ -27,7 +27,9 @@ type Session struct {
 	window int // receipts that the cluster keeps for the session until they are acknowledged
 	// reference is the session's name in requests; 0 until this program has resumed the session.
 	reference uint64
-	leased    bool // the session belongs to a Lease
+	leased    bool   // the session belongs to a Lease
+	resumedAt uint64 // state.Next when the session was resumed
+	stale     error  // why the cluster's session cannot continue there
 
 	unsettled []byte // encoded submissions of unknown fate, beginning with number state.Next
 	leader    string // the replica that answered last
@@ -47,10 +49,10 @@ type SessionState struct {
 func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error) {
 	nonce := make([]byte, 16)
 	rand.Read(nonce)
-	req := &pb.OpenSessionRequest{Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs()}
+	req := &pb.OpenSessionRequest{Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback}
 	resp, err := ask(ctx, c.write, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
-	if err == nil && resp.GetRefuseUsedIdsMs() != req.GetRefuseUsedIdsMs() {
-		err = errNoRefusal
+	if err == nil {
+		err = c.checkOptions(resp)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open session: %w", err)
@@ -61,36 +63,27 @@ func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error
 	return s, nil
 }
 
-// errNoRefusal is for a replica of a release that ignores the option.
-var errNoRefusal = status.Error(codes.FailedPrecondition, "the replica is too old to refuse used client ids; upgrade the cluster, or leave RefuseUsedIDs 0")
+// sessionOptions is the answer to a call that opens or resumes a session.
+type sessionOptions interface {
+	GetRefuseUsedIdsMs() int64
+	GetStopOnRollback() bool
+}
+
+// checkOptions fails if the replica is of a release that ignores an option of the client's sessions.
+func (c *Client) checkOptions(got sessionOptions) error {
+	const tooOld = "the replica is too old to %s; upgrade the cluster, or leave %s"
+	switch {
+	case got.GetRefuseUsedIdsMs() != c.refuseMs():
+		return status.Errorf(codes.FailedPrecondition, tooOld, "refuse used client ids", "RefuseUsedIDs 0")
+	case c.cfg.StopOnRollback && !got.GetStopOnRollback():
+		return status.Errorf(codes.FailedPrecondition, tooOld, "stop a session on a rollback", "StopOnRollback false")
+	}
+	return nil
+}
 
 // refuseMs is Config.RefuseUsedIDs in whole milliseconds, rounded up.
 func (c *Client) refuseMs() int64 {
 	return int64((c.cfg.RefuseUsedIDs + time.Millisecond - 1) / time.Millisecond)
-}
-
-// ensureOwner makes this program the owner of a session that it continues. From then on the previous owner gets
-// ErrSessionLost.
-func (s *Session) ensureOwner(ctx context.Context, conn grpc.ClientConnInterface) error {
-	if s.reference != 0 {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, s.client.cfg.TryTimeout)
-	defer cancel()
-	req := &pb.ResumeSessionRequest{Session: s.state.ID, RefuseUsedIdsMs: s.client.refuseMs()}
-	resp, err := pb.NewSequencerServiceClient(conn).ResumeSession(ctx, req)
-	switch {
-	case (err == nil || status.Code(err) == codes.Unimplemented) && resp.GetRefuseUsedIdsMs() != req.GetRefuseUsedIdsMs():
-		return errNoRefusal
-	case err == nil:
-		s.reference = resp.GetReference()
-	case status.Code(err) == codes.Unimplemented, // from a replica before version 2, where sessions have no owners
-		wire.ErrorDetails(err).Reason == wire.ReasonNotFound: // the submission's receipt will say so too
-		s.reference = s.state.ID
-	default:
-		return err
-	}
-	return nil
 }
 
 // UnsettledError refuses a transition because earlier ones have an unknown fate, and hold the next sequence numbers. Submit
@@ -120,21 +113,32 @@ func (s *Session) advance(subs []byte, n int) {
 	s.state.Next += uint64(n)
 }
 
-// ResumeSession continues a session that was opened before. With its first
-// submission this program becomes the session's owner, and another program that
-// still uses the session gets ErrSessionLost. If the fate of some submissions was
-// unknown, state.Next must be the number of the first one, and the same
-// transitions must be submitted first. An ErrSessionLost then does not say whether
-// they took effect before.
-func (c *Client) ResumeSession(state SessionState) *Session {
-	return &Session{client: c, state: state}
-}
-
 // State returns the state that ResumeSession needs.
 func (s *Session) State() SessionState { return s.state }
 
-// Close closes the session in the cluster.
+// AcknowledgeRollback lets a session with Config.StopOnRollback continue. Call it when all submissions have their receipts,
+// and the program has taken the rollbacks up to this number into account (see Client.WatchRevertedFrom). It fails if a
+// later rollback has stopped the session.
+func (s *Session) AcknowledgeRollback(ctx context.Context, rollback uint64) error {
+	if len(s.unsettled) > 0 { // it could run afterwards
+		return fmt.Errorf("acknowledge rollback %d: %w", rollback, &UnsettledError{Sequence: s.state.Next})
+	}
+	err := s.client.write(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+		if err := s.ensureOwner(ctx, conn); err != nil {
+			return err
+		}
+		req := &pb.AcknowledgeRevertedRequest{Rollback: rollback, Session: s.reference}
+		_, err := pb.NewSequencerServiceClient(conn).AcknowledgeReverted(ctx, req)
+		return err
+	})
+	return withAction(fmt.Sprintf("acknowledge rollback %d", rollback), err)
+}
+
+// Close closes the session in the cluster. It leaves open a session that it could not resume, which another program may use.
 func (s *Session) Close(ctx context.Context) error {
+	if s.stale != nil {
+		return fmt.Errorf("close session %d: %w", s.state.ID, s.stale)
+	}
 	err := s.client.write(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		_, err := pb.NewSequencerServiceClient(conn).CloseSession(ctx, &pb.CloseSessionRequest{Session: max(s.reference, s.state.ID)})
 		if wire.ErrorDetails(err).Reason == wire.ReasonNotFound {

@@ -78,7 +78,7 @@ func codeOf(r wire.Reason) codes.Code {
 	case wire.ReasonNotSealed, wire.ReasonVersionReleased, wire.ReasonMarkReleased:
 		return codes.OutOfRange
 	case wire.ReasonProofNeedsBatch, wire.ReasonLineageChanged, wire.ReasonRefused, wire.ReasonLeaseLost, wire.ReasonProofRefused,
-		wire.ReasonFenced:
+		wire.ReasonFenced, wire.ReasonStaleSequence:
 		return codes.FailedPrecondition
 	case wire.ReasonUnauthenticated:
 		return codes.Unauthenticated

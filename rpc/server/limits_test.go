@@ -159,6 +159,7 @@ func limitsOf(t *testing.T) []limitRow {
 			}))
 		}},
 		{"Open sessions of one owner", table.MaxSessions / 16 * 15, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, trySessionsOfOne(t)},
+		{"Idempotency keys of SubmitOnce within `sessions.expiry`, a day by default; other open sessions count too", table.MaxSessions / 2, "", "sessions.max_sessions", true, "SESSION_LIMIT", false, tryKeys(t)},
 		{"Unacknowledged receipts of a session", table.MaxInFlight, "", "sessions.max_in_flight", true, "WINDOW_FULL", false, func(t *testing.T, n int) string {
 			t.Helper()
 			return trySession(t, table, n)

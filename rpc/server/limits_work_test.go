@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -174,6 +175,19 @@ func trySessionsOfOne(t *testing.T) func(*testing.T, int) string {
 			}
 		}
 		return reason(refused)
+	}
+}
+
+func tryKeys(t *testing.T) func(*testing.T, int) string {
+	t.Helper()
+	d, used := newSoloSequencer(t), 0
+	return func(t *testing.T, n int) string {
+		t.Helper()
+		return reason(repeatUntilError(n-d.cfg.Machine.Status().Sessions, func() error {
+			used++
+			_, err := d.openForOne(t.Context(), fmt.Sprint(used))
+			return err
+		}))
 	}
 }
 

@@ -51,7 +51,7 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 		owner = c.who // the certificate's identity overrides the request's
 	}
 	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
-	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
+	if err := cmp.Or(q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopVersion(req.GetStopOnRollback())); err != nil {
 		return nil, err
 	}
 	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
@@ -64,12 +64,49 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 	if err != nil {
 		return nil, err
 	}
-	id, _ := session.Split(r.Session)
-	return &pb.OpenSessionResponse{
-		Session: id, Reference: r.Session, Position: positionProto(r.Position),
+	info, _, err := q.sessionInfo(r.Session)
+	if err != nil {
+		return nil, err
+	}
+	resp := &pb.OpenSessionResponse{
+		Session: info.ID, Reference: r.Session, Position: positionProto(r.Position), NextSequence: info.Next,
 		MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight, Leader: q.cfg.NodeID,
-		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(),
-	}, nil
+		RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(), StopOnRollback: info.Stops || req.GetStopOnRollback(),
+	}
+	if info.Resumed { // below the minimum version Cores, the machine's result is the reference of the present owner
+		resp.Reference, resp.Fenced, resp.StopOnRollback = session.Opener(info.ID), true, info.Stops
+	} else if req.GetStopOnRollback() {
+		_, err = q.proposeRollbackRule(ctx, command.SessionRollback{Session: r.Session, Stop: true})
+	}
+	return resp, err
+}
+
+// sessionInfo reads a session, and the position of the state that was read.
+func (s *Server) sessionInfo(reference uint64) (info session.Info, at fsm.Position, err error) {
+	id, _ := session.Split(reference)
+	err = s.cfg.Machine.Read(func(r *fsm.Reader) error {
+		var open bool
+		if info, open = r.Session(id); !open {
+			return fmt.Errorf("session %d: %w", id, session.ErrUnknown)
+		}
+		at = r.Position()
+		return nil
+	})
+	return info, at, err
+}
+
+// checkStopVersion refuses to stop or continue a session while a replica could still be too old to read that in the log.
+func (q *sequencerService) checkStopVersion(wanted bool) error {
+	if v := q.cfg.Machine.Status().MinVersion; wanted && v < fsm.Cores {
+		return fail(wire.ReasonRefused,
+			"sessions stop on a rollback from the minimum version %d on, and the cluster's is %d; see `holdfast upgrade`", fsm.Cores, v)
+	}
+	return nil
+}
+
+func (q *sequencerService) proposeRollbackRule(ctx context.Context, c command.SessionRollback) (*fsm.Result, error) {
+	c.TimeMs = q.cfg.Cluster.TimeMs()
+	return propose(ctx, q.cfg.Cluster, command.TypeSessionRollback, c.Append(nil))
 }
 
 func checkNonce(nonce []byte) error {
@@ -104,23 +141,52 @@ func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSess
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.ResumeSession, req)
 	}
-	if err := q.checkOwner(ctx, req.GetSession()); err != nil {
+	if err := cmp.Or(
+		q.checkOwner(ctx, req.GetSession()), q.checkRefusalVersion(req.GetRefuseUsedIdsMs()),
+		q.checkStopVersion(req.GetStopOnRollback()), q.checkNextSequence(req),
+	); err != nil {
 		return nil, err
 	}
-	if err := q.checkRefusalVersion(req.GetRefuseUsedIdsMs()); err != nil {
+	reference, err := q.takeOver(ctx, req)
+	if err != nil {
 		return nil, err
 	}
-	resp := &pb.ResumeSessionResponse{Reference: req.GetSession(), Leader: q.cfg.NodeID, RefuseUsedIdsMs: req.GetRefuseUsedIdsMs()}
+	info, at, err := q.sessionInfo(reference)
+	if err != nil {
+		return nil, err
+	}
+	return &pb.ResumeSessionResponse{
+		Reference: reference, Leader: q.cfg.NodeID, RefuseUsedIdsMs: req.GetRefuseUsedIdsMs(),
+		NextSequence: info.Next, Acknowledged: info.Low, MaxInFlight: q.cfg.Machine.Status().Limits.SessionInFlight,
+		Position: positionProto(at), StopOnRollback: info.Stops, StoppedByRollback: info.StoppedBy,
+	}, nil
+}
+
+// checkNextSequence refuses a caller with stale state before it fences the session's owner. The acknowledged sequence only
+// rises, so a refusal is right even if this replica is behind.
+func (q *sequencerService) checkNextSequence(req *pb.ResumeSessionRequest) error {
+	info, _, _ := q.sessionInfo(req.GetSession()) // an unknown session is refused later
+	if next := req.GetNextSequence(); next != 0 && next <= info.Low {
+		return fail(wire.ReasonStaleSequence, "session %d has acknowledged sequence %d; its next sequence is %d", info.ID, next, info.Next)
+	}
+	return nil
+}
+
+// takeOver makes the caller the session's owner, with the options of its request, and returns its reference.
+func (q *sequencerService) takeOver(ctx context.Context, req *pb.ResumeSessionRequest) (uint64, error) {
 	if q.cfg.Machine.Status().MinVersion < fsm.SessionOwners {
-		return resp, nil
+		_, err := q.cfg.Cluster.ReadBarrier(ctx) // a deposed leader would name an old sequence
+		return req.GetSession(), err
 	}
 	resume := command.SessionResume{Session: req.GetSession(), TimeMs: q.cfg.Cluster.TimeMs()}
 	r, err := propose(ctx, q.cfg.Cluster, command.TypeSessionResume, fsm.RefuseUsed(resume.Append(nil), req.GetRefuseUsedIdsMs()))
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	resp.Reference = r.Session
-	return resp, nil
+	if req.GetStopOnRollback() {
+		_, err = q.proposeRollbackRule(ctx, command.SessionRollback{Session: r.Session, Stop: true})
+	}
+	return r.Session, err
 }
 
 func (q *sequencerService) CloseSession(ctx context.Context, req *pb.CloseSessionRequest) (*pb.CloseSessionResponse, error) {

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -178,10 +179,20 @@ func (q *sequencerService) AcknowledgeReverted(
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.AcknowledgeReverted, req)
 	}
-	acked := cursor.RevertedAcked{Rollback: req.GetRollback()}
-	r, err := record(ctx, q.cfg.Cluster, q.cfg.Machine, acked)
+	r, err := q.acknowledge(ctx, req.GetSession(), req.GetRollback())
 	if err != nil {
 		return nil, err
 	}
 	return &pb.AcknowledgeRevertedResponse{Position: positionProto(r.Position), Leader: q.cfg.NodeID}, nil
+}
+
+// acknowledge acknowledges a rollback for one session, or without a session for the cluster.
+func (q *sequencerService) acknowledge(ctx context.Context, session, rollback uint64) (*fsm.Result, error) {
+	if session == 0 {
+		return record(ctx, q.cfg.Cluster, q.cfg.Machine, cursor.RevertedAcked{Rollback: rollback})
+	}
+	if err := cmp.Or(q.checkOwner(ctx, session), q.checkStopVersion(true)); err != nil {
+		return nil, err
+	}
+	return q.proposeRollbackRule(ctx, command.SessionRollback{Session: session, Acknowledged: rollback})
 }

@@ -77,7 +77,8 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 		}}
 	case command.UpdateMarket:
 		m.Kind = &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{
-			Market: t.Market, MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee), Status: StatusProto(t.Status),
+			Market: t.Market, MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee),
+			Status: StatusProto(t.Status &^ command.KeepFees), KeepFees: t.Status&command.KeepFees != 0,
 		}}
 	default:
 		return nil, fmt.Errorf("encode transition: unknown kind %d", t.Kind)

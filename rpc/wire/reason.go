@@ -61,6 +61,8 @@ const (
 	ReasonProofRefused Reason = "PROOF_REFUSED"
 	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; the message has the lease's state.
 	ReasonFenced Reason = "FENCED"
+	// ReasonStaleSequence: the session has acknowledged the sequence at which the caller would resume it.
+	ReasonStaleSequence Reason = "STALE_SEQUENCE"
 	// ReasonUnauthenticated: the caller has no valid identity.
 	ReasonUnauthenticated Reason = "UNAUTHENTICATED"
 	// ReasonDenied: the caller's identity may not do this; the message says which role may.

@@ -234,10 +234,16 @@ func createMarket(c *checker, m *pb.CreateMarket) command.Transition {
 
 func updateMarket(c *checker, m *pb.UpdateMarket) command.Transition {
 	c.notZero("market", uint64(m.GetMarket()))
-	return command.Transition{
+	t := command.Transition{
 		Kind: command.UpdateMarket, Market: m.GetMarket(), Status: c.status(m.GetStatus()),
 		MakerFee: c.fee("maker_fee", m.GetMakerFee()), TakerFee: c.fee("taker_fee", m.GetTakerFee()),
 	}
+	if m.GetKeepFees() {
+		if t.Status |= command.KeepFees; t.MakerFee != 0 || t.TakerFee != 0 {
+			c.fail("keep_fees", "must not be set together with a fee")
+		}
+	}
+	return t
 }
 
 func importBalance(c *checker, m *pb.ImportBalance) command.Transition {

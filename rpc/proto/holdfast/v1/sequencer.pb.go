@@ -154,8 +154,12 @@ type OpenSessionRequest struct {
 	// session's period. The cluster rejects the repeated order with DUPLICATE_CLIENT_ID (code 14), and its receipt names the
 	// first order. Needs minimum version 2.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Stops the session whenever a rollback removes one of its submissions, so that none runs on a state that the client
+	// has not seen. The cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client calls
+	// AcknowledgeReverted with the session. Needs minimum version 3.
+	StopOnRollback bool `protobuf:"varint,4,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OpenSessionRequest) Reset() {
@@ -209,6 +213,13 @@ func (x *OpenSessionRequest) GetRefuseUsedIdsMs() int64 {
 	return 0
 }
 
+func (x *OpenSessionRequest) GetStopOnRollback() bool {
+	if x != nil {
+		return x.StopOnRollback
+	}
+	return false
+}
+
 // OpenSessionResponse is an open session.
 type OpenSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -225,8 +236,14 @@ type OpenSessionResponse struct {
 	Reference uint64 `protobuf:"varint,5,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Echoes the request's value, to show that the replica supports the option.
 	RefuseUsedIdsMs int64 `protobuf:"varint,6,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Whether the session stops on a rollback. A replica that does not know the option leaves it unset.
+	StopOnRollback bool `protobuf:"varint,7,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
+	// The session's next sequence: 1, unless the call is a repetition.
+	NextSequence uint64 `protobuf:"varint,8,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	// The call is a repetition, and the session has been resumed since. Requests with this reference get FENCED.
+	Fenced        bool `protobuf:"varint,9,opt,name=fenced,proto3" json:"fenced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenSessionResponse) Reset() {
@@ -301,6 +318,27 @@ func (x *OpenSessionResponse) GetRefuseUsedIdsMs() int64 {
 	return 0
 }
 
+func (x *OpenSessionResponse) GetStopOnRollback() bool {
+	if x != nil {
+		return x.StopOnRollback
+	}
+	return false
+}
+
+func (x *OpenSessionResponse) GetNextSequence() uint64 {
+	if x != nil {
+		return x.NextSequence
+	}
+	return 0
+}
+
+func (x *OpenSessionResponse) GetFenced() bool {
+	if x != nil {
+		return x.Fenced
+	}
+	return false
+}
+
 // ResumeSessionRequest names the session.
 type ResumeSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -308,8 +346,13 @@ type ResumeSessionRequest struct {
 	Session uint64 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	// As in OpenSessionRequest; 0 keeps the session's current setting.
 	RefuseUsedIdsMs int64 `protobuf:"varint,2,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in OpenSessionRequest; false keeps the session's current setting.
+	StopOnRollback bool `protobuf:"varint,3,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
+	// The sequence that the caller will submit first; 0 if it takes the reply's. If the session has acknowledged that
+	// sequence, the caller's state is stale: the call fails with STALE_SEQUENCE, and fences nobody.
+	NextSequence  uint64 `protobuf:"varint,4,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ResumeSessionRequest) Reset() {
@@ -356,6 +399,20 @@ func (x *ResumeSessionRequest) GetRefuseUsedIdsMs() int64 {
 	return 0
 }
 
+func (x *ResumeSessionRequest) GetStopOnRollback() bool {
+	if x != nil {
+		return x.StopOnRollback
+	}
+	return false
+}
+
+func (x *ResumeSessionRequest) GetNextSequence() uint64 {
+	if x != nil {
+		return x.NextSequence
+	}
+	return 0
+}
+
 // ResumeSessionResponse confirms that the caller now owns the session.
 type ResumeSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -366,8 +423,20 @@ type ResumeSessionResponse struct {
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	// Echoes the request's value, to show that the replica supports the option.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The sequence of the session's next new submission.
+	NextSequence uint64 `protobuf:"varint,4,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	// Newest sequence whose receipt was acknowledged. GetReceipt has the receipts between this one and next_sequence.
+	Acknowledged uint64 `protobuf:"varint,5,opt,name=acknowledged,proto3" json:"acknowledged,omitempty"`
+	// Most submissions of the session that may be unacknowledged at a time.
+	MaxInFlight uint32 `protobuf:"varint,6,opt,name=max_in_flight,json=maxInFlight,proto3" json:"max_in_flight,omitempty"`
+	// State that these values are from. It has every submission of the previous owner that will ever run.
+	Position *Position `protobuf:"bytes,7,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the session stops on a rollback. A replica that does not know the option leaves it unset.
+	StopOnRollback bool `protobuf:"varint,8,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
+	// The rollback that the session must acknowledge before it can continue; 0 if it is not stopped.
+	StoppedByRollback uint64 `protobuf:"varint,9,opt,name=stopped_by_rollback,json=stoppedByRollback,proto3" json:"stopped_by_rollback,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ResumeSessionResponse) Reset() {
@@ -417,6 +486,48 @@ func (x *ResumeSessionResponse) GetLeader() string {
 func (x *ResumeSessionResponse) GetRefuseUsedIdsMs() int64 {
 	if x != nil {
 		return x.RefuseUsedIdsMs
+	}
+	return 0
+}
+
+func (x *ResumeSessionResponse) GetNextSequence() uint64 {
+	if x != nil {
+		return x.NextSequence
+	}
+	return 0
+}
+
+func (x *ResumeSessionResponse) GetAcknowledged() uint64 {
+	if x != nil {
+		return x.Acknowledged
+	}
+	return 0
+}
+
+func (x *ResumeSessionResponse) GetMaxInFlight() uint32 {
+	if x != nil {
+		return x.MaxInFlight
+	}
+	return 0
+}
+
+func (x *ResumeSessionResponse) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *ResumeSessionResponse) GetStopOnRollback() bool {
+	if x != nil {
+		return x.StopOnRollback
+	}
+	return false
+}
+
+func (x *ResumeSessionResponse) GetStoppedByRollback() uint64 {
+	if x != nil {
+		return x.StoppedByRollback
 	}
 	return 0
 }
@@ -934,7 +1045,8 @@ type SubmitOnceRequest struct {
 	// The transition to execute.
 	Transition *Transition `protobuf:"bytes,1,opt,name=transition,proto3" json:"transition,omitempty"`
 	// Idempotency key, at most 64 bytes. Within the session expiry time, the cluster executes the same transition with the
-	// same key once, and answers repeats with the first receipt. Without a key, each call is a new transition.
+	// same key once, and answers repeats with the first receipt. Without a key, each call is a new transition. Each key
+	// holds a session until it expires, and keys may take half of the session table: by default 32,768 a day.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// The server replies when the transition reaches this head, when a rollback removes it, or after wait_ms.
 	WaitFor Head `protobuf:"varint,3,opt,name=wait_for,json=waitFor,proto3,enum=holdfast.v1.Head" json:"wait_for,omitempty"`
@@ -2272,7 +2384,11 @@ func (x *RevertedTransition) GetClientOrderId() uint64 {
 type AcknowledgeRevertedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The newest rollback that the client has read to its end; this acknowledges all earlier ones too.
-	Rollback      uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	Rollback uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// A session with stop_on_rollback, by its id or reference. If set, the call lets that session continue, and drops no
+	// entries. It is refused if a later rollback has stopped the session. Wait for the receipts of all submissions in flight
+	// first: one that arrives after this call is executed.
+	Session       uint64 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2310,6 +2426,13 @@ func (*AcknowledgeRevertedRequest) Descriptor() ([]byte, []int) {
 func (x *AcknowledgeRevertedRequest) GetRollback() uint64 {
 	if x != nil {
 		return x.Rollback
+	}
+	return 0
+}
+
+func (x *AcknowledgeRevertedRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
 	}
 	return 0
 }
@@ -2373,25 +2496,37 @@ var File_holdfast_v1_sequencer_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\n" +
-	"\x1bholdfast/v1/sequencer.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/finality.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"m\n" +
+	"\x1bholdfast/v1/sequencer.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/finality.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"\x97\x01\n" +
 	"\x12OpenSessionRequest\x12\x14\n" +
 	"\x05nonce\x18\x01 \x01(\fR\x05nonce\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12+\n" +
-	"\x12refuse_used_ids_ms\x18\x03 \x01(\x03R\x0frefuseUsedIdsMs\"\xe9\x01\n" +
+	"\x12refuse_used_ids_ms\x18\x03 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
+	"\x10stop_on_rollback\x18\x04 \x01(\bR\x0estopOnRollback\"\xd0\x02\n" +
 	"\x13OpenSessionResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\"\n" +
 	"\rmax_in_flight\x18\x03 \x01(\rR\vmaxInFlight\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\x12\x1c\n" +
 	"\treference\x18\x05 \x01(\x04R\treference\x12+\n" +
-	"\x12refuse_used_ids_ms\x18\x06 \x01(\x03R\x0frefuseUsedIdsMs\"]\n" +
+	"\x12refuse_used_ids_ms\x18\x06 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
+	"\x10stop_on_rollback\x18\a \x01(\bR\x0estopOnRollback\x12#\n" +
+	"\rnext_sequence\x18\b \x01(\x04R\fnextSequence\x12\x16\n" +
+	"\x06fenced\x18\t \x01(\bR\x06fenced\"\xac\x01\n" +
 	"\x14ResumeSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12+\n" +
-	"\x12refuse_used_ids_ms\x18\x02 \x01(\x03R\x0frefuseUsedIdsMs\"z\n" +
+	"\x12refuse_used_ids_ms\x18\x02 \x01(\x03R\x0frefuseUsedIdsMs\x12(\n" +
+	"\x10stop_on_rollback\x18\x03 \x01(\bR\x0estopOnRollback\x12#\n" +
+	"\rnext_sequence\x18\x04 \x01(\x04R\fnextSequence\"\xf4\x02\n" +
 	"\x15ResumeSessionResponse\x12\x1c\n" +
 	"\treference\x18\x01 \x01(\x04R\treference\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12+\n" +
-	"\x12refuse_used_ids_ms\x18\x03 \x01(\x03R\x0frefuseUsedIdsMs\"/\n" +
+	"\x12refuse_used_ids_ms\x18\x03 \x01(\x03R\x0frefuseUsedIdsMs\x12#\n" +
+	"\rnext_sequence\x18\x04 \x01(\x04R\fnextSequence\x12\"\n" +
+	"\facknowledged\x18\x05 \x01(\x04R\facknowledged\x12\"\n" +
+	"\rmax_in_flight\x18\x06 \x01(\rR\vmaxInFlight\x121\n" +
+	"\bposition\x18\a \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12(\n" +
+	"\x10stop_on_rollback\x18\b \x01(\bR\x0estopOnRollback\x12.\n" +
+	"\x13stopped_by_rollback\x18\t \x01(\x04R\x11stoppedByRollback\"/\n" +
 	"\x13CloseSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"a\n" +
 	"\x14CloseSessionResponse\x121\n" +
@@ -2522,9 +2657,10 @@ const file_holdfast_v1_sequencer_proto_rawDesc = "" +
 	"\n" +
 	"transition\x18\x03 \x01(\v2\x17.holdfast.v1.TransitionR\n" +
 	"transition\x12&\n" +
-	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\"8\n" +
+	"\x0fclient_order_id\x18\x04 \x01(\x04R\rclientOrderId\"R\n" +
 	"\x1aAcknowledgeRevertedRequest\x12\x1a\n" +
-	"\brollback\x18\x01 \x01(\x04R\brollback\"h\n" +
+	"\brollback\x18\x01 \x01(\x04R\brollback\x12\x18\n" +
+	"\asession\x18\x02 \x01(\x04R\asession\"h\n" +
 	"\x1bAcknowledgeRevertedResponse\x121\n" +
 	"\bposition\x18\x01 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader*x\n" +
@@ -2618,77 +2754,78 @@ var file_holdfast_v1_sequencer_proto_goTypes = []any{
 }
 var file_holdfast_v1_sequencer_proto_depIdxs = []int32{
 	34, // 0: holdfast.v1.OpenSessionResponse.position:type_name -> holdfast.v1.Position
-	34, // 1: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
-	35, // 2: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
-	36, // 3: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 4: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
-	34, // 5: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
-	38, // 6: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
-	35, // 7: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
-	36, // 8: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 9: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
-	34, // 10: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
-	38, // 11: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
-	10, // 12: holdfast.v1.SubmitSharedRequest.calls:type_name -> holdfast.v1.SubmitOneRequest
-	11, // 13: holdfast.v1.SubmitSharedResponse.answers:type_name -> holdfast.v1.SubmitOneResponse
-	39, // 14: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
-	36, // 15: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
-	37, // 16: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
-	34, // 17: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
-	38, // 18: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
-	17, // 19: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
-	17, // 20: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
-	40, // 21: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
-	29, // 22: holdfast.v1.WatchFillsResponse.rollback:type_name -> holdfast.v1.Rollback
-	19, // 23: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
-	0,  // 24: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
-	41, // 25: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
-	41, // 26: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
-	34, // 27: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
-	19, // 28: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
-	21, // 29: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
-	21, // 30: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
-	23, // 31: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
-	42, // 32: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
-	34, // 33: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
-	23, // 34: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
-	1,  // 35: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
-	26, // 36: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
-	26, // 37: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
-	29, // 38: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
-	30, // 39: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
-	31, // 40: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
-	39, // 41: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
-	34, // 42: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
-	2,  // 43: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
-	4,  // 44: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
-	6,  // 45: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
-	8,  // 46: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
-	10, // 47: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
-	12, // 48: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
-	14, // 49: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
-	16, // 50: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
-	20, // 51: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
-	24, // 52: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
-	27, // 53: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
-	32, // 54: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
-	3,  // 55: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
-	5,  // 56: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
-	7,  // 57: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
-	9,  // 58: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
-	11, // 59: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
-	13, // 60: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
-	15, // 61: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
-	18, // 62: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
-	22, // 63: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
-	25, // 64: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
-	28, // 65: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
-	33, // 66: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
-	55, // [55:67] is the sub-list for method output_type
-	43, // [43:55] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	34, // 1: holdfast.v1.ResumeSessionResponse.position:type_name -> holdfast.v1.Position
+	34, // 2: holdfast.v1.CloseSessionResponse.position:type_name -> holdfast.v1.Position
+	35, // 3: holdfast.v1.SubmitRequest.submissions:type_name -> holdfast.v1.Submission
+	36, // 4: holdfast.v1.SubmitRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 5: holdfast.v1.SubmitResponse.receipts:type_name -> holdfast.v1.Receipt
+	34, // 6: holdfast.v1.SubmitResponse.position:type_name -> holdfast.v1.Position
+	38, // 7: holdfast.v1.SubmitResponse.finality:type_name -> holdfast.v1.Finality
+	35, // 8: holdfast.v1.SubmitOneRequest.submission:type_name -> holdfast.v1.Submission
+	36, // 9: holdfast.v1.SubmitOneRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 10: holdfast.v1.SubmitOneResponse.receipt:type_name -> holdfast.v1.Receipt
+	34, // 11: holdfast.v1.SubmitOneResponse.position:type_name -> holdfast.v1.Position
+	38, // 12: holdfast.v1.SubmitOneResponse.finality:type_name -> holdfast.v1.Finality
+	10, // 13: holdfast.v1.SubmitSharedRequest.calls:type_name -> holdfast.v1.SubmitOneRequest
+	11, // 14: holdfast.v1.SubmitSharedResponse.answers:type_name -> holdfast.v1.SubmitOneResponse
+	39, // 15: holdfast.v1.SubmitOnceRequest.transition:type_name -> holdfast.v1.Transition
+	36, // 16: holdfast.v1.SubmitOnceRequest.wait_for:type_name -> holdfast.v1.Head
+	37, // 17: holdfast.v1.SubmitOnceResponse.receipt:type_name -> holdfast.v1.Receipt
+	34, // 18: holdfast.v1.SubmitOnceResponse.position:type_name -> holdfast.v1.Position
+	38, // 19: holdfast.v1.SubmitOnceResponse.finality:type_name -> holdfast.v1.Finality
+	17, // 20: holdfast.v1.WatchFillsRequest.after:type_name -> holdfast.v1.FillMark
+	17, // 21: holdfast.v1.WatchFillsResponse.mark:type_name -> holdfast.v1.FillMark
+	40, // 22: holdfast.v1.WatchFillsResponse.fill:type_name -> holdfast.v1.Fill
+	29, // 23: holdfast.v1.WatchFillsResponse.rollback:type_name -> holdfast.v1.Rollback
+	19, // 24: holdfast.v1.WatchBookRequest.after:type_name -> holdfast.v1.BookMark
+	0,  // 25: holdfast.v1.WatchBookResponse.update:type_name -> holdfast.v1.BookUpdate
+	41, // 26: holdfast.v1.WatchBookResponse.bids:type_name -> holdfast.v1.Level
+	41, // 27: holdfast.v1.WatchBookResponse.asks:type_name -> holdfast.v1.Level
+	34, // 28: holdfast.v1.WatchBookResponse.position:type_name -> holdfast.v1.Position
+	19, // 29: holdfast.v1.WatchBookResponse.mark:type_name -> holdfast.v1.BookMark
+	21, // 30: holdfast.v1.WatchBookResponse.bid_orders:type_name -> holdfast.v1.BookOrder
+	21, // 31: holdfast.v1.WatchBookResponse.ask_orders:type_name -> holdfast.v1.BookOrder
+	23, // 32: holdfast.v1.WatchHeadsRequest.after:type_name -> holdfast.v1.HeadsMark
+	42, // 33: holdfast.v1.WatchHeadsResponse.heads:type_name -> holdfast.v1.Heads
+	34, // 34: holdfast.v1.WatchHeadsResponse.position:type_name -> holdfast.v1.Position
+	23, // 35: holdfast.v1.WatchHeadsResponse.mark:type_name -> holdfast.v1.HeadsMark
+	1,  // 36: holdfast.v1.WatchHeadsResponse.move:type_name -> holdfast.v1.HeadsMove
+	26, // 37: holdfast.v1.WatchRevertedRequest.after:type_name -> holdfast.v1.RevertedMark
+	26, // 38: holdfast.v1.WatchRevertedResponse.mark:type_name -> holdfast.v1.RevertedMark
+	29, // 39: holdfast.v1.WatchRevertedResponse.rollback:type_name -> holdfast.v1.Rollback
+	30, // 40: holdfast.v1.WatchRevertedResponse.submissions:type_name -> holdfast.v1.RevertedSubmissions
+	31, // 41: holdfast.v1.WatchRevertedResponse.transition:type_name -> holdfast.v1.RevertedTransition
+	39, // 42: holdfast.v1.RevertedTransition.transition:type_name -> holdfast.v1.Transition
+	34, // 43: holdfast.v1.AcknowledgeRevertedResponse.position:type_name -> holdfast.v1.Position
+	2,  // 44: holdfast.v1.SequencerService.OpenSession:input_type -> holdfast.v1.OpenSessionRequest
+	4,  // 45: holdfast.v1.SequencerService.ResumeSession:input_type -> holdfast.v1.ResumeSessionRequest
+	6,  // 46: holdfast.v1.SequencerService.CloseSession:input_type -> holdfast.v1.CloseSessionRequest
+	8,  // 47: holdfast.v1.SequencerService.Submit:input_type -> holdfast.v1.SubmitRequest
+	10, // 48: holdfast.v1.SequencerService.SubmitOne:input_type -> holdfast.v1.SubmitOneRequest
+	12, // 49: holdfast.v1.SequencerService.SubmitShared:input_type -> holdfast.v1.SubmitSharedRequest
+	14, // 50: holdfast.v1.SequencerService.SubmitOnce:input_type -> holdfast.v1.SubmitOnceRequest
+	16, // 51: holdfast.v1.SequencerService.WatchFills:input_type -> holdfast.v1.WatchFillsRequest
+	20, // 52: holdfast.v1.SequencerService.WatchBook:input_type -> holdfast.v1.WatchBookRequest
+	24, // 53: holdfast.v1.SequencerService.WatchHeads:input_type -> holdfast.v1.WatchHeadsRequest
+	27, // 54: holdfast.v1.SequencerService.WatchReverted:input_type -> holdfast.v1.WatchRevertedRequest
+	32, // 55: holdfast.v1.SequencerService.AcknowledgeReverted:input_type -> holdfast.v1.AcknowledgeRevertedRequest
+	3,  // 56: holdfast.v1.SequencerService.OpenSession:output_type -> holdfast.v1.OpenSessionResponse
+	5,  // 57: holdfast.v1.SequencerService.ResumeSession:output_type -> holdfast.v1.ResumeSessionResponse
+	7,  // 58: holdfast.v1.SequencerService.CloseSession:output_type -> holdfast.v1.CloseSessionResponse
+	9,  // 59: holdfast.v1.SequencerService.Submit:output_type -> holdfast.v1.SubmitResponse
+	11, // 60: holdfast.v1.SequencerService.SubmitOne:output_type -> holdfast.v1.SubmitOneResponse
+	13, // 61: holdfast.v1.SequencerService.SubmitShared:output_type -> holdfast.v1.SubmitSharedResponse
+	15, // 62: holdfast.v1.SequencerService.SubmitOnce:output_type -> holdfast.v1.SubmitOnceResponse
+	18, // 63: holdfast.v1.SequencerService.WatchFills:output_type -> holdfast.v1.WatchFillsResponse
+	22, // 64: holdfast.v1.SequencerService.WatchBook:output_type -> holdfast.v1.WatchBookResponse
+	25, // 65: holdfast.v1.SequencerService.WatchHeads:output_type -> holdfast.v1.WatchHeadsResponse
+	28, // 66: holdfast.v1.SequencerService.WatchReverted:output_type -> holdfast.v1.WatchRevertedResponse
+	33, // 67: holdfast.v1.SequencerService.AcknowledgeReverted:output_type -> holdfast.v1.AcknowledgeRevertedResponse
+	56, // [56:68] is the sub-list for method output_type
+	44, // [44:56] is the sub-list for method input_type
+	44, // [44:44] is the sub-list for extension type_name
+	44, // [44:44] is the sub-list for extension extendee
+	0,  // [0:44] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_sequencer_proto_init() }

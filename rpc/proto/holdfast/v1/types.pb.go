@@ -1694,7 +1694,7 @@ func (x *CreateMarket) GetStatus() MarketStatus {
 	return MarketStatus_MARKET_STATUS_UNSPECIFIED
 }
 
-// UpdateMarket sets a market's fees and status.
+// UpdateMarket sets a market's fees and status. A fee that is left out is 0, so use keep_fees to change only the status.
 type UpdateMarket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market.
@@ -1704,7 +1704,10 @@ type UpdateMarket struct {
 	// Fee of the incoming side, in hundredths of a basis point.
 	TakerFee uint32 `protobuf:"varint,3,opt,name=taker_fee,json=takerFee,proto3" json:"taker_fee,omitempty"`
 	// New status of the market.
-	Status        MarketStatus `protobuf:"varint,4,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
+	Status MarketStatus `protobuf:"varint,4,opt,name=status,proto3,enum=holdfast.v1.MarketStatus" json:"status,omitempty"`
+	// Keeps the market's fees; maker_fee and taker_fee must then be 0. Below minimum version 3 the transition is rejected
+	// as malformed.
+	KeepFees      bool `protobuf:"varint,5,opt,name=keep_fees,json=keepFees,proto3" json:"keep_fees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1765,6 +1768,13 @@ func (x *UpdateMarket) GetStatus() MarketStatus {
 		return x.Status
 	}
 	return MarketStatus_MARKET_STATUS_UNSPECIFIED
+}
+
+func (x *UpdateMarket) GetKeepFees() bool {
+	if x != nil {
+		return x.KeepFees
+	}
+	return false
 }
 
 // ImportAccount makes an account known, before EndImport only.
@@ -3153,12 +3163,13 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x03lot\x18\x05 \x01(\x04R\x03lot\x12\x1b\n" +
 	"\tmaker_fee\x18\x06 \x01(\rR\bmakerFee\x12\x1b\n" +
 	"\ttaker_fee\x18\a \x01(\rR\btakerFee\x121\n" +
-	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"\x93\x01\n" +
+	"\x06status\x18\b \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"\xb0\x01\n" +
 	"\fUpdateMarket\x12\x16\n" +
 	"\x06market\x18\x01 \x01(\rR\x06market\x12\x1b\n" +
 	"\tmaker_fee\x18\x02 \x01(\rR\bmakerFee\x12\x1b\n" +
 	"\ttaker_fee\x18\x03 \x01(\rR\btakerFee\x121\n" +
-	"\x06status\x18\x04 \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\"C\n" +
+	"\x06status\x18\x04 \x01(\x0e2\x19.holdfast.v1.MarketStatusR\x06status\x12\x1b\n" +
+	"\tkeep_fees\x18\x05 \x01(\bR\bkeepFees\"C\n" +
 	"\rImportAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\"W\n" +

@@ -1,0 +1,124 @@
+package client_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// A program with an old saved number is refused however it submits, and neither fences the session's owner nor closes its
+// session. So is one whose number the session has not reached.
+func TestStaleStateIsRefused(t *testing.T) {
+	for _, version := range []uint32{1, fsm.Version} {
+		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
+			t.Parallel()
+			g := startGroup(t, options{replicas: 1, minVersion: version})
+			c, ctx := g.client(nil), within(t, time.Minute)
+			owner := openWith(t, c, setup()...)
+			old, order := owner.State(), bid(100, 1, 0)
+			idle, err := c.TakeOverSession(ctx, old)
+			if err != nil {
+				t.Fatal(err)
+			}
+			owner = c.ResumeSession(old)
+			mustAccept(t, owner, order)
+			mustAccept(t, owner, order)
+
+			stale := c.ResumeSession(old)
+			_, submitted := stale.Submit(ctx, order)
+			stream := c.ResumeSession(old).Stream(ctx, client.StreamConfig{}, func(client.Result) { t.Error("a receipt") })
+			_, taken := c.TakeOverSession(ctx, old)
+			for name, err := range map[string]error{
+				"Submit": submitted, "Close": stale.Close(ctx), "TakeOverSession": taken,
+				"Stream": errors.Join(stream.Send(ctx, []command.Transition{order}), stream.Close(ctx)),
+			} {
+				if !errors.Is(err, client.ErrStaleState) || !errors.Is(err, client.ErrSessionLost) {
+					t.Errorf("%s: %v", name, err)
+				}
+			}
+			if r, err := idle.Submit(ctx, order); !errors.Is(err, client.ErrSessionLost) { // ACKNOWLEDGED without owners
+				t.Errorf("a program that has fallen behind since it resumed: %v, %v", r, err)
+			}
+			mustAccept(t, owner, order)
+
+			ahead := owner.State()
+			ahead.Next++
+			if r, err := c.ResumeSession(ahead).Submit(ctx, order); !errors.Is(err, client.ErrStaleState) {
+				t.Errorf("a number that the session has not reached: %v, %v", r, err)
+			}
+			if _, err := c.TakeOverSession(ctx, client.SessionState{ID: 99}); !errors.Is(err, client.ErrSessionLost) {
+				t.Errorf("a session that never was: %v", err)
+			}
+		})
+	}
+}
+
+// A standby that knows only the session's id fences the primary before it submits, and continues at the next number. The
+// primary stays fenced when it repeats its OpenSession.
+func TestTakeOverFencesForGood(t *testing.T) {
+	for _, version := range []uint32{fsm.SessionOwners, fsm.Version} {
+		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
+			t.Parallel()
+			g := startGroup(t, options{replicas: 1, minVersion: version})
+			c, ctx := g.client(nil), within(t, time.Minute)
+			open := func() *pb.OpenSessionResponse {
+				req := &pb.OpenSessionRequest{Nonce: make([]byte, 16)}
+				resp, err := client.Ask(ctx, c, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return resp
+			}
+			first := open()
+			primary := c.ResumeSession(client.SessionState{ID: first.GetSession(), Next: 1})
+			for _, tr := range setup() {
+				mustAccept(t, primary, tr)
+			}
+			standby, err := c.TakeOverSession(ctx, client.SessionState{ID: first.GetSession()})
+			if err != nil || standby.State().Next != primary.State().Next || standby.State().Lineage != g.leader().machine.Position().Lineage {
+				t.Fatalf("the standby has %+v, the primary %+v: %v", standby, primary.State(), err)
+			}
+			if r, err := primary.Submit(ctx, bid(100, 1, 0)); !errors.Is(err, client.ErrTakenOver) {
+				t.Errorf("the primary: %v, %v", r, err)
+			}
+			again := open()
+			if first.GetFenced() || !again.GetFenced() || again.GetReference() != first.GetReference() || again.GetNextSequence() != standby.State().Next {
+				t.Errorf("opened as %v, then as %v", first, again)
+			}
+			mustAccept(t, standby, bid(100, 2, 0))
+		})
+	}
+}
+
+// An UpdateMarket that keeps the fees changes only the status, and needs its minimum version.
+func TestUpdateMarketKeepsFees(t *testing.T) {
+	for version, want := range map[uint32]string{fsm.Cores - 1: "malformed", fsm.Cores: "accepted"} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			g := startGroup(t, options{replicas: 1, minVersion: version})
+			c, ctx := g.client(nil), within(t, time.Minute)
+			s := openWith(t, c, append(setup(), command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20})...)
+			update := command.Transition{Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees}
+			if r, err := s.Submit(ctx, update); err != nil || r.GetCodeName() != want {
+				t.Fatalf("%v, %v", r, err)
+			}
+			got, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: 1})
+			m := got.GetMarket()
+			if halted := m.GetStatus() == pb.MarketStatus_MARKET_STATUS_HALTED; err != nil || m.GetMakerFee() != 10 || m.GetTakerFee() != 20 || halted != (want == "accepted") {
+				t.Errorf("%v, %v", m, err)
+			}
+			update.TakerFee = 5
+			var field *wire.FieldError
+			if _, err = s.Submit(ctx, update); !errors.As(err, &field) {
+				t.Errorf("with a fee: %v", err)
+			}
+		})
+	}
+}
