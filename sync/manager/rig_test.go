@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
@@ -52,6 +53,8 @@ const (
 
 // TestMain lets more tests run at a time than there are processors, unless -parallel is given.
 func TestMain(m *testing.M) {
+	// As in a replica's process. Otherwise low-priority threads, which a busy machine seldom runs, hold all of GOMAXPROCS.
+	aside.MakeRoom()
 	flag.Parse()
 	said := false
 	flag.Visit(func(f *flag.Flag) { said = said || f.Name == "test.parallel" })
@@ -310,7 +313,7 @@ func (r *rig) open(x *replica, listener net.Listener) {
 	x.stop = stop
 	config := cluster.Config{
 		NodeID: x.id, DataDir: x.dir, Bind: r.peer(x.id).Addr, Peers: r.peers, Seals: seals, OnFatal: fatal, Listener: listener,
-		HeartbeatTimeout: slow * slow * time.Second, // no elections because a machine is busy; a replica that is closed hands over
+		HeartbeatTimeout: slow * 2 * time.Second, // no elections because a machine is busy; a replica that is closed hands over
 		// Nor does a leader end, or hand over, because the disk is busy.
 		DiskHangLimit: patience, DiskSlowLimit: patience, StallLimit: patience,
 		Genesis: command.Genesis{
