@@ -85,7 +85,9 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 		return
 	}
 	defer lw.consulting.Store(false)
-	ctx, cancel := context.WithTimeout(n.life, consultLimit)
+	// If a better candidate answers too late, both campaign and may split the votes. Then only the election timer helps,
+	// so the longer that is, the longer it pays to wait for the answers.
+	ctx, cancel := context.WithTimeout(n.life, max(consultLimit, n.cfg.HeartbeatTimeout/4))
 	defer cancel()
 	term, last := n.raft.CurrentTerm(), n.raft.LastIndex()
 	voters := n.voters()

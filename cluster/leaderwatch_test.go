@@ -1,10 +1,13 @@
 package cluster
 
 import (
-	"context"
 	"net"
+	"slices"
+	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,44 +20,20 @@ import (
 func TestVigilSucceedsADeadLeader(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5} {
-		succeeded := false
-		// On a loaded machine two followers may miss each other and split the votes. Then a timer decides.
-		for tries := 0; !succeeded && tries < 3; tries++ {
-			succeeded = succeedsADeadLeader(t, n)
-		}
-		if !succeeded {
-			t.Fatalf("%d replicas: no leader each time", n)
-		}
-	}
-}
-
-func succeedsADeadLeader(t *testing.T, n int) bool {
-	t.Helper()
-	g := newTCP(t, n, func(c *Config) { c.HeartbeatTimeout = 2 * time.Minute })
-	first := g.leader()
-	for _, r := range g.followers(first) {
-		eventually(t, r.id+" to follow", func() bool { return r.node.leaderWatch.leads(first.id) })
-	}
-	g.awaitEqual()
-	start := time.Now()
-	g.crash(first)
-	var next *replica
-	for time.Since(start) < 30*time.Second && next == nil {
-		for _, r := range g.followers(first) {
-			if r.node.IsLeader() {
-				next = r
+		t.Run(strconv.Itoa(n), func(t *testing.T) {
+			g := newTCP(t, n, func(c *Config) { c.HeartbeatTimeout = 4 * time.Minute })
+			first := g.leader()
+			for _, r := range g.followers(first) {
+				eventually(t, r.id+" to follow", func() bool { return r.node.leaderWatch.leads(first.id) })
 			}
-		}
-		time.Sleep(time.Millisecond)
+			g.awaitEqual()
+			g.crash(first)
+			eventually(t, "a new leader", func() bool {
+				return slices.ContainsFunc(g.followers(first), func(r *replica) bool { return r.node.IsLeader() })
+			})
+			g.submitIn(t, 1)
+		})
 	}
-	if next != nil {
-		t.Logf("%d replicas: %s leads after %v", n, next.id, time.Since(start))
-		g.submitIn(t, 1)
-	}
-	for _, r := range g.replicas {
-		g.crash(r)
-	}
-	return next != nil
 }
 
 // A single node with a broken path to the leader starts no election.
@@ -102,59 +81,38 @@ func (s *stallingStore) StoreLogs(l []*raft.Log) error {
 	return s.LogStore.StoreLogs(l)
 }
 
-// With the default timeouts, disk stalls of 200 ms under load start no election. Other load on the machine may start one
-// now and then, so the test tries several times: stalls would start one every time.
+// With the default timeouts, disk stalls of 200 ms under load start no election. Time is simulated, so that nothing else
+// stalls. The mesh is harsher than TCP: it has no fast path, and a follower's stall delays its heartbeats too.
 func TestStallsStartNoElection(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes five seconds of real time")
-	}
-	for range 8 {
-		first, last := termsUnderLoad(t, 200*time.Millisecond)
-		if first == last {
-			return
-		}
-		t.Logf("term %d became %d", first, last)
-	}
-	if first, last := termsUnderLoad(t, 0); first != last {
-		t.Skip("what else runs on this machine starts elections without any stall")
-	}
-	t.Fatal("an election each time")
-}
-
-// termsUnderLoad are the terms before and after five seconds of load on disks that stall now and then.
-func termsUnderLoad(t *testing.T, stall time.Duration) (first, last uint64) {
-	t.Helper()
-	var stalls atomic.Int64
-	g := newTCP(t, 3, func(c *Config) {
-		c.HeartbeatTimeout = 0 // the default
-		c.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore { return &stallingStore{LogStore: s, stall: stall, stalls: &stalls} }
-	})
-	l := g.leader()
-	first = l.node.Term()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	var accepted atomic.Int64
-	done := make(chan struct{})
-	for i := range 32 {
-		go func() {
-			for seq := uint64(1); ; seq++ {
-				if _, _, err := l.node.Submit(ctx, []command.Submission{submission(uint64(i+1), seq)}, nil); err != nil {
-					done <- struct{}{}
-					return
-				}
-				accepted.Add(1)
+	synctest.Test(t, func(t *testing.T) {
+		var stalls atomic.Int64
+		g := newMeshGroup(t, 3, func(c *Config) {
+			c.Seams.WrapLogStore = func(s raft.LogStore) raft.LogStore {
+				return &stallingStore{LogStore: s, stall: 200 * time.Millisecond, stalls: &stalls}
 			}
-		}()
-	}
-	for range 32 {
-		<-done
-	}
-	last = g.leader().node.Term()
-	t.Logf("%d stalls, %d transitions", stalls.Load(), accepted.Load())
-	for _, r := range g.replicas {
-		g.crash(r)
-	}
-	return first, last
+		})
+		l := g.leader()
+		term, end := l.node.Term(), time.Now().Add(5*time.Second)
+		var load sync.WaitGroup
+		for session := range uint64(32) {
+			load.Go(func() {
+				for seq := uint64(1); time.Now().Before(end); seq++ {
+					if _, _, err := l.node.Submit(t.Context(), []command.Submission{submission(session+1, seq)}, nil); err != nil {
+						t.Errorf("session %d: %v", session+1, err)
+						return
+					}
+					time.Sleep(10 * time.Millisecond)
+				}
+			})
+		}
+		load.Wait()
+		if n := stalls.Load(); n < 3*5 {
+			t.Errorf("three disks stalled only %d times in five seconds", n)
+		}
+		if now := g.leader().node.Term(); now != term {
+			t.Errorf("term %d became %d", term, now)
+		}
+	})
 }
 
 // A dying process's kernel completes new connections until it has closed the listener, so one accepted connection proves
