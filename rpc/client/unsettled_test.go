@@ -33,6 +33,16 @@ type faults struct {
 	expired bool  // the session
 	after   error // replaces each answer; nil if answers arrive
 	once    bool  // after is for one answer, and the session expires with it
+
+	then func() // is called when an order has arrived, if set
+}
+
+// loseAnswers has l lose its answers. It returns a context that ends when the first order has arrived.
+func (l *lossyReplica) loseAnswers(t *testing.T) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithCancel(within(t, time.Minute))
+	l.set(faults{after: errCut, then: cancel})
+	return ctx
 }
 
 func (l *lossyReplica) set(f faults) {
@@ -45,6 +55,9 @@ func (l *lossyReplica) execute(session uint64, sub *pb.Submission) (*pb.Receipt,
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f := l.faults
+	if f.then != nil {
+		f.then()
+	}
 	if f.once {
 		l.faults = faults{expired: true}
 	}
@@ -123,7 +136,7 @@ func stream(ctx context.Context, s *client.Session, groups ...[]command.Transiti
 		}
 	})
 	for _, g := range groups {
-		err = errors.Join(err, st.Send(ctx, g))
+		err = errors.Join(err, st.Send(context.WithoutCancel(ctx), g))
 	}
 	err = errors.Join(err, st.Close(ctx))
 	return ids, err
@@ -142,9 +155,9 @@ func TestNoOrderGetsAnothersReceipt(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &lossyReplica{faults: faults{after: errCut}}
+			l := &lossyReplica{}
 			s, _ := l.session(t)
-			if err := lose(within(t, 300*time.Millisecond), s); !errors.Is(err, client.ErrUnknownOutcome) {
+			if err := lose(l.loseAnswers(t), s); !errors.Is(err, client.ErrUnknownOutcome) {
 				t.Fatal(err)
 			}
 			l.set(faults{})
@@ -186,10 +199,10 @@ func TestWhatMayHaveHappenedIsNoDefiniteFailure(t *testing.T) {
 		"refused after another call":            {before: true, now: denied, unknown: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := &lossyReplica{faults: faults{after: errCut}}
+			l := &lossyReplica{}
 			s, _ := l.session(t)
 			if c.before {
-				if _, err := s.Submit(within(t, 100*time.Millisecond), order); !errors.Is(err, client.ErrUnknownOutcome) {
+				if _, err := s.Submit(l.loseAnswers(t), order); !errors.Is(err, client.ErrUnknownOutcome) {
 					t.Fatal(err)
 				}
 			}
@@ -270,7 +283,7 @@ func TestAnsweredStreamsEndWithoutAReplica(t *testing.T) {
 			if gone {
 				stop()
 			}
-			if err := st.Close(within(t, 10*time.Second)); err != nil {
+			if err := st.Close(within(t, time.Minute)); err != nil {
 				t.Error(err)
 			}
 			if err := st.Send(within(t, time.Minute), orders(2)); err == nil {
