@@ -19,5 +19,5 @@
 // to check a balance. Answers go into the document as text; the Content-Security-Policy forbids everything else.
 package console
 
-//go:generate npm ci --prefix .. --silent --omit=dev
+//go:generate npm install --prefix .. --silent --no-save --no-audit
 //go:generate node build.mjs
