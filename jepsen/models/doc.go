@@ -9,12 +9,13 @@
 //
 // The package's example runs this.
 //
-// Exchange is the order book: sorted slices, strict price-time priority, no index. It models orders, not money: every
-// account exists and can pay. A flow that is compared with it must therefore be funded so that nothing is rejected
-// for money. Fees do not move orders and are not modelled either. [Ledger] follows the money, from the fills in receipts.
+// Exchange is the order book, in strict price-time priority. It models orders, not money: unless it is given [Funds],
+// every account exists and can pay. A flow that is compared with it must then be funded so that nothing is rejected for
+// money. [Ledger] follows the money, from the fills in receipts.
 //
 // The tests of package state have another model, with money and every refusal. It sums and sorts all orders at each step, which
-// suits a few hundred transitions. This one replays whole runs, and flows use it to know which orders rest.
+// suits a few hundred transitions. This one replays whole runs, tells flows which orders rest, and matches for
+// the devnet's trading core.
 //
 // Order ids are the number of the accepted transition that placed the order, counted over all kinds, so that they are
 // the cluster's ids if both see the same transitions from the first on.

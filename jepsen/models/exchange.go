@@ -1,7 +1,6 @@
 package models
 
-// A side of a book is sorted best first, and among equal prices by id: the id is the order's time. A rejected
-// transition leaves everything as it was.
+// A rejected transition leaves everything as it was.
 
 import (
 	"cmp"
@@ -19,6 +18,7 @@ type Order struct {
 	Price     uint64 // quote units for one whole base unit
 	Remaining uint64 // base units
 	PostOnly  bool   // placed so, and stays so when it is queued again
+	FeeCap    uint32 // the highest fee rate that it pays, as Funds.Admit set it; 0 without Funds
 }
 
 // Fill is one trade at the maker's price.
@@ -44,6 +44,7 @@ const (
 	NothingLeft  Reason = "nothing to trade with, nothing to rest"
 	NoOrder      Reason = "no such order"
 	NoDifference Reason = "an amend to what is"
+	Unfunded     Reason = "the account cannot pay"
 )
 
 // Outcome is the effect of one transition. Payload is its normalised form, as a batch records it.
@@ -59,43 +60,30 @@ type Outcome struct {
 // Accepted says whether the transition took effect.
 func (o *Outcome) Accepted() bool { return o.Reason == "" }
 
-type book struct {
-	tick, lot uint64
-	status    command.MarketStatus
-	sides     [2][]Order
-}
-
 // Exchange is a set of markets.
 type Exchange struct {
 	sequence uint64
+	funds    Funds
 	books    map[uint32]*book
+	byID     map[uint64]*resting
+	byClient map[clientKey]*resting
 }
 
-// NewExchange returns an exchange without markets.
-func NewExchange() *Exchange {
-	return &Exchange{books: map[uint32]*book{}}
+// NewExchange returns an exchange without markets, in which every account can pay.
+func NewExchange() *Exchange { return NewFundedExchange(unlimited{}) }
+
+// NewFundedExchange returns an exchange without markets, whose accounts pay from funds.
+func NewFundedExchange(funds Funds) *Exchange {
+	return &Exchange{
+		funds: funds, books: map[uint32]*book{}, byID: map[uint64]*resting{}, byClient: map[clientKey]*resting{},
+	}
 }
 
 // Sequence is the number of the last accepted transition.
 func (x *Exchange) Sequence() uint64 { return x.sequence }
 
-// Book copies the resting orders of a market, bids first, each side best first.
-func (x *Exchange) Book(market uint32) []Order {
-	b, ok := x.books[market]
-	if !ok {
-		return nil
-	}
-	return slices.Concat(b.sides[command.Bid], b.sides[command.Ask])
-}
-
-// Resting finds an account's live order by its client id.
-func (x *Exchange) Resting(account, clientID uint64) (Order, bool) {
-	b, side, at := x.find(account, 0, clientID)
-	if b == nil {
-		return Order{}, false
-	}
-	return b.sides[side][at], true
-}
+// SetSequence sets the number of the last accepted transition, for an exchange that begins with a snapshot.
+func (x *Exchange) SetSequence(sequence uint64) { x.sequence = sequence }
 
 // Apply executes one transition.
 func (x *Exchange) Apply(t *command.Transition) Outcome {
@@ -112,7 +100,7 @@ func (x *Exchange) Apply(t *command.Transition) Outcome {
 		if _, ok := x.books[t.Market]; ok || t.Market == 0 || t.Tick == 0 || t.Lot == 0 {
 			return Outcome{Reason: Malformed}
 		}
-		x.books[t.Market] = &book{tick: t.Tick, lot: t.Lot, status: t.Status}
+		x.books[t.Market] = newBook(t)
 	case command.UpdateMarket:
 		b, ok := x.books[t.Market]
 		if !ok {
@@ -134,74 +122,67 @@ func (x *Exchange) accept(o Outcome, t command.Transition) Outcome {
 	return o
 }
 
-// find looks through every book for a live order, by id or, if that is 0, by the account's client id.
-func (x *Exchange) find(account, id, clientID uint64) (*book, command.Side, int) {
-	for _, b := range x.books {
-		for side := range b.sides {
-			at := slices.IndexFunc(b.sides[side], func(o Order) bool {
-				return o.Account == account && ((id != 0 && o.ID == id) || (id == 0 && clientID != 0 && o.ClientID == clientID))
-			})
-			if at >= 0 {
-				return b, command.Side(side), at
-			}
-		}
-	}
-	return nil, 0, 0
-}
-
-// before says whether a has priority over b; both are on one side.
-func before(a, b Order) int {
-	byPrice := cmp.Compare(a.Price, b.Price)
-	if a.Side == command.Bid {
-		byPrice = -byPrice
-	}
-	return cmp.Or(byPrice, cmp.Compare(a.ID, b.ID))
-}
-
-func (b *book) insert(o Order) {
-	at, _ := slices.BinarySearchFunc(b.sides[o.Side], o, before)
-	b.sides[o.Side] = slices.Insert(b.sides[o.Side], at, o)
-}
-
 // MaxTouched is how many resting orders one transition may trade with, shrink or remove.
 const MaxTouched = 4096
 
 // step is a taker's effect on one resting order: a trade, or self-trade prevention's shrinking or cancelling.
 type step struct {
+	maker *resting
 	size  uint64
 	trade bool
 }
 
+// plan is what a taker would do.
+type plan struct {
+	steps  []step
+	filled uint64
+	left   uint64 // the part of the taker that may rest
+}
+
 // plan walks the opposite side from its best order on and returns the steps that the taker would cause, without
-// doing them. The steps are for the orders from the front, one each. left is the part of the taker that may rest.
-func (b *book) plan(taker Order, priced bool, stp command.STP) (steps []step, filled, left uint64) {
-	left = taker.Remaining
-	for _, maker := range b.sides[taker.Side.Opposite()] {
-		if left == 0 || (priced && !crosses(taker, maker)) {
-			break
+// doing them. A taker without a price is a market order.
+func (x *Exchange) plan(b *book, taker Order, stp command.STP) plan {
+	p := plan{left: taker.Remaining}
+	var pay Budget
+	if taker.Price == 0 && taker.Side == command.Bid {
+		pay = x.funds.Budget(b.market, taker.Account)
+	}
+	b.each(taker.Side.Opposite(), func(maker *resting) bool {
+		if taker.Price != 0 && !crosses(taker, maker.Order) {
+			return false
 		}
-		if len(steps) == MaxTouched {
-			return steps, filled, 0
-		}
-		size := min(left, maker.Remaining)
-		own := maker.Account == taker.Account
+		size := min(p.left, maker.Remaining)
 		switch {
-		case !own || stp == command.STPOff:
-			steps = append(steps, step{size: size, trade: true})
-			filled += size
-			left -= size
+		case len(p.steps) == MaxTouched:
+			p.left = 0
+		case maker.Account != taker.Account || stp == command.STPOff:
+			p.trade(maker, size, pay)
 		case stp == command.STPCancelNewest:
-			return steps, filled, 0
+			p.left = 0
 		case stp == command.STPCancelOldest:
-			steps = append(steps, step{size: maker.Remaining})
+			p.steps = append(p.steps, step{maker: maker, size: maker.Remaining})
 		case stp == command.STPCancelBoth:
-			return append(steps, step{size: maker.Remaining}), filled, 0
+			p.steps, p.left = append(p.steps, step{maker: maker, size: maker.Remaining}), 0
 		default: // decrement
-			steps = append(steps, step{size: size})
-			left -= size
+			p.steps, p.left = append(p.steps, step{maker: maker, size: size}), p.left-size
+		}
+		return p.left > 0
+	})
+	return p
+}
+
+// trade adds a trade of size, or of the part that the budget pays for. The taker ends with its budget.
+func (p *plan) trade(maker *resting, size uint64, pay Budget) {
+	p.left -= size
+	if pay != nil {
+		if paid := pay(maker.Price, size); paid < size {
+			size, p.left = paid, 0
 		}
 	}
-	return steps, filled, left
+	if size > 0 {
+		p.steps = append(p.steps, step{maker: maker, size: size, trade: true})
+		p.filled += size
+	}
 }
 
 func crosses(taker, maker Order) bool {
@@ -211,36 +192,17 @@ func crosses(taker, maker Order) bool {
 	return taker.Price <= maker.Price
 }
 
-// execute does the steps that plan returned.
-func (b *book) execute(taker Order, steps []step) (fills []Fill) {
-	makers := b.sides[taker.Side.Opposite()]
-	gone := 0
-	for i, s := range steps {
-		m := &makers[i]
-		m.Remaining -= s.size
-		if s.trade {
-			fills = append(fills, Fill{Maker: m.ID, Taker: taker.ID, Price: m.Price, Size: s.size})
-		}
-		if m.Remaining == 0 {
-			gone++
-		}
-	}
-	// Only the last order that a taker meets can survive it, so those that are gone stand in front.
-	b.sides[taker.Side.Opposite()] = slices.Delete(makers, 0, gone)
-	return fills
-}
-
-// usable checks market, price and size of an order.
-func (x *Exchange) usable(market uint32, price, size uint64, priced bool) (*book, Reason) {
-	b, ok := x.books[market]
+// usable checks market, price and size of an order. An import needs no open market.
+func (x *Exchange) usable(t *command.Transition, priced bool) (*book, Reason) {
+	b, ok := x.books[t.Market]
 	switch {
 	case !ok:
 		return nil, NoMarket
-	case b.status != command.Open:
+	case b.status != command.Open && t.Kind != command.ImportOrder:
 		return nil, Closed
-	case priced && (price == 0 || price%b.tick != 0):
+	case priced && (t.Price == 0 || t.Price%b.tick != 0):
 		return nil, BadPrice
-	case size == 0 || size%b.lot != 0:
+	case t.Size == 0 || t.Size%b.lot != 0:
 		return nil, BadSize
 	}
 	return b, ""
@@ -251,7 +213,7 @@ func (x *Exchange) place(t *command.Transition) Outcome {
 		return Outcome{Reason: Malformed}
 	}
 	market := t.Kind == command.Place && t.Type == command.Market
-	b, reason := x.usable(t.Market, t.Price, t.Size, !market)
+	b, reason := x.usable(t, !market)
 	if reason != "" {
 		return Outcome{Reason: reason}
 	}
@@ -272,91 +234,75 @@ func (x *Exchange) place(t *command.Transition) Outcome {
 	if tif == command.IOC || tif == command.FOK {
 		payload.ClientID = 0 // nothing will rest under it
 	}
-	if duplicate, _, _ := x.find(t.Account, 0, payload.ClientID); duplicate != nil {
+	if x.find(t.Account, 0, payload.ClientID) != nil {
 		return Outcome{Reason: Duplicate}
 	}
-	taker := Order{ID: x.sequence + 1, Account: t.Account, ClientID: payload.ClientID, Side: t.Side, Price: t.Price, Remaining: t.Size}
-	taker.PostOnly = t.Kind == command.Place && t.TIF == command.PostOnly
-	if o := b.refused(taker, !market, tif, t.STP); o != "" {
-		return Outcome{Reason: o}
+	taker := Order{
+		ID: x.sequence + 1, Account: t.Account, ClientID: payload.ClientID, Side: t.Side, Price: payload.Price,
+		Remaining: t.Size, PostOnly: t.Kind == command.Place && t.TIF == command.PostOnly,
 	}
-	return x.enter(b, taker, !market, tif, t.STP, payload)
-}
-
-// refused says why an order may not enter: by its time in force, or because it would change nothing.
-func (b *book) refused(taker Order, priced bool, tif command.TIF, stp command.STP) Reason {
-	steps, filled, left := b.plan(taker, priced, stp)
+	if !x.funds.Admit(b.market, &taker, Order{}) {
+		return Outcome{Reason: Unfunded}
+	}
+	p := x.plan(b, taker, t.STP)
 	switch {
 	case tif == command.PostOnly && b.meets(taker):
-		return WouldTrade
-	case tif == command.FOK && filled < taker.Remaining:
-		return NotWhole
-	case len(steps) == 0 && (left == 0 || !mayRest(tif)):
-		return NothingLeft
+		return Outcome{Reason: WouldTrade}
+	case tif == command.FOK && p.filled < taker.Remaining:
+		return Outcome{Reason: NotWhole}
+	case len(p.steps) == 0 && (p.left == 0 || !mayRest(tif)):
+		return Outcome{Reason: NothingLeft}
 	}
-	return ""
+	return x.accept(x.enter(b, taker, p, mayRest(tif)), payload)
 }
 
 func mayRest(tif command.TIF) bool {
 	return tif == command.GTC || tif == command.PostOnly
 }
 
-// enter lets an order trade with the orders that it crosses, and rest with the remainder.
-func (x *Exchange) enter(b *book, taker Order, priced bool, tif command.TIF, stp command.STP, payload command.Transition) Outcome {
-	steps, filled, left := b.plan(taker, priced, stp)
-	rests := left > 0 && mayRest(tif)
-	o := Outcome{Order: taker.ID, Filled: filled, Fills: b.execute(taker, steps)}
-	if rests {
-		taker.Remaining = left
-		o.Remaining = left
-		b.insert(taker)
+// enter executes a taker's plan, and lets the remainder rest if it may.
+func (x *Exchange) enter(b *book, taker Order, p plan, rests bool) Outcome {
+	o := Outcome{Order: taker.ID, Filled: p.filled}
+	for _, s := range p.steps {
+		if s.trade {
+			o.Fills = append(o.Fills, Fill{Maker: s.maker.ID, Taker: taker.ID, Price: s.maker.Price, Size: s.size})
+			x.funds.Traded(b.market, s.maker.Order, taker, s.size)
+		}
+		x.shrink(s.maker, s.size)
 	}
-	return x.accept(o, payload)
-}
-
-// meets says whether the best order of the other side is within the taker's price.
-func (b *book) meets(taker Order) bool {
-	makers := b.sides[taker.Side.Opposite()]
-	return len(makers) > 0 && crosses(taker, makers[0])
+	if rests && p.left > 0 {
+		taker.Remaining, o.Remaining = p.left, p.left
+		x.insert(b, taker)
+	}
+	return o
 }
 
 func (x *Exchange) cancel(t *command.Transition) Outcome {
-	b, side, at := x.find(t.Account, t.Order, t.ClientID)
+	r := x.find(t.Account, t.Order, t.ClientID)
 	switch {
-	case b == nil:
+	case r == nil:
 		return Outcome{Reason: NoOrder}
-	case b.status == command.Halted:
+	case r.book.status == command.Halted:
 		return Outcome{Reason: Closed}
 	}
-	id := b.sides[side][at].ID
-	b.sides[side] = slices.Delete(b.sides[side], at, at+1)
-	return x.accept(Outcome{Order: id}, command.Transition{Kind: command.Cancel, Order: id})
+	x.shrink(r, r.Remaining)
+	return x.accept(Outcome{Order: r.ID}, command.Transition{Kind: command.Cancel, Order: r.ID})
 }
 
 func (x *Exchange) cancelAll(t *command.Transition) Outcome {
 	var ids []uint64
-	for market, b := range x.books {
-		if (t.Market != 0 && t.Market != market) || b.status == command.Halted {
-			continue
-		}
-		for _, o := range slices.Concat(b.sides[:]...) {
-			if o.Account == t.Account {
-				ids = append(ids, o.ID)
-			}
+	for id, r := range x.byID {
+		if r.Account == t.Account && (t.Market == 0 || t.Market == r.book.market) && r.book.status != command.Halted {
+			ids = append(ids, id)
 		}
 	}
 	if len(ids) == 0 {
 		return Outcome{Reason: NoOrder}
 	}
 	slices.Sort(ids)
-	ids = ids[:min(len(ids), MaxTouched)]
-	for _, b := range x.books {
-		for side := range b.sides {
-			b.sides[side] = slices.DeleteFunc(b.sides[side], func(o Order) bool { return slices.Contains(ids, o.ID) })
-		}
-	}
 	var o Outcome
-	for _, id := range ids {
+	for _, id := range ids[:min(len(ids), MaxTouched)] {
+		x.shrink(x.byID[id], x.byID[id].Remaining)
 		o = x.accept(o, command.Transition{Kind: command.Cancel, Order: id})
 	}
 	return o
@@ -364,11 +310,11 @@ func (x *Exchange) cancelAll(t *command.Transition) Outcome {
 
 // amend shrinks an order in place if nothing but its size goes down; any other change queues it again as a taker.
 func (x *Exchange) amend(t *command.Transition) Outcome {
-	b, side, at := x.find(t.Account, t.Order, t.ClientID)
-	if b == nil {
+	r := x.find(t.Account, t.Order, t.ClientID)
+	if r == nil {
 		return Outcome{Reason: NoOrder}
 	}
-	order := b.sides[side][at]
+	b, order := r.book, r.Order
 	price := cmp.Or(t.Price, order.Price)
 	switch {
 	case b.status == command.Halted:
@@ -387,7 +333,7 @@ func (x *Exchange) amend(t *command.Transition) Outcome {
 		payload.Price = price
 	}
 	if price == order.Price && t.Size < order.Remaining {
-		b.sides[side][at].Remaining = t.Size
+		x.shrink(r, order.Remaining-t.Size)
 		return x.accept(Outcome{Order: order.ID, Remaining: t.Size}, payload)
 	}
 	if b.status != command.Open {
@@ -396,13 +342,13 @@ func (x *Exchange) amend(t *command.Transition) Outcome {
 	payload.STP = t.STP
 	taker := order
 	taker.ID, taker.Price, taker.Remaining = x.sequence+1, price, t.Size
-	tif := command.GTC
-	if order.PostOnly {
-		if tif = command.PostOnly; b.meets(taker) {
-			return Outcome{Reason: WouldTrade}
-		}
+	switch {
+	case !x.funds.Admit(b.market, &taker, order):
+		return Outcome{Reason: Unfunded}
+	case order.PostOnly && b.meets(taker):
+		return Outcome{Reason: WouldTrade}
 	}
 	// Taking it out is a change of its own, so that self-trade prevention may leave nothing of it.
-	b.sides[side] = slices.Delete(b.sides[side], at, at+1)
-	return x.enter(b, taker, true, tif, t.STP, payload)
+	x.shrink(r, order.Remaining)
+	return x.accept(x.enter(b, taker, x.plan(b, taker, t.STP), true), payload)
 }
