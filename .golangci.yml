@@ -121,6 +121,10 @@ linters:
           files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go"]
           deny:
             - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: models and checkers are independent of the state-transition function}
+        engine:
+          files: ["**/cmd/holdfast/internal/engine/*.go", "!$test"]
+          deny:
+            - {pkg: github.com/holdfast-rollup/holdfast/fsm/state, desc: the devnet's trading core is independent of the state-transition function}
     exhaustive:
       default-signifies-exhaustive: true
     forbidigo:

@@ -1,0 +1,174 @@
+// Package engine is the devnet's trading core. It stands for the matching engine of a real sequencer, so it shares no
+// code with fsm/state: it matches with the order book of jepsen/models, keeps its own ledger, and computes the checksums
+// from their specification in fsm/FORMATS.md.
+//
+//	err := c.RunCore(ctx, engine.New(), client.CoreConfig{Name: "devnet"})
+//
+// An Engine implements client.Matcher, so it runs in both modes. It must not be used concurrently.
+package engine
+
+import (
+	"math"
+	"math/bits"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/models"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// Engine is an order book with a ledger.
+type Engine struct {
+	book   *models.Exchange
+	ledger *ledger
+
+	assets      map[uint32]*asset
+	accounts    map[uint64]command.Address
+	byAddress   map[command.Address]uint64 // the lowest account of each address
+	unused      uint64                     // no lower account id is unused
+	importEnded bool
+}
+
+type asset struct {
+	decimals uint8
+	supply   uint64
+}
+
+const (
+	feeAccount  = 0
+	maxDecimals = 18
+)
+
+// New returns an engine with the empty state.
+func New() *Engine {
+	l := newLedger()
+	return &Engine{
+		book: models.NewFundedExchange(l), ledger: l,
+		assets: map[uint32]*asset{}, accounts: map[uint64]command.Address{}, byAddress: map[command.Address]uint64{},
+	}
+}
+
+// Checksums returns the checksums of the state.
+func (e *Engine) Checksums() *pb.Checksums {
+	return &pb.Checksums{Orders: e.ledger.orders, Funds: new(e.ledger.funds)}
+}
+
+// Apply executes a transition that Holdfast has accepted. If the engine rejects it, the checksums will show that.
+func (e *Engine) Apply(sequence uint64, t command.Transition) error {
+	if t.Kind == command.Cancel || t.Kind == command.Amend {
+		t.Account = e.book.Owner(t.Order)
+	}
+	e.book.SetSequence(sequence - 1)
+	e.Match(t)
+	return nil
+}
+
+// Match executes a transition if the rules allow it, and reports whether they did.
+func (e *Engine) Match(t command.Transition) bool {
+	_, known := e.accounts[t.Account]
+	imports := t.Kind == command.ImportAccount || t.Kind == command.ImportBalance || t.Kind == command.ImportOrder
+	if e.importEnded && (imports || t.Kind == command.EndImport) {
+		return false
+	}
+	ok := true // the book checks the rest, and counts the transition
+	switch t.Kind {
+	case command.Place, command.ImportOrder:
+		ok = known
+	case command.RegisterAsset:
+		ok = e.registerAsset(&t)
+	case command.CreateMarket:
+		ok = e.createMarket(&t)
+	case command.UpdateMarket:
+		ok = e.updateMarket(&t)
+	case command.ImportAccount:
+		ok = !known && e.open(t.Account, t.Address)
+	case command.ImportBalance:
+		ok = known && t.Amount > 0 && e.mint(&t)
+	case command.Deposit:
+		ok = t.Account != feeAccount && (!known || e.accounts[t.Account] == t.Address) && e.mint(&t) &&
+			e.open(t.Account, t.Address)
+	case command.Withdraw:
+		ok = e.withdraw(&t)
+	default:
+	}
+	if !ok || e.book.Apply(&t).Reason != "" {
+		return false
+	}
+	administers := t.Kind == command.RegisterAsset || t.Kind == command.CreateMarket || t.Kind == command.UpdateMarket
+	e.importEnded = e.importEnded || !imports && !administers
+	return true
+}
+
+// Account returns the lowest account that has an address or, if there is none, an unused id.
+func (e *Engine) Account(address command.Address) uint64 {
+	if id, ok := e.byAddress[address]; ok {
+		return id
+	}
+	for ; ; e.unused++ {
+		if _, used := e.accounts[e.unused]; !used && e.unused != feeAccount {
+			return e.unused
+		}
+	}
+}
+
+func (e *Engine) registerAsset(t *command.Transition) bool {
+	if t.Asset == 0 || t.Decimals > maxDecimals || e.assets[t.Asset] != nil {
+		return false
+	}
+	e.assets[t.Asset] = &asset{decimals: t.Decimals}
+	return true
+}
+
+func (e *Engine) createMarket(t *command.Transition) bool {
+	base := e.assets[t.Asset]
+	if t.Market == 0 || e.ledger.markets[t.Market] != nil || base == nil || e.assets[t.Quote] == nil {
+		return false
+	}
+	unit := uint64(math.Pow10(int(base.decimals))) // exact up to 10^22
+	hi, lo := bits.Mul64(t.Tick, t.Lot)
+	if t.Asset == t.Quote || t.Tick == 0 || t.Lot == 0 || bits.Rem64(hi, lo, unit) != 0 || t.Status > command.CancelOnly {
+		return false
+	}
+	e.ledger.markets[t.Market] = &market{base: t.Asset, quote: t.Quote, lot: t.Lot, unit: unit}
+	return e.updateMarket(t)
+}
+
+func (e *Engine) updateMarket(t *command.Transition) bool {
+	m := e.ledger.markets[t.Market]
+	if m == nil || t.Status > command.CancelOnly {
+		return false
+	}
+	m.makerFee, m.takerFee = uint32(t.MakerFee), uint32(t.TakerFee)
+	return true
+}
+
+// open records an account.
+func (e *Engine) open(id uint64, address command.Address) bool {
+	if id == feeAccount {
+		return false
+	}
+	e.accounts[id] = address
+	if other, ok := e.byAddress[address]; !ok || id < other {
+		e.byAddress[address] = id
+	}
+	return true
+}
+
+// mint credits an amount that is new to the exchange.
+func (e *Engine) mint(t *command.Transition) bool {
+	a := e.assets[t.Asset]
+	if a == nil || t.Amount > math.MaxUint64-a.supply {
+		return false
+	}
+	a.supply += t.Amount
+	e.ledger.add(t.Account, t.Asset, t.Amount)
+	return true
+}
+
+func (e *Engine) withdraw(t *command.Transition) bool {
+	if t.Amount == 0 || t.Address == (command.Address{}) || e.ledger.available(t.Account, t.Asset) < t.Amount {
+		return false
+	}
+	e.assets[t.Asset].supply -= t.Amount
+	e.ledger.add(t.Account, t.Asset, -t.Amount)
+	return true
+}
