@@ -34,6 +34,12 @@
 // Reads go to any replica. [Ask] (any replica) and [AskAt] (exactly one) call the methods that have no function here, with the
 // generated services of package holdfastv1.
 //
+// # A sequencer with its own trading core
+//
+// [Client.RunCore] runs the whole protocol around a [Core]: it follows the stream, compares checksums, attests, leads as a
+// primary or a standby, and recovers. Orders go through the [Tenure] of one lease, so none runs on a state that its
+// sequencer has not seen. RunCore is built from [Client.Follow] and [Client.Lead], which other designs can use directly.
+//
 // # Errors
 //
 // A rejection is a receipt with a code, not an error. Definite failures are returned at once: *status.Status errors with

@@ -107,6 +107,16 @@ func Transition(m *pb.Transition) (command.Transition, error) {
 	return t, nil
 }
 
+// AcceptedTransition gives the core value of a transition of the history. That has the normalized form, in which
+// Transition would miss fields, such as the account of a cancel. The only error is a kind that this release lacks.
+func AcceptedTransition(m *pb.Transition) (command.Transition, error) {
+	t := transition(&checker{err: &FieldError{}}, m) // a checker that has a fault records no other
+	if t.Kind == 0 {
+		return t, &FieldError{Field: "kind", Problem: "is unknown; upgrade this program"}
+	}
+	return t, nil
+}
+
 func transition(c *checker, m *pb.Transition) command.Transition {
 	switch k := m.GetKind().(type) {
 	case *pb.Transition_Place:

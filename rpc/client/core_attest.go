@@ -1,0 +1,78 @@
+package client
+
+// An attestation is a log entry, and covers all earlier batches. The stream has Holdfast's checksums, so the client
+// compares every batch itself. It sends the first statement that differs at once, and of those that agree only the
+// newest, at intervals. So the cost of catching up does not grow with the number of batches.
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// attestEvery is the least time between two attestations that agree.
+const attestEvery = 250 * time.Millisecond
+
+// statement is a core's checksums at the end of a batch.
+type statement struct {
+	sealed *pb.Sealed
+	own    *pb.Checksums
+}
+
+// differsError is a statement that differs from Holdfast's checksums.
+type differsError struct{ statement }
+
+func (e *differsError) Error() string {
+	return fmt.Sprintf("its checksums at batch %d are {%v} instead of {%v}",
+		e.sealed.GetBatch(), e.own, e.sealed.GetChecksums())
+}
+
+// attester sends statements, so that the stream does not wait for the log.
+type attester struct {
+	client *Client
+	name   string
+	newest chan statement // capacity 1
+}
+
+func newAttester(c *Client, name string) *attester {
+	return &attester{client: c, name: name, newest: make(chan statement, 1)}
+}
+
+// post replaces the statement that waits. Only one goroutine calls it.
+func (a *attester) post(s statement) {
+	select {
+	case <-a.newest:
+	default:
+	}
+	a.newest <- s
+}
+
+// run sends the posted statements until ctx ends or the cluster refuses one.
+func (a *attester) run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case s := <-a.newest:
+			if err := a.attest(ctx, s); err != nil {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(attestEvery):
+		}
+	}
+}
+
+func (a *attester) attest(ctx context.Context, s statement) error {
+	req := &pb.AttestRequest{Core: a.name, HeaderHash: s.sealed.GetHeaderHash(), Checksums: s.own}
+	_, err := ask(ctx, a.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, req)
+	if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotFound { // the batch is rolled back, or final and old
+		return fmt.Errorf("attest batch %d: %w", s.sealed.GetBatch(), err)
+	}
+	return nil
+}

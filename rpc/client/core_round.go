@@ -1,0 +1,212 @@
+package client
+
+// The stream's goroutine drives the core, until a lease in checked mode begins. From then on only the Tenure does. The
+// stream then repeats what the core has matched, and serves only to learn of deposits and of the lease's end.
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// coreRound is one round of RunCore. Only the stream's goroutine uses its fields.
+type coreRound struct {
+	*coreLoop
+	end      context.CancelCauseFunc // the first cause counts
+	workers  sync.WaitGroup
+	attester *attester
+
+	loaded     bool
+	sequence   uint64        // newest accepted sequence that the core has
+	nextInbox  uint64        // index of the next deposit
+	creditable []*pb.Deposit // the newest list
+	sealed     *pb.Sealed    // the newest seal
+	sealedAt   uint64        // its accepted sequence
+	stated     *pb.Checksums // the core's checksums at that seal
+
+	tenure  *Tenure // nil before Lead
+	trading bool    // the core has reached the state in which the lease began
+}
+
+// round runs one round, and returns the cause of its end.
+func (l *coreLoop) round(parent context.Context) error {
+	ctx, end := context.WithCancelCause(parent)
+	r := &coreRound{coreLoop: l, end: end, attester: newAttester(l.client, l.cfg.Name)}
+	r.workers.Go(func() { end(r.attester.run(ctx)) })
+	err := l.client.Follow(ctx, nil, func(m *pb.FollowResponse) error {
+		err := r.take(ctx, m)
+		if differs, ok := errors.AsType[*differsError](err); ok {
+			// The cluster must hear of this even if the round ends meanwhile, because a reloaded core agrees again.
+			if err = r.attester.attest(parent, differs.statement); err == nil {
+				err = reload("%w", differs)
+			}
+		}
+		return err
+	})
+	if reason := wire.ErrorDetails(err).Reason; reason == wire.ReasonMarkReleased || reason == wire.ReasonLineageChanged {
+		err = reload("the stream cannot continue at its mark: %w", err)
+	}
+	end(err)
+	r.workers.Wait()
+	return context.Cause(ctx)
+}
+
+// matching reports whether the core runs ahead of the stream.
+func (r *coreRound) matching() bool { return r.trading && r.matcher != nil }
+
+func (r *coreRound) take(ctx context.Context, m *pb.FollowResponse) error {
+	switch item := m.GetItem().(type) {
+	case *pb.FollowResponse_Records:
+		return r.load(item.Records, m.GetMark().GetSequence())
+	case *pb.FollowResponse_Transitions:
+		return r.apply(ctx, item.Transitions.GetAccepted())
+	case *pb.FollowResponse_Sealed:
+		if !r.matching() { // otherwise the claims have attested the batch
+			return r.seal(item.Sealed)
+		}
+	case *pb.FollowResponse_RolledBack:
+		return reload("a rollback to batch %d: %s", item.RolledBack.GetToBatch(), item.RolledBack.GetReason())
+	case *pb.FollowResponse_Creditable:
+		if r.creditable = item.Creditable.GetDeposits(); r.matching() {
+			r.tenure.credit(r.creditable)
+		}
+	case *pb.FollowResponse_CaughtUp:
+		return r.caughtUp(ctx, item.CaughtUp, m.GetMark())
+	}
+	return nil
+}
+
+func (r *coreRound) load(page *pb.Records, sequence uint64) error {
+	if r.loaded {
+		return reload("the cluster was recovered with another history")
+	}
+	if err := r.core.Load(page, sequence); err != nil {
+		return fmt.Errorf("load a snapshot: %w", err)
+	}
+	if page.GetMore() {
+		return nil
+	}
+	r.loaded, r.sequence, r.nextInbox = true, sequence, page.GetNextInbox()
+	if own, want := r.core.Checksums(), page.GetSealed().GetChecksums(); want != nil && !sameChecksums(own, want) {
+		// Another snapshot would not help.
+		return fmt.Errorf("the core has just loaded batch %d, and its checksums are {%v} instead of {%v}",
+			page.GetSealed().GetBatch(), own, want)
+	}
+	return r.seal(page.GetSealed())
+}
+
+func (r *coreRound) apply(ctx context.Context, accepted []*pb.AcceptedTransition) error {
+	for _, a := range accepted {
+		if r.matching() {
+			return nil
+		}
+		t, err := wire.AcceptedTransition(a.GetTransition())
+		if err == nil {
+			err = r.core.Apply(a.GetSequence(), t)
+		}
+		if err != nil {
+			return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
+		}
+		if r.sequence = a.GetSequence(); t.Kind == command.Deposit {
+			r.nextInbox = t.Inbox + 1
+		}
+		if err = r.beginTrading(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// seal compares the core's state with a batch that ends there, and attests the batch.
+func (r *coreRound) seal(s *pb.Sealed) error {
+	if s.GetBatch() == 0 || s.GetChecksums() == nil {
+		return nil
+	}
+	r.sealed, r.sealedAt, r.stated = s, r.sequence, r.core.Checksums()
+	if !sameChecksums(r.stated, s.GetChecksums()) {
+		return &differsError{statement{s, r.stated}}
+	}
+	r.attester.post(statement{s, r.stated})
+	return nil
+}
+
+// caughtUp looks for the end of the core's own lease, or for a lease to take.
+func (r *coreRound) caughtUp(ctx context.Context, now *pb.CaughtUp, mark *pb.StreamMark) error {
+	lease := now.GetLease()
+	mayLead := r.mayLead(lease)
+	if r.tenure != nil {
+		if err := r.tenure.endedBy(lease); err != nil {
+			return err
+		}
+	}
+	switch {
+	case r.matching():
+		return nil
+	case sameChecksums(r.core.Checksums(), now.GetChecksums()):
+	case r.sealed != nil && r.sealedAt == r.sequence: // no transition is open, so no seal will come
+		return r.seal(r.sealed)
+	default: // the next seal reports the difference, and until then the core does not lead
+		return nil
+	}
+	if r.tenure != nil || !mayLead {
+		return nil
+	}
+	return r.lead(ctx, lease.GetEpoch(), mark)
+}
+
+// lead takes the lease that follows an epoch, unless another core is faster.
+func (r *coreRound) lead(ctx context.Context, epoch uint64, seen *pb.StreamMark) error {
+	lease, err := r.client.Lead(ctx, r.leadRequest(epoch))
+	if errors.Is(err, ErrFenced) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	r.hasLed, r.sawLease = true, true
+	t := newTenure(ctx, r.end, lease, r.matcher)
+	r.tenure = t
+	r.workers.Go(t.hold)
+	began := lease.Granted.GetMark()
+	if began.GetRollbacks() != seen.GetRollbacks() || !bytes.Equal(began.GetLineage(), seen.GetLineage()) {
+		return reload("the history was rolled back just before the lease began")
+	}
+	if r.sealed != nil {
+		r.attester.post(statement{r.sealed, r.stated}) // the core's earlier attestation may not have counted
+	}
+	return r.beginTrading(ctx)
+}
+
+// beginTrading calls Trade if the core has just reached the state in which its lease began.
+func (r *coreRound) beginTrading(ctx context.Context) error {
+	t := r.tenure
+	if t == nil || r.trading || r.sequence != t.Granted.GetMark().GetSequence() {
+		return nil
+	}
+	if own, want := r.core.Checksums(), t.Granted.GetChecksums(); !sameChecksums(own, want) {
+		return reload("its checksums at the start of the lease are {%v} instead of {%v}", own, want)
+	}
+	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())
+	r.trading, t.nextInbox = true, r.nextInbox
+	if r.matching() {
+		t.credit(r.creditable)
+	}
+	r.workers.Go(func() {
+		if err := r.cfg.Trade(ctx, t); err != nil {
+			r.end(err)
+		}
+		r.end(errResigned)
+	})
+	return nil
+}
+
+// sameChecksums compares a core's checksums with Holdfast's.
+func sameChecksums(core, holdfast *pb.Checksums) bool {
+	return core.GetOrders() == holdfast.GetOrders() && (core.Funds == nil || core.GetFunds() == holdfast.GetFunds())
+}

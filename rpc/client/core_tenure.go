@@ -1,0 +1,242 @@
+package client
+
+// In checked mode the core has matched a transition before it is sent. So once the core has seen a transition, either
+// it is sent or the round ends, and the core's state with it.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// Tenure is the time for which a core holds one lease. It may be used concurrently.
+type Tenure struct {
+	// Granted has the lease's epoch and terms, and the state in which it began.
+	Granted *pb.LeadResponse
+
+	ctx     context.Context //nolint:containedctx // the round's, which ends with the lease
+	end     context.CancelCauseFunc
+	lease   *Lease
+	stream  *Stream
+	matcher Matcher     // nil in attested mode
+	heard   atomic.Bool // a receipt has come since the last look, so the lease was renewed
+
+	sending   sync.Mutex // held from Match to Send, so that the core and the log have one order; guards the fields below
+	nextInbox uint64
+	claims    []command.Claim
+	scratch   []byte
+
+	mu      sync.Mutex // guards waiting; nothing blocks under it
+	waiting []waitingGroup
+}
+
+// waitingGroup is a group that was sent and has no result yet.
+type waitingGroup struct {
+	count int
+	done  func(Result)
+}
+
+func newTenure(ctx context.Context, end context.CancelCauseFunc, lease *Lease, matcher Matcher) *Tenure {
+	t := &Tenure{Granted: lease.Granted, ctx: ctx, end: end, lease: lease, matcher: matcher}
+	t.stream = lease.Session.Stream(context.WithoutCancel(ctx), StreamConfig{}, t.deliver) // it drains after ctx has ended
+	return t
+}
+
+// Submit sends a group of 1 to wire.MaxGroup transitions without waiting for their receipts; in checked mode the core
+// matches them first. It blocks while too many groups are in flight.
+//
+// If Submit returns nil, done is called exactly once, in the order of the groups, before the next lease begins and before
+// RunCore returns. [Result.Outcome] then says what became of each transition. done may be nil, and must not block or
+// call Submit.
+//
+// If Submit returns an error, nothing was sent. The error matches [ErrFenced] if the tenure is over. Otherwise a
+// transition is invalid, the core has seen none of the group, and the tenure continues.
+func (t *Tenure) Submit(ts []command.Transition, done func(Result)) error {
+	t.sending.Lock()
+	defer t.sending.Unlock()
+	if len(ts) == 0 || len(ts) > wire.MaxGroup {
+		return fmt.Errorf("submit: a group has 1 to %d transitions, this has %d", wire.MaxGroup, len(ts))
+	}
+	for i := range ts {
+		err := t.validate(&ts[i])
+		if ts[i].Kind == command.Deposit {
+			err = errors.New("deposits come from L1")
+		}
+		if err != nil {
+			return fmt.Errorf("submit: transition %d: %w", i, err)
+		}
+	}
+	return t.send(ts, done)
+}
+
+// validate returns the error with which a replica would refuse a request that has the transition.
+func (t *Tenure) validate(tr *command.Transition) (err error) {
+	t.scratch, err = wire.AppendSubmission(t.scratch[:0], &command.Submission{Sequence: 1, Transition: *tr})
+	return err
+}
+
+// credit submits the deposits that the core has not matched yet.
+func (t *Tenure) credit(deposits []*pb.Deposit) {
+	t.sending.Lock()
+	defer t.sending.Unlock()
+	for _, d := range deposits {
+		if d.GetInbox() != t.nextInbox {
+			continue
+		}
+		tr := command.Transition{
+			Kind: command.Deposit, Account: d.GetAccount(), Asset: d.GetAsset(), Amount: d.GetAmount(), Inbox: d.GetInbox(),
+		}
+		if copy(tr.Address[:], d.GetAddress()); tr.Account == 0 {
+			tr.Account = t.matcher.Account(tr.Address)
+		}
+		if t.validate(&tr) != nil || t.send([]command.Transition{tr}, nil) != nil {
+			return // the leader credits a deposit that the holder leaves out
+		}
+		t.nextInbox++
+	}
+}
+
+// send matches and sends valid transitions. The caller holds t.sending.
+func (t *Tenure) send(ts []command.Transition, done func(Result)) error {
+	if t.ctx.Err() == nil {
+		claims := t.match(ts)
+		t.mu.Lock()
+		t.waiting = append(t.waiting, waitingGroup{len(ts), done})
+		t.mu.Unlock()
+		err := t.stream.SendClaimed(t.ctx, ts, claims)
+		if err == nil {
+			return nil
+		}
+		t.mu.Lock()
+		t.waiting = t.waiting[:len(t.waiting)-1]
+		t.mu.Unlock()
+		t.fail(err)
+	}
+	return fmt.Errorf("submit: %w: %w", ErrFenced, context.Cause(t.ctx))
+}
+
+// match returns the core's claims, or nil in attested mode.
+func (t *Tenure) match(ts []command.Transition) []command.Claim {
+	if t.matcher == nil {
+		return nil
+	}
+	t.claims = t.claims[:0]
+	for i := range ts {
+		claim := command.Claim{Accepted: t.matcher.Match(ts[i]), Covers: command.OrdersOnly}
+		sums := t.matcher.Checksums()
+		if claim.Orders = sums.GetOrders(); sums.Funds != nil {
+			claim.Funds, claim.Covers = sums.GetFunds(), command.OrdersAndFunds
+		}
+		t.claims = append(t.claims, claim)
+	}
+	return t.claims
+}
+
+// deliver gives the oldest waiting group its result.
+func (t *Tenure) deliver(r Result) {
+	t.mu.Lock()
+	g := t.waiting[0]
+	t.waiting = t.waiting[1:]
+	t.mu.Unlock()
+	t.heard.Store(true)
+	if t.stream.fenced.Load() {
+		cause := ErrFenced
+		if i := slices.IndexFunc(r.Receipts, disputed); i >= 0 {
+			cause = fmt.Errorf("%w: the claim of submission %d differs", ErrFenced, r.Receipts[i].GetSequence())
+		}
+		t.fail(cause)
+	}
+	if g.done != nil {
+		g.done(r)
+	}
+}
+
+func disputed(r *pb.Receipt) bool { return r.GetCode() == uint32(state.ClaimDiffers) }
+
+// fail ends the round after an error of the lease's session.
+func (t *Tenure) fail(err error) {
+	if errors.Is(err, ErrSessionLost) {
+		err = reload("its lease of epoch %d has ended: %w", t.Granted.GetLease().GetEpoch(), err)
+	}
+	t.end(err)
+}
+
+// endedBy returns the reason to end the round if a replica's record shows that the lease has ended. The record of a
+// replica that is behind has a lower epoch.
+func (t *Tenure) endedBy(now *pb.Lease) error {
+	switch epoch := t.Granted.GetLease().GetEpoch(); {
+	case now.GetEpoch() > epoch:
+		return reload("%s has taken the lease of epoch %d", now.GetHolder(), now.GetEpoch())
+	case now.GetEpoch() == epoch && now.GetState() != pb.LeaseState_LEASE_STATE_HELD:
+		return reload("its lease of epoch %d has ended, %s: %s", epoch, now.GetEndCause(), now.GetEndDetail())
+	default:
+		return nil
+	}
+}
+
+// hold keeps the lease until the round ends and every group has its result. Then it resigns.
+func (t *Tenure) hold() {
+	life, stop := context.WithCancel(context.WithoutCancel(t.ctx))
+	var renewing sync.WaitGroup
+	renewing.Go(func() { t.renew(life) })
+	select {
+	case <-t.ctx.Done():
+	case <-t.stream.done:
+		t.fail(t.stream.failure())
+	}
+	t.drain(life)
+	stop()
+	renewing.Wait()
+}
+
+// renew renews the lease whenever no receipt has come for a quarter to a half of its duration.
+func (t *Tenure) renew(ctx context.Context) {
+	tick := time.NewTicker(time.Duration(t.Granted.GetLease().GetDurationMs()) * time.Millisecond / 4)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if t.heard.Swap(false) {
+			continue
+		}
+		if err := t.lease.Renew(ctx); err != nil {
+			t.fail(err)
+			return
+		}
+	}
+}
+
+// drain gives every group its result, and resigns. A halted or overloaded cluster may not take the groups at all. So
+// after one timeout drain resigns early, which fences them. After a second one their outcome is unknown.
+func (t *Tenure) drain(ctx context.Context) {
+	t.sending.Lock() // a Submit that is blocked returns now, and later ones send nothing
+	defer t.sending.Unlock()
+	timeout := t.lease.Session.client.cfg.TryTimeout
+	resign := sync.OnceFunc(func() {
+		limited, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		_ = t.lease.Resign(limited) // otherwise the lease expires
+	})
+	defer time.AfterFunc(timeout, resign).Stop()
+	limited, cancel := context.WithTimeout(ctx, 2*timeout)
+	defer cancel()
+	_ = t.stream.Close(limited) // the groups without a result show what failed
+	resign()
+	for _, g := range t.waiting {
+		if g.done != nil {
+			g.done(Result{Receipts: make([]*pb.Receipt, g.count)})
+		}
+	}
+}
