@@ -14,7 +14,8 @@ import (
 )
 
 func newCore(a *app) *cobra.Command {
-	return group("core", "Work with the sequencer's trading core and its lease", newCoreStatus(a), newCoreRelease(a))
+	return group("core", "Work with the sequencer's trading core and its lease", 
+		newCoreStatus(a), newCoreDiff(a), newCoreRelease(a))
 }
 
 func newCoreStatus(a *app) *cobra.Command {

@@ -79,27 +79,40 @@ func parseStartTime(text string) (int64, error) {
 	return max(ms, 1), nil
 }
 
-var errCaughtUp = errors.New("caught up")
+func runFollow(ctx context.Context, a *app, req *pb.FollowRequest, untilCaughtUp bool) error {
+	began := false
+	err := followUntil(ctx, a.remote, req, func(m *pb.FollowResponse) (bool, error) {
+		began = true
+		return untilCaughtUp && m.GetCaughtUp() != nil, a.printLine(m)
+	})
+	if began && !untilCaughtUp && ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
 
-func runFollow(ctx context.Context, a *app, req *pb.FollowRequest, untilCaughtUp bool) (err error) {
+var errFollowed = errors.New("the reader has what it wants")
+
+// followUntil passes the items of the stream to take, until that is done or fails.
+func followUntil(
+	ctx context.Context, rem *remote, req *pb.FollowRequest, take func(*pb.FollowResponse) (done bool, err error),
+) (err error) {
 	// The stream itself tries for ever, and its first item may take long. So a short call finds wrong endpoints first.
-	if _, err = ask(ctx, a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{}); err != nil {
+	if _, err = ask(ctx, rem, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{}); err != nil {
 		return err
 	}
-	c, err := a.newClient()
+	c, err := rem.newClient()
 	if err != nil {
 		return err
 	}
 	defer func() { err = cmp.Or(err, c.Close()) }()
-	began := false
 	err = c.Follow(ctx, req, func(m *pb.FollowResponse) error {
-		began = true
-		if failed := a.printLine(m); failed != nil || !untilCaughtUp || m.GetCaughtUp() == nil {
+		if done, failed := take(m); failed != nil || !done {
 			return failed
 		}
-		return errCaughtUp
+		return errFollowed
 	})
-	if errors.Is(err, errCaughtUp) || began && !untilCaughtUp && ctx.Err() != nil {
+	if errors.Is(err, errFollowed) {
 		return nil
 	}
 	return err

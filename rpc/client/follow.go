@@ -30,7 +30,11 @@ func (c *Client) Follow(ctx context.Context, req *pb.FollowRequest, fn func(*pb.
 	return resume(ctx, c, "the stream", open, func(m *pb.FollowResponse) (news bool, err error) {
 		news = m.GetMark() != nil
 		if news || m.GetRecords() != nil { // the reader has discarded its state, so its old mark is void
-			req = &pb.FollowRequest{After: proto.CloneOf(m.GetMark()), WithReceipts: req.GetWithReceipts()}
+			next := &pb.FollowRequest{After: proto.CloneOf(m.GetMark()), WithReceipts: req.GetWithReceipts()}
+			if !news {
+				next.SnapshotBatch = req.GetSnapshotBatch()
+			}
+			req = next
 		}
 		return news, fn(m)
 	})

@@ -56,7 +56,7 @@ func (f *streamService) Follow(req *pb.FollowRequest, out grpc.ServerStreamingSe
 		return err
 	}
 	defer f.readers.release(who)
-	if req.GetWithReceipts() {
+	if req.GetWithReceipts() || req.GetSnapshotBatch() != 0 {
 		places := receiptPlaces(f.cfg.Machine.Status().Records)
 		if err := f.receiptReaders.take(who, places, "readers with receipts"); err != nil {
 			return err

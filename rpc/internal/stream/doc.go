@@ -19,7 +19,7 @@
 //
 //	reader.go        the loop and its steps: start here
 //	transitions.go   transitions, from the open batch, a retained payload or the archive (payload.go)
-//	snapshot.go      the state at the newest seal; pin.go limits how long its version is held
+//	snapshot.go      the state at a seal; pin.go limits how long its version is held
 //	fork.go          rollbacks, and marks of another lineage
 //	chain.go         finds old batches in the archive, by number, sequence or time
 //	released.go      the error for a batch that is gone, with the oldest mark that works

@@ -31,11 +31,14 @@ type reader struct {
 }
 
 func (r *reader) run(ctx context.Context, req *pb.FollowRequest) error {
-	if err := r.capture(); err != nil {
-		return err
-	}
-	if err := r.begin(ctx, req); err != nil {
-		return err
+	for began := false; !began; {
+		if err := r.capture(); err != nil {
+			return err
+		}
+		err := r.begin(ctx, req)
+		if began = err == nil; !began && !errors.Is(err, errMoved) {
+			return err
+		}
 	}
 	for ctx.Err() == nil {
 		if err := r.step(ctx); err != nil && !errors.Is(err, errMoved) {
@@ -67,6 +70,8 @@ func (r *reader) begin(ctx context.Context, req *pb.FollowRequest) (err error) {
 		return &wire.FieldError{Field: "after", Problem: "must not be given with from_sequence or from_time_ms"}
 	case sequence != 0 && timeMs != 0:
 		return &wire.FieldError{Field: "from_sequence", Problem: "must not be given with from_time_ms"}
+	case req.GetSnapshotBatch() != 0 && (after != nil || sequence != 0 || timeMs != 0):
+		return &wire.FieldError{Field: "snapshot_batch", Problem: "must not be given with another start"}
 	case timeMs < 0:
 		return &wire.FieldError{Field: "from_time_ms", Problem: "must not be negative"}
 	case sequence > applied+1:
@@ -78,6 +83,8 @@ func (r *reader) begin(ctx context.Context, req *pb.FollowRequest) (err error) {
 		r.at, err = r.markBefore(ctx, sequence)
 	case timeMs != 0:
 		r.at, err = r.markAtTime(ctx, timeMs)
+	case req.GetSnapshotBatch() != 0:
+		err = r.sendSnapshotOf(ctx, req.GetSnapshotBatch())
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func (r *reader) explain(ctx context.Context, err error) error {
 	if !ok {
 		return err
 	}
-	oldest, err := r.oldestMark(ctx, missing.batch)
+	oldest, err := r.oldestMark(ctx, missing.batch, missing.noState)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (r *reader) explain(ctx context.Context, err error) error {
 func (r *reader) cause(e *missingError) string {
 	switch {
 	case e.noState:
-		return fmt.Sprintf("receipts need the state before batch %d, and no checkpoint is that old", e.batch)
+		return fmt.Sprintf("the state before batch %d cannot be rebuilt: no checkpoint is that old", e.batch)
 	case e.batch == 0:
 		return "the history began with an imported book, whose records are no transitions of a batch"
 	case r.Archive == nil:
@@ -67,13 +67,13 @@ func (r *reader) archivesDiffs() bool {
 }
 
 // oldestMark returns the oldest mark that this reader can follow from, given that a batch is missing.
-func (r *reader) oldestMark(ctx context.Context, missing uint64) (mark, error) {
+func (r *reader) oldestMark(ctx context.Context, missing uint64, needsState bool) (mark, error) {
 	floor, err := r.newestRemoved(ctx)
 	if err != nil {
 		return mark{}, err
 	}
 	for n := max(floor, missing); ; {
-		if r.withReceipts {
+		if r.withReceipts || needsState {
 			if n, err = r.oldestStart(ctx, n); err != nil {
 				return mark{}, err
 			}

@@ -1,18 +1,20 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// sendSnapshot sends the state at the newest seal, and sets the mark there. Key order is the order that Records
-// promises: assets, markets, accounts, balances, and orders by priority.
+// sendSnapshot sends the state at the newest seal, and sets the mark there.
 func (r *reader) sendSnapshot(ctx context.Context) error {
 	next, err := r.batchAfter(ctx, r.history.Batch)
 	if err != nil {
@@ -23,10 +25,73 @@ func (r *reader) sendSnapshot(ctx context.Context) error {
 		return err
 	}
 	defer version.close()
+	return r.sendRecords(ctx, next, version)
+}
+
+// sendSnapshotOf sends the state at the end of batch n, and sets the mark there. The replica keeps few old versions, so
+// the state is rebuilt in a copy.
+func (r *reader) sendSnapshotOf(ctx context.Context, n uint64) error {
+	if n > r.history.Batch {
+		message := fmt.Sprintf("batch %d is not sealed; the newest is %d", n, r.history.Batch)
+		return &Error{Reason: wire.ReasonNotSealed, Message: message}
+	}
+	next, err := r.batchAfter(ctx, n)
+	for r.at = next.start; err == nil && !r.replay.reached(r.at); {
+		err = r.replayToMark(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	records := &copiedRecords{store: r.replay.store}
+	if !r.withReceipts {
+		r.replay = nil
+	}
+	return r.sendRecords(ctx, next, records)
+}
+
+// scanner is a state that is read page by page, in key order. That is the order that Records promises: assets, markets,
+// accounts, balances, and orders by priority.
+type scanner interface {
+	scan(fn func(key, value []byte) error) (more bool, err error)
+	close()
+}
+
+// copiedRecords scans a reader's own store. The store sorts a kind of record whenever it is scanned, so each kind is
+// read once, and kept until it is sent.
+type copiedRecords struct {
+	store *state.Native
+	kind  byte      // first byte of the keys that were read last
+	rest  []tree.KV // of that kind
+}
+
+func (c *copiedRecords) scan(fn func(key, value []byte) error) (more bool, err error) {
+	for len(c.rest) == 0 && c.kind < keyOrder && err == nil {
+		c.kind++
+		err = c.store.Ascend([]byte{c.kind}, nil, func(key, value []byte) bool {
+			c.rest = append(c.rest, tree.KV{Key: slices.Clone(key), Value: slices.Clone(value)})
+			return true
+		})
+	}
+	page := c.rest[:min(len(c.rest), pageItems)]
+	for _, record := range page {
+		err = cmp.Or(err, fn(record.Key, record.Value))
+	}
+	c.rest = c.rest[len(page):]
+	return len(c.rest) > 0 || c.kind < keyOrder, err
+}
+
+func (c *copiedRecords) close() { c.store, c.rest = nil, nil }
+
+// sendRecords sends the state before a batch, and sets the mark there.
+func (r *reader) sendRecords(ctx context.Context, next span, version scanner) (err error) {
 	sealed := &pb.Sealed{Root: next.root[:]}
 	var nextInbox uint64
-	if b := r.retained(r.history.Batch); b != nil {
-		sealed, nextInbox = r.sealedProto(&b.Header), b.Header.InboxTo
+	if next.start.batch > 0 {
+		h, failed := r.header(ctx, next.start.batch)
+		if failed != nil {
+			return failed
+		}
+		sealed, nextInbox = r.sealedProto(&h), h.InboxTo
 	}
 	var p recordsPage
 	for first := true; ; first = false {

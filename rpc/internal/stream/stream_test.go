@@ -144,6 +144,29 @@ func TestSnapshotComesInOrder(t *testing.T) {
 }
 
 // A reader that is blocked in a send cannot keep the tree from freeing its version.
+func TestSnapshotOfAnOlderBatch(t *testing.T) {
+	w := newWorld(t, testGenesis(), 1, 2100) // more accounts than a page holds
+	w.grow(1, 30)
+	w.checkpoint()
+	w.grow(6, 30)
+	for _, n := range []uint64{1, 4, w.machine.Position().Batch} { // from the empty state, a checkpoint, and a kept version
+		items := w.read(&pb.FollowRequest{SnapshotBatch: n, WithReceipts: n == 4})
+		m := &mirror{}
+		for _, item := range items {
+			w.check(m.take(item))
+		}
+		w.assertMirrored(m)
+		w.assertFrom(items, w.sealed[n].Header.LastSequence+1, n == 4)
+		if got := m.pages[len(m.pages)-1].GetSealed(); [32]byte(got.GetHeaderHash()) != w.sealed[n].Hash {
+			t.Errorf("the snapshot is of %v, want batch %d", got, n)
+		}
+	}
+	_, err := w.tryRead(w.source(), &pb.FollowRequest{SnapshotBatch: 99})
+	if refusal, ok := errors.AsType[*stream.Error](err); !ok || refusal.Reason != wire.ReasonNotSealed {
+		t.Errorf("a batch that is not sealed: %v", err)
+	}
+}
+
 func TestStalledSnapshotReleasesItsVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, testGenesis(), 1, 600)
@@ -546,6 +569,7 @@ func TestBadRequestsNameTheirField(t *testing.T) {
 		"after.header_hash": {after(func(m *pb.StreamMark) { m.HeaderHash = m.HeaderHash[1:] })},
 		"from_sequence":     {{FromSequence: 1, FromTimeMs: 1}, {FromSequence: w.applied() + 2}},
 		"from_time_ms":      {{FromTimeMs: -1}},
+		"snapshot_batch":    {{SnapshotBatch: 1, After: end}},
 	} {
 		for _, req := range requests {
 			items, err := w.tryRead(w.source(), req)

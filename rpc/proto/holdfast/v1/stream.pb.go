@@ -21,8 +21,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// FollowRequest says where the stream begins. At most one of after, from_sequence and from_time_ms is set. With none,
-// the stream begins with a snapshot.
+// FollowRequest says where the stream begins. At most one of after, from_sequence, from_time_ms and snapshot_batch is
+// set. With none, the stream begins with a snapshot of the newest sealed batch.
 type FollowRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resumes after this mark.
@@ -32,7 +32,10 @@ type FollowRequest struct {
 	// Begins with the first batch that was sealed at or after this time, without a snapshot.
 	FromTimeMs int64 `protobuf:"varint,3,opt,name=from_time_ms,json=fromTimeMs,proto3" json:"from_time_ms,omitempty"`
 	// Adds its receipt to each transition.
-	WithReceipts  bool `protobuf:"varint,4,opt,name=with_receipts,json=withReceipts,proto3" json:"with_receipts,omitempty"`
+	WithReceipts bool `protobuf:"varint,4,opt,name=with_receipts,json=withReceipts,proto3" json:"with_receipts,omitempty"`
+	// Begins with a snapshot of this sealed batch. The replica rebuilds that state as it does for receipts, within the
+	// same limits.
+	SnapshotBatch uint64 `protobuf:"varint,5,opt,name=snapshot_batch,json=snapshotBatch,proto3" json:"snapshot_batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -93,6 +96,13 @@ func (x *FollowRequest) GetWithReceipts() bool {
 		return x.WithReceipts
 	}
 	return false
+}
+
+func (x *FollowRequest) GetSnapshotBatch() uint64 {
+	if x != nil {
+		return x.SnapshotBatch
+	}
+	return 0
 }
 
 // FollowResponse is one item of the stream.
@@ -863,13 +873,14 @@ var File_holdfast_v1_stream_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_stream_proto_rawDesc = "" +
 	"\n" +
-	"\x18holdfast/v1/stream.proto\x12\vholdfast.v1\x1a\x16holdfast/v1/core.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"\xaa\x01\n" +
+	"\x18holdfast/v1/stream.proto\x12\vholdfast.v1\x1a\x16holdfast/v1/core.proto\x1a\x17holdfast/v1/state.proto\x1a\x17holdfast/v1/types.proto\"\xd1\x01\n" +
 	"\rFollowRequest\x12-\n" +
 	"\x05after\x18\x01 \x01(\v2\x17.holdfast.v1.StreamMarkR\x05after\x12#\n" +
 	"\rfrom_sequence\x18\x02 \x01(\x04R\ffromSequence\x12 \n" +
 	"\ffrom_time_ms\x18\x03 \x01(\x03R\n" +
 	"fromTimeMs\x12#\n" +
-	"\rwith_receipts\x18\x04 \x01(\bR\fwithReceipts\"\x99\x03\n" +
+	"\rwith_receipts\x18\x04 \x01(\bR\fwithReceipts\x12%\n" +
+	"\x0esnapshot_batch\x18\x05 \x01(\x04R\rsnapshotBatch\"\x99\x03\n" +
 	"\x0eFollowResponse\x12+\n" +
 	"\x04mark\x18\x01 \x01(\v2\x17.holdfast.v1.StreamMarkR\x04mark\x120\n" +
 	"\arecords\x18\x02 \x01(\v2\x14.holdfast.v1.RecordsH\x00R\arecords\x12D\n" +
