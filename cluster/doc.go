@@ -94,8 +94,9 @@
 // minutes, and one that is ahead at half speed. L1's blocks are a further source: if L1 contradicts the voters' clocks,
 // the log's time decides between them.
 //
-// The sequencer's lease is not timed by the log, but by the leader's monotonic clock, from the start of its term on. The
-// leader proposes its expiry, the steps of its dead man's switch, and the credit of deposits that its holder ignores.
+// The sequencer's lease is not timed by the log, but by the leader's monotonic clock, from the start of its term on.
+// The leader proposes its expiry, the steps of its dead man's switch, and the credit of deposits that its holder
+// ignores.
 //
 // # Transfers
 //

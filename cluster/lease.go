@@ -11,13 +11,14 @@ import (
 
 // The leader times the sequencer's lease (fsm/lease.go) on its monotonic clock. Its timers begin with its term, so time
 // without a leader does not count, and a failover does not end the lease. A timer only proposes a command. The state
-// machine refuses that if the timer's reason is gone by then, so a late or wrong clock cannot give two sessions the lease.
+// machine refuses that if the timer's reason is gone by then, so a late or wrong clock cannot give two sessions the
+// lease.
 
 const (
 	// leasePoll is how often the leader looks at the lease, and so how late a timer may start.
 	leasePoll = 20 * time.Millisecond
-	// leaseStall is how late a look may be before the leader takes itself to have been suspended. It could take no renewal
-	// meanwhile, so its timers begin again.
+	// leaseStall is how late a look may be before the leader takes itself to have been suspended. It could take no
+	// renewal meanwhile, so its timers begin again.
 	leaseStall = time.Second
 	// depositTolerance is how long a holder in checked mode may ignore a deposit that could be credited.
 	depositTolerance = 10 * time.Second
@@ -63,17 +64,17 @@ func (ls *leadership) watchLease(ctx context.Context) {
 	}
 }
 
-// look brings the timers up to date with the state, in which the deposits below an index are deep enough on L1. It returns
-// how long to wait, or 0 and the command of a timer that is due. That timer then begins again: if the leader cannot commit
-// an expiry, the holder could not commit a renewal either.
-func (t *leaseTimers) look(s *fsm.Status, creditable uint64, now time.Time) (_ command.LeaseChange, wait time.Duration) {
+// look brings the timers up to date with the state, in which the deposits below an index are deep enough on L1. It
+// returns how long to wait, or 0 and the command of a timer that is due. That timer then begins again: if the leader
+// cannot commit an expiry, the holder could not commit a renewal either.
+func (t *leaseTimers) look(s *fsm.Status, creditable uint64, now time.Time) (command.LeaseChange, time.Duration) {
 	if now.Sub(t.looked) > leaseStall {
 		*t = leaseTimers{}
 	}
 	t.looked = now
 	t.timeLease(s, now)
 	t.timeDeposits(s, creditable, now)
-	wait = leasePoll
+	wait := leasePoll
 	for _, timer := range []*leaseTimer{&t.lease, &t.deposits} {
 		if timer.due.IsZero() {
 			continue

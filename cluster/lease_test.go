@@ -17,6 +17,8 @@ func TestLeaseTimers(t *testing.T) {
 		creditable uint64
 		suspend    time.Duration
 	}
+	type changes map[int64]func(*world)
+	suspend := func(w *world) { w.suspend = 6500 * time.Millisecond }
 	end := func(w *world) { w.Lease.State, w.Lease.Switch = fsm.LeaseEnded, command.SwitchCancelAll }
 	deposit := func(w *world) { w.Lease.DurationMs, w.creditable = 60_000, w.creditable+1 }
 	halt := func(w *world) { w.IntakeHalted = true }
@@ -26,31 +28,32 @@ func TestLeaseTimers(t *testing.T) {
 	}
 	for _, c := range []struct {
 		what    string
-		changes map[int64]func(*world)
+		changes changes
 		want    []string
 	}{
-		{"the term begins the timer, and so does a failed expiry", nil, []string{at(6010, expire, 7, 1), at(12020, expire, 7, 1)}},
-		{"a renewal", map[int64]func(*world){4000: func(w *world) { w.Lease.Renewed = 2 }}, []string{at(10010, expire, 7, 2)}},
-		{"a suspended leader", map[int64]func(*world){20: func(w *world) { w.suspend = 6500 * time.Millisecond }}, []string{at(12530, expire, 7, 1)}},
-		{"a free lease", map[int64]func(*world){20: func(w *world) { end(w); w.Lease.State = fsm.LeaseFree }}, nil},
-		{"the grace time", map[int64]func(*world){1000: end}, []string{at(9000, trip, 7, 0)}},
-		{"a switch during a halt", map[int64]func(*world){1000: end, 2000: halt}, nil},
+		{"a new term, then a failed expiry", nil, []string{at(6010, expire, 7, 1), at(12020, expire, 7, 1)}},
+		{"a renewal", changes{4000: func(w *world) { w.Lease.Renewed = 2 }}, []string{at(10010, expire, 7, 2)}},
+		{"a suspended leader", changes{20: suspend}, []string{at(12530, expire, 7, 1)}},
+		{"a free lease", changes{20: func(w *world) { end(w); w.Lease.State = fsm.LeaseFree }}, nil},
+		{"the grace time", changes{1000: end}, []string{at(9000, trip, 7, 0)}},
+		{"a switch during a halt", changes{1000: end, 2000: halt}, nil},
 		{
 			"a switch that another leader began",
-			map[int64]func(*world){0: func(w *world) { end(w); w.Lease.SwitchPhase = fsm.SwitchRunning }},
+			changes{0: func(w *world) { end(w); w.Lease.SwitchPhase = fsm.SwitchRunning }},
 			[]string{at(0, trip, 7, 0)},
 		},
 		{
 			"a deposit that two leases ignore",
-			map[int64]func(*world){0: deposit, 3000: deposit, 5000: func(w *world) { w.Lease.Session = 8 }},
+			changes{0: deposit, 3000: deposit, 5000: func(w *world) { w.Lease.Session = 8 }},
 			[]string{at(10000, credit, 8, 1)},
 		},
-		{"a deposit in time", map[int64]func(*world){0: deposit, 9000: func(w *world) { deposit(w); w.Deposits = 1 }}, nil},
-		{"a deposit during a halt", map[int64]func(*world){0: deposit, 9000: halt}, nil},
+		{"a deposit in time", changes{0: deposit, 9000: func(w *world) { deposit(w); w.Deposits = 1 }}, nil},
+		{"a deposit during a halt", changes{0: deposit, 9000: halt}, nil},
 	} {
 		w := &world{}
 		w.Lease = fsm.Lease{
-			State: fsm.LeaseHeld, Session: 7, Renewed: 1, LeaseTerms: command.LeaseTerms{DurationMs: 6010, GraceMs: 8000},
+			State: fsm.LeaseHeld, Session: 7, Renewed: 1,
+			LeaseTerms: command.LeaseTerms{DurationMs: 6010, GraceMs: 8000},
 		}
 		var timers leaseTimers
 		var got []string

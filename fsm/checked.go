@@ -9,13 +9,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// In checked mode the holder's core has executed each transition before it submits it, and claims the result. The machine
-// executes the transition and compares. If the claim differs, it undoes that one transition within the same command, so that
-// no reader ever sees it, rejects it with state.ClaimDiffers, and ends the lease.
+// In checked mode the holder's core has executed each transition before it submits it, and claims the result. The
+// machine executes the transition and compares. If the claim differs, it undoes that one transition within the same
+// command, so that no reader ever sees it, rejects it with state.ClaimDiffers, and ends the lease.
 //
-// The core's later claims assume that nobody else writes. So a transition of another session stands, and ends the lease. For
-// the same reason the holder submits the deposits, and chooses the ids of their accounts; the leader's Credit is refused.
-// If the holder ignores a deposit for too long, one command credits it and ends the lease.
+// The core's later claims assume that nobody else writes. So a transition of another session stands, and ends the
+// lease. For the same reason the holder submits the deposits, and chooses the ids of their accounts; the leader's
+// Credit is refused. If the holder ignores a deposit for too long, one command credits it and ends the lease.
 
 // ErrHolderCredits refuses a Credit while the lease is held in checked mode.
 var ErrHolderCredits = fmt.Errorf("%w: the holder of the lease submits the deposits", ErrStaleCredit)
@@ -58,7 +58,8 @@ func (r *replica) enforceChecked(s *command.Submission, receipt *session.Receipt
 	switch {
 	case !r.lease.checks(s.Session):
 		if accepted {
-			r.endLease(EndOtherSession, fmt.Sprintf("a %s of session %d was accepted", s.Transition.Kind, receipt.Session))
+			detail := fmt.Sprintf("session %d changed the state (%s)", receipt.Session, s.Transition.Kind)
+			r.endLease(EndOtherSession, detail)
 		}
 	case agrees(&s.Claim, accepted, r.store.Checksums()):
 		r.lease.Confirmed = r.store.Counters().Sequence
@@ -88,13 +89,13 @@ func describeDispute(s *command.Submission, code state.Code, sums state.Checksum
 	if c.Covers == command.OrdersAndFunds {
 		claimed += fmt.Sprintf(", funds %d", c.Funds)
 	}
-	return fmt.Sprintf("submission %d, a %s: the core claims %s; Holdfast has %s, orders %d, funds %d",
+	return fmt.Sprintf("submission %d (%s): the core claims %s; Holdfast has %s, orders %d, funds %d",
 		s.Sequence, s.Transition.Kind, claimed, code, sums.Orders, sums.Funds)
 }
 
 // undo takes back the newest submission. The store can only go back to the last cut, so the rest of the open batch is
-// executed again. That takes time in proportion to the open batch, but happens once in a lease at most. An undo log would
-// cost time with every transition.
+// executed again. That takes time in proportion to the open batch, but happens once in a lease at most. An undo log
+// would cost time with every transition.
 func (r *replica) undo(to undoPoint) error {
 	r.open.transitions, r.recorder.changed = r.open.transitions[:to.transitions], r.recorder.changed[:to.changes]
 	r.store.Discard()
@@ -104,8 +105,8 @@ func (r *replica) undo(to undoPoint) error {
 	return nil
 }
 
-// maySubmitDeposit reports whether a submitted deposit comes from the holder in checked mode, and is the entry that a Credit
-// could take next. Only its account is the holder's choice, and package state checks that against the address.
+// maySubmitDeposit reports whether a submitted deposit comes from the holder in checked mode, and is the entry that a
+// Credit could take next. Only its account is the holder's choice, and package state checks that against the address.
 func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 	t := &s.Transition
 	if !r.lease.checks(s.Session) || t.Inbox != r.store.Inbox().Next {
@@ -115,8 +116,8 @@ func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 	return refusal == nil && next[0].Address == t.Address && next[0].Asset == t.Asset && next[0].Amount == t.Amount
 }
 
-// creditIgnored credits the deposits that the holder has ignored, and ends the lease. If these were two commands, a core that
-// leads again at once could keep the deposits out for ever.
+// creditIgnored credits the deposits that the holder has ignored, and ends the lease. If these were two commands, a
+// core that leads again at once could keep the deposits out for ever.
 func (a *applier) creditIgnored(c command.LeaseChange, result *Result) error {
 	r := a.r
 	due := r.creditable()

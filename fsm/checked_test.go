@@ -148,10 +148,13 @@ func TestAnotherWriterEndsACheckedLease(t *testing.T) {
 	}
 }
 
-// The holder chooses when a deposit is credited, and to which new account. It cannot choose anything else, even if its claim
-// fits its own version of the deposit.
+// The holder chooses when a deposit is credited, and to which new account. It cannot choose anything else, even if its
+// claim fits its own version of the deposit.
 func TestHolderSubmitsOnlyTheQueuesDeposits(t *testing.T) {
-	deposit := command.Transition{Kind: command.Deposit, Account: 77, Asset: 1, Amount: 109, Address: command.Address{9}}
+	deposit := command.Transition{
+		Kind: command.Deposit, Account: 77, Asset: 1, Amount: 109,
+		Address: command.Address{9},
+	}
 	for what, forge := range map[string]func(t *command.Transition){
 		"":                       func(*command.Transition) {},
 		"another amount":         func(t *command.Transition) { t.Amount++ },
@@ -196,7 +199,10 @@ func TestDepositsInAttestedModeStayWithTheLeader(t *testing.T) {
 	holder, chain := h.lead("primary", command.Attested, command.SwitchOff), &l1{h: h}
 	chain.mine(0, 9)
 	chain.mine(1)
-	deposit := command.Transition{Kind: command.Deposit, Account: 77, Asset: 1, Amount: 109, Address: command.Address{9}}
+	deposit := command.Transition{
+		Kind: command.Deposit, Account: 77, Asset: 1, Amount: 109,
+		Address: command.Address{9},
+	}
 	h.expect(holder.submission(deposit), session.Executed, state.NotSubmittable)
 	if err := h.changeLease(command.LeaseCredit, holder.session, 1); !errors.Is(err, fsm.ErrStaleTimer) {
 		t.Errorf("the timer that an earlier lease in checked mode began: %v", err)

@@ -63,8 +63,8 @@ func (a *applier) makeRoom(more int) (ok bool, err error) {
 	return true, nil
 }
 
-// reserve makes room in the open batch for n transitions of the machine's own, each of a cost, or refuses with ErrBatchFull.
-// If err is not nil, it poisons the machine.
+// reserve makes room in the open batch for n transitions of the machine's own, each of a cost, or refuses with
+// ErrBatchFull. If err is not nil, it poisons the machine.
 func (a *applier) reserve(n, cost int) (refusal, err error) {
 	if len(a.r.open.transitions)+n > MaxOpenTransitions {
 		return ErrBatchFull, nil

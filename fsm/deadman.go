@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -9,10 +10,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// If a lease has ended and no successor comes within its grace time, the leader runs the dead man's switch that the holder
-// chose. The switch consists of ordinary transitions, so it is executed and proved like any order. Each command makes a
-// bounded number of them, and finds its work in the state alone, so any leader can continue. A Lead or a release stops the
-// switch where it is. It waits while intake is halted.
+// If a lease has ended and no successor comes within its grace time, the leader runs the dead man's switch that the
+// holder chose. The switch consists of ordinary transitions, so it is executed and proved like any order. Each command
+// makes a bounded number of them, and finds its work in the state alone, so any leader can continue. A Lead or a
+// release stops the switch where it is. It waits while intake is halted.
 
 // SwitchPhase says how far the dead man's switch of an ended lease has come. Its values never change their meaning.
 type SwitchPhase uint8
@@ -28,8 +29,8 @@ const (
 // switchStep is the most transitions of one step.
 const switchStep = 1024
 
-// switchCost is the most that one of them adds to a batch's cost: a cancel touches a balance, and an order that may count
-// twice.
+// switchCost is the most that one of them adds to a batch's cost: a cancel touches a balance, and an order that may
+// count twice.
 const switchCost = recordCost*3 + 1
 
 var errSwitchRefused = errors.New("the state refuses a transition of the dead man's switch")
@@ -71,7 +72,8 @@ func (a *applier) stepSwitch(c command.LeaseChange, result *Result) error {
 		var receipt state.Receipt
 		r.open.transitions = r.openRules().Apply(&r.recorder, &step[i], &receipt, r.open.transitions)
 		if receipt.Code != state.Accepted {
-			return errors.Join(fmt.Errorf("assert that a %s is accepted: %s: %w", step[i].Kind, receipt.Code, errSwitchRefused), r.store.Err())
+			return fmt.Errorf("assert that the %s is accepted: %s: %w", step[i].Kind, receipt.Code,
+				cmp.Or(r.store.Err(), errSwitchRefused))
 		}
 	}
 	r.cursor.SetApplied(r.store.Counters().Sequence)
@@ -89,7 +91,8 @@ func (r *replica) switchTransitions() (step []command.Transition, err error) {
 		switch {
 		case r.lease.Switch == command.SwitchCancelOnly && m.Status == command.Open:
 			step = append(step, command.Transition{
-				Kind: command.UpdateMarket, Market: id, MakerFee: m.MakerFee, TakerFee: m.TakerFee, Status: command.CancelOnly,
+				Kind: command.UpdateMarket, Market: id, MakerFee: m.MakerFee, TakerFee: m.TakerFee,
+				Status: command.CancelOnly,
 			})
 		case r.lease.Switch == command.SwitchCancelAll && m.Status != command.Halted:
 			for _, side := range []command.Side{command.Bid, command.Ask} {

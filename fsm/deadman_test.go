@@ -20,7 +20,10 @@ func abandoned(t *testing.T, dms command.DeadMansSwitch, orders int) (h *harness
 	holder, halted := h.lead("primary", command.Attested, dms), restingBid
 	halted.Market = 2
 	subs := []command.Submission{
-		holder.submission(command.Transition{Kind: command.CreateMarket, Market: 2, Asset: 1, Quote: 2, Tick: 10, Lot: 10}),
+		holder.submission(command.Transition{
+			Kind: command.CreateMarket, Market: 2, Asset: 1, Quote: 2, Tick: 10,
+			Lot: 10,
+		}),
 		holder.submission(halted),
 		holder.submission(command.Transition{Kind: command.UpdateMarket, Market: 2, Status: command.Halted}),
 	}
@@ -88,7 +91,8 @@ func TestSwitchMakesOpenMarketsCancelOnly(t *testing.T) {
 	if halted, _ := h.market(2); halted.Status != command.Halted {
 		t.Errorf("the halted market is %s", halted.Status)
 	}
-	h.expect(h.lead("standby", command.Attested, command.SwitchOff).submission(restingBid), session.Executed, state.MarketCancelOnly)
+	h.expect(h.lead("standby", command.Attested, command.SwitchOff).submission(restingBid), session.Executed,
+		state.MarketCancelOnly)
 }
 
 func TestSuccessorOrReleaseStopsTheSwitch(t *testing.T) {
@@ -96,7 +100,8 @@ func TestSuccessorOrReleaseStopsTheSwitch(t *testing.T) {
 		"a release":   func(h *harness) { h.mustChangeLease(command.LeaseRelease, 0, 0) },
 		"a successor": func(h *harness) { h.lead("standby", command.Attested, command.SwitchCancelAll) },
 		"a successor that resigned": func(h *harness) {
-			h.mustChangeLease(command.LeaseResign, h.lead("standby", command.Attested, command.SwitchCancelAll).session, 0)
+			h.mustChangeLease(command.LeaseResign,
+				h.lead("standby", command.Attested, command.SwitchCancelAll).session, 0)
 		},
 	} {
 		h, reference := abandoned(t, command.SwitchCancelAll, 2)

@@ -10,16 +10,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// At most one session trades under a lease. Lead is a compare-and-swap on the lease's epoch, and opens that session. Other
-// sessions may still cancel and administer. Once the lease has ended, its session executes nothing new (fsm/session), and
-// nobody trades until the next Lead, or until an operator releases the lease.
+// At most one session trades under a lease. Lead is a compare-and-swap on the lease's epoch, and opens that session.
+// Other sessions may still cancel and administer. Once the lease has ended, its session executes nothing new
+// (fsm/session), and nobody trades until the next Lead, or until an operator releases the lease.
 //
-// No order runs on a state that its sequencer has not seen. So whatever changes the state behind the holder's back ends the
-// lease in the same command: a rollback, an adoption, a recovery, and in checked mode (checked.go) any other writer.
+// No order runs on a state that its sequencer has not seen. So whatever changes the state behind the holder's back ends
+// the lease in the same command: a rollback, an adoption, a recovery, and in checked mode (checked.go) any other
+// writer.
 //
-// The machine does not time the lease, because the log's clock also counts time without a leader, and may run many times
-// too fast. The leader times it (cluster/lease.go), and proposes an expiry that names the newest renewal that it has seen.
-// If another renewal is earlier in the log, the expiry is refused.
+// The machine does not time the lease, because the log's clock also counts time without a leader, and may run many
+// times too fast. The leader times it (cluster/lease.go), and proposes an expiry that names the newest renewal that it
+// has seen. If another renewal is earlier in the log, the expiry is refused.
 //
 // Until the first Lead the lease is in no snapshot and no digest.
 
@@ -50,7 +51,7 @@ const (
 	EndExpired            EndCause = "expired"
 	EndResigned           EndCause = "resigned"
 	EndReleased           EndCause = "released"
-	EndTakenOver          EndCause = "taken_over" // only the audit trail shows it, because the next lease begins at once
+	EndTakenOver          EndCause = "taken_over" // only in the audit trail: the next lease begins at once
 	EndRollback           EndCause = "rollback"
 	EndAdoption           EndCause = "adoption"
 	EndRecovery           EndCause = "recovery"
@@ -74,8 +75,8 @@ type Lease struct {
 	Detail      string   // of the cause, for people
 	SwitchPhase SwitchPhase
 
-	// Confirmed is the accepted sequence of the newest state whose checksums a holder in checked mode has claimed correctly.
-	// That holder's core agrees with every batch that ends at or before it.
+	// Confirmed is the accepted sequence of the newest state whose checksums a holder in checked mode has claimed
+	// correctly. That holder's core agrees with every batch that ends at or before it.
 	Confirmed uint64
 
 	nonce [16]byte // of the Lead
@@ -107,8 +108,8 @@ func (l *Lease) excludes(s *command.Submission) bool {
 	return l.State != LeaseFree && !l.heldBy(s.Session) && needsLease(s.Transition.Kind)
 }
 
-// needsLease reports whether a kind of transition trades or moves money. It lists the others, so that a new kind needs the
-// lease until somebody decides otherwise. An import is administration: it ends with the first order.
+// needsLease reports whether a kind of transition trades or moves money. It lists the others, so that a new kind needs
+// the lease until somebody decides otherwise. An import is administration: it ends with the first order.
 func needsLease(k command.Kind) bool {
 	switch k {
 	case command.Cancel, command.CancelAll, command.RegisterAsset, command.CreateMarket, command.UpdateMarket,
@@ -163,8 +164,9 @@ func (r *replica) repeatsLead(c *command.Lead) bool {
 
 func (r *replica) beginLease(c *command.Lead) {
 	r.lease = Lease{
-		Epoch: r.lease.Epoch + 1, State: LeaseHeld, LeaseTerms: c.Terms, Session: r.sessions.OpenLeased(c.Owner, r.clockMs),
-		Start: r.streamEnd(), SinceMs: r.clockMs, Renewed: r.index, Confirmed: r.lease.Confirmed, nonce: c.Nonce,
+		Epoch: r.lease.Epoch + 1, State: LeaseHeld, LeaseTerms: c.Terms, nonce: c.Nonce, Start: r.streamEnd(),
+		Session: r.sessions.OpenLeased(c.Owner, r.clockMs), SinceMs: r.clockMs, Renewed: r.index,
+		Confirmed: r.lease.Confirmed,
 	}
 	r.sessions.RefuseUsed(r.lease.Session, min(max(c.RefuseUsedMs, 0), session.MaxRefuseMs))
 	r.auditLease(fmt.Sprintf("taken by %s in %s mode, at sequence %d", c.Owner, c.Terms.Mode, r.lease.Start.Sequence))
@@ -284,6 +286,7 @@ func readLease(in *command.Reader) (l Lease) {
 func (l *Lease) numbers() []*uint64 {
 	s := &l.Start
 	return []*uint64{
-		&l.Session, &s.Rollbacks, &s.Sequence, &s.Batch, &s.Checksums.Orders, &s.Checksums.Funds, &l.Renewed, &l.Confirmed,
+		&l.Session, &s.Rollbacks, &s.Sequence, &s.Batch, &s.Checksums.Orders, &s.Checksums.Funds, &l.Renewed,
+		&l.Confirmed,
 	}
 }

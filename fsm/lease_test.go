@@ -58,7 +58,8 @@ func (h *harness) expect(s command.Submission, status session.Status, code state
 	h.t.Helper()
 	r := h.submitClaimed(s).Receipts[0]
 	if r.Status != status || r.Code != code {
-		h.t.Fatalf("%s, sequence %d: %s and %s, want %s and %s", s.Transition.Kind, s.Sequence, r.Status, r.Code, status, code)
+		h.t.Fatalf("%s, sequence %d: %s and %s, want %s and %s", s.Transition.Kind, s.Sequence, r.Status, r.Code,
+			status, code)
 	}
 	return r
 }
@@ -81,7 +82,8 @@ func TestLeadIsACompareAndSwap(t *testing.T) {
 	}
 	holder := &flow{session: granted.Session}
 	h.expect(holder.submission(restingBid), session.Executed, state.Accepted)
-	if again := h.must(command.TypeLead, first.Append(nil)).Lease; again.Session != granted.Session || again.Start != granted.Start {
+	if again := h.must(command.TypeLead, first.Append(nil)).Lease; again.Session != granted.Session ||
+		again.Start != granted.Start {
 		t.Fatalf("a retry got %+v, the first try %+v", again, granted)
 	}
 	staleTakeOver, otherOwner, otherTerms, otherNonce := rival, first, first, first
@@ -99,7 +101,8 @@ func TestLeadIsACompareAndSwap(t *testing.T) {
 	h.expect(holder.submission(restingBid), session.Fenced, 0)
 	h.expect(successor.submission(restingBid), session.Executed, state.Accepted)
 	h.mustChangeLease(command.LeaseResign, holder.session, 0) // not its lease any more
-	if err := h.changeLease(command.LeaseRenew, holder.session, 0); !errors.Is(err, fsm.ErrFenced) || h.lease().State != fsm.LeaseHeld {
+	if err := h.changeLease(command.LeaseRenew, holder.session, 0); !errors.Is(err, fsm.ErrFenced) ||
+		h.lease().State != fsm.LeaseHeld {
 		t.Errorf("the fenced holder renews: %v, lease %+v", err, h.lease())
 	}
 	h.mustChangeLease(command.LeaseResign, successor.session, 0)
@@ -166,7 +169,9 @@ func TestOthersOnlyCancelAndAdminister(t *testing.T) {
 // Every end of a lease fences its session, within the command that causes it and across a snapshot.
 func TestEndsOfALease(t *testing.T) {
 	for cause, end := range map[fsm.EndCause]func(h *harness){
-		fsm.EndExpired:  func(h *harness) { h.mustChangeLease(command.LeaseExpire, h.lease().Session, h.lease().Renewed) },
+		fsm.EndExpired: func(h *harness) {
+			h.mustChangeLease(command.LeaseExpire, h.lease().Session, h.lease().Renewed)
+		},
 		fsm.EndResigned: func(h *harness) { h.mustChangeLease(command.LeaseResign, h.lease().Session, 0) },
 		fsm.EndReleased: func(h *harness) { h.mustChangeLease(command.LeaseRelease, 0, 0) },
 		fsm.EndRollback: func(h *harness) { h.rollback(2) },
@@ -197,7 +202,8 @@ func TestEndsOfALease(t *testing.T) {
 			if l := h.lease(); l.State == fsm.LeaseHeld || l.Cause != cause {
 				t.Fatalf("lease %+v", l)
 			}
-			if announced := leaseEvents(events); cause != fsm.EndRecovery && (len(announced) != 1 || announced[0] != h.lease()) {
+			if announced := leaseEvents(events); cause != fsm.EndRecovery &&
+				(len(announced) != 1 || announced[0] != h.lease()) {
 				t.Errorf("events %+v", announced)
 			}
 			restored := h.restart(testConfig())
@@ -206,7 +212,7 @@ func TestEndsOfALease(t *testing.T) {
 			}
 			cancel := command.Transition{Kind: command.Cancel, Account: 1, Order: first.Order}
 			restored.expect(holder.submission(cancel), session.Fenced, 0)
-			restored.expect(holder.submission(cancel), session.Fenced, 0) // not a gap, which its client would retry for ever
+			restored.expect(holder.submission(cancel), session.Fenced, 0) // not a gap, which clients retry
 			if again := restored.expect(placed, session.Duplicate, state.Accepted); again.Order != first.Order {
 				t.Errorf("the retry got order %d, the first try %d", again.Order, first.Order)
 			}
@@ -223,8 +229,8 @@ func leaseEvents(s *fsm.Subscription) (leases []fsm.Lease) {
 	return leases
 }
 
-// A checkpoint has the lease. The cluster that is recovered from it has none that is held, and below the minimum version of
-// leases none at all.
+// A checkpoint has the lease. The cluster that is recovered from it has none that is held, and below the minimum
+// version of leases none at all.
 func TestLeaseAfterARecoveryFromACheckpoint(t *testing.T) {
 	h, _ := beginCores(t)
 	h.lead("primary", command.Attested, command.SwitchOff)
@@ -257,7 +263,7 @@ func TestExpiryLosesToARenewal(t *testing.T) {
 	for what, renew := range map[string]func(){
 		"Renew":               func() { h.mustChangeLease(command.LeaseRenew, holder.session, 0) },
 		"a repeated Lead":     func() { h.must(command.TypeLead, lead.Append(nil)) },
-		"a halted submission": func() { h.expect(command.Submission{Session: holder.session, Sequence: 1}, session.Halted, 0) },
+		"a halted submission": func() { h.expect(holder.submission(restingBid), session.Halted, 0) },
 	} {
 		seen := h.lease().Renewed
 		renew()

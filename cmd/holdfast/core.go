@@ -25,7 +25,8 @@ func newCoreStatus(a *app) *cobra.Command {
 The checksums are those that a trading core must have at the accepted sequence shown.
 ` + "`holdfast audit` lists earlier leases.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			resp, err := ask(cmd.Context(), a.remote, pb.NewCoreServiceClient, pb.CoreServiceClient.GetLease, &pb.GetLeaseRequest{})
+			resp, err := ask(cmd.Context(), a.remote, pb.NewCoreServiceClient, pb.CoreServiceClient.GetLease,
+				&pb.GetLeaseRequest{})
 			if err != nil {
 				return err
 			}

@@ -14,7 +14,8 @@ import (
 func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)))
+	made := mustRun(t, "init", "--dir", filepath.Join(dir, "c"), "--replicas", "1", "--base-port",
+		strconv.Itoa(basePort(t)))
 	endpoint := made["endpoints"].([]any)[0].(string)
 	runNode(t, made["configs"].([]any)[0].(string), filepath.Join(dir, "data"))
 	mustRun(t, "members", "list", "--wait", "1m", "--endpoints", endpoint)
@@ -33,7 +34,8 @@ func TestOperatorSeesAndReleasesTheLease(t *testing.T) {
 	t.Cleanup(func() { _ = c.Close() })
 	expect("core status", 0, "free at epoch 0")
 	lease, err := c.Lead(t.Context(), &pb.LeadRequest{
-		Holder: "primary", DurationMs: command.MaxLeaseMs, DeadMansSwitch: pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL,
+		Holder: "primary", DurationMs: command.MaxLeaseMs,
+		DeadMansSwitch: pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL,
 	})
 	if err != nil {
 		t.Fatal(err)

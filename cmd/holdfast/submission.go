@@ -80,7 +80,7 @@ func (s *submission) submit(ctx context.Context, c *client.Client, t command.Tra
 	case r != nil && !client.Accepted(r) && r.GetOrderId() != 0:
 		return nil, fmt.Errorf("the cluster rejected %s: %s; order %d has used the id", s.what, r.GetCodeName(), r.GetOrderId())
 	case r.GetCode() == uint32(state.LeaseRequired):
-		return nil, fmt.Errorf("the cluster rejected %s: %s; only the holder of the lease trades, see `holdfast core status`",
+		return nil, fmt.Errorf("the cluster rejected %s: %s; `holdfast core status` shows who may trade",
 			s.what, r.GetCodeName())
 	case r != nil && !client.Accepted(r):
 		return nil, fmt.Errorf("the cluster rejected %s: %s", s.what, r.GetCodeName())

@@ -22,8 +22,8 @@ const (
 // Stated reports whether there is a claim.
 func (c *Claim) Stated() bool { return c.Covers != NoClaim }
 
-// AppendClaims appends the claims of submissions. The body of a TypeClaimedEntry is these bytes, followed by the entry as
-// fsm/batch encodes it. Checksums do not compress, so they need no columns.
+// AppendClaims appends the claims of submissions. The body of a TypeClaimedEntry is these bytes, followed by the entry
+// as fsm/batch encodes it. Checksums do not compress, so they need no columns.
 //
 //	count uv | per submission: covers u8 | accepted bool, orders u64 (unless covers is 0) | funds u64 (if covers is 2)
 func AppendClaims(dst []byte, subs []Submission) []byte {

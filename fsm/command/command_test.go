@@ -90,7 +90,8 @@ func codecs() []codec {
 		}, command.DecodeSessionResume),
 		pair("lead", func(t *rapid.T) command.Lead {
 			return command.Lead{
-				ExpectedEpoch: word(t), TakeOver: rapid.Bool().Draw(t, "take over"), Nonce: fixed[[16]byte](t), Owner: text(t),
+				ExpectedEpoch: word(t), TakeOver: rapid.Bool().Draw(t, "take over"), Nonce: fixed[[16]byte](t),
+				Owner:        text(t),
 				RefuseUsedMs: timeMs(t), TimeMs: timeMs(t),
 				Terms: command.LeaseTerms{
 					Holder:     rapid.StringN(1, 16, command.MaxHolder).Draw(t, "holder"),

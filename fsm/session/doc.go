@@ -36,8 +36,8 @@
 //   - A session has one owner: the program that opened it, or the last one that resumed it ([Table.Resume]). Requests name
 //     the session by a reference, which also names the owner. Requests of an earlier owner are answered with [Fenced]. A
 //     plain id names no owner, and is always accepted.
-//   - The session of a lease ([Table.OpenLeased]) has one owner for good, and refuses its plain id. It cannot expire or be
-//     closed while the lease is held. Afterwards ([Table.EndLease]) it answers new sequence numbers with [Fenced].
+//   - The session of a lease ([Table.OpenLeased]) has one owner for good, and refuses its plain id. It cannot expire
+//     or be closed while the lease is held. Afterwards ([Table.EndLease]) it answers new numbers with [Fenced].
 //   - A sequence number that was used for another transition answers [Conflict], so that no order gets another order's
 //     receipt.
 //   - An accepted order uses its client id. A session may ask the table to refuse used ids for a stated time

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// The session of a sequencer's lease answers only to the reference that OpenLeased returned. It has no nonce, so no Open
-// finds it, and it cannot be resumed or named by its plain id. While the lease is held, the session neither expires nor
-// closes. Afterwards it executes nothing new, but its retries get their first receipts. So FENCED always means that the
-// submission has never run, and never will.
+// The session of a sequencer's lease answers only to the reference that OpenLeased returned. It has no nonce, so no
+// Open finds it, and it cannot be resumed or named by its plain id. While the lease is held, the session neither
+// expires nor closes. Afterwards it executes nothing new, but its retries get their first receipts. So FENCED always
+// means that the submission has never run, and never will.
 
 // ErrLeased refuses to resume the session of a lease, and to close it, except by its holder after the lease's end.
 var ErrLeased = errors.New("session: it belongs to a lease")

@@ -47,8 +47,8 @@ func (t *Table) reference(r *record) uint64 {
 	return Reference(r.id, r.resumed%maxOwners+1)
 }
 
-// fences reports whether another program has resumed the session since this owner. The session of a lease refuses its plain
-// id too.
+// fences reports whether another program has resumed the session since this owner. The session of a lease refuses its
+// plain id too.
 func (t *Table) fences(r *record, owner uint64) bool {
 	return (owner != 0 || r.lease != notLeased) && Reference(r.id, owner) != t.reference(r)
 }

@@ -15,17 +15,17 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// ErrFenced says that this program does not hold the sequencer's lease: its lease has ended, or it may not take the lease
-// now. A submission that is answered so has never run. Follow the stream to its end, compare the checksums, and lead again.
-// The error also matches ErrSessionLost.
+// ErrFenced says that this program does not hold the sequencer's lease: its lease has ended, or it may not take the
+// lease now. A submission that is answered so has never run. Follow the stream to its end, compare the checksums, and
+// lead again. The error also matches ErrSessionLost.
 var ErrFenced = fmt.Errorf("%w: fenced", ErrSessionLost)
 
 // Lease is the right to trade, which one sequencer has at a time. Renew and Resign may be called from any goroutine.
 type Lease struct {
 	// Granted has the lease's epoch and terms, and the mark and checksums of the state in which it began.
 	Granted *pb.LeadResponse
-	// Session is the only session that trades. In checked mode use SubmitClaimed, or SendClaimed of its Stream. It cannot
-	// be resumed: a program that restarts leads again.
+	// Session is the only session that trades. In checked mode use SubmitClaimed, or SendClaimed of its Stream. It
+	// cannot be resumed: a program that restarts leads again.
 	Session *Session
 }
 
@@ -38,8 +38,8 @@ func (c *Client) GetLease(ctx context.Context) (*pb.GetLeaseResponse, error) {
 	return resp, nil
 }
 
-// Lead takes the lease, or fails with ErrFenced. It draws a nonce if the request has none. After ErrUnknownOutcome, repeat
-// the call with a nonce of your own, or wait until the lease has expired.
+// Lead takes the lease, or fails with ErrFenced. It draws a nonce if the request has none. After ErrUnknownOutcome,
+// repeat the call with a nonce of your own, or wait until the lease has expired.
 //
 // Every submission that the cluster takes renews the lease. Call Renew whenever no receipt has come for a third of the
 // lease's duration: the holder may be idle, or the cluster overloaded.
@@ -66,8 +66,8 @@ const minRenewRound = 200 * time.Millisecond
 
 // Renew extends the lease by its duration, or fails with ErrFenced. It tries until ctx ends.
 func (l *Lease) Renew(ctx context.Context) error {
-	// A new leader of the cluster waits one duration for a renewal. A try at a replica that hangs, or the backoff that has
-	// grown during the election, could take longer than that. So the tries are made in short rounds.
+	// A new leader of the cluster waits one duration for a renewal. A try at a replica that hangs, or the backoff that
+	// has grown during the election, could take longer than that. So the tries are made in short rounds.
 	round := max(time.Duration(l.Granted.GetLease().GetDurationMs())*time.Millisecond/3, minRenewRound)
 	req := &pb.RenewRequest{Session: l.Granted.GetSession()}
 	for {
@@ -87,7 +87,8 @@ func (l *Lease) Renew(ctx context.Context) error {
 // flight are fenced, so close the session's Stream first.
 func (l *Lease) Resign(ctx context.Context) error {
 	req := &pb.ResignRequest{Session: l.Granted.GetSession()}
-	if _, err := ask(ctx, l.Session.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, req); err != nil {
+	_, err := ask(ctx, l.Session.client.write, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, req)
+	if err != nil {
 		return fmt.Errorf("resign the lease: %w", err)
 	}
 	return nil
@@ -101,8 +102,8 @@ func markFenced(err error) error {
 	return err
 }
 
-// leaseEnded reports whether a receipt says that the session's lease has ended. That settles the submission: had an earlier
-// try run, the cluster would have answered with its receipt.
+// leaseEnded reports whether a receipt says that the session's lease has ended. That settles the submission: had an
+// earlier try run, the cluster would have answered with its receipt.
 func (s *Session) leaseEnded(r *pb.Receipt) bool {
 	return s.leased && r.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_FENCED
 }

@@ -11,8 +11,8 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// BenchmarkChecked streams the same orders through three replicas, in turns without a lease and in checked mode. The core's
-// own matching and the seals between the turns are not timed.
+// BenchmarkChecked streams the same orders through three replicas, in turns without a lease and in checked mode. The
+// core's own matching and the seals between the turns are not timed.
 func BenchmarkChecked(b *testing.B) {
 	const turn, size = 1 << 16, 512
 	g := startGroup(b, options{replicas: 3, minVersion: fsm.Cores, limits: limits(65536, 64, 3_600_000)})
@@ -53,7 +53,8 @@ func BenchmarkChecked(b *testing.B) {
 		lease := mustLead(b, c, &pb.LeadRequest{Holder: "primary", Mode: pb.CoreMode_CORE_MODE_CHECKED})
 		checked += stream(lease.Session, true)
 		release := &pb.ReleaseRequest{Reason: "next turn"}
-		if _, err := client.Order(b.Context(), c, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, release); err != nil {
+		if _, err := client.Order(b.Context(), c, pb.NewCoreServiceClient, pb.CoreServiceClient.Release,
+			release); err != nil {
 			b.Fatal(err)
 		}
 		if err := lease.Session.Close(b.Context()); err != nil { // or its receipts would be in every later digest

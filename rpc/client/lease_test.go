@@ -77,7 +77,8 @@ func (m mirror) claims(ts ...command.Transition) (claims []command.Claim) {
 	return claims
 }
 
-// The lease survives the cluster's leader. A takeover fences its holder, and nobody else trades by any way of submitting.
+// The lease survives the cluster's leader. A takeover fences its holder, and nobody else trades by any way of
+// submitting.
 func TestOneSequencerTrades(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 3, minVersion: fsm.Cores})
@@ -99,7 +100,8 @@ func TestOneSequencerTrades(t *testing.T) {
 	}
 	standby := mustLead(t, c, &pb.LeadRequest{Holder: "standby", TakeOver: true})
 	for range 20 { // so that SubmitShared carries some
-		if _, err := primary.Session.Submit(ctx, bid(100, 1, 2)); !errors.Is(err, client.ErrFenced) || errors.Is(err, client.ErrUnknownOutcome) {
+		if _, err := primary.Session.Submit(ctx, bid(100, 1, 2)); !errors.Is(err, client.ErrFenced) ||
+			errors.Is(err, client.ErrUnknownOutcome) {
 			t.Fatalf("the fenced primary submits: %v", err)
 		}
 		if r, err := other.Submit(ctx, bid(100, 1, 2)); err != nil || r.GetCode() != uint32(state.LeaseRequired) {
@@ -107,18 +109,21 @@ func TestOneSequencerTrades(t *testing.T) {
 		}
 	}
 	order, _ := wire.TransitionProto(new(bid(100, 1, 2)))
-	once, err := client.Ask(ctx, c, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, &pb.SubmitOnceRequest{Transition: order})
+	once, err := client.Ask(ctx, c, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce,
+		&pb.SubmitOnceRequest{Transition: order})
 	if err != nil || once.GetReceipt().GetCode() != uint32(state.LeaseRequired) {
 		t.Errorf("a single transition: %v, %v", once, err)
 	}
 	if err = primary.Renew(ctx); !errors.Is(err, client.ErrFenced) {
 		t.Errorf("the fenced primary renews: %v", err)
 	}
-	if _, err = c.ResumeSession(standby.Session.State()).Submit(ctx, bid(100, 1, 2)); wire.ErrorDetails(err).Reason != wire.ReasonRefused {
+	_, err = c.ResumeSession(standby.Session.State()).Submit(ctx, bid(100, 1, 2))
+	if wire.ErrorDetails(err).Reason != wire.ReasonRefused {
 		t.Errorf("the holder's session is resumed: %v", err)
 	}
 	mustAccept(t, standby.Session, bid(100, 1, 2))
-	if _, err = client.Order(ctx, c, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, &pb.ReleaseRequest{Reason: "test"}); err != nil {
+	release := &pb.ReleaseRequest{Reason: "test"}
+	if _, err = client.Order(ctx, c, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, release); err != nil {
 		t.Fatal(err)
 	}
 	mustAccept(t, other, bid(100, 1, 3))
@@ -134,8 +139,8 @@ func TestLeaderExpiresTheLeaseAndRunsTheSwitch(t *testing.T) {
 	})
 	awaitLease(t, g.leader(), func(l fsm.Lease) bool { return l.SwitchPhase == fsm.SwitchDone })
 	now, err := c.GetLease(within(t, time.Minute))
-	if l := now.GetLease(); err != nil || l.GetState() != pb.LeaseState_LEASE_STATE_ENDED || l.GetEndCause() != "expired" ||
-		now.GetChecksums().GetOrders() != 0 {
+	if l := now.GetLease(); err != nil || l.GetState() != pb.LeaseState_LEASE_STATE_ENDED ||
+		l.GetEndCause() != "expired" || now.GetChecksums().GetOrders() != 0 {
 		t.Errorf("%v, %v", now, err)
 	}
 }
@@ -150,7 +155,8 @@ func TestCheckedStreamEndsAtTheDispute(t *testing.T) {
 	if _, err := lease.Session.Submit(ctx, bid(100, 5, 1)); wire.ErrorDetails(err).Reason != wire.ReasonInvalid {
 		t.Errorf("a submission without a claim: %v", err)
 	}
-	if r, err := lease.Session.SubmitClaimed(ctx, bid(100, 5, 1), core.claims(bid(100, 5, 1))[0]); err != nil || !client.Accepted(r) {
+	if r, err := lease.Session.SubmitClaimed(ctx, bid(100, 5, 1), core.claims(bid(100, 5, 1))[0]); err != nil ||
+		!client.Accepted(r) {
 		t.Fatalf("%v, %v", r, err)
 	}
 	var got []string
@@ -192,8 +198,9 @@ func TestLeaseBetweenIdentities(t *testing.T) {
 	b := g.clientAs(ca.issue(mtls.Client, "b", time.Hour, "sequencer"))
 	primary := mustLead(t, a, &pb.LeadRequest{Holder: "primary"})
 	resign := &pb.ResignRequest{Session: primary.Granted.GetSession()}
-	if _, err := client.AskAt(ctx, b, at, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, resign); wire.ErrorDetails(err).Reason != wire.ReasonDenied {
-		t.Errorf("another identity resigns: %v", err)
+	_, denied := client.AskAt(ctx, b, at, pb.NewCoreServiceClient, pb.CoreServiceClient.Resign, resign)
+	if wire.ErrorDetails(denied).Reason != wire.ReasonDenied {
+		t.Errorf("another identity resigns: %v", denied)
 	}
 	for err := error(nil); wire.ErrorDetails(err).Reason != wire.ReasonOverloaded && ctx.Err() == nil; {
 		_, err = callOnce(t, a, at, statusCall)
@@ -217,7 +224,8 @@ func TestLeaseOverHTTP(t *testing.T) {
 		"grace_ms": nonce + `,"holder":"a","graceMs":-1`, "mode": nonce + `,"holder":"a","mode":3`,
 		"dead_mans_switch": nonce + `,"holder":"a","deadMansSwitch":256`,
 	} {
-		if a := s.post(pb.CoreService_Lead_FullMethodName, "{"+body+"}"); a.status != http.StatusBadRequest || !strings.Contains(a.body, field+": ") {
+		if a := s.post(pb.CoreService_Lead_FullMethodName, "{"+body+"}"); a.status != http.StatusBadRequest ||
+			!strings.Contains(a.body, field+": ") {
 			t.Errorf("a wrong %s: %+v", field, a)
 		}
 	}
@@ -225,9 +233,11 @@ func TestLeaseOverHTTP(t *testing.T) {
 	s.call(pb.CoreService_Lead_FullMethodName, &pb.LeadRequest{
 		Nonce: make([]byte, 16), Holder: "a", Mode: pb.CoreMode_CORE_MODE_CHECKED, DurationMs: command.MaxLeaseMs,
 	}, granted)
-	const submit = `{"submission":{"sequence":"%d","transition":{"endImport":{}},"claim":{"checksums":{"orders":"0"},"accepted":true}}}`
+	const submit = `{"submission":{"sequence":"%d","transition":{"endImport":{}},
+		"claim":{"checksums":{"orders":"0"},"accepted":true}}}`
 	for i, want := range []string{"accepted", "claim_differs", "RECEIPT_STATUS_FENCED"} {
-		if a := s.post(fmt.Sprintf("/v1/sessions/%d/transitions", granted.GetSession()), fmt.Sprintf(submit, i+1)); !strings.Contains(a.body, `"`+want+`"`) {
+		a := s.post(fmt.Sprintf("/v1/sessions/%d/transitions", granted.GetSession()), fmt.Sprintf(submit, i+1))
+		if !strings.Contains(a.body, `"`+want+`"`) {
 			t.Errorf("%+v, want %s", a, want)
 		}
 	}

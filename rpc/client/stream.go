@@ -104,8 +104,8 @@ func (st *Stream) Send(ctx context.Context, ts []command.Transition) error {
 
 // SendClaimed is Send with a claim for each transition, for the session of a Lease in checked mode.
 //
-// When a lease has ended, in either mode, the groups in flight still get their results. A receipt with the status FENCED says
-// that its transition has never run. From then on Send and Close return ErrFenced.
+// When a lease has ended, in either mode, the groups in flight still get their results. A receipt with the status
+// FENCED says that its transition has never run. From then on Send and Close return ErrFenced.
 func (st *Stream) SendClaimed(ctx context.Context, ts []command.Transition, claims []command.Claim) error {
 	if claims != nil && len(claims) != len(ts) {
 		return fmt.Errorf("send: %d claims for %d transitions", len(claims), len(ts))

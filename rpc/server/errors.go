@@ -77,8 +77,8 @@ func codeOf(r wire.Reason) codes.Code {
 		return codes.NotFound
 	case wire.ReasonNotSealed, wire.ReasonVersionReleased, wire.ReasonMarkReleased:
 		return codes.OutOfRange
-	case wire.ReasonProofNeedsBatch, wire.ReasonLineageChanged, wire.ReasonRefused, wire.ReasonLeaseLost, wire.ReasonProofRefused,
-		wire.ReasonFenced, wire.ReasonStaleSequence:
+	case wire.ReasonProofNeedsBatch, wire.ReasonLineageChanged, wire.ReasonRefused, wire.ReasonLeaseLost,
+		wire.ReasonProofRefused, wire.ReasonFenced, wire.ReasonStaleSequence:
 		return codes.FailedPrecondition
 	case wire.ReasonUnauthenticated:
 		return codes.Unauthenticated

@@ -76,7 +76,8 @@ type rule struct {
 	large bool
 	// members marks a method that replicas may also call in their own name.
 	members bool
-	// ownRate gives the method a rate limit of its own, so that it passes when the identity's other calls have used up theirs.
+	// ownRate gives the method a rate limit of its own, so that it passes when the identity's other calls have used up
+	// theirs.
 	ownRate bool
 }
 

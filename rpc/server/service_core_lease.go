@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// The state machine alone decides who holds the lease (fsm/lease.go). Its commands go to Raft beside the submissions, so a
-// halt of intake or an overload does not delay them.
+// The state machine alone decides who holds the lease (fsm/lease.go). Its commands go to Raft beside the submissions,
+// so a halt of intake or an overload does not delay them.
 
 // Terms of a lease whose request names none.
 const (
@@ -42,12 +42,14 @@ func (c *coreService) Lead(ctx context.Context, req *pb.LeadRequest) (*pb.LeadRe
 	}
 	start := &r.Lease.Start
 	return &pb.LeadResponse{
-		Lease: leaseProto(r.Lease), Session: r.Lease.Session, MaxInFlight: c.cfg.Machine.Status().Limits.SessionInFlight,
-		Mark: streamMark(r.Lineage, start), Checksums: wire.Checksums(start.Checksums), Leader: c.cfg.NodeID,
+		Lease: leaseProto(r.Lease), Session: r.Lease.Session,
+		MaxInFlight: c.cfg.Machine.Status().Limits.SessionInFlight,
+		Mark:        streamMark(r.Lineage, start), Checksums: wire.Checksums(start.Checksums), Leader: c.cfg.NodeID,
 	}, nil
 }
 
-// leaseTerms checks the terms of a request, and fills in the defaults. The log must get no others: they would not decode.
+// leaseTerms checks the terms of a request, and fills in the defaults. The log must get no others: they would not
+// decode.
 func leaseTerms(req *pb.LeadRequest) (command.LeaseTerms, error) {
 	t := command.LeaseTerms{
 		Holder: req.GetHolder(), Switch: command.DeadMansSwitch(req.GetDeadMansSwitch()),
@@ -131,8 +133,9 @@ func (c *coreService) proposeLease(ctx context.Context, t command.Type, body []b
 // checkLeaseVersion keeps leases and claims out of the log while a replica could still be too old to read them.
 func checkLeaseVersion(minVersion uint32) error {
 	if minVersion < fsm.Cores {
-		return fail(wire.ReasonRefused, "leases need the minimum version %d, and the cluster's is %d; see `holdfast upgrade`",
-			fsm.Cores, minVersion)
+		return fail(wire.ReasonRefused,
+			"leases need the minimum version %d, and the cluster's is %d; see `holdfast upgrade`", fsm.Cores,
+			minVersion)
 	}
 	return nil
 }

@@ -38,9 +38,10 @@ type sequencerService struct {
 }
 
 func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionRequest) (*pb.OpenSessionResponse, error) {
-	if err := cmp.Or(
-		checkNonce(req.GetNonce()), checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs()),
-	); err != nil {
+	if err := checkNonce(req.GetNonce()); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(checkName("owner", req.GetOwner(), maxOwner), checkRefusal(req.GetRefuseUsedIdsMs())); err != nil {
 		return nil, err
 	}
 	if !q.cfg.Cluster.IsLeader() {
@@ -111,7 +112,8 @@ func (q *sequencerService) proposeRollbackRule(ctx context.Context, c command.Se
 
 func checkNonce(nonce []byte) error {
 	if len(nonce) != 16 {
-		return &wire.FieldError{Field: "nonce", Problem: fmt.Sprintf("has %d bytes; must be 16 random bytes", len(nonce))}
+		problem := fmt.Sprintf("has %d bytes; must be 16 random bytes", len(nonce))
+		return &wire.FieldError{Field: "nonce", Problem: problem}
 	}
 	return nil
 }

@@ -131,9 +131,9 @@ func checkRequest(req wire.Request) error {
 	return nil
 }
 
-// checkClaims refuses, on the leader, a request with claims that the log cannot take yet. For the session of the newest lease
-// it also names a claim that is missing or is one too many. The state machine would only reject the submission, and in checked
-// mode end the lease.
+// checkClaims refuses, on the leader, a request with claims that the log cannot take yet. For the session of the newest
+// lease it also names a claim that is missing or is one too many. The state machine would only reject the submission,
+// and in checked mode end the lease.
 func (q *sequencerService) checkClaims(req wire.Request) error {
 	status := q.cfg.Machine.Status()
 	lease := &status.Lease
@@ -142,7 +142,7 @@ func (q *sequencerService) checkClaims(req wire.Request) error {
 		if req.Session == lease.Session && claimed != (lease.Mode == command.Checked) {
 			return &wire.FieldError{
 				Field:   fmt.Sprintf("submissions[%d].claim", i),
-				Problem: fmt.Sprintf("must be given in checked mode, and in no other; the lease is in %s mode", lease.Mode),
+				Problem: fmt.Sprintf("is needed in checked mode, refused in others; the mode is %s", lease.Mode),
 			}
 		}
 		if claimed {

@@ -59,7 +59,8 @@ const (
 	ReasonLeaseLost Reason = "LEASE_LOST"
 	// ReasonProofRefused: the proof does not hold, or is none; the metadata say which. The lease is lost.
 	ReasonProofRefused Reason = "PROOF_REFUSED"
-	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; the message has the lease's state.
+	// ReasonFenced: the caller does not hold the sequencer's lease, or may not take it now; the message has the lease's
+	// state.
 	ReasonFenced Reason = "FENCED"
 	// ReasonStaleSequence: the session has acknowledged the sequence at which the caller would resume it.
 	ReasonStaleSequence Reason = "STALE_SEQUENCE"

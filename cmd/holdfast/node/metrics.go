@@ -249,7 +249,7 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("retained_bytes", "Bytes of retained payloads.", float64(s.RetainedBytes))
 	w.gauge("open_batch_transitions", "Transitions in the open batch.", float64(s.Open.Transitions))
 	w.flag("intake_halted", "Whether intake is halted.", s.IntakeHalted)
-	w.gauge("lease_epoch", "Epoch of the sequencer's lease. It rises by one whenever a sequencer takes the lease.", float64(s.Lease.Epoch))
+	w.gauge("lease_epoch", "Epoch of the sequencer's lease: how often it was taken.", float64(s.Lease.Epoch))
 	for state, name := range []string{fsm.LeaseFree: "free", fsm.LeaseHeld: "held", fsm.LeaseEnded: "ended"} {
 		w.flag("lease_state", "1 for the state that the lease is in. While it is ended, nobody trades.",
 			s.Lease.State == fsm.LeaseState(state), "state", name)
