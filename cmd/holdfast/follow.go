@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 func newFollow(a *app) *cobra.Command {
@@ -19,10 +20,12 @@ func newFollow(a *app) *cobra.Command {
 		req             pb.FollowRequest
 	)
 	c := &cobra.Command{
-		Use: "follow", Short: "Print the state and then every accepted transition, one JSON line for each item", Args: noArgs,
-		Long: "Follow begins with a snapshot, unless a flag names another start. If a replica fails, it continues at another one\n" +
-			"without a gap. It ends with ^C, or after --timeout if that is given. A line has the JSON of the HTTP API. To continue\n" +
-			"later, pass the mark of the last line to --after. A line with rolledBack voids the transitions after its sequence.",
+		Use: "follow", Short: "Print the state and then every accepted transition, as JSON lines", Args: noArgs,
+		Long: `Follow begins with a snapshot, unless a flag names another start. If a replica fails,
+it continues at another one without a gap. It ends with ^C, or after --timeout if that
+is given. A line is a FollowResponse in protobuf's JSON, which omits fields that are 0.
+To continue later, pass the mark of the last line to --after. A line with rolledBack
+voids the transitions after its toSequence.`,
 		Example: "  holdfast follow --from-time 24h --receipts | jq -c '.transitions.accepted[]?.receipt.fills[]?'\n" +
 			"  holdfast follow --after \"$(tail -n 1 history.jsonl | jq -c .mark)\" >> history.jsonl",
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -53,7 +56,7 @@ func newFollow(a *app) *cobra.Command {
 	f.StringVar(&after, "after", "", "continue after this mark, in JSON as a line has it")
 	f.Uint64Var(&req.FromSequence, "from-sequence", 0, "begin with the transition of this accepted sequence")
 	f.StringVar(&fromTime, "from-time", "",
-		"begin with the first batch sealed at or after this time: 2026-01-02T15:04:05Z, milliseconds, or an age such as 24h")
+		"begin with the batches sealed since this time: 2026-01-02T15:04:05Z, milliseconds, or an age such as 24h")
 	f.BoolVar(&req.WithReceipts, "receipts", false, "add its receipt to each transition, with the fills")
 	f.BoolVar(&untilCaughtUp, "until-caught-up", false, "exit after everything that was acknowledged before the start")
 	return c
@@ -112,8 +115,12 @@ func followUntil(
 		}
 		return errFollowed
 	})
-	if errors.Is(err, errFollowed) {
+	switch {
+	case errors.Is(err, errFollowed):
 		return nil
+	case ctx.Err() == nil && wire.ErrorDetails(err).Reason != "":
+		return cmp.Or(errors.Unwrap(err), err) // the replica's answer, which is printed without gRPC's wording
+	default:
+		return err
 	}
-	return err
 }

@@ -70,7 +70,8 @@ func TestFollowContinuesAtAnotherReplica(t *testing.T) {
 	reader := g.client(nil, append([]string{first.rpc}, g.endpoints()...)...)
 	var got []string
 	killed, done := false, errors.New("done")
-	err := reader.Follow(within(t, 2*time.Minute), &pb.FollowRequest{WithReceipts: true}, func(m *pb.FollowResponse) error {
+	req := &pb.FollowRequest{WithReceipts: true}
+	err := reader.Follow(within(t, 2*time.Minute), req, func(m *pb.FollowResponse) error {
 		got = append(got, describeItem(m)...)
 		switch {
 		case m.GetCaughtUp() == nil:
@@ -160,7 +161,9 @@ func TestFollowAsksForWhatTheReaderLacks(t *testing.T) {
 			func(o out) error { return errors.Join(o.Send(firstPage), status.Error(codes.Unavailable, "gone")) },
 			func(out) error { return status.Error(codes.PermissionDenied, "the end") },
 		}
-		fake := &scriptedStream{script: make(chan func(out) error, len(script)), requests: make(chan *pb.FollowRequest, len(script))}
+		fake := &scriptedStream{
+			script: make(chan func(out) error, len(script)), requests: make(chan *pb.FollowRequest, len(script)),
+		}
 		for _, answer := range script {
 			fake.script <- answer
 		}
@@ -169,7 +172,9 @@ func TestFollowAsksForWhatTheReaderLacks(t *testing.T) {
 		pb.RegisterStreamServiceServer(server, fake)
 		go func() { _ = server.Serve(listener) }()
 		defer server.Stop()
-		dial := grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) })
+		dial := grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return listener.DialContext(ctx)
+		})
 		c, err := client.New(client.Config{Endpoints: []string{"replica"}, DialOptions: []grpc.DialOption{dial}})
 		if err != nil {
 			t.Fatal(err)
@@ -181,7 +186,8 @@ func TestFollowAsksForWhatTheReaderLacks(t *testing.T) {
 		if status.Code(err) != codes.PermissionDenied {
 			t.Fatal(err)
 		}
-		for i, want := range []*pb.FollowRequest{first, first, {After: mark, WithReceipts: true}, {WithReceipts: true}} {
+		requests := []*pb.FollowRequest{first, first, {After: mark, WithReceipts: true}, {WithReceipts: true}}
+		for i, want := range requests {
 			if got := <-fake.requests; !proto.Equal(got, want) {
 				t.Errorf("request %d is %v, want %v", i+1, got, want)
 			}

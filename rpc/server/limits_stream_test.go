@@ -14,25 +14,28 @@ import (
 const streamHead = `
 ## Following the history
 
-Nothing is buffered for a reader of ` + "`Follow`" + `, so it may be any number of batches behind. It holds one decoded batch at a time, and
-with receipts a copy of the state. The first reader with receipts is admitted whatever the size of the state. One identity may
-have half of the readers of each kind.
+Nothing is buffered for a reader of Follow, so it may be any number of batches behind. It holds one decoded batch and
+the next payload. With receipts, or for the snapshot of an older batch, it also holds a copy of the state; the first
+such reader is admitted whatever the size of the state. One identity may have half of the readers of each kind.
 
 ` + tableHead
 
 func streamLimits() []limitRow {
-	const records = 1 << 20
+	pinSeconds := int(stream.MaxPin / time.Second)
 	return []limitRow{
 		{"Readers", maxReaders, "", "", false, "OVERLOADED", false, tryReaders(false)},
-		{"Readers with receipts", maxReceiptReaders, "", "", false, "OVERLOADED", false, tryReaders(true)},
-		{"Records in their copies of the state", maxCopiedRecords, "", "", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
-			var q quota
-			return reason(repeatUntilError((n+records-1)/records, func() error {
-				return q.take(fmt.Sprint(q.total), receiptPlaces(records), "")
-			}))
-		}},
-		{"Time to read a snapshot, which pins its version", int(stream.MaxPin / time.Second), "seconds", "", false, "TOO_SLOW", false, trySlowSnapshot},
+		{"Readers with a copy of the state", maxReceiptReaders, "", "", false, "OVERLOADED", false, tryReaders(true)},
+		{"Records in those copies", maxCopiedRecords, "", "", false, "OVERLOADED", false, tryCopies},
+		{"Time for which a version is pinned", pinSeconds, "seconds", "", false, "TOO_SLOW", false, trySlowSnapshot},
 	}
+}
+
+func tryCopies(_ *testing.T, n int) string {
+	const records = 1 << 20
+	var q quota
+	return reason(repeatUntilError((n+records-1)/records, func() error {
+		return q.take(fmt.Sprint(q.total), receiptPlaces(records), "")
+	}))
 }
 
 // tryReaders opens readers of two identities. Each one stays in its first item while the next one is opened.

@@ -39,20 +39,23 @@ func streamOf(t *testing.T, accounts int) *streamService {
 	t.Helper()
 	machine := fsm.New(fsm.Config{})
 	apply := func(kind command.Type, body []byte) *fsm.Result {
-		r := machine.Apply(&raft.Log{Index: machine.AppliedIndex() + 1, Data: command.EncodeFrame(nil, kind, body)}).(*fsm.Result)
+		frame := command.EncodeFrame(nil, kind, body)
+		r := machine.Apply(&raft.Log{Index: machine.AppliedIndex() + 1, Data: frame}).(*fsm.Result)
 		if r.Err != nil {
 			t.Fatal(r.Err)
 		}
 		return r
 	}
 	apply(command.TypeGenesis, command.Genesis{
-		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
+		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
+		Limits: command.DefaultLimits(),
 	}.Append(nil))
 	session := apply(command.TypeSessionOpen, command.SessionOpen{Nonce: [16]byte{1}}.Append(nil)).Session
 	var entry command.Entry
 	for id := uint64(1); id <= uint64(accounts); id++ {
 		account := command.Transition{Kind: command.ImportAccount, Account: id, Address: command.Address{1}}
-		entry.Submissions = append(entry.Submissions, command.Submission{Session: session, Sequence: id, Transition: account})
+		s := command.Submission{Session: session, Sequence: id, Transition: account}
+		entry.Submissions = append(entry.Submissions, s)
 	}
 	apply(command.TypeEntry, batch.EncodeEntry(nil, &entry))
 	apply(command.TypeSeal, command.Seal{Number: 1, ProgramVersion: 1}.Append(nil))

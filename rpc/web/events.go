@@ -32,6 +32,7 @@ func asStream(r *http.Request, method protoreflect.MethodDescriptor) (*http.Requ
 		// A reader that reconnects repeats its URL. The mark replaces the other ways to say where Follow begins.
 		delete(request, "fromSequence")
 		delete(request, "fromTimeMs")
+		delete(request, "snapshotBatch")
 	}
 	text, err := json.Marshal(request)
 	if err != nil {

@@ -53,7 +53,8 @@ func benchmarkFollow(b *testing.B, c *client.Client, req *pb.FollowRequest, refe
 		began = time.Now()
 		err := c.Follow(b.Context(), req, func(m *pb.FollowResponse) error {
 			page := m.GetRecords()
-			items += len(m.GetTransitions().GetAccepted()) + len(page.GetAccounts()) + len(page.GetBalances()) + len(page.GetOrders())
+			items += len(m.GetTransitions().GetAccepted())
+			items += len(page.GetAccounts()) + len(page.GetBalances()) + len(page.GetOrders())
 			if m.GetCaughtUp() != nil {
 				return errEnd
 			}
@@ -88,12 +89,12 @@ func BenchmarkCatchUp(b *testing.B) {
 			w.check(err)
 		}
 	}
-	b.Run("transitions", func(b *testing.B) {
-		b.ReportMetric(benchmarkFollow(b, c, &pb.FollowRequest{FromSequence: 1}, readArchive), "transitions/s")
-	})
-	b.Run("receipts", func(b *testing.B) {
-		b.ReportMetric(benchmarkFollow(b, c, &pb.FollowRequest{FromSequence: 1, WithReceipts: true}, readArchive), "transitions/s")
-	})
+	for _, name := range []string{"transitions", "receipts"} {
+		b.Run(name, func(b *testing.B) {
+			req := &pb.FollowRequest{FromSequence: 1, WithReceipts: name == "receipts"}
+			b.ReportMetric(benchmarkFollow(b, c, req, readArchive), "transitions/s")
+		})
+	}
 }
 
 // BenchmarkSnapshot reads a state of a million records.

@@ -57,7 +57,8 @@ func (p *pin) scan(fn func(key, value []byte) error) (more bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.view == nil {
-		return false, &Error{Reason: wire.ReasonTooSlow, Message: fmt.Sprintf("the state was not read within %v", MaxPin)}
+		text := fmt.Sprintf("the state was not read within %v", MaxPin)
+		return false, &Error{Reason: wire.ReasonTooSlow, Message: text}
 	}
 	left := pageItems
 	failed := p.view.Ascend(nil, p.next, func(key, value []byte) bool {

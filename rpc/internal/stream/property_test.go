@@ -83,7 +83,8 @@ func (m *mirror) agrees(c *pb.Checksums) error {
 func (m *mirror) apply(run *pb.AcceptedTransitions) error {
 	for _, a := range run.GetAccepted() {
 		if next := m.store.Counters().Sequence + 1; a.GetSequence() != next || run.GetBatch() != m.mark.GetBatch()+1 {
-			return fmt.Errorf("transition %d of batch %d, want %d after %v", a.GetSequence(), run.GetBatch(), next, m.mark)
+			return fmt.Errorf("transition %d of batch %d, want %d after %v",
+				a.GetSequence(), run.GetBatch(), next, m.mark)
 		}
 		t, err := normalized(a.GetTransition())
 		if err != nil {
@@ -125,7 +126,8 @@ func (m *mirror) rebuild() error {
 			base, _ := s.Asset(k.GetBase())
 			s.PutMarket(k.GetId(), state.Market{
 				Base: k.GetBase(), Quote: k.GetQuote(), Tick: k.GetTick(), Lot: k.GetLot(), Decimals: base.Decimals,
-				MakerFee: uint16(k.GetMakerFee()), TakerFee: uint16(k.GetTakerFee()), Status: command.MarketStatus(k.GetStatus() - 1),
+				MakerFee: uint16(k.GetMakerFee()), TakerFee: uint16(k.GetTakerFee()),
+				Status: command.MarketStatus(k.GetStatus() - 1),
 			})
 		}
 		for _, a := range page.GetAccounts() {
@@ -133,16 +135,20 @@ func (m *mirror) rebuild() error {
 		}
 		for _, b := range page.GetBalances() {
 			held := b.GetBalance()
-			s.PutBalance(b.GetAccount(), held.GetAsset(), state.Balance{Available: held.GetAvailable(), Locked: held.GetLocked()})
+			s.PutBalance(b.GetAccount(), held.GetAsset(),
+				state.Balance{Available: held.GetAvailable(), Locked: held.GetLocked()})
 		}
 		orders = append(orders, page.GetOrders()...)
 		s.PutInbox(state.Inbox{Next: page.GetNextInbox()})
 	}
-	slices.SortFunc(orders, func(a, b *pb.RestingOrder) int { return cmp.Compare(a.GetOrder().GetId(), b.GetOrder().GetId()) })
+	slices.SortFunc(orders, func(a, b *pb.RestingOrder) int {
+		return cmp.Compare(a.GetOrder().GetId(), b.GetOrder().GetId())
+	})
 	for _, resting := range orders {
 		o := resting.GetOrder()
+		side := command.Side(o.GetSide() - 1)
 		s.InsertOrder(
-			state.OrderKey{Market: o.GetMarket(), Side: command.Side(o.GetSide() - 1), Price: o.GetPrice(), ID: o.GetId()},
+			state.OrderKey{Market: o.GetMarket(), Side: side, Price: o.GetPrice(), ID: o.GetId()},
 			state.Order{
 				Account: o.GetAccount(), Remaining: o.GetRemaining(), PostOnly: o.GetPostOnly(),
 				ClientID: o.GetClientOrderId(), FeeCap: uint16(resting.GetFeeCap()),

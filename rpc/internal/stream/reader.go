@@ -105,7 +105,8 @@ func (r *reader) step(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.at.sequence < next.start.sequence || r.at.headerHash != [32]byte{} && r.at.headerHash != next.start.headerHash {
+	otherBatch := r.at.headerHash != [32]byte{} && r.at.headerHash != next.start.headerHash
+	if otherBatch || r.at.sequence < next.start.sequence {
 		return badMark("batch %d ends at sequence %d and has header hash %x",
 			r.at.batch, next.start.sequence, next.start.headerHash)
 	}

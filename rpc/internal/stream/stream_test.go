@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -105,6 +106,12 @@ func (w *world) remove(batches ...uint64) {
 	}
 }
 
+// markPruned leaves the mark that recovery.PrunePayloads would.
+func (w *world) markPruned(n uint64, headerHash [32]byte) {
+	w.Helper()
+	w.check(w.archive.Put(w.Context(), fmt.Sprintf("pruned/%020d-%x", n, headerHash), []byte{1}))
+}
+
 // finalizedOnL1 answers as the contract would.
 func (w *world) finalizedOnL1(_ context.Context, n uint64) ([32]byte, bool) {
 	return w.sealed[n].Hash, n <= w.machine.Status().Heads.Finalized
@@ -118,7 +125,8 @@ func TestSnapshotComesInOrder(t *testing.T) {
 	for _, item := range w.catchUp(&mirror{}) {
 		if page := item.GetRecords(); page != nil {
 			if page.GetFirst() != (len(pages) == 0) || page.GetMore() != (item.GetMark() == nil) {
-				t.Errorf("page %d: first %t, more %t, mark %v", len(pages), page.GetFirst(), page.GetMore(), item.GetMark())
+				t.Errorf("page %d: first %t, more %t, mark %v",
+					len(pages), page.GetFirst(), page.GetMore(), item.GetMark())
 			}
 			pages = append(pages, page)
 			for _, o := range page.GetOrders() {
@@ -143,13 +151,32 @@ func TestSnapshotComesInOrder(t *testing.T) {
 	}
 }
 
+// Between the capture and the pin, a rollback gives the newest batch's number to another state.
+func TestSnapshotIsOfTheBatchThatItNames(t *testing.T) {
+	w := newWorld(t, testGenesis(), 1, 5)
+	w.trade(20)
+	w.seal()
+	source := w.source()
+	source.Pace = unpaced{between: sync.OnceFunc(func() {
+		w.check(w.rollBack(1))
+		w.trade(20)
+		w.seal()
+	})}
+	items, err := w.tryRead(source, &pb.FollowRequest{})
+	w.check(err)
+	if got := items[0].GetRecords().GetSealed(); [32]byte(got.GetHeaderHash()) != w.sealed[2].Hash {
+		t.Errorf("the snapshot names %v, which was rolled back", got)
+	}
+}
+
 // A reader that is blocked in a send cannot keep the tree from freeing its version.
 func TestSnapshotOfAnOlderBatch(t *testing.T) {
 	w := newWorld(t, testGenesis(), 1, 2100) // more accounts than a page holds
 	w.grow(1, 30)
 	w.checkpoint()
 	w.grow(6, 30)
-	for _, n := range []uint64{1, 4, w.machine.Position().Batch} { // from the empty state, a checkpoint, and a kept version
+	// From the empty state, a checkpoint, and a kept version.
+	for _, n := range []uint64{1, 4, w.machine.Position().Batch} {
 		items := w.read(&pb.FollowRequest{SnapshotBatch: n, WithReceipts: n == 4})
 		m := &mirror{}
 		for _, item := range items {
@@ -176,7 +203,8 @@ func TestStalledSnapshotReleasesItsVersion(t *testing.T) {
 			return w.machine.Stats().Tree.Versions
 		}
 		err := follow(t.Context(), w.source(), &pb.FollowRequest{}, func(*pb.FollowResponse) error {
-			if pinned, released := versionsAfter(stream.MaxPin-time.Second), versionsAfter(2*time.Second); released != pinned-1 {
+			pinned, released := versionsAfter(stream.MaxPin-time.Second), versionsAfter(2*time.Second)
+			if released != pinned-1 {
 				t.Errorf("the tree has %d versions before the limit, and %d after it", pinned, released)
 			}
 			return nil
@@ -214,7 +242,8 @@ func TestBeginsAnywhereInTheArchive(t *testing.T) {
 				{&pb.FollowRequest{FromTimeMs: h.SealTimeMs}, h.FirstSequence},
 				{&pb.FollowRequest{FromTimeMs: h.SealTimeMs + 1}, h.LastSequence + 1},
 			} {
-				if got := firstItem(s, c.req).GetTransitions().GetAccepted(); len(got) == 0 || got[0].GetSequence() != c.want {
+				got := firstItem(s, c.req).GetTransitions().GetAccepted()
+				if len(got) == 0 || got[0].GetSequence() != c.want {
 					t.Fatalf("batch %d, %v: begins with %v, want sequence %d", n, c.req, got, c.want)
 				}
 			}
@@ -228,7 +257,8 @@ func TestBeginsAnywhereInTheArchive(t *testing.T) {
 	w.remove(400)
 	withL1 = w.source()
 	withL1.Finalized = w.finalizedOnL1
-	if got := firstItem(withL1, &pb.FollowRequest{FromSequence: w.firstOf(100)}); got.GetTransitions().GetBatch() != 100 {
+	got := firstItem(withL1, &pb.FollowRequest{FromSequence: w.firstOf(100)})
+	if got.GetTransitions().GetBatch() != 100 {
 		t.Errorf("begins with %v, want batch 100", got)
 	}
 }
@@ -245,12 +275,13 @@ func TestMissingPayloadsNameTheOldestMark(t *testing.T) {
 	for _, req := range []*pb.FollowRequest{{After: old}, {FromSequence: w.firstOf(4) - 1}, {FromTimeMs: 1}} {
 		w.assertOldest(w.source(), req, "pruned or lost", w.firstOf(4))
 	}
-	w.assertOldest(w.source(), &pb.FollowRequest{FromSequence: w.firstOf(4), WithReceipts: true}, "no checkpoint", w.firstOf(6))
+	w.assertOldest(w.source(), &pb.FollowRequest{FromSequence: w.firstOf(4), WithReceipts: true},
+		"no checkpoint", w.firstOf(6))
 
 	// Pruning leaves batches with withdrawals, and its mark says where the gaps end.
 	w.remove(6)
-	w.check(w.archive.Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 6, w.sealed[6].Hash), []byte{1}))
-	w.check(w.archive.Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 9, w.sealed[1].Hash), []byte{1})) // of another history
+	w.markPruned(6, w.sealed[6].Hash)
+	w.markPruned(9, w.sealed[1].Hash) // of another history
 	w.assertOldest(w.source(), &pb.FollowRequest{After: old}, "pruned or lost", w.firstOf(7))
 	w.assertOldest(w.source(), &pb.FollowRequest{After: old, WithReceipts: true}, "pruned or lost", w.firstOf(9))
 
@@ -265,7 +296,7 @@ func TestPruneMarkEndsTheGaps(t *testing.T) {
 	source := w.source()
 	source.Finalized = w.finalizedOnL1
 	w.remove(10, 280)
-	w.check(w.archive.Put(t.Context(), fmt.Sprintf("pruned/%020d-%x", 280, w.sealed[280].Hash), []byte{1}))
+	w.markPruned(280, w.sealed[280].Hash)
 	w.assertOldest(source, &pb.FollowRequest{FromSequence: 1}, "batch 10 ", w.firstOf(281))
 }
 
@@ -344,7 +375,8 @@ func TestHistoryThatBeganWithABook(t *testing.T) {
 	// Without the book's checkpoint the empty state must not stand in for it.
 	w.check(w.archive.Remove(t.Context(), "checkpoints/"+checkpoint.Name()+".json"))
 	oldest := w.machine.Status().Versions[0]
-	w.assertOldest(w.source(), &pb.FollowRequest{FromTimeMs: 1, WithReceipts: true}, "no checkpoint", w.firstOf(oldest+1))
+	w.assertOldest(w.source(), &pb.FollowRequest{FromTimeMs: 1, WithReceipts: true},
+		"no checkpoint", w.firstOf(oldest+1))
 }
 
 func TestOnlyTheDeepestMissedRollbackIsSent(t *testing.T) {
@@ -408,7 +440,8 @@ func (w *world) recovered(n uint64) *world {
 	genesis.Lineage = [16]byte{2}
 	var state snapshotSink
 	w.check(replayed.WriteSnapshot(&state, fsm.Handover{Genesis: genesis, Index: 1, Standing: fsm.Standing{
-		Lineage: genesis.Lineage, Committed: n, HeaderHash: w.sealed[n].Hash, Proven: n, Finalized: n, FirstSession: 100,
+		Lineage: genesis.Lineage, Committed: n, HeaderHash: w.sealed[n].Hash, Proven: n, Finalized: n,
+		FirstSession: 100,
 	}}))
 	next.restart(io.NopCloser(&state))
 	next.archive, next.flow, next.timeMs = w.archive, w.flow, w.timeMs
@@ -421,8 +454,9 @@ func TestMarksOfAnOlderLineage(t *testing.T) {
 	stop := func(names ...string) {
 		for _, name := range names {
 			readers[name] = &mirror{}
+			old.check(readers[name].rebuild()) // the empty state
 			for _, item := range old.read(&pb.FollowRequest{FromSequence: 1}) {
-				readers[name].takeFromEmpty(old, item)
+				old.check(readers[name].take(item))
 			}
 		}
 	}
@@ -469,15 +503,6 @@ func TestMarksOfAnOlderLineage(t *testing.T) {
 	}
 }
 
-// takeFromEmpty is take for a reader that begins with the first transition, not with a snapshot.
-func (m *mirror) takeFromEmpty(w *world, item *pb.FollowResponse) {
-	w.Helper()
-	if m.store == nil {
-		w.check(m.rebuild())
-	}
-	w.check(m.take(item))
-}
-
 // Lead answers with the newest sequence, even while an earlier batch waits for its seal.
 func TestMarkBehindACutBatch(t *testing.T) {
 	w := newWorld(t, testGenesis(), 1, 5)
@@ -485,7 +510,8 @@ func TestMarkBehindACutBatch(t *testing.T) {
 	w.cut()
 	w.trade(10)
 	lineage := w.machine.Position().Lineage
-	req := &pb.FollowRequest{After: &pb.StreamMark{Lineage: lineage[:], Sequence: w.applied(), Batch: 1}, WithReceipts: true}
+	mark := &pb.StreamMark{Lineage: lineage[:], Sequence: w.applied(), Batch: 1}
+	req := &pb.FollowRequest{After: mark, WithReceipts: true}
 	if items := w.read(req); len(items) != 2 {
 		t.Errorf("at the end of the stream: %v", items)
 	}
@@ -519,7 +545,8 @@ func TestCreditableFollowsTheInbox(t *testing.T) {
 			return nil
 		})
 		both := "(0: 5 to 0)(1: 6 to 0)"
-		if want := []string{"", both, "(1: 6 to 4294967296)", both}; !errors.Is(err, errEnd) || !slices.Equal(got, want) {
+		want := []string{"", both, "(1: 6 to 4294967296)", both}
+		if !errors.Is(err, errEnd) || !slices.Equal(got, want) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 		if waited := time.Since(began); waited != 0 {
@@ -605,7 +632,8 @@ func TestCaughtUpReportsTheLease(t *testing.T) {
 			steps[len(got)-1]()
 			return nil
 		})
-		if want := []string{"0s: 0 ", "0s: 1 ", "1s: 1 ", "1s: 1 rollback"}; !errors.Is(err, errEnd) || !slices.Equal(got, want) {
+		want := []string{"0s: 0 ", "0s: 1 ", "1s: 1 ", "1s: 1 rollback"}
+		if !errors.Is(err, errEnd) || !slices.Equal(got, want) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	})

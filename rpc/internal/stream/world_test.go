@@ -48,7 +48,7 @@ func testGenesis() command.Genesis {
 	limits := command.DefaultLimits()
 	limits.RecentVersions, limits.SessionInFlight = 2, 1<<16
 	return command.Genesis{
-		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: limits, TimeMs: 1,
+		Lineage: [16]byte{1}, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: limits,
 	}
 }
 
@@ -116,7 +116,8 @@ func (w *world) submit(ts ...command.Transition) {
 	entry := command.Entry{TimeMs: w.now(), Acks: []command.Ack{{Session: w.session, Low: w.submitted}}}
 	for _, t := range ts {
 		w.submitted++
-		entry.Submissions = append(entry.Submissions, command.Submission{Session: w.session, Sequence: w.submitted, Transition: t})
+		s := command.Submission{Session: w.session, Sequence: w.submitted, Transition: t}
+		entry.Submissions = append(entry.Submissions, s)
 	}
 	for _, r := range w.must(command.TypeEntry, batch.EncodeEntry(nil, &entry)).Receipts {
 		if r.Status != session.Executed {
@@ -143,7 +144,8 @@ func (w *world) applied() uint64 { return w.machine.Status().Heads.Applied }
 
 func (w *world) cut() {
 	w.Helper()
-	w.must(command.TypeCut, command.Cut{Number: w.machine.Position().Batch + 1, TimeMs: w.now(), ProgramVersion: 1}.Append(nil))
+	n := w.machine.Position().Batch + 1
+	w.must(command.TypeCut, command.Cut{Number: n, TimeMs: w.now(), ProgramVersion: 1}.Append(nil))
 }
 
 // seal seals the next batch, and archives it.
@@ -243,7 +245,8 @@ func (w *world) credit() {
 
 func (w *world) rollBack(to uint64) error {
 	w.session = 0
-	return w.apply(command.TypeRollback, command.Rollback{ToBatch: to, Reason: "a test", TimeMs: w.now()}.Append(nil)).Err
+	rollback := command.Rollback{ToBatch: to, Reason: "a test", TimeMs: w.now()}
+	return w.apply(command.TypeRollback, rollback.Append(nil)).Err
 }
 
 type snapshotSink struct{ bytes.Buffer }
