@@ -72,8 +72,8 @@ type CoreConfig struct {
 // each submission, loads a new snapshot, and continues. It logs the cause as a warning.
 //
 // RunCore returns when ctx ends, when Trade returns although the lease is held, or after an error that a retry cannot
-// fix. It waits for the submissions in flight and resigns first, so that a standby takes over at once. That is a planned
-// handover. The result is Trade's, or else the cause.
+// fix. It waits for the submissions in flight and resigns first, so that a standby takes over at once. That is a
+// planned handover. The result is Trade's, or else the cause.
 func (c *Client) RunCore(ctx context.Context, core Core, cfg CoreConfig) error {
 	l := &coreLoop{client: c, core: core, cfg: cfg}
 	if cfg.Checked {

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A sequencer in checked mode: its core matches each order first, and Holdfast acknowledges the order only if it has the
-// same result. A standby runs the same code with Standby set.
+// A sequencer in checked mode: its core matches each order first, and Holdfast acknowledges the order only if it has
+// the same result. A standby runs the same code with Standby set.
 func ExampleClient_RunCore() {
 	tb := &exampleTB{}
 	defer tb.end()
@@ -83,12 +83,15 @@ func (n *nativeCore) Load(page *pb.Records, sequence uint64) error {
 	}
 	for _, b := range page.GetBalances() {
 		held := b.GetBalance()
-		n.store.PutBalance(b.GetAccount(), held.GetAsset(), state.Balance{Available: held.GetAvailable(), Locked: held.GetLocked()})
+		balance := state.Balance{Available: held.GetAvailable(), Locked: held.GetLocked()}
+		n.store.PutBalance(b.GetAccount(), held.GetAsset(), balance)
 	}
 	if n.orders = append(n.orders, page.GetOrders()...); page.GetMore() {
 		return n.store.Err()
 	}
-	slices.SortFunc(n.orders, func(a, b *pb.RestingOrder) int { return cmp.Compare(a.GetOrder().GetId(), b.GetOrder().GetId()) })
+	slices.SortFunc(n.orders, func(a, b *pb.RestingOrder) int {
+		return cmp.Compare(a.GetOrder().GetId(), b.GetOrder().GetId())
+	})
 	for _, r := range n.orders {
 		o := r.GetOrder()
 		n.store.InsertOrder(

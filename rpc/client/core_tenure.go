@@ -54,9 +54,9 @@ func newTenure(ctx context.Context, end context.CancelCauseFunc, lease *Lease, m
 // Submit sends a group of 1 to wire.MaxGroup transitions without waiting for their receipts; in checked mode the core
 // matches them first. It blocks while too many groups are in flight.
 //
-// If Submit returns nil, done is called exactly once, in the order of the groups, before the next lease begins and before
-// RunCore returns. [Result.Outcome] then says what became of each transition. done may be nil, and must not block or
-// call Submit.
+// If Submit returns nil, done is called exactly once, in the order of the groups, before the next lease begins and
+// before RunCore returns. [Result.Outcome] then says what became of each transition. done may be nil, and must not
+// block or call Submit.
 //
 // If Submit returns an error, nothing was sent. The error matches [ErrFenced] if the tenure is over. Otherwise a
 // transition is invalid, the core has seen none of the group, and the tenure continues.

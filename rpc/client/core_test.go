@@ -70,7 +70,8 @@ func (s *sequencer) maybeDrift() {
 }
 
 func (s *sequencer) intercept(
-	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, next grpc.UnaryInvoker, opts ...grpc.CallOption,
+	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn,
+	next grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
 	switch {
 	case method == pb.CoreService_Attest_FullMethodName:
@@ -87,7 +88,8 @@ func (g *group) run(t *testing.T, cfg client.CoreConfig, trades bool) *sequencer
 	s := &sequencer{t: t, tenures: make(chan tenure, 16), result: make(chan error, 1)}
 	var err error
 	if s.client, err = client.New(client.Config{
-		Endpoints: g.endpoints(), TryTimeout: patientTry, DialOptions: []grpc.DialOption{grpc.WithUnaryInterceptor(s.intercept)},
+		Endpoints: g.endpoints(), TryTimeout: patientTry,
+		DialOptions: []grpc.DialOption{grpc.WithUnaryInterceptor(s.intercept)},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -324,7 +326,8 @@ func TestEveryEndOfALeaseIsRecovered(t *testing.T) {
 			held.trades(bid(90, 5, 1))
 			c.end(t, scene{g, s, held, other})
 			next := s.leads(c.next)
-			if cause := context.Cause(held.ctx); cause == nil || !strings.Contains(cause.Error(), c.cause) || s.loads.Load() != 2 {
+			cause := context.Cause(held.ctx)
+			if cause == nil || !strings.Contains(cause.Error(), c.cause) || s.loads.Load() != 2 {
 				t.Errorf("%d snapshots, and the cause %v", s.loads.Load(), cause)
 			}
 			next.trades(bid(100, 1, 2))
@@ -412,7 +415,8 @@ func TestReleasedLeaseIsNotTakenAgain(t *testing.T) {
 	s := g.run(t, client.CoreConfig{Name: "a"}, true)
 	s.leads(1)
 	release := &pb.ReleaseRequest{Reason: "test"}
-	if _, err := client.Order(t.Context(), s.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, release); err != nil {
+	_, err := client.Order(t.Context(), s.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Release, release)
+	if err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "it reloads", func() bool { return s.loads.Load() == 2 })
@@ -453,12 +457,15 @@ func TestCheckedCoreCreditsDeposits(t *testing.T) {
 		at := cursor.BlockRef{Number: blocks, Hash: [32]byte{byte(blocks)}}
 		events := []cursor.Event{cursor.L1Observed{Latest: at, Safe: at, Finalized: at, Ring: []cursor.BlockRef{at}}}
 		for _, a := range addresses {
-			d := cursor.Deposit{Index: deposits, Asset: 1, Token: command.Address{1}, Address: command.Address{a}, Amount: 50, Block: at}
+			d := cursor.Deposit{
+				Index: deposits, Asset: 1, Token: command.Address{1}, Address: command.Address{a}, Amount: 50, Block: at,
+			}
 			d.Hash = state.InboxHash(newest.Hash, d.Index, d.Token, d.Address, d.Amount)
 			newest, deposits, events = d, deposits+1, append(events, cursor.Deposited{Deposits: []cursor.Deposit{d}})
 		}
 		for _, ev := range events {
-			if r, err := g.leader().node.Propose(t.Context(), command.TypeCursor, cursor.Append(nil, ev)); err != nil || r.Err != nil {
+			r, err := g.leader().node.Propose(t.Context(), command.TypeCursor, cursor.Append(nil, ev))
+			if err != nil || r.Err != nil {
 				t.Fatalf("%T: %v %v", ev, err, r)
 			}
 		}
@@ -468,7 +475,9 @@ func TestCheckedCoreCreditsDeposits(t *testing.T) {
 	queue(0xb, 7)
 	eventually(t, "all are credited", func() bool { return g.leader().machine.Creditable().From == deposits })
 	for account, amount := range map[uint64]uint64{1007: 150, 2: 50} {
-		held.trades(command.Transition{Kind: command.Withdraw, Account: account, Asset: 1, Amount: amount, Address: command.Address{1}})
+		held.trades(command.Transition{
+			Kind: command.Withdraw, Account: account, Asset: 1, Amount: amount, Address: command.Address{1},
+		})
 	}
 }
 
@@ -495,7 +504,8 @@ func TestRunCoreRefuses(t *testing.T) {
 		"duration_ms":         {&nativeCore{}, client.CoreConfig{Name: "a", Trade: failing, LeaseDuration: time.Millisecond}},
 		"the gateway is gone": {&nativeCore{}, client.CoreConfig{Name: "a", Trade: failing}},
 	} {
-		if err := g.client(nil).RunCore(within(t, time.Minute), c.core, c.cfg); err == nil || !strings.Contains(err.Error(), want) {
+		err := g.client(nil).RunCore(within(t, time.Minute), c.core, c.cfg)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q: %v", want, err)
 		}
 	}

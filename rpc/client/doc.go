@@ -36,9 +36,10 @@
 //
 // # A sequencer with its own trading core
 //
-// [Client.RunCore] runs the whole protocol around a [Core]: it follows the stream, compares checksums, attests, leads as a
-// primary or a standby, and recovers. Orders go through the [Tenure] of one lease, so none runs on a state that its
-// sequencer has not seen. RunCore is built from [Client.Follow] and [Client.Lead], which other designs can use directly.
+// [Client.RunCore] runs the whole protocol around a [Core]: it follows the stream, compares checksums, attests, leads
+// as a primary or a standby, and recovers. Orders go through the [Tenure] of one lease, so none runs on a state that
+// its sequencer has not seen. RunCore is built from [Client.Follow] and [Client.Lead], which other designs can use
+// directly.
 //
 // # Errors
 //
