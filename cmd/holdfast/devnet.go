@@ -37,6 +37,9 @@ and prints a summary. At the start it prints how to work with the cluster from
 another shell. With --stay, L1 and replicas run on after the flow until you interrupt
 them: --duration 5s --stay gives books in which only you trade.
 
+An independent trading core attests every batch before it is anchored. It takes no
+lease, so every client may trade.
+
 With --book the history begins with an order book, as with ` + "`holdfast init --book`" + `.
 The book must have the markets from 1 to --markets, with asset 1 as quote and asset
 N+1 as base of market N, and the accounts from 1 to --accounts. A book that

@@ -28,9 +28,10 @@ func (v *liveView) show(s devnet.Sample) {
 		if s.Elapsed-v.written >= plainEvery {
 			v.written = s.Elapsed
 			h := leaderHeads(s)
-			_, _ = fmt.Fprintf(v.w, "%4.0fs  %d acknowledged  %.0f/s  p99 %.1f ms  sealed %d executed %d committed %d finalized %d  DA %s  %s\n",
+			_, _ = fmt.Fprintf(v.w, "%4.0fs  %d acknowledged  %.0f/s  p99 %.1f ms  "+
+				"sealed %d executed %d committed %d finalized %d  attested %d  DA %s  %s\n",
 				s.Elapsed.Seconds(), s.Acknowledged, s.PerSecond, s.Latency.P99,
-				h.GetSealed(), h.GetExecuted(), h.GetCommitted(), h.GetFinalized(), s.DA, verdictText(s))
+				h.GetSealed(), h.GetExecuted(), h.GetCommitted(), h.GetFinalized(), h.GetAttested(), s.DA, verdictText(s))
 		}
 		return
 	}
@@ -46,18 +47,19 @@ func (v *liveView) picture(s devnet.Sample) []string {
 	fmt.Fprintf(&b, "%s %.0f s   %d acknowledged   %.0f/s   commit p50 %.1f ms p99 %.1f ms\n\n",
 		phase, s.Elapsed.Seconds(), s.Acknowledged, s.PerSecond, s.Latency.P50, s.Latency.P99)
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
-	row(w, "replica", "state", "sealed", "executed", "published", "committed", "proven", "finalized")
+	row(w, "replica", "state", "sealed", "attested", "executed", "published", "committed", "proven", "finalized")
 	for _, r := range s.Replicas {
 		if r.Err != nil {
-			row(w, r.ID, "does not answer", "", "", "", "", "", "")
+			row(w, r.ID, "does not answer", "", "", "", "", "", "", "")
 			continue
 		}
 		h := r.Heads
-		row(w, r.ID, strings.ToLower(r.State), h.GetSealed(), h.GetExecuted(), h.GetPublished(), h.GetCommitted(), h.GetProven(), h.GetFinalized())
+		row(w, r.ID, strings.ToLower(r.State), h.GetSealed(), h.GetAttested(), h.GetExecuted(), h.GetPublished(),
+			h.GetCommitted(), h.GetProven(), h.GetFinalized())
 	}
 	h := leaderHeads(s)
-	row(w, "lag", "", "", h.GetSealed()-h.GetExecuted(), h.GetSealed()-h.GetPublished(), h.GetSealed()-h.GetCommitted(),
-		h.GetSealed()-h.GetProven(), h.GetSealed()-h.GetFinalized())
+	row(w, "lag", "", "", h.GetSealed()-h.GetAttested(), h.GetSealed()-h.GetExecuted(), h.GetSealed()-h.GetPublished(),
+		h.GetSealed()-h.GetCommitted(), h.GetSealed()-h.GetProven(), h.GetSealed()-h.GetFinalized())
 	_ = w.Flush() // into memory
 	fmt.Fprintf(&b, "\nDA %s   %s", s.DA, verdictText(s))
 	if caveat := config.Caveat(s.ProofPolicy); caveat != "" {

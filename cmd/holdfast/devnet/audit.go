@@ -41,6 +41,7 @@ type audited struct {
 	root          [32]byte
 	genesis       [32]byte          // the root before batch 1
 	byProvider    map[string]uint64 // number of batches by the provider that returned the payload, which is the one that L1 names
+	disputed      []string          // what L1 has although a drill's core disputed it
 }
 
 // audit looks for every acknowledged transition. applied is the newest accepted sequence that the replicas have.
@@ -83,7 +84,7 @@ func audit(ctx context.Context, chain *l1, cfg *config.Config, l *load, applied 
 		if err != nil {
 			return a, fmt.Errorf("batch %d of L1: %w", e.Number, err)
 		}
-		if err := a.batch(object.Header, fetched.Payload, l, fingerprints); err != nil {
+		if err := a.batch(object.Header, e.Block, fetched.Payload, l, fingerprints); err != nil {
 			return a, err
 		}
 		a.envelopeBytes += uint64(e.Ref.Bytes)
@@ -113,7 +114,10 @@ func duplicated(events []layer1.CommitEvent) uint64 {
 	return n
 }
 
-func (a *audited) batch(header batch.Header, payload []byte, l *load, fingerprints map[uint64]uint64) error {
+// batch audits a batch that was committed in a block of L1.
+func (a *audited) batch(
+	header batch.Header, block uint64, payload []byte, l *load, fingerprints map[uint64]uint64,
+) error {
 	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return fmt.Errorf("payload of batch %d: %w", header.Number, err)
@@ -122,6 +126,11 @@ func (a *audited) batch(header batch.Header, payload []byte, l *load, fingerprin
 	a.payloadBytes += uint64(len(payload))
 	for i := range ts {
 		fingerprints[header.FirstSequence+uint64(i)] = l.fingerprint(&ts[i])
+		for _, d := range l.disputes {
+			if d.forbids(&ts[i], block) {
+				a.disputed = append(a.disputed, fmt.Sprintf("batch %d on L1 has a disputed order", header.Number))
+			}
+		}
 	}
 	return nil
 }

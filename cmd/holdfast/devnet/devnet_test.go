@@ -6,7 +6,10 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,6 +40,7 @@ func stableKeys() []string {
 		"replicas", "transitions_acknowledged", "transitions_per_second", "batches_sealed", "batches_executed", "batches_published",
 		"batches_committed", "batches_proven", "batches_finalized", "proof_policy", "executed_lag", "roots_equal", "divergences",
 		"acknowledged_lost", "anchors_duplicated", "commit_latency_ms", "bytes_per_transition", "lineage", "da", "da_batches",
+		"batches_attested",
 	}
 }
 
@@ -64,7 +68,9 @@ func checkSummary(t *testing.T, s *Summary) {
 	if s.TransitionsAcked == 0 || s.BatchesSealed == 0 || s.TransitionsAcked != s.TransitionsAccepted+s.TransitionsRejected {
 		t.Errorf("did too little: %s", b)
 	}
-	for _, head := range []uint64{s.BatchesExecuted, s.BatchesPublished, s.BatchesCommitted, s.BatchesProven, s.BatchesFinalized} {
+	for _, head := range []uint64{
+		s.BatchesAttested, s.BatchesExecuted, s.BatchesPublished, s.BatchesCommitted, s.BatchesProven, s.BatchesFinalized,
+	} {
 		if head != s.BatchesSealed {
 			t.Errorf("a head is not level after the drain: %s", b)
 		}
@@ -122,6 +128,7 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 	}
 	checkSummary(t, s)
 	checkWatchedMetrics(t, r.replicas)
+	checkCoreIsRequiredAndConsistent(t, r)
 
 	summaryBreaks := func(why string) {
 		t.Helper()
@@ -144,6 +151,11 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 	r.load.refused = 1
 	summaryBreaks("refused")
 	r.load.refused = 0
+	for account := range uint64(o.Accounts) { // the first order of each
+		r.load.disputes = append(r.load.disputes, dispute{account: account + 1, clientID: 1, decided: math.MaxUint64})
+	}
+	summaryBreaks("has a disputed order")
+	r.load.disputes = nil
 
 	root, err := hex.DecodeString(s.Root)
 	if err != nil {
@@ -161,6 +173,25 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 	emptyArchive(t, r.replicas.members[0])
 	if _, err := r.summarize(ctx, drained); err == nil || !strings.Contains(err.Error(), "batch 1 of L1") {
 		t.Errorf("a summary without the archive's payloads: %v", err)
+	}
+}
+
+func checkCoreIsRequiredAndConsistent(t *testing.T, r *run) {
+	t.Helper()
+	cores, err := r.cores(t.Context())
+	if err != nil || !cores.GetRequired() || cores.GetCounted() != coreName {
+		t.Errorf("cores %v: %v", cores, err)
+	}
+	if err = until(t.Context(), time.Minute, func(ctx context.Context) error {
+		found, failed := r.consistency(ctx)
+		if slices.ContainsFunc(found.GetVerdicts(), func(v *pb.Verdict) bool {
+			return v.GetLayers() == "local_core" && v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT
+		}) {
+			return nil
+		}
+		return errors.Join(failed, fmt.Errorf("verdicts %v", found.GetVerdicts()))
+	}); err != nil {
+		t.Error(err)
 	}
 }
 

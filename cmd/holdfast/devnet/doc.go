@@ -12,7 +12,9 @@
 // # The steps of a run
 //
 //  1. The L1 starts, and the run deploys the contract.
-//  2. The replicas start, with the book of Options.Beginning if there is one, and elect a leader.
+//  2. The replicas start, with the book of Options.Beginning if there is one, and elect a leader. An independent
+//     trading core (internal/engine) follows them in attested mode, and no batch is anchored before it agrees. It takes
+//     no lease, so every session may trade.
 //  3. The run submits the flow's setup, unless there is a book, and then the flow. The flow ends after Options.Duration, by
 //     itself, or with the context. With Options.Stay everything else then runs on until the context ends.
 //  4. The run drains: it waits until all sealed batches are finalized on every replica, for at most Options.Drain.
@@ -45,6 +47,15 @@
 //	replace-node     a follower is killed, its data directory is removed, and it starts again
 //	cluster-loss     every replica is killed and every data directory removed. `holdfast recover l1` restores the state from L1
 //	                 and the archive, with the guardian's key, and the replicas start on copies of it
+//	sequencer-kill   the holder of the lease loses all its connections for good, so it does not resign. When the standby
+//	                 trades, an order arrives late in the dead one's session, and must be fenced
+//	core-drift       the holder's core charges one unit too much for an order. In checked mode the order is undone. In
+//	                 attested mode anchoring halts, until the drill ends the halt as the runbook says
+//
+// In the last two drills the flow goes through a primary and a standby sequencer in this process, which run
+// client.RunCore. Each round causes the fault once in each mode, with a planned handover before. The time to the first
+// write ends with the next holder's first accepted order. The audit also checks that the writes of no two epochs
+// overlap, and that L1 has no disputed order, except in a block after the operator's decision.
 //
 // A lost cluster takes no write before it is recovered. So the time to the first write is then the time of the whole
 // recovery, and the flow goes on in a new session. Acknowledged transitions that had not reached L1 are lost with the

@@ -69,7 +69,8 @@ type DrillReport struct {
 	Rounds   int    `json:"rounds"`
 	Replicas int    `json:"replicas"`
 	// TimeToFirstWriteMs is the time from the fault to the first receipt of a write. If the fault removes the leader,
-	// another replica must have answered the write. Otherwise the write must have been submitted after the fault.
+	// another replica must have answered the write. If it ends a lease, the next holder's order must have been accepted.
+	// Otherwise the write must have been submitted after the fault.
 	TimeToFirstWriteMs *Failovers `json:"time_to_first_write_ms"`
 	// TimeToConsistentMs is the time from the end of the fault until no checker finds a difference, and all batches that
 	// were sealed by then are final on every replica.
@@ -143,11 +144,16 @@ type drill struct {
 
 func (d *drill) report(s *Summary) *DrillReport {
 	rep := &DrillReport{
-		Drill: d.kind.name, Rounds: len(d.consistent), Replicas: d.o.Replicas,
+		Drill: d.kind.name, Rounds: len(d.consistent) / max(1, len(d.kind.modes)), Replicas: d.o.Replicas,
 		TimeToFirstWriteMs: failovers(d.firsts), TimeToConsistentMs: failovers(d.consistent),
 		AcknowledgedLost: s.AcknowledgedLost + d.lost, LostBeyondL1: d.lost, AnchorsDoubled: s.AnchorsDuplicated,
 		Audited:  fmt.Sprintf("%d acknowledged transitions against %d batches on L1 and in the archive", s.TransitionsAcked, s.BatchesCommitted),
 		Timeline: d.timeline, Broken: append(s.Broken, d.unanchored...),
+	}
+	if d.kind.modes != nil {
+		epochs := d.load.sequencers.epochs
+		rep.Audited += fmt.Sprintf("; the writes of %d epochs of the lease", len(epochs))
+		rep.Broken = append(rep.Broken, overlaps(epochs)...)
 	}
 	if rep.Rounds < d.o.Rounds {
 		rep.Broken = append(rep.Broken, fmt.Sprintf("only %d of %d rounds were completed", rep.Rounds, d.o.Rounds))
@@ -166,7 +172,7 @@ func (d *drill) event(format string, args ...any) {
 // rounds runs all rounds, or as many as ctx allows.
 func (d *drill) rounds(ctx context.Context) error {
 	for d.round = 1; d.round <= d.o.Rounds; d.round++ {
-		err := d.once(ctx)
+		err := d.inEachMode(ctx)
 		if err != nil && ctx.Err() != nil {
 			return nil //nolint:nilerr // interrupted: the report shows how many rounds were completed
 		}
@@ -178,7 +184,23 @@ func (d *drill) rounds(ctx context.Context) error {
 	return nil
 }
 
-// once runs one round: from a steady cluster through the fault to a consistent cluster.
+// inEachMode runs one round.
+func (d *drill) inEachMode(ctx context.Context) error {
+	if d.kind.modes == nil {
+		return d.once(ctx)
+	}
+	for _, mode := range d.kind.modes {
+		if err := d.handOver(ctx, mode); err != nil {
+			return fmt.Errorf("before the fault: %w", err)
+		}
+		if err := d.once(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// once causes the fault once: from a steady cluster through the fault to a consistent cluster.
 func (d *drill) once(ctx context.Context) error {
 	leader, err := d.awaitSteady(ctx)
 	if err != nil {
@@ -190,12 +212,7 @@ func (d *drill) once(ctx context.Context) error {
 		}
 	}
 	d.faulted = time.Now()
-	first, stop := d.load.firstWrite(func(r client.Result) bool {
-		if d.kind.movesLeader {
-			return r.Leader != "" && r.Leader != leader.config.Node.ID
-		}
-		return time.Since(d.faulted) >= r.Latency
-	})
+	first, stop := d.load.firstWrite(d.afterFault(leader))
 	defer stop()
 	heal, what, err := d.kind.inject(ctx, d, leader)
 	if heal != nil {
@@ -233,6 +250,19 @@ func (d *drill) once(ctx context.Context) error {
 	d.consistent = append(d.consistent, time.Since(healed))
 	d.event("consistent after %v", time.Since(healed).Round(time.Millisecond))
 	return nil
+}
+
+// afterFault returns the test for a result that counts as the first write after the fault, which is about to begin.
+func (d *drill) afterFault(leader *member) func(client.Result) bool {
+	switch {
+	case d.kind.modes != nil:
+		present := d.load.sequencers.newest().number()
+		return d.load.sequencers.acceptedIn(func(e epoch) bool { return e.number() > present })
+	case d.kind.movesLeader:
+		return func(r client.Result) bool { return r.Leader != "" && r.Leader != leader.config.Node.ID }
+	default:
+		return func(r client.Result) bool { return time.Since(d.faulted) >= r.Latency }
+	}
 }
 
 // awaitFirstWrite waits for the first write after the fault.

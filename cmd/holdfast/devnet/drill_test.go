@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // A drill's report has its fields for scripts and its table for people. A drill that was cut short counts as broken.
@@ -70,6 +73,33 @@ func TestReportOfALostCluster(t *testing.T) {
 	}
 	if got := string(lastLine([]byte("a\nb: c\n"))); got != "b: c" {
 		t.Errorf("last line %q", got)
+	}
+}
+
+// The audit finds an epoch that wrote after its successor began, or before it began itself.
+func TestOverlappingEpochsAreFound(t *testing.T) {
+	wrote := func(number, began, first, last uint64) *epoch {
+		granted := &pb.LeadResponse{Lease: &pb.Lease{Epoch: number}, Mark: &pb.StreamMark{Sequence: began}}
+		return &epoch{granted: granted, first: first, last: last}
+	}
+	for want, epochs := range map[string][]*epoch{
+		"": {wrote(1, 5, 6, 9), wrote(2, 9, 0, 0), wrote(4, 11, 12, 12)},
+		"epoch 1 wrote sequence 10, and epoch 2 began after 9": {wrote(1, 5, 6, 10), wrote(2, 9, 11, 12)},
+		"epoch 1 wrote sequence 9, and epoch 1 began after 9":  {wrote(1, 5, 6, 9), wrote(1, 9, 10, 12)},
+		"epoch 2 began after sequence 9, and wrote 9":          {wrote(1, 5, 6, 8), wrote(2, 9, 9, 12)},
+	} {
+		if got := strings.Join(overlaps(epochs), "; "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// A disputed order may be on L1 only in a block after the operator's decision.
+func TestDisputeEndsWithTheDecision(t *testing.T) {
+	d := dispute{account: 3, clientID: 8, decided: 20}
+	order := command.Transition{Kind: command.Place, Account: 3, ClientID: 8}
+	if !d.forbids(&order, 20) || d.forbids(&order, 21) {
+		t.Errorf("forbidden in block 20: %v, in block 21: %v", d.forbids(&order, 20), d.forbids(&order, 21))
 	}
 }
 

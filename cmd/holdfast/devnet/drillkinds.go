@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/relay"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
@@ -22,8 +23,12 @@ type drillKind struct {
 	relays       bool   // it cuts links between replicas
 	budget       bool   // the replicas need a budget for their disks
 	losesCluster bool   // it stops all writes until its end, and sessions do not survive it
-	hold         time.Duration
-	healed       string // event in the timeline at its end
+	drifts       bool   // it makes a trading core differ
+	// modes, if not nil, sends the flow through a primary and a standby sequencer. The fault ends the holder's lease, and
+	// each round causes it once in each mode.
+	modes  []pb.CoreMode
+	hold   time.Duration
+	healed string // event in the timeline at its end
 	// inject causes the fault and describes it. heal, if not nil, ends the fault. A second call of heal does nothing.
 	inject func(ctx context.Context, d *drill, leader *member) (heal func() error, what string, err error)
 }
@@ -38,6 +43,7 @@ const (
 const reorgDepth = finalizedDepth - 2
 
 func drillKinds() []drillKind {
+	modes := []pb.CoreMode{pb.CoreMode_CORE_MODE_ATTESTED, pb.CoreMode_CORE_MODE_CHECKED}
 	return []drillKind{
 		{
 			name: "leader-kill", short: "SIGKILL of the leader, and a restart", movesLeader: true, hold: shortHold,
@@ -65,6 +71,14 @@ func drillKinds() []drillKind {
 		{
 			name: "cluster-loss", short: "all replicas and all disks are lost, and the cluster is recovered from L1 and DA",
 			losesCluster: true, healed: "all replicas started on the recovered state", inject: loseCluster,
+		},
+		{
+			name: "sequencer-kill", short: "the primary sequencer dies without resigning, and its standby takes over",
+			modes: modes, healed: "the dead sequencer's session is fenced; it started again as a standby", inject: killSequencer,
+		},
+		{
+			name: "core-drift", short: "a bug makes the sequencer's trading core differ", modes: modes, drifts: true,
+			healed: "the operator's `holdfast resume` ended the halt", inject: driftCore,
 		},
 	}
 }

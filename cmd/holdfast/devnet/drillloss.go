@@ -94,17 +94,27 @@ func (d *drill) recoverCluster(ctx context.Context) error {
 
 // recoverL1 runs the command with the guardian's key, as the runbook says.
 func (d *drill) recoverL1(ctx context.Context, m *member, dir string) (r recovered, err error) {
-	cmd := exec.CommandContext(ctx, d.o.Executable, "recover", "l1", "--config", m.path, "--dir", dir,
+	out, err := d.command(ctx, "recover", "l1", "--config", m.path, "--dir", dir,
 		"--key-file", d.chain.submitter, "--accept-data-loss", "-o", "json")
-	var out, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &stderr
-	if err = cmd.Run(); err != nil {
-		return r, fmt.Errorf("%s: %w: %s", cmd.Args[1:3], err, lastLine(stderr.Bytes()))
+	if err != nil {
+		return r, err
 	}
-	if err = json.Unmarshal(out.Bytes(), &r); err != nil {
+	if err = json.Unmarshal(out, &r); err != nil {
 		return r, fmt.Errorf("read the recovery's report: %w", err)
 	}
 	return r, nil
+}
+
+// command runs one of the operator's commands, and returns its standard output.
+func (d *drill) command(ctx context.Context, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, d.o.Executable, args...)
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("holdfast %s: %w: %s", args[0], err, lastLine(stderr.Bytes()))
+	}
+	return out, err
 }
 
 func lastLine(text []byte) []byte {

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
-	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 const (
@@ -42,6 +41,9 @@ type load struct {
 	seed   maphash.Seed
 	// renew opens another session after the cluster has lost this one. It is nil if a lost session is a defect.
 	renew func(context.Context) (*client.Session, error)
+	// sequencers take the flow in place of the stream, in a drill of theirs; nil otherwise.
+	sequencers *sequencers
+	disputes   []dispute // the orders that a drill made their cores get wrong
 
 	mu            sync.Mutex // guards the fields below
 	queue         [][]uint64 // fingerprints of the groups in flight, in order
@@ -62,16 +64,23 @@ func (l *load) open(ctx context.Context, session *client.Session) {
 
 func (l *load) result(r client.Result) {
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	fingerprints := l.queue[0]
 	l.queue = l.queue[1:]
+	l.mu.Unlock()
+	l.record(r, fingerprints)
+}
+
+// record keeps the result of a group.
+func (l *load) record(r client.Result, fingerprints []uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for i, receipt := range r.Receipts {
-		switch {
-		case client.Accepted(receipt):
+		switch outcome := r.Outcome(i); {
+		case outcome == client.OutcomeAcknowledged:
 			l.accepted = append(l.accepted, acknowledged{receipt.GetAcceptedSequence(), fingerprints[i]})
-		case receipt.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_EXECUTED, receipt.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE:
+		case outcome == client.OutcomeRejected:
 			l.rejected++
-		default:
+		case l.sequencers == nil: // only a lease may end with submissions in flight
 			l.refused++
 		}
 	}
@@ -108,6 +117,9 @@ func (l *load) send(ctx context.Context, ts []command.Transition) error {
 	fingerprints := make([]uint64, len(ts))
 	for i := range ts {
 		fingerprints[i] = l.fingerprint(&ts[i])
+	}
+	if l.sequencers != nil {
+		return l.sequencers.submit(ctx, ts, func(r client.Result) { l.record(r, fingerprints) })
 	}
 	l.mu.Lock()
 	l.queue = append(l.queue, fingerprints)

@@ -54,9 +54,6 @@ type Options struct {
 	Profiles        bool          // replicas serve Go's profiles over HTTP
 	Origins         []string      // the value of http.allow_origins
 
-	// CoreSettings are the values of core.required and core.name with which the cluster begins.
-	CoreSettings config.Core
-
 	Logger *slog.Logger
 	// Ready is called once, before the flow begins; nil for none. With it the replicas serve HTTP on the usual ports.
 	Ready func(*Opening)
@@ -66,8 +63,9 @@ type Options struct {
 	// nil for the empty state.
 	Beginning *Beginning
 
-	relays bool // put relays between the replicas, so that links can be cut
-	budget bool // give the replicas a budget for their disks
+	relays bool        // put relays between the replicas, so that links can be cut
+	budget bool        // give the replicas a budget for their disks
+	core   config.Core // the settings with which the cluster begins
 }
 
 // Beginning is an existing order book.

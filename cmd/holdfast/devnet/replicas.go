@@ -47,7 +47,7 @@ type replicas struct {
 	options Options
 	log     *slog.Logger
 	members []*member
-	failed  chan error // the first replica that ended by itself
+	failed  chan error // the first replica or trading core that ended by itself
 	// credentials is the directory of a client's credentials. It is empty for plaintext.
 	credentials string
 	// mayEnd says that the end of a replica is no failure.
@@ -106,7 +106,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		if c.ZKVM.Executor = cmp.Or(o.Executor, c.ZKVM.Executor); c.ZKVM.Executor == config.ExecutorRun {
 			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
 		}
-		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.CoreSettings
+		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}
@@ -219,8 +219,13 @@ func (r *replicas) ended(m *member) {
 	if r.mayEnd.Load() || m.killed.Load() {
 		return
 	}
+	r.fail(fmt.Errorf("%s ended: %w", m.config.Node.ID, m.err))
+}
+
+// fail ends the run, unless another failure has done so.
+func (r *replicas) fail(err error) {
 	select {
-	case r.failed <- fmt.Errorf("%s ended: %w", m.config.Node.ID, m.err):
+	case r.failed <- err:
 	default:
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -68,13 +69,18 @@ type run struct {
 	killer   *killer
 	drill    *drill // causes the faults, and ends the flow; nil without a drill
 
-	diverged     map[divergence]string // every divergence that a checker found during the run
-	began, ended time.Time             // of the flow
-	halfway      uint64                // executed lag at half time, in batches
+	began, ended time.Time // of the flow
+	halfway      uint64    // executed lag at half time, in batches
 	atEnd        uint64
+
+	mu       sync.Mutex            // guards diverged while the flow runs
+	diverged map[divergence]string // every divergence that a checker found during the run
 }
 
-func newRun(o Options) *run { return &run{o: o, log: o.Logger, diverged: map[divergence]string{}} }
+func newRun(o Options) *run {
+	o.core = config.Core{Required: true, Name: coreName}
+	return &run{o: o, log: o.Logger, diverged: map[divergence]string{}}
+}
 
 // closers end the parts that have started.
 type closers []func() error
@@ -127,6 +133,7 @@ func (r *run) start(ctx context.Context, dir string) error {
 		return err
 	}
 	r.atClose(r.client.Close)
+	r.atClose(r.startCore(context.WithoutCancel(ctx)))
 	if r.o.Proofs == config.ProofsDevelopment {
 		r.atClose(startProver(context.WithoutCancel(ctx), r.client, r.log))
 	}
@@ -160,11 +167,17 @@ func (r *run) submit(ctx context.Context) error {
 		r.o.Ready(opening)
 	}
 	r.load.open(life, session)
+	if r.drill != nil && r.drill.kind.modes != nil {
+		r.load.sequencers = newSequencers(r.replicas, r.log)
+	}
 	r.began = time.Now()
 	if err = r.runFlow(ctx); err == nil {
 		var heads *pb.Heads
 		heads, err = askUntilAnswered(life, r.heads)
 		r.atEnd = heads.GetSealed() - heads.GetExecuted()
+	}
+	if r.load.sequencers != nil {
+		r.load.sequencers.replace()
 	}
 	err = errors.Join(err, r.closeStream(life), r.replicas.failure())
 	r.ended = time.Now()

@@ -39,6 +39,7 @@ type Summary struct {
 	CommitLatencyMs        Latency           `json:"commit_latency_ms"`
 	BatchesSealed          uint64            `json:"batches_sealed"`
 	BatchesExecuted        uint64            `json:"batches_executed"`
+	BatchesAttested        uint64            `json:"batches_attested"` // by the independent trading core
 	BatchesPublished       uint64            `json:"batches_published"`
 	BatchesCommitted       uint64            `json:"batches_committed"`
 	BatchesProven          uint64            `json:"batches_proven"`
@@ -94,6 +95,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	heads := status[0].GetHeads()
 	s.BatchesSealed, s.BatchesExecuted, s.BatchesPublished = heads.GetSealed(), heads.GetExecuted(), heads.GetPublished()
 	s.BatchesCommitted, s.BatchesProven, s.BatchesFinalized = heads.GetCommitted(), heads.GetProven(), heads.GetFinalized()
+	s.BatchesAttested = heads.GetAttested()
 	s.ProofPolicy, s.Lineage = status[0].GetProofPolicy(), hex.EncodeToString(status[0].GetPosition().GetLineage())
 	found, err := audit(ctx, r.chain, r.replicas.members[0].config, r.load, applied(status))
 	if err != nil {
@@ -129,6 +131,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 		}
 	}
 	s.Broken = append(broken(s, refused, status[0].GetHalts()), slices.Sorted(maps.Values(r.diverged))...)
+	s.Broken = append(s.Broken, found.disputed...)
 	return s, nil
 }
 
@@ -150,6 +153,7 @@ func broken(s *Summary, refused uint64, halts []string) []string {
 	}
 	check(s.RootsEqual, "the layers or replicas state different roots")
 	check(s.Divergences == 0, "a checker found a divergence")
+	check(s.BatchesAttested >= s.BatchesCommitted, "a batch was anchored that the trading core has not attested")
 	check(s.AcknowledgedLost == 0, "acknowledged transitions are lost")
 	check(s.AnchorsDuplicated == 0, "a batch was anchored twice or out of order")
 	check(refused == 0, "submissions of an open session were refused")
@@ -174,6 +178,7 @@ func (s *Summary) WriteTable(w io.Writer) {
 	row("commit latency", "p50 %.1f ms, p99 %.1f ms", s.CommitLatencyMs.P50, s.CommitLatencyMs.P99)
 	row("batches", "%d sealed, %d executed, %d published, %d committed, %d proven (%s), %d finalized",
 		s.BatchesSealed, s.BatchesExecuted, s.BatchesPublished, s.BatchesCommitted, s.BatchesProven, cmp.Or(config.Caveat(s.ProofPolicy), s.ProofPolicy), s.BatchesFinalized)
+	row("trading core", "%d batches attested by an independent core", s.BatchesAttested)
 	row("DA", "%s, audited: %s", s.DA, providersText(s.DABatches))
 	row("executed lag", "%d batches at half time, %d at the end", s.ExecutedLagHalfway, s.ExecutedLag)
 	row("size", "%.2f bytes/transition published, %.2f in columns", s.BytesPerTransition, s.PayloadBytesTransition)

@@ -133,8 +133,11 @@ func (r *run) consistency(ctx context.Context) (*pb.ConsistencyResponse, error) 
 // counts only while it lasts: a follower that sees a reorganization before a busy leader does reports one, and no state is
 // wrong.
 func (r *run) recordVerdicts(verdicts []*pb.Verdict) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, v := range verdicts {
 		switch found := (divergence{v.GetLayers(), v.GetBatch()}); {
+		case r.drill != nil && r.drill.kind.drifts && found.layers == cursor.LocalCore.String():
 		case cursor.Finding(v.GetKind()).Stops():
 			r.diverged[found] = fmt.Sprintf("%s at batch %d: %s", found.layers, found.batch, v.GetDetail())
 		case found.ofAudit() && v.GetKind() == pb.VerdictKind_VERDICT_KIND_CONSISTENT:
