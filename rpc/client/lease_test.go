@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -180,6 +181,38 @@ func TestCheckedStreamEndsAtTheDispute(t *testing.T) {
 	}
 	if now, err := c.GetLease(ctx); err != nil || now.GetChecksums().GetFunds() != claims[1].Funds {
 		t.Errorf("afterwards: %v, %v", now, err)
+	}
+}
+
+func TestHolderSubmitsOneDepositAndIgnoresTheNext(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 1, minVersion: fsm.Cores})
+	ctx, c, core, leader := within(t, time.Minute), g.client(nil), newMirror(t), g.leader()
+	openWith(t, c, setup()...)
+	lease := mustLead(t, c, &pb.LeadRequest{Holder: "primary", Mode: pb.CoreMode_CORE_MODE_CHECKED})
+	block := cursor.BlockRef{Number: 1, Hash: [32]byte{1}}
+	d := cursor.Deposit{Asset: 1, Token: command.Address{1}, Address: command.Address{9}, Amount: 5, Block: block}
+	var queue []cursor.Deposit
+	for d.Index = range 2 {
+		d.Hash = state.InboxHash(d.Hash, d.Index, d.Token, d.Address, d.Amount)
+		queue = append(queue, d)
+	}
+	for _, fact := range []cursor.Event{
+		cursor.L1Observed{Latest: block, Safe: block, Finalized: block, Ring: []cursor.BlockRef{block}},
+		cursor.Deposited{Deposits: queue},
+	} {
+		r, err := leader.node.Propose(ctx, command.TypeCursor, cursor.Append(nil, fact))
+		if err != nil || r.Err != nil {
+			t.Fatal(r, err)
+		}
+	}
+	first := command.Transition{Kind: command.Deposit, Account: 77, Asset: 1, Amount: 5, Address: d.Address}
+	if r, err := lease.Session.SubmitClaimed(ctx, first, core.claims(first)[0]); err != nil || !client.Accepted(r) {
+		t.Fatalf("%v, %v", r, err)
+	}
+	ended := awaitLease(t, leader, func(l fsm.Lease) bool { return l.State != fsm.LeaseHeld })
+	if credited := leader.machine.Status().Deposits; ended.Cause != fsm.EndDepositIgnored || credited != 2 {
+		t.Errorf("%d deposits are credited, and the lease is %+v", credited, ended)
 	}
 }
 
