@@ -1,0 +1,36 @@
+// What the protocol's loop needs from a trading core. To use another engine, implement Core as engine.ts does.
+import type { Records } from '../gen/holdfast/v1/stream_pb'
+import type { Deposit, Receipt, Transition } from '../gen/holdfast/v1/types_pb'
+
+/** A core without a ledger leaves out `funds`. */
+export interface Sums { orders: bigint, funds?: bigint }
+
+export interface Core {
+  /** Adds a page of a snapshot. */
+  load(page: Records): void
+  /** Executes a transition that Holdfast has accepted under this sequence. */
+  follow(transition: Transition, sequence: bigint, receipt?: Receipt): void
+  /** Executes a new transition under this sequence, and returns how many sequences it took; or throws a Rejection. */
+  match(transition: Transition, sequence: bigint): number
+  /** The account that gets a deposit: the one that has its address, or an unused id. */
+  accountFor(deposit: Deposit): bigint
+  checksums(): Sums
+  /** The state as text, for `holdfast core diff`. */
+  dump(): string
+}
+
+/** The core refuses a transition, and has changed nothing. The code is the name of Holdfast's, or `unsupported`. */
+export class Rejection extends Error {
+  constructor(readonly code: string, detail = code) { super(detail) }
+}
+
+export const wrap = (n: bigint) => BigInt.asUintN(64, n)
+
+/** The weight of a record in a checksum. `h` is 1 for an order and 2 for a balance. */
+export function weight(h: bigint, ...fields: bigint[]): bigint {
+  for (const field of fields) {
+    h = wrap((h ^ field) * 0x9e3779b97f4a7c15n)
+    h ^= h >> 32n
+  }
+  return h | 1n
+}

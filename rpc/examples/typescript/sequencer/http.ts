@@ -1,0 +1,75 @@
+// The sequencer's own API. It authenticates nobody, so it listens on loopback only.
+import { fromJsonString, toJson } from '@bufbuild/protobuf'
+import type { IncomingMessage } from 'node:http'
+import { createServer } from 'node:http'
+import { text } from 'node:stream/consumers'
+import type { Transition } from '../gen/holdfast/v1/types_pb'
+import {
+  OrderType, ReceiptSchema, SelfTradePrevention, Side, TimeInForce, TransitionSchema,
+} from '../gen/holdfast/v1/types_pb'
+import { Rejection } from './core'
+import { NotExecuted } from './lease'
+import type { Sequencer } from './sequencer'
+
+const maxBody = 4096
+
+export function api(sequencer: Sequencer) {
+  return createServer((request, response) => {
+    void route(sequencer, request).then(([status, body]) => {
+      const json = typeof body !== 'string'
+      response.writeHead(status, { 'Content-Type': json ? 'application/json' : 'text/plain' })
+      response.end(json ? `${JSON.stringify(body, (_, v: unknown) => typeof v === 'bigint' ? String(v) : v)}\n` : body)
+    })
+  })
+}
+
+async function route(sequencer: Sequencer, request: IncomingMessage): Promise<[number, unknown]> {
+  switch (`${request.method} ${request.url}`) {
+    case 'GET /status': return [200, sequencer.status]
+    case 'GET /book': return [200, sequencer.dump()]
+    case 'POST /orders': break
+    default: return [404, { error: 'there are POST /orders, GET /status and GET /book' }]
+  }
+  let transition: Transition
+  try {
+    const { 'content-type': type, 'content-length': length } = request.headers
+    check(type?.startsWith('application/json'), 'Content-Type must be application/json')
+    check(Number(length) <= maxBody, `Content-Length must be given, and at most ${maxBody}`)
+    transition = fromJsonString(TransitionSchema, await text(request))
+    checkForm(transition)
+  } catch (error) {
+    return [400, { error: (error as Error).message }]
+  }
+  try {
+    const receipt = await sequencer.submit(transition)
+    return [receipt.code ? 422 : 200, toJson(ReceiptSchema, receipt)]
+  } catch (error) {
+    if (error instanceof Rejection) return [422, { codeName: error.code, error: error.message }]
+    return [error instanceof NotExecuted ? 503 : 500, { error: (error as Error).message }]
+  }
+}
+
+/** Holdfast refuses a whole request for one malformed transition, so none may reach the core or the lease. */
+function checkForm({ kind }: Transition) {
+  if (kind.case !== 'place' && kind.case !== 'amend' && kind.case !== 'cancel' && kind.case !== 'cancelAll') {
+    throw new Error('give one of place, amend, cancel and cancelAll')
+  }
+  check(kind.value.account, 'account must not be 0')
+  if (kind.case === 'place' || kind.case === 'amend') {
+    check(kind.value.size, 'size must not be 0')
+    check(kind.value.selfTradePrevention in SelfTradePrevention, 'selfTradePrevention is unknown')
+  }
+  if (kind.case === 'amend' || kind.case === 'cancel') {
+    check(!kind.value.orderId !== !kind.value.clientOrderId, 'give exactly one of orderId and clientOrderId')
+  }
+  if (kind.case !== 'place') return
+  const { market, side, type, timeInForce, price } = kind.value
+  check(market && side && side in Side, 'give market and side')
+  check(timeInForce && timeInForce in TimeInForce, 'give timeInForce')
+  check(type === OrderType.LIMIT ? price : type === OrderType.MARKET && !price && timeInForce !== TimeInForce.POST_ONLY,
+    'give a limit order with a price, or a market order without one that is not post-only')
+}
+
+function check(condition: unknown, problem: string) {
+  if (!condition) throw new Error(problem)
+}

@@ -1,0 +1,51 @@
+// A sequencer around the matching engine nodejs-order-book. Start it twice, for a primary and a standby.
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
+import { parseArgs } from 'node:util'
+import { CoreMode } from '../gen/holdfast/v1/core_pb'
+import { Cluster } from './cluster'
+import { Engine } from './engine'
+import { api } from './http'
+import { Sequencer } from './sequencer'
+
+const usage = 'usage: npm run sequencer -- --name NAME --port PORT [--mode MODE] [--lease-ms MS] [--dump FILE]'
+const modes = new Map([['checked', CoreMode.CHECKED], ['attested', CoreMode.ATTESTED], ['follow', undefined]])
+
+function flags() {
+  const text = { type: 'string' } as const
+  const { values } = parseArgs({ options: { name: text, port: text, mode: text, 'lease-ms': text, dump: text } })
+  const { name = '', port = '', mode = 'checked', dump } = values, leaseMs = Number(values['lease-ms'] ?? 2000)
+  if (!/^[\w.-]{1,64}$/.test(name)) throw new Error('--name must be 1 to 64 letters, digits, dots and dashes')
+  if (!/^\d+$/.test(port) || Number(port) > 65535) throw new Error('--port must be a port, or 0 for any free one')
+  if (!modes.has(mode)) throw new Error('--mode must be checked, attested or follow')
+  if (!Number.isInteger(leaseMs) || leaseMs < 100 || leaseMs > 6e5) throw new Error('--lease-ms must be 100 to 600000')
+  return { name, port: Number(port), mode: modes.get(mode), leaseMs, dump }
+}
+
+async function main() {
+  const { port, dump, ...options } = flags()
+  const sequencer = new Sequencer(new Cluster((process.env.HOLDFAST_ENDPOINTS ?? '127.0.0.1:7101').split(',')), {
+    ...options,
+    newCore: () => new Engine(),
+    diverged: (core, batch) => {
+      if (!dump) return
+      writeFileSync(dump, core.dump())
+      console.error(`${dump} has the core's state after batch ${batch}`)
+    },
+  })
+  const server = api(sequencer).listen(port, '127.0.0.1'), stop = new AbortController()
+  await once(server, 'listening')
+  console.log(`listening at http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => { stop.abort(new Error(signal)) })
+  await sequencer.serve(stop.signal)
+  await once(server.close(), 'close')
+}
+
+try {
+  await main()
+  process.exit(0) // the connections to the replicas would keep the process alive
+} catch (error) {
+  console.error(`${(error as Error).message}\n${usage}`)
+  process.exit(2)
+}
