@@ -204,7 +204,8 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	}
 	if receipt.Code == state.Accepted {
 		a.lists.lend(&receipt.Receipt)
-		r.open.transitions = r.openRules().Apply(&r.recorder, r.withFees(&s.Transition), &receipt.Receipt, r.open.transitions)
+		t := r.withFees(&s.Transition)
+		r.open.transitions = r.openRules().Apply(&r.recorder, t, &receipt.Receipt, r.open.transitions)
 		a.lists.takeBack(&receipt.Receipt)
 	}
 	err := r.store.Err()
@@ -255,7 +256,8 @@ func (r *replica) withFees(t *command.Transition) *command.Transition {
 	}
 	m, _ := r.store.Market(t.Market) // package state rejects an unknown market
 	return &command.Transition{
-		Kind: t.Kind, Market: t.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee, Status: t.Status &^ command.KeepFees,
+		Kind: t.Kind, Market: t.Market, MakerFee: m.MakerFee, TakerFee: m.TakerFee,
+		Status: t.Status &^ command.KeepFees,
 	}
 }
 

@@ -34,8 +34,8 @@ import (
 //	7 session   the records of session.Capture
 //	8 cursor    the cursor
 //	9 batch     one retained batch: header 274 | index u64 | payload | diff | first withdrawal u64 | digest 32 | origins
-//	12 reverted one removed batch: rollback u64 | number u64 | first sequence u64 | transitions u64 | payload | origins |
-//	            for each cancel and amend, if the rollback happened at minimum version 3: account uv | client id uv
+//	12 reverted one removed batch: rollback u64 | number u64 | first sequence u64 | transitions u64 | payload | origins
+//	            | for each cancel and amend, if the rollback happened at minimum version 3: account uv | client id uv
 //	13 adoption header 274 | length of the payload u32 | the bytes that have come; only while a batch is being adopted
 //	10 trailer  lineage | index | clock | minimum version | digests of sessions, cursor, cut and open batch, removed
 //	            batches, adoption | newest root

@@ -46,7 +46,8 @@ func (l *receiptLists) takeBack(r *state.Receipt) {
 	r.Fills, r.Reductions = l.fills.takeBack(r.Fills), l.reductions.takeBack(r.Reductions)
 }
 
-// slab lets a few lists share one allocation. A chunk is short, because a stored receipt keeps the whole chunk in memory.
+// slab lets a few lists share one allocation. A chunk is short, because a stored receipt keeps the whole chunk in
+// memory.
 type slab[T any] struct{ free []T }
 
 const slabChunk = 32

@@ -22,8 +22,8 @@ type RevertedBatch struct {
 	Payload       []byte   // their columns; nil if retention had released them
 	Origins       []Origin // the submissions that it held, rejected ones included; sorted
 
-	// owners has an element for each cancel and amend, because a payload names their orders by id alone. It is nil if the
-	// rollback happened below the minimum version Cores.
+	// owners has an element for each cancel and amend, because a payload names their orders by id alone. It is nil if
+	// the rollback happened below the minimum version Cores.
 	owners []orderOwner
 }
 

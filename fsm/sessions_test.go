@@ -150,7 +150,8 @@ func TestASessionStopsOnARollback(t *testing.T) {
 	if err := rule(h, command.SessionRollback{Session: loser.session, Stop: true}); !errors.Is(err, fsm.ErrActivation) {
 		t.Errorf("below the version: %v", err)
 	}
-	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2, TimeMs: h.now()}.Append(nil))
+	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2,
+		TimeMs: h.now()}.Append(nil))
 	h.seal()
 	order := limitOrder(1, command.Bid, 10, 0)
 	for _, f := range []*flow{loser, bystander} {
@@ -163,7 +164,9 @@ func TestASessionStopsOnARollback(t *testing.T) {
 		}
 	}
 	id, _ := session.Split(loser.session)
-	stopped, others := loser.submission(order), []command.Submission{plain.submission(order), bystander.submission(order)}
+	stopped, others := loser.submission(order), []command.Submission{
+		plain.submission(order), bystander.submission(order),
+	}
 	next := loser.submission(order)
 	for name, x := range map[string]*harness{"running": h, "restored": h.restart(testConfig())} {
 		for want, c := range map[error]command.SessionRollback{
@@ -178,8 +181,11 @@ func TestASessionStopsOnARollback(t *testing.T) {
 		}
 		x.must(command.TypeCursor, cursor.Append(nil, cursor.RevertedAcked{Rollback: 2})) // by another reader
 		before := x.submit(stopped, others[0], others[1]).Receipts
-		x.must(command.TypeSessionRollback, command.SessionRollback{Session: loser.session, Acknowledged: 2}.Append(nil))
-		want := []state.Code{state.RollbackUnacknowledged, state.Accepted, state.Accepted, state.RollbackUnacknowledged, state.Accepted}
+		x.must(command.TypeSessionRollback,
+			command.SessionRollback{Session: loser.session, Acknowledged: 2}.Append(nil))
+		want := []state.Code{
+			state.RollbackUnacknowledged, state.Accepted, state.Accepted, state.RollbackUnacknowledged, state.Accepted,
+		}
 		for i, r := range append(before, x.submit(stopped, next).Receipts...) {
 			if r.Code != want[i] || (r.Order != 0) != (want[i] == state.Accepted) {
 				t.Errorf("%s: receipt %d is %+v, want %v", name, i, r, want[i])

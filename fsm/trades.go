@@ -36,7 +36,8 @@ func (a *applier) recordRun(batch uint64, fills []state.Fill, first int) {
 	}
 	run := feed.Run{Index: a.r.index, Offset: uint32(first), Batch: batch, TimeMs: a.r.clockMs, Fills: fills[first:]}
 	a.trades.Add(run)
-	a.effects.events = append(a.effects.events, Fills{Fills: run.Fills, Offset: run.Offset, InBatch: batch, TimeMs: run.TimeMs})
+	event := Fills{Fills: run.Fills, Offset: run.Offset, InBatch: batch, TimeMs: run.TimeMs}
+	a.effects.events = append(a.effects.events, event)
 }
 
 // Trades returns the recent trades, oldest first: all from sinceMs on. The caller may use them after the read, and must

@@ -27,7 +27,8 @@ func TestOrderTableShowsEveryChange(t *testing.T) {
 		Reductions: []state.Reduction{{Order: 5, Price: 90, Size: 3, Cause: state.CauseReplace}},
 		Dropped:    1, DropCause: state.CauseSelfTrade,
 	}, 7, 1000))
-	wantAll(t, out.String(), "2 at 100 with order 4 (client id 44)", "3 at 90 from order 5, 0 left (replace)", "dropped\t1 (self_trade)")
+	wantAll(t, out.String(), "2 at 100 with order 4 (client id 44)", "3 at 90 from order 5, 0 left (replace)",
+		"dropped\t1 (self_trade)")
 	out.Reset()
 	orderTable(&out, wire.ReceiptProto(&state.Receipt{
 		Reductions: []state.Reduction{{Order: 5, Size: 3, Cause: state.CauseCancel}}, RemainingOrders: 4,
@@ -36,7 +37,8 @@ func TestOrderTableShowsEveryChange(t *testing.T) {
 }
 
 func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
-	withdraw := command.Transition{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 5, Address: command.Address{0xab}}
+	withdraw := command.Transition{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 5,
+		Address: command.Address{0xab}}
 	line, err := describeExecuted(&batch.Header{Number: 3, SealTimeMs: 2000}, &withdraw, &state.Receipt{Sequence: 12})
 	if err != nil {
 		t.Fatal(err)
@@ -45,5 +47,6 @@ func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), `"withdraw":{"account":7,"address":"ab00`, `"code_name":"accepted"`, `"seal_time_ms":2000`, `"accepted_sequence":12`)
+	wantAll(t, string(text), `"withdraw":{"account":7,"address":"ab00`, `"code_name":"accepted"`, `"seal_time_ms":2000`,
+		`"accepted_sequence":12`)
 }

@@ -24,8 +24,9 @@ func newRevertedWatch(a *app) *cobra.Command {
 			"are not part of the history: their submissions answer REVERTED. Submit them again under new numbers.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := false
+			begin := func() { began = true }
 			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				return c.WatchRevertedFrom(ctx, rollback, func() { began = true }, func(m *pb.WatchRevertedResponse) error {
+				return c.WatchRevertedFrom(ctx, rollback, begin, func(m *pb.WatchRevertedResponse) error {
 					if m.GetMark().GetRollback() < rollback {
 						return nil
 					}
@@ -38,7 +39,8 @@ func newRevertedWatch(a *app) *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().Uint64Var(&rollback, "from", 0, "first rollback to print; of an acknowledged one only its first entry is left")
+	c.Flags().Uint64Var(&rollback, "from", 0,
+		"first rollback to print; of an acknowledged one only its first entry is left")
 	return c
 }
 

@@ -107,7 +107,9 @@ func codecs() []codec {
 			return command.LeaseChange{Action: action, Session: word(t), Seen: word(t), TimeMs: timeMs(t)}
 		}, command.DecodeLeaseChange),
 		pair("session_rollback", func(t *rapid.T) command.SessionRollback {
-			return command.SessionRollback{Session: word(t), Stop: rapid.Bool().Draw(t, "stop"), Acknowledged: word(t), TimeMs: timeMs(t)}
+			return command.SessionRollback{
+				Session: word(t), Stop: rapid.Bool().Draw(t, "stop"), Acknowledged: word(t), TimeMs: timeMs(t),
+			}
 		}, command.DecodeSessionRollback),
 		pair("session_close", func(t *rapid.T) command.SessionClose {
 			return command.SessionClose{Session: word(t), TimeMs: timeMs(t)}

@@ -48,8 +48,8 @@
 //     order of a session that refuses used ids is [WindowFull].
 //   - A submission that a rollback removed ([Table.Revert]) answers [Reverted] for ever: the removed ranges are kept after
 //     receipts, expiry and close.
-//   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its submissions,
-//     until its owner acknowledges the rollback ([Table.Continue]).
+//   - A session may ask to be stopped by such a rollback ([Table.StopOnRollback]). The table then rejects its
+//     submissions, until its owner acknowledges the rollback ([Table.Continue]).
 //
 // # Why not an id for each submission
 //

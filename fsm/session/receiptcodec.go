@@ -28,13 +28,15 @@ func writeReceipt(w *command.Writer, r *storedReceipt) {
 		w.U8(status)
 	}
 	w.U16(uint16(r.Code))
-	for _, v := range []uint64{r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index, r.Batch, uint64(len(r.Fills))} {
+	for _, v := range []uint64{r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index,
+		r.Batch, uint64(len(r.Fills))} {
 		w.Uvarint(v)
 	}
 	for i := range r.Fills {
 		f := &r.Fills[i]
 		for _, v := range []uint64{
-			f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote, f.MakerFee, f.TakerFee,
+			f.Maker, f.Taker, f.MakerAccount, f.TakerAccount, uint64(f.Market), f.Price, f.Size, f.Quote, f.MakerFee,
+			f.TakerFee,
 		} {
 			w.Uvarint(v)
 		}
@@ -57,7 +59,9 @@ func readReceipt(r *command.Reader) (x storedReceipt) {
 		r.Fail(command.ErrValue)
 	}
 	x.Code = state.Code(r.U16())
-	for _, p := range []*uint64{&x.Order, &x.Receipt.Receipt.Sequence, &x.Remaining, &x.Filled, &x.QuoteFilled, &x.Index, &x.Batch} {
+	for _, p := range []*uint64{
+		&x.Order, &x.Receipt.Receipt.Sequence, &x.Remaining, &x.Filled, &x.QuoteFilled, &x.Index, &x.Batch,
+	} {
 		*p = r.Uvarint()
 	}
 	if n := r.Count(maxListed, 11); n > 0 {

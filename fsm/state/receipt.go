@@ -137,8 +137,8 @@ type Receipt struct {
 	// Reductions are in order of execution. With Fills they are all changes of orders that rested before. Apply reuses
 	// the slice's memory.
 	Reductions []Reduction
-	// Dropped is the size of the incoming order that neither traded nor rests, so its whole size is Filled + Remaining +
-	// Dropped. DropCause is the cause for the last part of it.
+	// Dropped is the size of the incoming order that neither traded nor rests, so its whole size is Filled + Remaining
+	// + Dropped. DropCause is the cause for the last part of it.
 	Dropped   uint64
 	DropCause Cause
 	// RemainingOrders counts the orders that a cancel-all named and left in the book: those in halted markets, and

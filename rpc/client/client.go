@@ -30,16 +30,17 @@ import (
 var ErrUnknownOutcome = errors.New("outcome unknown")
 
 // ErrSessionLost says that this program can no longer use its session. The session expired, was closed, belongs to another
-// lineage, or another program uses it. Check for ErrTakenOver and ErrStaleState before you open another session. The error
-// also matches ErrUnknownOutcome if a submission may have taken effect before.
+// lineage, or another program uses it. Check for ErrTakenOver and ErrStaleState before you open another session. The
+// error also matches ErrUnknownOutcome if a submission may have taken effect before.
 var ErrSessionLost = errors.New("session lost")
 
 // ErrTakenOver says that another program has resumed the session. This one must stop: with a new session, both would
 // write. It also matches ErrSessionLost.
 var ErrTakenOver = fmt.Errorf("%w: another program has taken it over", ErrSessionLost)
 
-// ErrStaleState says that this program's next sequence number is not the session's, so it does not know what the session
-// has submitted. It must bring its state up to date, and then use Client.TakeOverSession. It also matches ErrSessionLost.
+// ErrStaleState says that this program's next sequence number is not the session's, so it does not know what the
+// session has submitted. It must bring its state up to date, and then use Client.TakeOverSession. It also matches
+// ErrSessionLost.
 var ErrStaleState = fmt.Errorf("%w: this program's state is stale", ErrSessionLost)
 
 // Config names the replicas of the cluster, and sets the client's limits.
@@ -65,8 +66,8 @@ type Config struct {
 	// again as soon as its order rests no longer. The cluster's minimum version must be 2.
 	RefuseUsedIDs time.Duration
 	// StopOnRollback makes a session stop when a rollback removes one of its submissions. The cluster then rejects its
-	// submissions with code rollback_unacknowledged, until Session.AcknowledgeRollback. So none runs on a state that the
-	// program has not seen. The cluster's minimum version must be 3.
+	// submissions with code rollback_unacknowledged, until Session.AcknowledgeRollback. So none runs on a state that
+	// the program has not seen. The cluster's minimum version must be 3.
 	StopOnRollback bool
 	// L1 is the client's own view of L1. If it is nil, the client verifies nothing.
 	L1 AnchorReader

@@ -31,8 +31,9 @@ func drawResponse(t *rapid.T) *pb.SubmitResponse {
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "reductions") {
 			r.Reductions = append(r.Reductions, &pb.Reduction{
-				OrderId: n.Draw(t, "1"), Account: n.Draw(t, "2"), ClientOrderId: n.Draw(t, "3"), Market: uint32(n.Draw(t, "4")),
-				Side: pb.Side(n.Draw(t, "5")), Price: n.Draw(t, "6"), Size: n.Draw(t, "7"), Remaining: n.Draw(t, "8"),
+				OrderId: n.Draw(t, "1"), Account: n.Draw(t, "2"), ClientOrderId: n.Draw(t, "3"),
+				Market: uint32(n.Draw(t, "4")),
+				Side:   pb.Side(n.Draw(t, "5")), Price: n.Draw(t, "6"), Size: n.Draw(t, "7"), Remaining: n.Draw(t, "8"),
 				Cause: pb.Cause(n.Draw(t, "9")),
 			})
 		}
@@ -41,8 +42,9 @@ func drawResponse(t *rapid.T) *pb.SubmitResponse {
 				MakerOrderId: n.Draw(t, "1"), TakerOrderId: n.Draw(t, "2"), MakerAccount: n.Draw(t, "3"), TakerAccount: n.Draw(t, "4"),
 				Market: rapid.Uint32().Draw(t, "5"), Price: n.Draw(t, "6"), Size: n.Draw(t, "7"), Quote: n.Draw(t, "8"),
 				MakerFee: n.Draw(t, "9"), TakerFee: n.Draw(t, "10"), TakerSide: pb.Side(rapid.Int32().Draw(t, "11")),
-				MakerClientOrderId: n.Draw(t, "12"), TakerClientOrderId: n.Draw(t, "13"), MakerRemaining: n.Draw(t, "14"),
-				TimeMs: int64(n.Draw(t, "15")), Batch: n.Draw(t, "16"),
+				MakerClientOrderId: n.Draw(t, "12"), TakerClientOrderId: n.Draw(t, "13"),
+				MakerRemaining: n.Draw(t, "14"),
+				TimeMs:         int64(n.Draw(t, "15")), Batch: n.Draw(t, "16"),
 			})
 		}
 		m.Receipts = append(m.Receipts, r)

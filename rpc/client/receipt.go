@@ -23,9 +23,11 @@ func checkSettled(r *pb.Receipt) error {
 	case pb.ReceiptStatus_RECEIPT_STATUS_FENCED:
 		return fmt.Errorf("%w; this program must stop submitting (session %d)", ErrTakenOver, r.GetSession())
 	case pb.ReceiptStatus_RECEIPT_STATUS_CONFLICT:
-		return fmt.Errorf("%w: sequence %d of session %d was used for another transition", ErrStaleState, r.GetSequence(), r.GetSession())
+		return fmt.Errorf("%w: sequence %d of session %d was used for another transition", ErrStaleState,
+			r.GetSequence(), r.GetSession())
 	case pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED: // a Session never repeats a number that it has acknowledged
-		return fmt.Errorf("%w: sequence %d of session %d was used and acknowledged", ErrStaleState, r.GetSequence(), r.GetSession())
+		return fmt.Errorf("%w: sequence %d of session %d was used and acknowledged", ErrStaleState, r.GetSequence(),
+			r.GetSession())
 	default:
 		return nil
 	}

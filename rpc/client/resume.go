@@ -13,10 +13,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// ResumeSession continues a session that was opened before. This program becomes the session's owner only with its first
-// submission; a standby uses TakeOverSession. If the fate of some submissions was unknown, state.Next must be the number
-// of the first one, and the same transitions must be submitted first. An ErrSessionLost then does not say whether they
-// took effect before. If the session has acknowledged state.Next, or has not reached it, submissions get ErrStaleState.
+// ResumeSession continues a session that was opened before. This program becomes the session's owner only with its
+// first submission; a standby uses TakeOverSession. If the fate of some submissions was unknown, state.Next must be the
+// number of the first one, and the same transitions must be submitted first. An ErrSessionLost then does not say
+// whether they took effect before. If the session has acknowledged state.Next, or has not reached it, submissions get
+// ErrStaleState.
 func (c *Client) ResumeSession(state SessionState) *Session {
 	return &Session{client: c, state: state, resumedAt: state.Next}
 }
@@ -36,7 +37,8 @@ func (c *Client) TakeOverSession(ctx context.Context, state SessionState) (*Sess
 	}
 	s.state.Next = cmp.Or(state.Next, resp.GetNextSequence())
 	if err == nil && s.state.Next == 0 {
-		err = status.Error(codes.FailedPrecondition, "the replica is too old to name the next sequence; upgrade the cluster")
+		err = status.Error(codes.FailedPrecondition,
+			"the replica is too old to name the next sequence; upgrade the cluster")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("take over session %d: %w", state.ID, err)
@@ -65,8 +67,8 @@ func (s *Session) ensureOwner(ctx context.Context, conn grpc.ClientConnInterface
 	return err
 }
 
-// resume asks one replica to fence the session's owner, and checks that the session can continue at resumedAt. It does not
-// touch state.Next, which a Stream advances concurrently.
+// resume asks one replica to fence the session's owner, and checks that the session can continue at resumedAt. It does
+// not touch state.Next, which a Stream advances concurrently.
 func (s *Session) resume(ctx context.Context, conn grpc.ClientConnInterface) (*pb.ResumeSessionResponse, error) {
 	c, at := s.client, s.resumedAt
 	resp, err := pb.NewSequencerServiceClient(conn).ResumeSession(ctx, &pb.ResumeSessionRequest{
@@ -78,7 +80,8 @@ func (s *Session) resume(ctx context.Context, conn grpc.ClientConnInterface) (*p
 	case err != nil:
 		return nil, err
 	case at != 0 && next != 0 && (at <= resp.GetAcknowledged() || at > next):
-		s.stale = fmt.Errorf("%w: it continues at sequence %d, and session %d at %d", ErrStaleState, at, s.state.ID, next)
+		s.stale = fmt.Errorf("%w: it continues at sequence %d, and session %d at %d", ErrStaleState, at, s.state.ID,
+			next)
 	}
 	if err = cmp.Or(s.stale, c.checkOptions(resp)); err != nil {
 		return nil, err

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// A program with an old saved number is refused however it submits, and neither fences the session's owner nor closes its
-// session. So is one whose number the session has not reached.
+// A program with an old saved number is refused however it submits, and neither fences the session's owner nor closes
+// its session. So is one whose number the session has not reached.
 func TestStaleStateIsRefused(t *testing.T) {
 	for _, version := range []uint32{1, fsm.Version} {
 		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
@@ -33,7 +33,8 @@ func TestStaleStateIsRefused(t *testing.T) {
 
 			stale := c.ResumeSession(old)
 			_, submitted := stale.Submit(ctx, order)
-			stream := c.ResumeSession(old).Stream(ctx, client.StreamConfig{}, func(client.Result) { t.Error("a receipt") })
+			stream := c.ResumeSession(old).Stream(ctx, client.StreamConfig{},
+				func(client.Result) { t.Error("a receipt") })
 			_, taken := c.TakeOverSession(ctx, old)
 			for name, err := range map[string]error{
 				"Submit": submitted, "Close": stale.Close(ctx), "TakeOverSession": taken,
@@ -43,7 +44,7 @@ func TestStaleStateIsRefused(t *testing.T) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			if r, err := idle.Submit(ctx, order); !errors.Is(err, client.ErrSessionLost) { // ACKNOWLEDGED without owners
+			if r, err := idle.Submit(ctx, order); !errors.Is(err, client.ErrSessionLost) { // without owners too
 				t.Errorf("a program that has fallen behind since it resumed: %v, %v", r, err)
 			}
 			mustAccept(t, owner, order)
@@ -60,8 +61,8 @@ func TestStaleStateIsRefused(t *testing.T) {
 	}
 }
 
-// A standby that knows only the session's id fences the primary before it submits, and continues at the next number. The
-// primary stays fenced when it repeats its OpenSession.
+// A standby that knows only the session's id fences the primary before it submits, and continues at the next number.
+// The primary stays fenced when it repeats its OpenSession.
 func TestTakeOverFencesForGood(t *testing.T) {
 	for _, version := range []uint32{fsm.SessionOwners, fsm.Version} {
 		t.Run(fmt.Sprint("minimum version ", version), func(t *testing.T) {
@@ -70,7 +71,8 @@ func TestTakeOverFencesForGood(t *testing.T) {
 			c, ctx := g.client(nil), within(t, time.Minute)
 			open := func() *pb.OpenSessionResponse {
 				req := &pb.OpenSessionRequest{Nonce: make([]byte, 16)}
-				resp, err := client.Ask(ctx, c, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
+				resp, err := client.Ask(ctx, c, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession,
+					req)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -82,14 +84,16 @@ func TestTakeOverFencesForGood(t *testing.T) {
 				mustAccept(t, primary, tr)
 			}
 			standby, err := c.TakeOverSession(ctx, client.SessionState{ID: first.GetSession()})
-			if err != nil || standby.State().Next != primary.State().Next || standby.State().Lineage != g.leader().machine.Position().Lineage {
+			if err != nil || standby.State().Next != primary.State().Next ||
+				standby.State().Lineage != g.leader().machine.Position().Lineage {
 				t.Fatalf("the standby has %+v, the primary %+v: %v", standby, primary.State(), err)
 			}
 			if r, err := primary.Submit(ctx, bid(100, 1, 0)); !errors.Is(err, client.ErrTakenOver) {
 				t.Errorf("the primary: %v, %v", r, err)
 			}
 			again := open()
-			if first.GetFenced() || !again.GetFenced() || again.GetReference() != first.GetReference() || again.GetNextSequence() != standby.State().Next {
+			if first.GetFenced() || !again.GetFenced() || again.GetReference() != first.GetReference() ||
+				again.GetNextSequence() != standby.State().Next {
 				t.Errorf("opened as %v, then as %v", first, again)
 			}
 			mustAccept(t, standby, bid(100, 2, 0))
@@ -104,14 +108,19 @@ func TestUpdateMarketKeepsFees(t *testing.T) {
 			t.Parallel()
 			g := startGroup(t, options{replicas: 1, minVersion: version})
 			c, ctx := g.client(nil), within(t, time.Minute)
-			s := openWith(t, c, append(setup(), command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20})...)
-			update := command.Transition{Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees}
+			s := openWith(t, c, append(setup(),
+				command.Transition{Kind: command.UpdateMarket, Market: 1, MakerFee: 10, TakerFee: 20})...)
+			update := command.Transition{
+				Kind: command.UpdateMarket, Market: 1, Status: command.Halted | command.KeepFees,
+			}
 			if r, err := s.Submit(ctx, update); err != nil || r.GetCodeName() != want {
 				t.Fatalf("%v, %v", r, err)
 			}
-			got, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket, &pb.GetMarketRequest{Market: 1})
+			got, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetMarket,
+				&pb.GetMarketRequest{Market: 1})
 			m := got.GetMarket()
-			if halted := m.GetStatus() == pb.MarketStatus_MARKET_STATUS_HALTED; err != nil || m.GetMakerFee() != 10 || m.GetTakerFee() != 20 || halted != (want == "accepted") {
+			if halted := m.GetStatus() == pb.MarketStatus_MARKET_STATUS_HALTED; err != nil || m.GetMakerFee() != 10 ||
+				m.GetTakerFee() != 20 || halted != (want == "accepted") {
 				t.Errorf("%v, %v", m, err)
 			}
 			update.TakerFee = 5

@@ -20,9 +20,11 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// collect runs a watch until it has delivered n messages. It returns when the watch has begun, with a function that waits
-// for them.
-func collect[M any](t *testing.T, n int, watch func(ctx context.Context, ready func(), fn func(*M) error) error) func() []*M {
+// collect runs a watch until it has delivered n messages. It returns when the watch has begun, with a function that
+// waits for them.
+func collect[M any](
+	t *testing.T, n int, watch func(ctx context.Context, ready func(), fn func(*M) error) error,
+) func() []*M {
 	t.Helper()
 	var got []*M
 	ctx, ready, done := within(t, time.Minute), make(chan struct{}), make(chan error, 1)
@@ -47,8 +49,8 @@ func collect[M any](t *testing.T, n int, watch func(ctx context.Context, ready f
 	}
 }
 
-// An order of 10 trades 4, a rollback removes that trade, and the order trades 10. A watcher is told of the rollback, live
-// and resumed, although it was acknowledged. Receipt, watch and list agree about the trade that stays.
+// An order of 10 trades 4, a rollback removes that trade, and the order trades 10. A watcher is told of the rollback,
+// live and resumed, although it was acknowledged. Receipt, watch and list agree about the trade that stays.
 func TestWatchOfFillsReportsARollback(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
@@ -75,14 +77,18 @@ func TestWatchOfFillsReportsARollback(t *testing.T) {
 
 	got := live()
 	voided, rollback := got[0].GetFill(), got[1].GetRollback()
-	if voided.GetBatch() != 2 || voided.GetMakerRemaining() != 6 || rollback.GetNumber() != 1 || rollback.GetToBatch() != 1 {
+	if voided.GetBatch() != 2 || voided.GetMakerRemaining() != 6 || rollback.GetNumber() != 1 ||
+		rollback.GetToBatch() != 1 {
 		t.Errorf("the watch sent %v", got)
 	}
-	if stays.GetMakerClientOrderId() != 71 || stays.GetTakerClientOrderId() != 73 || stays.GetTimeMs() < rollback.GetTimeMs() {
+	if stays.GetMakerClientOrderId() != 71 || stays.GetTakerClientOrderId() != 73 ||
+		stays.GetTimeMs() < rollback.GetTimeMs() {
 		t.Errorf("the receipt has %v", stays)
 	}
-	listed, err := client.Ask(within(t, time.Minute), c, pb.NewMarketServiceClient, pb.MarketServiceClient.ListTrades, &pb.ListTradesRequest{})
-	if all := listed.GetTrades(); err != nil || len(all) != 1 || !proto.Equal(all[0].GetFill(), stays) || !proto.Equal(got[2].GetFill(), stays) {
+	listed, err := client.Ask(within(t, time.Minute), c, pb.NewMarketServiceClient, pb.MarketServiceClient.ListTrades,
+		&pb.ListTradesRequest{})
+	if all := listed.GetTrades(); err != nil || len(all) != 1 || !proto.Equal(all[0].GetFill(), stays) ||
+		!proto.Equal(got[2].GetFill(), stays) {
 		t.Errorf("the receipt has %v, the watch %v, the list %v (%v)", stays, got[2], all, err)
 	}
 	same := func(a, b *pb.WatchFillsResponse) bool { return proto.Equal(a, b) }
@@ -134,8 +140,8 @@ func (s brokenStream) RecvMsg(any) error {
 	return status.Error(codes.Unavailable, "the connection broke")
 }
 
-// One reader's acknowledgement hides a rollback from no other reader: not from one that is in the middle of it, that asks
-// for it by number, or that was reconnecting and had no mark yet.
+// One reader's acknowledgement hides a rollback from no other reader: not from one that is in the middle of it, that
+// asks for it by number, or that was reconnecting and had no mark yet.
 func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
@@ -143,19 +149,24 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	s := openWith(t, c, append(setup(), bid(5, 10, 71))...)
 	g.seal()
 	broken, streams := make(chan struct{}), atomic.Int32{}
-	flaky, err := client.New(client.Config{Endpoints: g.endpoints(), DialOptions: []grpc.DialOption{grpc.WithStreamInterceptor(
-		func(ctx context.Context, d *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-			stream, failed := open(ctx, d, cc, method, opts...)
-			if streams.Add(1) == 1 {
-				stream = brokenStream{stream, broken}
-			}
-			return stream, failed
-		})}})
+	flaky, err := client.New(client.Config{Endpoints: g.endpoints(),
+		DialOptions: []grpc.DialOption{grpc.WithStreamInterceptor(
+			func(
+				ctx context.Context, d *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer,
+				opts ...grpc.CallOption,
+			) (grpc.ClientStream, error) {
+				stream, failed := open(ctx, d, cc, method, opts...)
+				if streams.Add(1) == 1 {
+					stream = brokenStream{stream, broken}
+				}
+				return stream, failed
+			})}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer flaky.Close()
-	reconnected := collect(t, 1, func(ctx context.Context, ready func(), fn func(*pb.WatchRevertedResponse) error) error {
+	t.Cleanup(func() { _ = flaky.Close() })
+	reconnected := collect(t, 1, func(ctx context.Context, ready func(),
+		fn func(*pb.WatchRevertedResponse) error) error {
 		return flaky.WatchReverted(ctx, nil, ready, fn)
 	})
 	mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 1, ClientID: 71})
@@ -177,7 +188,8 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 		return c.WatchRevertedFrom(ctx, 1, ready, fn)
 	})
 	told := map[string]*pb.WatchRevertedResponse{
-		"reconnected": reconnected()[0], "by number": byNumber()[0], "in the middle": entries(t, c, all[1].GetMark(), 1)[0],
+		"reconnected": reconnected()[0], "by number": byNumber()[0],
+		"in the middle": entries(t, c, all[1].GetMark(), 1)[0],
 	}
 	g.rollBack(1)
 	for name, m := range told {
@@ -190,7 +202,8 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	}
 }
 
-// With StopOnRollback no order trades with one whose cancel a rollback has removed, until the program says that it knows.
+// With StopOnRollback no order trades with one whose cancel a rollback has removed, until the program says that it
+// knows.
 func TestStopOnRollback(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, options{replicas: 1, minVersion: fsm.Version})
@@ -199,13 +212,14 @@ func TestStopOnRollback(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
+	t.Cleanup(func() { _ = c.Close() })
 	for i, s := range []*client.Session{openWith(t, c), c.ResumeSession(saved)} {
 		mustAccept(t, s, ask(100, 10, 1))
 		kept := g.seal().Header.Number
 		mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 2, ClientID: 1})
 		g.rollBack(kept)
-		if r, err := s.Submit(within(t, time.Minute), bid(100, 10, 0)); err != nil || r.GetCodeName() != "rollback_unacknowledged" {
+		if r, err := s.Submit(within(t, time.Minute), bid(100, 10, 0)); err != nil ||
+			r.GetCodeName() != "rollback_unacknowledged" {
 			t.Fatalf("session %d, after the rollback: %v, %v", i, r, err)
 		}
 		rollback := uint64(i + 1)

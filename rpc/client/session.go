@@ -49,7 +49,9 @@ type SessionState struct {
 func (c *Client) OpenSession(ctx context.Context, owner string) (*Session, error) {
 	nonce := make([]byte, 16)
 	rand.Read(nonce)
-	req := &pb.OpenSessionRequest{Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback}
+	req := &pb.OpenSessionRequest{
+		Nonce: nonce, Owner: owner, RefuseUsedIdsMs: c.refuseMs(), StopOnRollback: c.cfg.StopOnRollback,
+	}
 	resp, err := ask(ctx, c.write, pb.NewSequencerServiceClient, pb.SequencerServiceClient.OpenSession, req)
 	if err == nil {
 		err = c.checkOptions(resp)
@@ -116,9 +118,9 @@ func (s *Session) advance(subs []byte, n int) {
 // State returns the state that ResumeSession needs.
 func (s *Session) State() SessionState { return s.state }
 
-// AcknowledgeRollback lets a session with Config.StopOnRollback continue. Call it when all submissions have their receipts,
-// and the program has taken the rollbacks up to this number into account (see Client.WatchRevertedFrom). It fails if a
-// later rollback has stopped the session.
+// AcknowledgeRollback lets a session with Config.StopOnRollback continue. Call it when all submissions have their
+// receipts, and the program has taken the rollbacks up to this number into account (see Client.WatchRevertedFrom). It
+// fails if a later rollback has stopped the session.
 func (s *Session) AcknowledgeRollback(ctx context.Context, rollback uint64) error {
 	if len(s.unsettled) > 0 { // it could run afterwards
 		return fmt.Errorf("acknowledge rollback %d: %w", rollback, &UnsettledError{Sequence: s.state.Next})
@@ -134,7 +136,8 @@ func (s *Session) AcknowledgeRollback(ctx context.Context, rollback uint64) erro
 	return withAction(fmt.Sprintf("acknowledge rollback %d", rollback), err)
 }
 
-// Close closes the session in the cluster. It leaves open a session that it could not resume, which another program may use.
+// Close closes the session in the cluster. It leaves open a session that it could not resume, which another program may
+// use.
 func (s *Session) Close(ctx context.Context) error {
 	if s.stale != nil {
 		return fmt.Errorf("close session %d: %w", s.state.ID, s.stale)

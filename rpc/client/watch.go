@@ -38,7 +38,9 @@ func (c *Client) WatchTrades(
 
 // WatchFills is WatchTrades without the rollbacks. A program that stores or sums up fills needs them, and uses
 // WatchTrades.
-func (c *Client) WatchFills(ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.FillMark, *pb.Fill) error) error {
+func (c *Client) WatchFills(
+	ctx context.Context, account uint64, after *pb.FillMark, ready func(), fn func(*pb.FillMark, *pb.Fill) error,
+) error {
 	return c.WatchTrades(ctx, account, after, ready, func(m *pb.WatchFillsResponse) error {
 		if m.GetFill() == nil {
 			return nil
@@ -72,8 +74,8 @@ func (c *Client) WatchReverted(ctx context.Context, after *pb.RevertedMark, read
 	return c.watchReverted(ctx, after, 0, ready, fn)
 }
 
-// WatchRevertedFrom is WatchReverted for a reader without a mark. It begins no later than at a rollback, even if that is
-// acknowledged.
+// WatchRevertedFrom is WatchReverted for a reader without a mark. It begins no later than at a rollback, even if that
+// is acknowledged.
 func (c *Client) WatchRevertedFrom(
 	ctx context.Context, rollback uint64, ready func(), fn func(*pb.WatchRevertedResponse) error,
 ) error {

@@ -141,7 +141,8 @@ func selectTrades(runs []feed.Run, lineage [16]byte, market uint32, account uint
 				if !wanted {
 					continue
 				}
-				if !yield(&pb.Trade{Mark: at.proto(lineage), TimeMs: run.TimeMs, Fill: wire.FillProto(f, run.Batch, run.TimeMs)}) {
+				fill := wire.FillProto(f, run.Batch, run.TimeMs)
+				if !yield(&pb.Trade{Mark: at.proto(lineage), TimeMs: run.TimeMs, Fill: fill}) {
 					return
 				}
 			}

@@ -52,7 +52,9 @@ func (q *sequencerService) OpenSession(ctx context.Context, req *pb.OpenSessionR
 		owner = c.who // the certificate's identity overrides the request's
 	}
 	open := command.SessionOpen{Nonce: [16]byte(req.GetNonce()), Owner: owner, TimeMs: q.cfg.Cluster.TimeMs()}
-	if err := cmp.Or(q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopVersion(req.GetStopOnRollback())); err != nil {
+	if err := cmp.Or(
+		q.checkRefusalVersion(req.GetRefuseUsedIdsMs()), q.checkStopVersion(req.GetStopOnRollback()),
+	); err != nil {
 		return nil, err
 	}
 	body := fsm.RefuseUsed(open.Append(nil), req.GetRefuseUsedIdsMs())
@@ -96,11 +98,12 @@ func (s *Server) sessionInfo(reference uint64) (info session.Info, at fsm.Positi
 	return info, at, err
 }
 
-// checkStopVersion refuses to stop or continue a session while a replica could still be too old to read that in the log.
+// checkStopVersion refuses to stop or continue a session while a replica could still be too old to read that in the
+// log.
 func (q *sequencerService) checkStopVersion(wanted bool) error {
 	if v := q.cfg.Machine.Status().MinVersion; wanted && v < fsm.Cores {
-		return fail(wire.ReasonRefused,
-			"sessions stop on a rollback from the minimum version %d on, and the cluster's is %d; see `holdfast upgrade`", fsm.Cores, v)
+		return fail(wire.ReasonRefused, "sessions stop on a rollback from the minimum version %d on, "+
+			"and the cluster's is %d; see `holdfast upgrade`", fsm.Cores, v)
 	}
 	return nil
 }
@@ -164,12 +167,13 @@ func (q *sequencerService) ResumeSession(ctx context.Context, req *pb.ResumeSess
 	}, nil
 }
 
-// checkNextSequence refuses a caller with stale state before it fences the session's owner. The acknowledged sequence only
-// rises, so a refusal is right even if this replica is behind.
+// checkNextSequence refuses a caller with stale state before it fences the session's owner. The acknowledged sequence
+// only rises, so a refusal is right even if this replica is behind.
 func (q *sequencerService) checkNextSequence(req *pb.ResumeSessionRequest) error {
 	info, _, _ := q.sessionInfo(req.GetSession()) // an unknown session is refused later
 	if next := req.GetNextSequence(); next != 0 && next <= info.Low {
-		return fail(wire.ReasonStaleSequence, "session %d has acknowledged sequence %d; its next sequence is %d", info.ID, next, info.Next)
+		return fail(wire.ReasonStaleSequence, "session %d has acknowledged sequence %d; its next sequence is %d",
+			info.ID, next, info.Next)
 	}
 	return nil
 }

@@ -29,7 +29,8 @@ func drawReceipt(t *rapid.T) session.Receipt {
 			Maker: n.Draw(t, "maker"), Taker: n.Draw(t, "taker"), MakerAccount: n.Draw(t, "a"), TakerAccount: n.Draw(t, "b"),
 			Market: rapid.Uint32().Draw(t, "market"), Price: n.Draw(t, "price"), Size: n.Draw(t, "size"), Quote: n.Draw(t, "quote"),
 			MakerFee: n.Draw(t, "maker fee"), TakerFee: n.Draw(t, "taker fee"), TakerSide: command.Side(rapid.Uint8Range(0, 1).Draw(t, "side")),
-			MakerClientID: n.Draw(t, "maker id"), TakerClientID: n.Draw(t, "taker id"), MakerRemaining: n.Draw(t, "rests"),
+			MakerClientID: n.Draw(t, "maker id"), TakerClientID: n.Draw(t, "taker id"),
+			MakerRemaining: n.Draw(t, "rests"),
 		})
 	}
 	cause := rapid.Map(rapid.Uint8Max(7), func(c uint8) state.Cause { return state.Cause(c) })
@@ -37,8 +38,9 @@ func drawReceipt(t *rapid.T) session.Receipt {
 	r.Dropped, r.DropCause = n.Draw(t, "dropped"), cause.Draw(t, "drop cause")
 	for range rapid.IntRange(0, 3).Draw(t, "reductions") {
 		r.Reductions = append(r.Reductions, state.Reduction{
-			Order: n.Draw(t, "order"), Account: n.Draw(t, "account"), ClientID: n.Draw(t, "id"), Price: n.Draw(t, "price"),
-			Size: n.Draw(t, "size"), Remaining: n.Draw(t, "rests"), Market: rapid.Uint32().Draw(t, "market"),
+			Order: n.Draw(t, "order"), Account: n.Draw(t, "account"), ClientID: n.Draw(t, "id"),
+			Price: n.Draw(t, "price"),
+			Size:  n.Draw(t, "size"), Remaining: n.Draw(t, "rests"), Market: rapid.Uint32().Draw(t, "market"),
 			Side: command.Side(rapid.Uint8Max(1).Draw(t, "side")), Cause: cause.Draw(t, "cause"),
 		})
 	}
@@ -81,7 +83,8 @@ func TestWatchedFillAgainstGeneratedCode(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := markFill(&e, i); !bytes.Equal(*got.response, want) || got.mark != m || got.maker != f.MakerAccount || got.taker != f.TakerAccount {
+			if got := markFill(&e, i); !bytes.Equal(*got.response, want) || got.mark != m ||
+				got.maker != f.MakerAccount || got.taker != f.TakerAccount {
 				t.Fatalf("encoded\n%x, the generated code\n%x", *got.response, want)
 			}
 		}

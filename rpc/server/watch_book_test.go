@@ -572,8 +572,8 @@ func TestABookIsCopiedWhileItChanges(t *testing.T) {
 	})
 }
 
-// A watcher that resumes from before a rollback is told of it, even by a replica that had no copy of the book at the time,
-// or that knows the rollback only from a snapshot. Other watchers get a plain snapshot.
+// A watcher that resumes from before a rollback is told of it, even by a replica that had no copy of the book at the
+// time, or that knows the rollback only from a snapshot. Other watchers get a plain snapshot.
 func TestAResumedBookReportsARollback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newReplicaPair(t.Context(), t)

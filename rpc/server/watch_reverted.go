@@ -118,7 +118,9 @@ func (q *sequencerService) sendReverted(
 		if at <= offset {
 			return nil
 		}
-		m.Mark = &pb.RevertedMark{Lineage: lineage[:], Rollback: r.Record.Number, Offset: at - 1, More: at <= head.GetEntries()}
+		m.Mark = &pb.RevertedMark{
+			Lineage: lineage[:], Rollback: r.Record.Number, Offset: at - 1, More: at <= head.GetEntries(),
+		}
 		return stream.Send(m)
 	}
 	if err := send(&pb.WatchRevertedResponse{Entry: &pb.WatchRevertedResponse_Rollback{Rollback: head}}); err != nil {

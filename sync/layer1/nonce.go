@@ -139,6 +139,6 @@ func explainNonce(cur *cursor.Cursor, kind cursor.Kind, refusal error) error {
 	if !ok || a.Status == cursor.StatusPending || !errors.Is(refusal, cursor.ErrNonceOpen) {
 		return refusal
 	}
-	return fmt.Errorf("anchoring waits until L1 finalizes block %d, because until then a reorg could bring back batches "+
-		"that were rolled back; it continues by itself afterwards (%w)", a.Block.Number, refusal)
+	return fmt.Errorf("anchoring waits until L1 finalizes block %d, because until then a reorg could bring back "+
+		"batches that were rolled back; it continues by itself afterwards (%w)", a.Block.Number, refusal)
 }

@@ -155,8 +155,8 @@ type OpenSessionRequest struct {
 	// first order. Needs minimum version 2.
 	RefuseUsedIdsMs int64 `protobuf:"varint,3,opt,name=refuse_used_ids_ms,json=refuseUsedIdsMs,proto3" json:"refuse_used_ids_ms,omitempty"`
 	// Stops the session whenever a rollback removes one of its submissions, so that none runs on a state that the client
-	// has not seen. The cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client calls
-	// AcknowledgeReverted with the session. Needs minimum version 3.
+	// has not seen. The cluster then rejects its submissions with rollback_unacknowledged (code 35), until the client
+	// calls AcknowledgeReverted with the session. Needs minimum version 3.
 	StopOnRollback bool `protobuf:"varint,4,opt,name=stop_on_rollback,json=stopOnRollback,proto3" json:"stop_on_rollback,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1307,8 +1307,8 @@ func (x *FillMark) GetOffset() uint32 {
 	return 0
 }
 
-// WatchFillsResponse is one fill, a rollback, or only a mark from which the client can resume. The first mark says where
-// the watch begins. Later marks that come alone show progress past the fills of other accounts.
+// WatchFillsResponse is one fill, a rollback, or only a mark from which the client can resume. The first mark says
+// where the watch begins. Later marks that come alone show progress past the fills of other accounts.
 type WatchFillsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Position in the stream; to resume, pass the last mark as after.
@@ -2386,8 +2386,8 @@ type AcknowledgeRevertedRequest struct {
 	// The newest rollback that the client has read to its end; this acknowledges all earlier ones too.
 	Rollback uint64 `protobuf:"varint,1,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	// A session with stop_on_rollback, by its id or reference. If set, the call lets that session continue, and drops no
-	// entries. It is refused if a later rollback has stopped the session. Wait for the receipts of all submissions in flight
-	// first: one that arrives after this call is executed.
+	// entries. It is refused if a later rollback has stopped the session. Wait for the receipts of all submissions in
+	// flight first: one that arrives after this call is executed.
 	Session       uint64 `protobuf:"varint,2,opt,name=session,proto3" json:"session,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

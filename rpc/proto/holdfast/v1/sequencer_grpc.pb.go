@@ -40,8 +40,8 @@ const (
 // SequencerService accepts transitions and reports their results. Any replica accepts any call; a follower forwards writes
 // to the leader, and the reply names the leader.
 type SequencerServiceClient interface {
-	// OpenSession opens a session. Repeating a call with the same nonce returns the same session and the same reference, so
-	// a client that was fenced stays fenced.
+	// OpenSession opens a session. Repeating a call with the same nonce returns the same session and the same reference,
+	// so a client that was fenced stays fenced.
 	OpenSession(ctx context.Context, in *OpenSessionRequest, opts ...grpc.CallOption) (*OpenSessionResponse, error)
 	// ResumeSession takes over an open session and fences off its previous owner: from then on, requests with an earlier
 	// reference get FENCED. The reply names the session's next sequence.
@@ -72,8 +72,8 @@ type SequencerServiceClient interface {
 	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
 	// keeps them until a client acknowledges them. After that a reader still gets the rollback itself.
 	WatchReverted(ctx context.Context, in *WatchRevertedRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRevertedResponse], error)
-	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a session
-	// it lets that session continue instead.
+	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a
+	// session it lets that session continue instead.
 	AcknowledgeReverted(ctx context.Context, in *AcknowledgeRevertedRequest, opts ...grpc.CallOption) (*AcknowledgeRevertedResponse, error)
 }
 
@@ -254,8 +254,8 @@ func (c *sequencerServiceClient) AcknowledgeReverted(ctx context.Context, in *Ac
 // SequencerService accepts transitions and reports their results. Any replica accepts any call; a follower forwards writes
 // to the leader, and the reply names the leader.
 type SequencerServiceServer interface {
-	// OpenSession opens a session. Repeating a call with the same nonce returns the same session and the same reference, so
-	// a client that was fenced stays fenced.
+	// OpenSession opens a session. Repeating a call with the same nonce returns the same session and the same reference,
+	// so a client that was fenced stays fenced.
 	OpenSession(context.Context, *OpenSessionRequest) (*OpenSessionResponse, error)
 	// ResumeSession takes over an open session and fences off its previous owner: from then on, requests with an earlier
 	// reference get FENCED. The reply names the session's next sequence.
@@ -286,8 +286,8 @@ type SequencerServiceServer interface {
 	// WatchReverted streams the submissions and transitions that rollbacks removed. Every replica has the same entries, and
 	// keeps them until a client acknowledges them. After that a reader still gets the rollback itself.
 	WatchReverted(*WatchRevertedRequest, grpc.ServerStreamingServer[WatchRevertedResponse]) error
-	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a session
-	// it lets that session continue instead.
+	// AcknowledgeReverted confirms that the client has read a rollback's entries, so the cluster drops them. With a
+	// session it lets that session continue instead.
 	AcknowledgeReverted(context.Context, *AcknowledgeRevertedRequest) (*AcknowledgeRevertedResponse, error)
 	mustEmbedUnimplementedSequencerServiceServer()
 }

@@ -1694,7 +1694,8 @@ func (x *CreateMarket) GetStatus() MarketStatus {
 	return MarketStatus_MARKET_STATUS_UNSPECIFIED
 }
 
-// UpdateMarket sets a market's fees and status. A fee that is left out is 0, so use keep_fees to change only the status.
+// UpdateMarket sets a market's fees and status. A fee that is left out is 0, so use keep_fees to change only the
+// status.
 type UpdateMarket struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The market.
