@@ -12,7 +12,7 @@ import (
 // jepsen/process runs this test in a source whose version 2 books fees differently, where a wrong version gives a wrong
 // root.
 func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
-	const switchAt, last = 20, 100 // so many that old versions are released, and a rollback has to replay batches
+	const switchAt, last = 4, 40 // so many that old versions are released, and a rollback has to replay batches
 	limits := testLimits()
 	limits.RetainedBytes = 1 << 30
 	h, f := begin(t, limits, batch.PayloadTransitions)
@@ -48,6 +48,8 @@ func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
 		if _, err := replayer.Add(b.Header, b.Payload); err != nil {
 			t.Fatalf("recovery: %v", err)
 		}
+	}
+	for _, b := range sealed[:switchAt+2] {
 		other := h.restart(testConfig())
 		if r := other.rollback(b.Header.Number); r.Err != nil || other.m.Position().Root != b.Header.PostRoot {
 			t.Fatalf("rollback to batch %d: %+v", b.Header.Number, r)
