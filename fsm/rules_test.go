@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// Invariant 13: every path that executes a batch again does so under the batch's own program version. The upgrade test of
-// jepsen/process runs this test in a source whose version 2 books fees differently, where a wrong version gives a wrong
-// root.
+// Invariant 13: every path that executes a batch again does so under the batch's own program version. The upgrade test
+// of jepsen/process runs this test in a source whose version 2 books fees differently, where a wrong version gives a
+// wrong root.
 func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
 	const switchAt, last = 4, 40 // so many that old versions are released, and a rollback has to replay batches
 	limits := testLimits()

@@ -18,8 +18,8 @@ import (
 
 // bbolt maps its file into memory and trusts its content. If the file is shorter than its meta pages say, the process ends
 // with SIGBUS. If a page number leads outside the file, it ends with SIGSEGV, and if a page has the wrong kind or keys
-// are out of order, with a panic. So this file checks length and structure before bbolt opens the file. The layout is that
-// of bbolt's file format 2, in the machine's own byte order.
+// are out of order, with a panic. So this file checks length and structure before bbolt opens the file. The layout is
+// that of bbolt's file format 2, in the machine's own byte order.
 
 const (
 	boltMagic      = 0xED0CDAED
@@ -171,8 +171,8 @@ type boltWalk struct {
 }
 
 // checkPages refuses a file in which bbolt would follow a page number outside the file, take a page of another kind for a
-// page of its tree, read beyond the end of a page, or find keys out of order. It does not check values: each record of the
-// log has its own checksum.
+// page of its tree, read beyond the end of a page, or find keys out of order. It does not check values: each record of
+// the log has its own checksum.
 func checkPages(r io.ReaderAt, meta boltMeta) error {
 	w := &boltWalk{r: r, meta: meta, seen: make([]uint64, meta.pages/64+1)}
 	if err := w.page(meta.root, 0); err != nil {

@@ -91,7 +91,8 @@ func TestDamagedKeysDoNotReachTheStore(t *testing.T) {
 	path := filepath.Join(t.TempDir(), stableFile)
 	for _, change := range []int{-2, -1, 1, 200} {
 		for _, index := range []int{501, 1008, 2990} {
-			key, other := binary.BigEndian.AppendUint64(nil, uint64(index)), binary.BigEndian.AppendUint64(nil, uint64(index+change))
+			key := binary.BigEndian.AppendUint64(nil, uint64(index))
+			other := binary.BigEndian.AppendUint64(nil, uint64(index+change))
 			// A record follows its key, and begins as a MessagePack map of six fields.
 			b := bytes.ReplaceAll(good, append(key, 0x86), append(other, 0x86))
 			if err := os.WriteFile(path, b, 0o600); err != nil {

@@ -29,7 +29,8 @@ func TestKindIsMalformedBeforeItsVersion(t *testing.T) {
 	payload := []command.Transition{{Kind: command.RegisterAsset, Asset: 1}}
 	for v, want := range []Code{Malformed, Malformed, Accepted, Accepted} {
 		var r Receipt
-		if out := Rules(v).Apply(NewNative(1), &payload[0], &r, nil); r.Code != want || (len(out) == 1) != (want == Accepted) {
+		out := Rules(v).Apply(NewNative(1), &payload[0], &r, nil)
+		if r.Code != want || (len(out) == 1) != (want == Accepted) {
 			t.Errorf("version %d applies it as %v with %v, want %v", v, out, r.Code, want)
 		}
 		got := Accepted

@@ -2,8 +2,8 @@
 
 package process_test
 
-// The next build differs from this one in its version numbers and in one rule: program version 2 credits fees to another
-// account. No receipt shows that, so the models still judge the load, but every root after a trade does.
+// The next build differs from this one in its version numbers and in one rule: program version 2 credits fees to
+// another account. No receipt shows that, so the models still judge the load, but every root after a trade does.
 
 import (
 	"encoding/hex"
@@ -21,9 +21,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
-// nextBuild builds this source as the release after it: the state machine and the program have the next version, and the
-// guest of the version before is kept next to the new one. It also runs the state machine's test of the paths that execute
-// a batch again, because only this source has two sets of rules.
+// nextBuild builds this source as the release after it: the state machine and the program have the next version, and
+// the guest of the version before is kept next to the new one. It also runs the state machine's test of the paths that
+// execute a batch again, because only this source has two sets of rules.
 func nextBuild(t *testing.T) string {
 	t.Helper()
 	src := t.TempDir()
@@ -175,8 +175,8 @@ func (c *cluster) checkVersions() {
 	}
 }
 
-// checkRuleChanged replays the batches on L1 under the rules of version 1. That must give their roots up to the first fee
-// of version 2, and another root there.
+// checkRuleChanged replays the batches on L1 under the rules of version 1. That must give their roots up to the first
+// fee of version 2, and another root there.
 func (c *cluster) checkRuleChanged() {
 	c.t.Helper()
 	records := tree.New(tree.Options{})

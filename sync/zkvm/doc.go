@@ -29,26 +29,28 @@
 //
 // # Released programs
 //
-// A version is released once its manifests name a commit. Its files never change after that: contracts hold its key, and
-// even a new comment line in a package that the guest links, or another patch release of Go, would give another key.
+// A version is released once its manifests name a commit. Its files never change after that: contracts hold its key,
+// and even a new comment line in a package that the guest links, or another patch release of Go, would give another
+// key.
 //
 //   - `go generate ./sync/zkvm` builds the newest version only while it is unreleased.
 //   - TestReleasedProgramsArePinned holds the hashes, the id and the key of each released version.
-//   - `go run ./sync/zkvm/build reproduce` builds each one again, from the commit and with the Go version in its manifest.
+//   - `go run ./sync/zkvm/build reproduce` builds each one again, from the commit and with the Go version in its
+//     manifest.
 //   - Today's source must give the same results as every committed program, and refuse the same batches. Tests compare
 //     them on recorded and generated order flows (sp1_test.go) and on random transitions, valid and invalid
 //     (fsm/state/internal/flow).
 //
-// So fsm/state, fsm/tree, fsm/batch, fsm/command and the guest may be edited freely while results stay the same. Such an
-// edit reaches provers with the next version. Other results need a new version.
+// So fsm/state, fsm/tree, fsm/batch, fsm/command and the guest may be edited freely while results stay the same. Such
+// an edit reaches provers with the next version. Other results need a new version.
 //
 // # Adding a program version
 //
 //  1. Raise guest.ProgramVersion, and fsm.Version unless that is still unreleased, so that older builds stop at the
 //     activation.
 //  2. Change the rules for the new version only (fsm/state, "Adding a kind or changing a rule").
-//  3. Run `make prover`, because only SP1 derives the key, and `go generate ./sync/zkvm`. Until the release, repeat this
-//     after each change to the guest's packages.
+//  3. Run `make prover`, because only SP1 derives the key, and `go generate ./sync/zkvm`. Until the release, repeat
+//     this after each change to the guest's packages.
 //  4. To release it, add "commit" to both manifests, with the full hash of a commit on the main branch that has these
 //     programs, and add a row to TestReleasedProgramsArePinned.
 //

@@ -34,7 +34,8 @@ type ledger struct {
 }
 
 func newLedger(kind batch.PayloadKind) *ledger {
-	l := &ledger{tree: tree.New(tree.Options{}), kind: kind, program: guest.ProgramVersion, batches: []*fsm.SealedBatch{nil}}
+	l := &ledger{tree: tree.New(tree.Options{}), kind: kind, batches: []*fsm.SealedBatch{nil}}
+	l.program = guest.ProgramVersion
 	l.store = state.NewTreeStore(l.tree, state.NewMapIndex())
 	v, _ := l.tree.Seal()
 	l.versions = []tree.Version{v}

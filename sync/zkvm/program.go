@@ -56,7 +56,8 @@ type Manifest struct {
 	ID  string `json:"id,omitempty"`  // of the wasm module: see ID
 	Key string `json:"key,omitempty"` // of the executable for SP1: see SP1Key
 
-	// Commit is the Git commit whose source gives these bytes with GoVersion. It is empty until the version is released.
+	// Commit is the Git commit whose source gives these bytes with GoVersion. It is empty until the version is
+	// released.
 	Commit string `json:"commit,omitempty"`
 }
 

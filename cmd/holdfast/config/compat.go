@@ -5,8 +5,8 @@ package config
 //
 //   - A form that only 0.1.0 accepted has its old meaning.
 //   - A form that both accepted has the meaning of 0.2.0, but paths and URLs keep their typographic characters.
-//   - If a path does not exist and a release read it as one that does, that one is used. Otherwise a replica would begin
-//     an empty history next to its data.
+//   - If a path does not exist and a release read it as one that does, that one is used. Otherwise a replica would
+//     begin an empty history next to its data.
 //
 // Each of these cases gives a warning. A warning never repeats a text, which may be a secret.
 
@@ -79,7 +79,7 @@ func (d *decoder) tolerate(from int, n ast.Node, v reflect.Value, path string) {
 	d.faults = d.faults[:from]
 	problem := "is read as in release 0.1.0: write the plain value, without a tag, an anchor, an alias or a comment"
 	if isNumber(v) {
-		problem = fmt.Sprintf("is read as %v, as in release 0.1.0: write the whole number that you mean, in plain digits", v)
+		problem = fmt.Sprintf("is read as %v, as in release 0.1.0: write the number that you mean in plain digits", v)
 	}
 	d.warn(d.at(n, path, problem))
 	if v.Kind() == reflect.String {
@@ -91,7 +91,8 @@ func (d *decoder) tolerate(from int, n ast.Node, v reflect.Value, path string) {
 func (d *decoder) reconcile(n ast.Node, v reflect.Value, path string) {
 	if v.Kind() != reflect.String {
 		if old, ok := firstReading(n, v, path); ok && !old.Equal(v) {
-			d.warn(d.at(n, path, fmt.Sprintf("is %v, which release 0.1.0 read as %v: write it in plain digits", v, old)))
+			problem := fmt.Sprintf("is %v, which release 0.1.0 read as %v: write it in plain digits", v, old)
+			d.warn(d.at(n, path, problem))
 		}
 		return
 	}
@@ -114,7 +115,8 @@ func (d *decoder) reconcileText(n ast.Node, v reflect.Value, path string) {
 	text := v.String()
 	d.texts[path] = text
 	plain, visible := plainPunctuation.Replace(text), strings.ReplaceAll(text, "\u200b", "")
-	free := namesFile(path, text) || strings.Contains(text, "://") && plain != visible || strings.HasSuffix(path, ".env")
+	inURL := strings.Contains(text, "://") && plain != visible
+	free := namesFile(path, text) || inURL || strings.HasSuffix(path, ".env")
 	switch typed, known := d.typed[path]; {
 	case !d.inFile: // no release changed these characters in an override
 	case plain != text && !free: // a name, an address or a choice, or a URL with an invisible space: invalid as typed
@@ -161,7 +163,8 @@ func (d *decoder) exists(value string) bool {
 // warnOfTipCap warns if a configuration chooses a cap for fees and leaves tips a lower one, which 0.1.0 did not have.
 func (d *decoder) warnOfTipCap() {
 	l1 := &d.config.L1
-	if d.config.Anchoring() && d.given["l1.max_fee_gwei"] && !d.given["l1.max_tip_gwei"] && l1.MaxFeeGwei > l1.MaxTipGwei {
+	onlyFee := d.given["l1.max_fee_gwei"] && !d.given["l1.max_tip_gwei"]
+	if d.config.Anchoring() && onlyFee && l1.MaxFeeGwei > l1.MaxTipGwei {
 		d.warn(Fault{Path: "l1.max_tip_gwei", Problem: fmt.Sprintf(
 			"is not set, so tips are capped at %d gwei; in release 0.1.0 only l1.max_fee_gwei (%d) capped them: set it",
 			l1.MaxTipGwei, l1.MaxFeeGwei)})

@@ -14,7 +14,8 @@
 //
 //   - Show the whole error of [Load]. It is a [*FaultsError] with all faults at once, each with the path of its key. Unknown keys
 //     are faults.
-//   - Show the warnings ([Sources.Warn]): unknown HOLDFAST_ variables, retired keys, and forms that releases read differently.
+//   - Show the warnings ([Sources.Warn]): unknown HOLDFAST_ variables, retired keys, and forms that releases read
+//     differently.
 //   - Call [Config.Validate] on a configuration that was built or changed in code.
 //   - Show people only [Config.Masked] or [Config.YAML], which hide the access keys in URLs.
 //

@@ -1,7 +1,7 @@
 package config
 
-// Word processors and web pages put typographic quotes and spaces in place of those that YAML knows. Around a value they
-// are read as plain ones. Inside a value they may be part of a name on the disk, so they stay.
+// Word processors and web pages put typographic quotes and spaces in place of those that YAML knows. Around a value
+// they are read as plain ones. Inside a value they may be part of a name on the disk, so they stay.
 
 import (
 	"fmt"
@@ -10,7 +10,8 @@ import (
 )
 
 var plainPunctuation = strings.NewReplacer(
-	"\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u2018", "'", "\u2019", "'", "\u00a0", " ", "\u202f", " ", "\u200b", "")
+	"\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u2018", "'", "\u2019", "'",
+	"\u00a0", " ", "\u202f", " ", "\u200b", "")
 
 const (
 	anySpace  = `[ \t\x{a0}\x{202f}\x{200b}]`
@@ -25,8 +26,8 @@ var beforeScalar = regexp.MustCompile(
 // The forms of a scalar outside brackets, and inside them.
 var blockScalars, flowScalars = scalarForms(`$`), scalarForms(`$|[,\]}]`)
 
-// scalarForms returns the forms of a scalar that is followed by a colon, a comment or an end. Their groups are the opening
-// quote, the content, the closing quote, and the colon of a key. The last form matches any text.
+// scalarForms returns the forms of a scalar that is followed by a colon, a comment or an end. Their groups are the
+// opening quote, the content, the closing quote, and the colon of a key. The last form matches any text.
 func scalarForms(end string) (forms []*regexp.Regexp) {
 	const comment = `[ \t]` + anySpace + `*#|` + anySpace + `#(?:` + anySpace + `|$)`
 	for _, form := range []struct{ scalar, colon string }{
@@ -42,8 +43,8 @@ func scalarForms(end string) (forms []*regexp.Regexp) {
 	return forms
 }
 
-// plainSyntax replaces the typographic characters of a YAML text that are not inside a value. It also returns the number
-// of the first line that changed, or 0.
+// plainSyntax replaces the typographic characters of a YAML text that are not inside a value. It also returns the
+// number of the first line that changed, or 0.
 func plainSyntax(text string) (plain string, changed int) {
 	if plainPunctuation.Replace(text) == text {
 		return text, 0

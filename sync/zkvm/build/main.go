@@ -120,7 +120,8 @@ func describe(ctx context.Context, program []byte, version uint32) (zkvm.Manifes
 	}
 	id := sha256.Sum256(program)
 	return zkvm.Manifest{
-		SHA256: hex.EncodeToString(id[:]), Bytes: len(program), GoVersion: strings.TrimSpace(goVersion), Version: version,
+		SHA256: hex.EncodeToString(id[:]), Bytes: len(program),
+		GoVersion: strings.TrimSpace(goVersion), Version: version,
 	}, nil
 }
 
@@ -174,7 +175,8 @@ func goCommand(ctx context.Context, t target, args ...string) (string, error) {
 	if t.goroot != "" {
 		bin := filepath.Join(t.goroot, "bin")
 		name = filepath.Join(bin, "go")
-		env = append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+		env = append(env, "GOROOT="+t.goroot, "GOTOOLCHAIN=local")
+		env = append(env, "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	}
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Env = env

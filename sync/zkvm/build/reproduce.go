@@ -50,7 +50,8 @@ func reproduce(ctx context.Context, m zkvm.Manifest, stdout io.Writer) (err erro
 	if err != nil {
 		return fmt.Errorf("get %s: %w", m.GoVersion, err)
 	}
-	// The generator writes under its working directory. At the top of the source no committed file can pass for its output.
+	// The generator writes under its working directory. At the top of the source no committed file can pass for its
+	// output.
 	if _, err = goCommand(ctx, toolchain, "-C", source, "run", "./sync/zkvm/build"); err != nil {
 		return err
 	}
@@ -81,7 +82,8 @@ func exportCommit(ctx context.Context, commit, dir string) error {
 	if err != nil {
 		return err
 	}
-	archive, err := output(exec.CommandContext(ctx, "git", "-C", strings.TrimSpace(top), "archive", "--format=zip", commit))
+	top = strings.TrimSpace(top)
+	archive, err := output(exec.CommandContext(ctx, "git", "-C", top, "archive", "--format=zip", commit))
 	if err != nil {
 		return err
 	}

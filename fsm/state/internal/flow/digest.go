@@ -23,7 +23,7 @@ func Digest(seed uint64, transitions, every int) ([32]byte, error) {
 	)
 	for i := range transitions {
 		in := f.Next()
-		norm = state.Apply(s, &in, &r, norm[:0])
+		norm = state.Version1.Apply(s, &in, &r, norm[:0])
 		if err := s.Err(); err != nil {
 			return [32]byte{}, fmt.Errorf("transition %d: %w", i, err)
 		}

@@ -19,8 +19,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/rv64im"
 )
 
-// Today's source agrees with every committed program on random transitions. What the source accepts, the program accepts
-// with the same result, so no rule was loosened. What the source rejects, the program refuses, so none was tightened.
+// Today's source agrees with every committed program on random transitions. What the source accepts, the program
+// accepts with the same result, so no rule was loosened. What the source rejects, the program refuses, so none was
+// tightened.
 func TestSourceAgreesWithEveryProgram(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs each program some hundred times")
