@@ -8,12 +8,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// Every replica compares a core's attestation with its own checksums of the batch, so all must know the checksums of the
-// same batches. From the minimum version Cores on they are in snapshots and digests.
+// Every replica compares a core's attestation with its own checksums of the batch, so all must know the checksums of
+// the same batches. From the minimum version Cores on they are in snapshots and digests.
 //
-// Below that version a replica knows the checksums of the batches that it sealed itself, but not of those that came in a
-// snapshot. Only those of the newest batch are always known, because a restore and a rollback both pass through its state.
-// So the activation keeps these and drops the others. An attestation covers earlier batches, so none is left out.
+// Below that version a replica knows the checksums of the batches that it sealed itself, but not of those that came in
+// a snapshot. Only those of the newest batch are always known, because a restore and a rollback both pass through its
+// state. So the activation keeps these and drops the others. An attestation covers earlier batches, so none is left
+// out.
 
 // Attestation is the result of a cursor.Attested event.
 type Attestation struct {

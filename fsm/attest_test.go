@@ -2,7 +2,9 @@ package fsm_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"testing"
 
@@ -43,6 +45,7 @@ func TestAttestationsAreComparedAfterASnapshot(t *testing.T) {
 	first, second := h.attestable(f), h.attestable(f)
 	h.trade(f, 1, 5) // the open batch must not count
 	h = h.restart(testConfig())
+	var none state.Checksums
 	for name, c := range map[string]struct {
 		change func(*cursor.Attested)
 		equal  bool
@@ -51,7 +54,7 @@ func TestAttestationsAreComparedAfterASnapshot(t *testing.T) {
 		"other funds":            {func(e *cursor.Attested) { e.Stated.Funds++ }, false},
 		"funds of 0":             {func(e *cursor.Attested) { e.Stated.Funds = 0 }, false},
 		"no funds":               {func(e *cursor.Attested) { e.Stated.Funds, e.OrdersOnly = 0, true }, true},
-		"no funds, other orders": {func(e *cursor.Attested) { e.Stated, e.OrdersOnly = state.Checksums{}, true }, false},
+		"no funds, other orders": {func(e *cursor.Attested) { e.Stated, e.OrdersOnly = none, true }, false},
 	} {
 		e := first
 		e.Core = "standby"
@@ -65,7 +68,8 @@ func TestAttestationsAreComparedAfterASnapshot(t *testing.T) {
 			t.Errorf("batch %d: %+v, heads %+v", e.Batch, got, h.m.Status().Heads)
 		}
 	}
-	if restored := h.restart(testConfig()).m.Cursor(); restored.Digest() != h.m.Cursor().Digest() || restored.Heads().Attested != 2 {
+	restored := h.restart(testConfig()).m.Cursor()
+	if restored.Digest() != h.m.Cursor().Digest() || restored.Heads().Attested != 2 {
 		t.Errorf("restored heads %+v", restored.Heads())
 	}
 }
@@ -132,7 +136,8 @@ func TestBatchesSealedBeforeTheActivation(t *testing.T) {
 	f := h.begin(batch.PayloadTransitions)
 	first, second, newest := h.attestable(f), h.attestable(f), h.attestable(f)
 	for _, ev := range []cursor.Event{
-		newest, cursor.Configured{Setting: cursor.SettingCoreRequired, Value: 1},
+		newest,
+		cursor.Configured{Setting: cursor.SettingCoreRequired, Value: 1},
 		cursor.Verdict{Pair: cursor.LocalCore, Finding: cursor.Consistent, Cause: cursor.CauseNone},
 	} {
 		if r := h.event(ev); !errors.Is(r.Err, fsm.ErrActivation) {
@@ -145,7 +150,8 @@ func TestBatchesSealedBeforeTheActivation(t *testing.T) {
 	}
 	var digests [][32]byte
 	for _, x := range []*harness{h, restored} {
-		x.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 4, TimeMs: x.now()}.Append(nil))
+		activate := command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 4, TimeMs: x.now()}
+		x.must(command.TypeActivate, activate.Append(nil))
 		if r := x.event(first); !errors.Is(r.Err, fsm.ErrVersionReleased) {
 			t.Errorf("an older batch: %+v", r)
 		}
@@ -192,5 +198,23 @@ func TestRecoveredBatchesCanBeAttested(t *testing.T) {
 		if got := recovered.mustAttest(e); !got.Equal || !got.Counted || !recovered.m.Cursor().CoreRequired() {
 			t.Errorf("%s: %+v", kind, got)
 		}
+	}
+}
+
+// Replicas of 9ea16e7 run beside newer ones until the activation. That release computes these two hashes.
+func TestBytesBelowVersion3(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = 2
+	f := h.begin(batch.PayloadTransitions)
+	h.must(command.TypeCursor, cursor.Append(nil, cursor.Configured{Setting: cursor.SettingMaxFee, Value: 7}))
+	for i := range uint64(4) {
+		h.trade(f, i, 20)
+		if h.seal(); i == 2 && h.rollback(2).Err != nil {
+			t.Fatal("the rollback was refused")
+		}
+	}
+	got := fmt.Sprintf("digest %.8x, snapshot %.8x", h.seals[3].Digest, sha256.Sum256(h.snapshot()))
+	if want := "digest 53f20a4c300411a8, snapshot 6184fb98a03b8cb4"; got != want {
+		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -5,15 +5,19 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -42,7 +46,8 @@ func (a *attester) send(req *pb.AttestRequest) (*pb.AttestResponse, error) {
 
 func (a *attester) layers() *pb.LayersResponse {
 	a.t.Helper()
-	l, err := client.Ask(a.t.Context(), a.c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
+	l, err := client.Ask(a.t.Context(), a.c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers,
+		&pb.LayersRequest{})
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -101,7 +106,8 @@ func httpText(t *testing.T, url, body string) string {
 }
 
 func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
-	x := initReplica(t, startChain(t, embedded.Config{Interval: 100 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4}))
+	chain := startChain(t, embedded.Config{Interval: 200 * time.Millisecond, SafeDepth: 2, FinalizedDepth: 4})
+	x := initReplica(t, chain)
 	x.editConfig(t, func(c *config.Config) { c.Core = config.Core{Required: true, Name: "engine"} })
 	web := "http://" + startNode(t, x.config)
 	at := func(args ...string) []string { return append(args, "--endpoints", x.endpoint) }
@@ -150,7 +156,8 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	if h := core.layers().GetHeads(); h.GetSealed() != good || h.GetCommitted() != good {
 		t.Fatalf("heads after the rollback to %d: %v", good, h)
 	}
-	if _, err := core.send(disputed); status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
+	_, err := core.send(disputed)
+	if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
 		t.Errorf("a removed batch: %v", err)
 	}
 	mustRun(t, at("resume", "--scope", "anchoring", "--reason", "looked")...)
@@ -166,4 +173,60 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 		t.Errorf("a final batch that nobody attested: %v, %v", f, err)
 	}
 	mustRun(t, at("finality", fmt.Sprintf("batch/%d", core.attest(0)), "--wait", "attested")...)
+}
+
+// A sequencer may not halt the cluster. But a core that notices its own drift can stop anchoring by stating its
+// checksums.
+func TestCoreStopsAnchoringWithOnlyTheRoleSequencer(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "c")
+	report := mustRun(t, "init", "--tls", "--dir", dir, "--replicas", "1", "--base-port", strconv.Itoa(basePort(t)))
+	endpoint := report["endpoints"].([]any)[0].(string)
+	runNode(t, report["configs"].([]any)[0].(string), t.TempDir(), "core.required=true", "core.name=engine")
+	for _, role := range []string{"sequencer", "reader"} {
+		issue := []string{
+			"tls", "issue", "--authority", filepath.Join(dir, "ca"), "--client", "only-" + role, "--role", role,
+			"--out", filepath.Join(dir, role),
+		}
+		if code := run(t.Context(), issue, io.Discard, t.Output()); code != exitOK {
+			t.Fatalf("%v: status %d", issue, code)
+		}
+	}
+	as := func(who string, args ...string) []string {
+		return append(args, "--endpoints", endpoint, "--credentials", filepath.Join(dir, who))
+	}
+	attesterAs := func(who string) *attester {
+		store, err := mtls.Open(filepath.Join(dir, who))
+		if err != nil {
+			t.Fatal(err)
+		}
+		dial := []grpc.DialOption{grpc.WithTransportCredentials(store.ClientCredentials(mtls.IsAnyNode))}
+		return newAttester(t, client.Config{Endpoints: []string{endpoint}, DialOptions: dial})
+	}
+	mustRun(t, as("sequencer", "asset", "register", "--asset", "1", "--decimals", "2", "--token", "eth")...)
+	mustRun(t, as("clients/operator", "synchronize", "--until", "sealed")...)
+	mustRefuse(t, exitFailed, "guardian", as("sequencer", "halt", "--reason", "drift")...)
+
+	core := attesterAs("sequencer")
+	req, _ := core.newest()
+	if _, err := attesterAs("reader").send(req); status.Code(err) != codes.PermissionDenied {
+		t.Errorf("a reader attests: %v", err)
+	}
+	for field, bad := range map[string]*pb.AttestRequest{
+		"core":        {Core: strings.Repeat("x", 65), HeaderHash: req.GetHeaderHash(), Checksums: req.GetChecksums()},
+		"header_hash": {Core: "engine", HeaderHash: req.GetHeaderHash()[1:], Checksums: req.GetChecksums()},
+		"checksums":   {Core: "engine", HeaderHash: req.GetHeaderHash()},
+	} {
+		_, err := core.send(bad)
+		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), field) {
+			t.Errorf("a bad %s: %v", field, err)
+		}
+	}
+	core.attest(0) // the batch is attested before the core notices
+	core.attest(1)
+	var out strings.Builder
+	run(t.Context(), as("reader", "status"), &out, io.Discard)
+	if !strings.Contains(out.String(), "anchoring halted") ||
+		!regexp.MustCompile(`\nengine +1 +differ +required\n`).MatchString(out.String()) {
+		t.Errorf("status shows no halt, or not the core:\n%s", &out)
+	}
 }

@@ -36,7 +36,8 @@ func newConfigList(a *app) *cobra.Command {
 
 func newConfigSet(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "set KEY VALUE", Short: "Change a limit or the log level of the whole cluster, while it runs", Args: exactArgs("KEY", "VALUE"),
+		Use: "set KEY VALUE", Short: "Change a limit, the log level or a key of the core while the cluster runs",
+		Args: exactArgs("KEY", "VALUE"),
 		Long: "Set gives a key of `config list` a replicated value. It holds at once on every replica, goes over their files, and\n" +
 			"outlasts restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.",
 		RunE: func(cmd *cobra.Command, args []string) error {

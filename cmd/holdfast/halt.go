@@ -62,7 +62,8 @@ not the halt. ` + "`holdfast resume`" + ` ends the halt.`,
 	}
 	c.Flags().StringVar(&scope, "scope", "all", "part to halt: intake, anchoring or all")
 	c.Flags().StringVar(&reason, "reason", "", "why; kept in the audit trail")
-	c.Flags().StringVar(&drain, "drain", "auto", "layer that all accepted transitions must reach: sealed, attested, executed, published, committed, proven, finalized, none, or auto for finalized (without an L1: executed)")
+	c.Flags().StringVar(&drain, "drain", "auto", "layer that all accepted transitions must reach: "+
+		strings.Join(batchHeads(), ", ")+", none, or auto for finalized (without an L1: executed)")
 	c.Flags().DurationVar(&wait, "wait", time.Hour, "how long to wait for the drain")
 	return c
 }
@@ -82,7 +83,7 @@ func parseDrain(text string) (pb.Head, error) {
 	}
 	head, ok := layerFlag(text)
 	if !ok {
-		return 0, usage("--drain is %q; must be sealed, attested, executed, published, committed, proven, finalized, auto or none", text)
+		return 0, usage("--drain is %q; must be %s, auto or none", text, strings.Join(batchHeads(), ", "))
 	}
 	return head, nil
 }

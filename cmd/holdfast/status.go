@@ -194,7 +194,8 @@ func headRows(w io.Writer, l *pb.LayersResponse) {
 	row(w, "sealed", h.GetSealed(), "-", "-")
 	at := map[pb.Head]uint64{
 		pb.Head_HEAD_EXECUTED: h.GetExecuted(), pb.Head_HEAD_PUBLISHED: h.GetPublished(), pb.Head_HEAD_COMMITTED: h.GetCommitted(),
-		pb.Head_HEAD_PROVEN: h.GetProven(), pb.Head_HEAD_FINALIZED: h.GetFinalized(), pb.Head_HEAD_ATTESTED: h.GetAttested(),
+		pb.Head_HEAD_PROVEN: h.GetProven(), pb.Head_HEAD_FINALIZED: h.GetFinalized(),
+		pb.Head_HEAD_ATTESTED: h.GetAttested(),
 	}
 	for _, lag := range l.GetLags() {
 		name := nameOf(lag.GetHead())

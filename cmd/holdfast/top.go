@@ -181,6 +181,7 @@ func (s *topSample) picture() []string {
 	_, _ = fmt.Fprintln(w)
 	row(w, "HEAD", "BATCH", "LAG", "AGE")
 	headRows(w, s.layers)
+	coresTable(w, s.layers)
 	_ = w.Flush() // into memory
 	fmt.Fprintf(&b, "\nL1 block %d, safe %d, finalized %d; %d anchors in flight\n",
 		s.layers.GetL1Latest().GetNumber(), s.layers.GetL1Safe().GetNumber(), s.layers.GetL1Finalized().GetNumber(), len(s.layers.GetAnchors()))

@@ -42,6 +42,13 @@ func TestTopAlerts(t *testing.T) {
 	lag := func(h pb.Head, age time.Duration) func(*topSample) {
 		return func(s *topSample) { s.layers.Lags[0] = &pb.Lag{Head: h, Batches: 1, AgeMs: age.Milliseconds()} }
 	}
+	requiredCore := func(k pb.VerdictKind, age time.Duration) func(*topSample) {
+		return func(s *topSample) {
+			s.layers.Cores = &pb.Cores{Required: true}
+			s.verdicts.Verdicts[0] = &pb.Verdict{Layers: "local_core", Kind: k}
+			lag(pb.Head_HEAD_ATTESTED, age)(s)
+		}
+	}
 	cases := []struct {
 		want    string // of the rule; empty for none
 		corrupt func(*topSample)
@@ -76,6 +83,10 @@ func TestTopAlerts(t *testing.T) {
 		{"HoldfastDataMissing", verdict(pb.VerdictKind_VERDICT_KIND_MISSING)},
 		{"HoldfastLayerUnreadable", verdict(pb.VerdictKind_VERDICT_KIND_UNKNOWN)},
 		{"", verdict(pb.VerdictKind_VERDICT_KIND_STALLED)},
+		{"HoldfastHeadLagging", lag(pb.Head_HEAD_ATTESTED, 31*time.Second)},
+		{"HoldfastCoreMissing", requiredCore(pb.VerdictKind_VERDICT_KIND_UNKNOWN, 61*time.Second)},
+		{"", requiredCore(pb.VerdictKind_VERDICT_KIND_UNKNOWN, 59*time.Second)},
+		{"HoldfastDivergence", requiredCore(pb.VerdictKind_VERDICT_KIND_DIVERGENT, time.Hour)},
 		{"HoldfastHeadLagging", lag(pb.Head_HEAD_EXECUTED, 31*time.Second)},
 		{"HoldfastHeadLagging", lag(pb.Head_HEAD_COMMITTED, 181*time.Second)},
 		{"HoldfastHeadLagging", lag(pb.Head_HEAD_FINALIZED, 3601*time.Second)},

@@ -19,8 +19,8 @@ func newVerifyLayers(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "layers", Short: "Have a replica compare all layers now", Args: noArgs,
-		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1, with the other replicas'\n" +
-			"and with the attestations of the trading core.\n" +
+		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
+			"with the other replicas' and with the attestations of the trading core.\n" +
 			"It ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)

@@ -50,6 +50,15 @@ func safety() dashboard {
 					title: "Age of what is not final", kind: graph, unit: "s", about: "Age of the oldest batch that each head has not reached. What is finalized on L1 stays.",
 					queries: []query{{`min by (head) (holdfast_head_lag_seconds{job="$job"})`, "{{head}}"}},
 				},
+				{
+					title: "Trading cores", kind: graph,
+					about: "Batches that each core is behind, and 1 while its checksums differ. Empty without a core.",
+					queries: []query{
+						{`scalar(max(holdfast_head_batch{job="$job",head="sealed"})) - ` +
+							`max by (core) (holdfast_core_batch{job="$job"})`, "{{core}} behind"},
+						{`1 - max by (core) (holdfast_core_agrees{job="$job"}) > 0`, "{{core}} differs"},
+					},
+				},
 			},
 			{
 				{
@@ -175,8 +184,12 @@ func speed() dashboard {
 					queries: []query{{`holdfast_raft_peer_lag_entries{job="$job"} and on (job, instance) holdfast_raft_accepting{job="$job"} == 1`, "{{peer}}"}},
 				},
 				{
-					title: "Age of what is not executed or published", kind: graph, unit: "s", about: "Behind the zkVM layer and the archive.",
-					queries: []query{{`min by (head) (holdfast_head_lag_seconds{job="$job",head=~"executed|published"})`, "{{head}}"}},
+					title: "Age of what is not attested, executed or published", kind: graph, unit: "s",
+					about: "Behind the trading core, the zkVM layer and the archive.",
+					queries: []query{{
+						`min by (head) (holdfast_head_lag_seconds{job="$job",head=~"attested|executed|published"})`,
+						"{{head}}",
+					}},
 				},
 			},
 			{

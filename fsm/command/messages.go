@@ -105,7 +105,8 @@ type Genesis struct {
 	TimeMs       int64
 	// MinVersion is the cluster's first minimum version.
 	MinVersion uint32
-	// CoreRequired and CoreName are the first values of the settings core.required and core.name. They need MinVersion 3.
+	// CoreRequired and CoreName are the first values of the settings core.required and core.name. They need MinVersion
+	// 3.
 	CoreRequired bool
 	CoreName     string
 }

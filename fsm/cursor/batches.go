@@ -69,8 +69,8 @@ func (l *batchList) Batch(n uint64) (Batch, bool) {
 	return Batch{}, false
 }
 
-// OldestAbove returns the oldest record of a batch that a head has not reached. That is the head's next batch, unless the
-// head is behind the finalized one, as the attested head may be.
+// OldestAbove returns the oldest record of a batch that a head has not reached. That is the head's next batch, unless
+// the head is behind the finalized one, as the attested head may be.
 func (l *batchList) OldestAbove(head uint64) (Batch, bool) {
 	if len(l.batches) == 0 {
 		return Batch{}, false

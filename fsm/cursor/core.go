@@ -14,14 +14,14 @@ import (
 // the attested head. The others are standbys, whose newest statements are only kept for operators.
 //
 // A statement of the counting core that differs begins a dispute, which is the verdict Divergent about LocalCore. The
-// attested head stalls during a dispute. The core then reloads Holdfast's state, so its next statement agrees whether or
-// not the order flow was right. That ends the dispute only if the core is not required. Otherwise the dispute halts
+// attested head stalls during a dispute. The core then reloads Holdfast's state, so its next statement agrees whether
+// or not the order flow was right. That ends the dispute only if the core is not required. Otherwise the dispute halts
 // anchoring, and lasts until an operator ends the halt.
 
 // Bounds of the record of cores.
 const (
-	MaxCoreName = 64 // bytes
-	MaxCores    = 16 // whose newest statement is kept; a further core replaces the one that has been silent longest
+	MaxCoreName = command.MaxHolder // bytes
+	MaxCores    = 16                // whose newest statement is kept; one more replaces the longest silent one
 )
 
 // NoCore is the value of SettingCoreName that names no core. It overrides a name in the genesis.
@@ -110,7 +110,8 @@ func (e Attested) apply(c *Cursor, at Context) error {
 }
 
 func (c *Cursor) keepStatement(a Attestation) {
-	others := slices.DeleteFunc(slices.Clone(c.core.statements), func(old Attestation) bool { return old.Core == a.Core })
+	others := slices.Clone(c.core.statements)
+	others = slices.DeleteFunc(others, func(old Attestation) bool { return old.Core == a.Core })
 	c.core.statements = append(others[max(0, len(others)-MaxCores+1):], a)
 }
 
@@ -154,8 +155,8 @@ func (c *Cursor) recordAgreement(at Context) {
 	c.setVerdict(Verdict{Pair: LocalCore, Batch: c.core.agreed, Finding: Consistent, Cause: CauseNone}, at)
 }
 
-// haltForDispute makes sure that anchoring is halted, and that the halt names the dispute. An operator who ends an older
-// halt ends the dispute too, and must know that.
+// haltForDispute makes sure that anchoring is halted, and that the halt names the dispute. An operator who ends an
+// older halt ends the dispute too, and must know that.
 func (c *Cursor) haltForDispute(v Verdict, at Context) {
 	reason := v.haltReason()
 	c.halt(ScopeAnchoring, reason, v.Exit(), at)
@@ -168,11 +169,12 @@ func (c *Cursor) haltForDispute(v Verdict, at Context) {
 
 // rollBackCore forgets what cores stated about the batches above n.
 func (c *Cursor) rollBackCore(n uint64, at Context) {
-	c.heads.Attested, c.core.agreed, c.core.differs = min(c.heads.Attested, n), min(c.core.agreed, n), min(c.core.differs, n)
+	r := &c.core
+	c.heads.Attested, r.agreed, r.differs = min(c.heads.Attested, n), min(r.agreed, n), min(r.differs, n)
 	if v, disputed := c.Dispute(); disputed && v.Batch > n {
-		c.core.differs = 0
+		r.differs = 0
 	}
-	c.core.statements = slices.DeleteFunc(slices.Clone(c.core.statements), func(a Attestation) bool { return a.Batch > n })
+	r.statements = slices.DeleteFunc(slices.Clone(r.statements), func(a Attestation) bool { return a.Batch > n })
 	c.settleCore(at)
 }
 
@@ -181,10 +183,10 @@ func (c *Cursor) SetCoreDefaults(required bool, name string) {
 	c.core.required, c.core.name = required, name
 }
 
-// FollowLease tells the cursor about the sequencer's lease. holder is the core that holds it or, once it has ended, held
-// it last; it is empty while the lease is free. confirmed is the accepted sequence up to which a holder in checked mode
-// has claimed the right checksums, which attests every batch that ends there or earlier. A call that changes nothing is
-// cheap.
+// FollowLease tells the cursor about the sequencer's lease. holder is the core that holds it or, once it has ended,
+// held it last; it is empty while the lease is free. confirmed is the accepted sequence up to which a holder in checked
+// mode has claimed the right checksums, which attests every batch that ends there or earlier. A call that changes
+// nothing is cheap.
 func (c *Cursor) FollowLease(holder string, held bool, confirmed uint64, at Context) {
 	n := max(c.core.agreed+1, c.heads.Finalized)
 	for b := c.record(n); b != nil && b.LastSequence <= confirmed; b = c.record(n) {

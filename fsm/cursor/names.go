@@ -32,8 +32,8 @@ func (s Status) String() string {
 func (k Kind) String() string { return nameFrom([]string{"", "commit", "verify"}, uint8(k)) }
 
 var auditKindNames = [...]string{
-	"", "genesis", "epoch", "rollback", "reorg", "halt", "resume", "quarantine", "verdict", "activation", "anchor_failed",
-	"order", "operator", "adoption", "reconciliation", "taken_back", "outcome", "lease",
+	"", "genesis", "epoch", "rollback", "reorg", "halt", "resume", "quarantine", "verdict", "activation",
+	"anchor_failed", "order", "operator", "adoption", "reconciliation", "taken_back", "outcome", "lease",
 }
 
 const lastAuditKind = AuditKind(len(auditKindNames) - 1)

@@ -277,7 +277,8 @@ func TestCursorAgainstModel(t *testing.T) {
 				ev := draw(rt, w.c, fork)
 				err := w.apply(ev)
 				if err != nil {
-					if w.c.Illegal() != frozen.Illegal()+1 || !bytes.Equal(cursor.Uncounted(w.c), cursor.Uncounted(frozen)) {
+					if w.c.Illegal() != frozen.Illegal()+1 ||
+						!bytes.Equal(cursor.Uncounted(w.c), cursor.Uncounted(frozen)) {
 						rt.Fatalf("%#v was refused (%v) and changed the cursor", ev, err)
 					}
 					break
@@ -376,7 +377,10 @@ func events() []cursor.Event {
 		cursor.Stepped{Digest: adoption(3).Digest(), Step: "rolled_back", Outcome: cursor.UnderWay, Detail: "x"},
 		cursor.Configured{Setting: cursor.SettingMaxFee, Value: 300},
 		cursor.Concluded{Index: 9, Outcome: "done"},
-		cursor.Attested{Core: "a", Batch: 3, Sealed: hash(3), Stated: state.Checksums{Orders: 1 << 63, Funds: 2}, TimeMs: 7},
+		cursor.Attested{
+			Core: "a", Batch: 3, Sealed: hash(3),
+			Stated: state.Checksums{Orders: 1 << 63, Funds: 2}, TimeMs: 7,
+		},
 		cursor.Configured{Setting: cursor.SettingCoreName, Text: "a"},
 	}
 }

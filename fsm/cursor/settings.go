@@ -71,8 +71,8 @@ func LogLevels() []string { return []string{"debug", "info", "warn", "error"} }
 // Key returns the setting's key in a configuration.
 func (s Setting) Key() string { return settingRules[s].key }
 
-// IsText reports whether the setting's value is a text, not a number.
-func (s Setting) IsText() bool { return s == SettingCoreName }
+// isText reports whether the setting's value is a text, not a number.
+func (s Setting) isText() bool { return s == SettingCoreName }
 
 // Bounds returns the setting's smallest and largest value; for a text, its length in bytes.
 func (s Setting) Bounds() (least, most uint64) { return settingRules[s].least, settingRules[s].most }
@@ -89,7 +89,7 @@ func (e *Configured) fields(c *codec) {
 	enum(c, &e.Setting, lastSetting)
 	c.uint(&e.Value)
 	c.flag(&e.Unset)
-	if e.Setting.IsText() {
+	if e.Setting.isText() {
 		c.text(&e.Text)
 	}
 }
@@ -109,7 +109,7 @@ func (e Configured) valid() bool {
 		return e.Value == 0 && e.Text == ""
 	}
 	least, most := e.Setting.Bounds()
-	if n := uint64(len(e.Text)); e.Setting.IsText() {
+	if n := uint64(len(e.Text)); e.Setting.isText() {
 		return e.Value == 0 && least <= n && n <= most
 	}
 	return e.Text == "" && least <= e.Value && e.Value <= most

@@ -114,7 +114,8 @@ func (v Verdict) apply(c *Cursor, at Context) error {
 		return errRepeat
 	}
 	if _, disputed := c.Dispute(); v.Pair == LocalCore && (disputed || v.Finding.Stops() || !c.UsesCore()) {
-		return errRepeat // the check is out of date: only the rules in core.go begin and end a dispute, or the use of a core
+		// The check is out of date. Only the rules in core.go begin and end a dispute, or the use of a core.
+		return errRepeat
 	}
 	c.setVerdict(v, at)
 	return nil

@@ -23,7 +23,8 @@ func TestPinnedMinimumVersions(t *testing.T) {
 	}
 	for _, p := range cursor.Pairs() {
 		v := verdict(p, 1, cursor.Divergent, "")
-		fmt.Fprintf(&b, "pair %s: %d, halts %t, advisory %t\n", p, cursor.Since(v), cursor.New().HaltsOn(v), p.Advisory())
+		fmt.Fprintf(&b, "pair %s: %d, halts %t, advisory %t\n",
+			p, cursor.Since(v), cursor.New().HaltsOn(v), p.Advisory())
 	}
 	for _, s := range cursor.Settings() {
 		fmt.Fprintf(&b, "setting %s: %d\n", s.Key(), cursor.Since(cursor.Configured{Setting: s}))

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/clock"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
@@ -41,7 +42,8 @@ type incident struct {
 }
 
 func incidents() []incident {
-	return slices.Concat(proofIncidents(), replicaIncidents(), diskIncidents(), layerIncidents(), chainIncidents(), moneyIncidents(), operatorIncidents())
+	return slices.Concat(proofIncidents(), replicaIncidents(), diskIncidents(), layerIncidents(), coreIncidents(),
+		chainIncidents(), moneyIncidents(), operatorIncidents())
 }
 
 func replicaIncidents() []incident {
@@ -164,6 +166,35 @@ func layerIncidents() []incident {
 				w.awaitValue(w.node2, "holdfast_da_single_copy_batches", 1)
 				heal()
 			}
+		},
+	}}
+}
+
+func coreIncidents() []incident {
+	return []incident{{
+		name: "required core is missing", fires: []string{"HoldfastCoreMissing"},
+		spares: []string{"HoldfastDivergence", "HoldfastLayerUnreadable"},
+		cause: func(w *watched) func() {
+			w.operate("config set core.required true")
+			return func() { w.operate("config set core.required false") }
+		},
+	}, {
+		name:  "required core drifts",
+		fires: []string{"HoldfastDivergence layers=local_core", "HoldfastAnchoringHalted"},
+		cause: func(w *watched) func() {
+			w.operate("config set core.name engine")
+			w.operate("config set core.required true")
+			s, err := w.status(w.t.Context(), w.node1)
+			must(w.t, err)
+			newest := client.OfBatch(s.GetHeads().GetSealed())
+			sealed, err := w.client.WaitFor(w.t.Context(), newest, pb.Head_HEAD_SEALED)
+			must(w.t, err)
+			wrong := &pb.AttestRequest{
+				Core: "engine", HeaderHash: sealed.GetFinality().GetHeaderHash(), Checksums: &pb.Checksums{Orders: 1},
+			}
+			_, err = client.Ask(w.t.Context(), w.client, pb.NewCoreServiceClient, pb.CoreServiceClient.Attest, wrong)
+			must(w.t, err)
+			return func() { w.operate("resume --scope anchoring --reason test") }
 		},
 	}}
 }

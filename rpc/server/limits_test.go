@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -53,6 +54,21 @@ func reason(err error) string {
 		return ""
 	}
 	return string(wire.ErrorDetails(statusError(err)).Reason)
+}
+
+func tryCores(t *testing.T, n int) string {
+	t.Helper()
+	c := cursor.New()
+	c.Seal(cursor.Batch{Number: 1})
+	for i := range n {
+		if err := c.Apply(cursor.Attested{Core: fmt.Sprint(i), Batch: 1}, cursor.Context{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(c.Attestations()) < n {
+		return "the oldest go"
+	}
+	return ""
 }
 
 func limitsOf(t *testing.T) []limitRow {
@@ -92,6 +108,7 @@ func limitsOf(t *testing.T) []limitRow {
 			_, err := parseScope(pb.HaltScope_HALT_SCOPE_INTAKE, strings.Repeat("x", n), maxHaltReason)
 			return reason(err)
 		}},
+		{"Cores whose newest attestation is kept", cursor.MaxCores, "", "", true, "the oldest go", false, tryCores},
 		{"Records that one proof names", wire.MaxProofKeys, "", "", false, "INVALID", false, func(t *testing.T, n int) string {
 			t.Helper()
 			req := &pb.ProveRequest{}

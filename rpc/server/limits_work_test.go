@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -68,6 +69,12 @@ func nameLimits() []limitRow {
 			t.Helper()
 			return tryLead(t, &pb.LeadRequest{Holder: name})
 		})},
+		{"Core that attests: one line of printable text", cursor.MaxCoreName, "bytes", "", false, "INVALID", false,
+			named(func(_ *testing.T, name string) string {
+				req := &pb.AttestRequest{Core: name, HeaderHash: make([]byte, 32), Checksums: &pb.Checksums{}}
+				_, err := parseAttestation(req)
+				return reason(err)
+			})},
 	}
 }
 

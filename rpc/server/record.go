@@ -20,8 +20,9 @@ func record(ctx context.Context, c Cluster, m Machine, ev cursor.Event) (*fsm.Re
 // requireVersionOf refuses a call whose event the cluster's minimum version does not allow.
 func requireVersionOf(ev cursor.Event, m Machine) error {
 	if status := m.Status(); !status.Allows(ev) {
-		return fail(wire.ReasonRefused, "this is possible from the minimum version %d on, and the cluster's is %d; "+
-			"upgrade every replica, then run `holdfast upgrade activate`", cursor.Since(ev), status.MinVersion)
+		return fail(wire.ReasonRefused, "this is possible from the minimum version %d on, and the "+
+			"cluster's is %d; upgrade every replica, then run `holdfast upgrade activate`",
+			cursor.Since(ev), status.MinVersion)
 	}
 	return nil
 }

@@ -122,12 +122,11 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 	if req.GetValue() == "" {
 		return cursor.Configured{Setting: s, Unset: true}, nil
 	}
-	least, most := s.Bounds()
-	if s.IsText() {
-		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkLength("value", req.GetValue(), int(least), int(most))
+	if s == cursor.SettingCoreName {
+		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkCoreName("value", req.GetValue())
 	}
 	value, ok := settingValue(s, req.GetValue())
-	if !ok || value < least || value > most {
+	if least, most := s.Bounds(); !ok || value < least || value > most {
 		want := SettingText(s, least) + " to " + SettingText(s, most)
 		switch s { //nolint:exhaustive // the others are ranges
 		case cursor.SettingLogLevel:

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,11 +41,17 @@ func (c *coreService) Attest(ctx context.Context, req *pb.AttestRequest) (*pb.At
 		return nil, refused(r.Err)
 	}
 	a := r.Attestation
-	return &pb.AttestResponse{Equal: a.Equal, Checksums: wire.Checksums(a.Own), Counted: a.Counted, Leader: c.cfg.NodeID}, nil
+	return &pb.AttestResponse{
+		Equal: a.Equal, Checksums: wire.Checksums(a.Own), Counted: a.Counted, Leader: c.cfg.NodeID,
+	}, nil
+}
+
+func checkCoreName(field, name string) error {
+	return cmp.Or(checkLength(field, name, 1, cursor.MaxCoreName), checkName(field, name, cursor.MaxCoreName))
 }
 
 func parseAttestation(req *pb.AttestRequest) (ev cursor.Attested, err error) {
-	if err = checkLength("core", req.GetCore(), 1, cursor.MaxCoreName); err != nil {
+	if err = checkCoreName("core", req.GetCore()); err != nil {
 		return ev, err
 	}
 	if n := len(req.GetHeaderHash()); n != len(ev.Sealed) {
@@ -73,8 +80,8 @@ func (c *coreService) batchToAttest(ctx context.Context, hash cursor.Hash) (uint
 	case b == nil:
 		return 0, c.noSuchBatch(hash)
 	case b.Checksums == nil:
-		return 0, fail(wire.ReasonNotFound, "batch %d has no checksums, because it was sealed before the minimum version "+
-			"was %d; attest a later batch, which covers it", b.Header.Number, fsm.Cores)
+		return 0, fail(wire.ReasonNotFound, "batch %d has no checksums, because it was sealed before the minimum "+
+			"version was %d; attest a later batch, which covers it", b.Header.Number, fsm.Cores)
 	}
 	return b.Header.Number, nil
 }

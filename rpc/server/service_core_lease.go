@@ -59,8 +59,7 @@ func leaseTerms(req *pb.LeadRequest) (command.LeaseTerms, error) {
 		t.Mode = command.Checked
 	}
 	return t, cmp.Or(
-		checkLength("holder", t.Holder, 1, command.MaxHolder),
-		checkName("holder", t.Holder, command.MaxHolder),
+		checkCoreName("holder", t.Holder),
 		checkRange("mode", req.GetMode(), 0, pb.CoreMode_CORE_MODE_CHECKED),
 		checkRange("duration_ms", t.DurationMs, command.MinLeaseMs, command.MaxLeaseMs),
 		checkRange("dead_mans_switch", req.GetDeadMansSwitch(), 0, pb.DeadMansSwitch_DEAD_MANS_SWITCH_CANCEL_ALL),

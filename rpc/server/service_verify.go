@@ -256,7 +256,8 @@ func (v *verifyService) Layers(ctx context.Context, _ *pb.LayersRequest) (*pb.La
 		L1Configured: v.cfg.L1 != nil, Cores: coreProto(c),
 	}
 	lagging := []pb.Head{
-		pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED, pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
+		pb.Head_HEAD_EXECUTED, pb.Head_HEAD_PUBLISHED, pb.Head_HEAD_COMMITTED,
+		pb.Head_HEAD_PROVEN, pb.Head_HEAD_FINALIZED,
 	}
 	if c.UsesCore() {
 		lagging = append(lagging, pb.Head_HEAD_ATTESTED)

@@ -53,7 +53,8 @@ const (
 func (h Head) of(heads cursor.Heads) (batch uint64, ok bool) {
 	batch, ok = map[Head]uint64{
 		HeadSealed: heads.Sealed, HeadExecuted: heads.Executed, HeadPublished: heads.Published,
-		HeadCommitted: heads.Committed, HeadProven: heads.Proven, HeadFinalized: heads.Finalized, HeadAttested: heads.Attested,
+		HeadCommitted: heads.Committed, HeadProven: heads.Proven, HeadFinalized: heads.Finalized,
+		HeadAttested: heads.Attested,
 	}[h]
 	return batch, ok
 }

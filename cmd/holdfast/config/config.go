@@ -379,10 +379,11 @@ type Program struct {
 
 // Core says how the sequencer's trading core takes part in the comparison of layers. It needs minimum version 3.
 type Core struct {
-	// Required makes anchoring wait until the core has attested a batch, and halts anchoring if the core's checksums differ.
-	// While no core attests, withdrawals wait too. Without it a difference is only reported.
+	// Required makes anchoring wait until the core has attested a batch, and halts anchoring if the core's checksums
+	// differ. While no core attests, withdrawals wait too. Without it a difference is only reported.
 	Required bool `yaml:"required" replicated:"true"`
-	// Name is the core whose attestations count while nobody holds the lease, at most 64 bytes; empty or "none" for no core.
+	// Name is the core whose attestations count while nobody holds the lease, at most 64 bytes; empty or "none" for no
+	// core.
 	Name string `yaml:"name" replicated:"true"`
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/textfile"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 )
@@ -35,8 +36,8 @@ func (c *Config) Validate() error {
 	v.oneOf("log.format", c.Log.Format, "text", "json")
 	c.validateZKVM(v)
 	c.validateTraces(v)
-	if n := len(c.Core.Name); n > cursor.MaxCoreName {
-		v.fault("core.name", fmt.Sprintf("has %d bytes; must have at most %d", n, cursor.MaxCoreName))
+	if name := c.Core.Name; len(name) > cursor.MaxCoreName || textfile.Printable(name) != name {
+		v.fault("core.name", fmt.Sprintf("is %q; must be printable text of at most %d bytes", name, cursor.MaxCoreName))
 	}
 	if c.Risk.ShallowDeposits != (c.Risk.DepositDepth > 0) {
 		v.fault("risk.deposit_depth", "must be above 0 if risk.shallow_deposits is true, and 0 if not")

@@ -11,7 +11,8 @@ import (
 func (w writer) cores(c *cursor.Cursor) {
 	w.flag("core_required", "Whether a batch is anchored only once the trading core has attested it.", c.CoreRequired())
 	for _, a := range c.Attestations() {
-		// Callers choose the names. Escaping keeps two names from becoming one label value, which would fail the scrape.
+		// Callers choose the names. Escaping keeps two names from becoming one label value, which would fail the
+		// scrape.
 		name := strings.TrimSuffix(strings.TrimPrefix(strconv.Quote(a.Core), `"`), `"`)
 		w.gauge("core_batch", "Batch of a trading core's newest attestation.", float64(a.Batch), "core", name)
 		w.flag("core_agrees", "Whether the checksums in a trading core's newest attestation were equal to Holdfast's.",

@@ -88,8 +88,22 @@ groups:
             endpoint is wrong or on another chain. `holdfast consistency` names whose: what it made the cluster believe
             must not be trusted until that is found out.
           runbook_url: deploy/runbooks/HoldfastAuditDisagreement.md
+      - alert: HoldfastCoreMissing
+        # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
+        expr: >-
+          min by (job) (holdfast_head_lag_seconds{head="attested"}) > 60
+          and max by (job) (holdfast_core_required) == 1
+          unless max by (job) (holdfast_verdict{layers="local_core",finding="divergent"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the required trading core of {{ $labels.job }} does not attest: withdrawals wait"
+          description: >-
+            A batch has waited {{ $value | humanizeDuration }} for its attestation. Nothing unattested is anchored, so
+            withdrawals and exit requests wait too. Bring the core back, or anchor without it:
+            `holdfast config set core.required false`.
+          runbook_url: deploy/runbooks/HoldfastCoreMissing.md
       - alert: HoldfastLayerUnreadable
-        expr: max by (job, layers) (holdfast_verdict{finding="unknown"}) == 1
+        expr: max by (job, layers) (holdfast_verdict{finding="unknown",layers!="local_core"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -204,6 +218,11 @@ groups:
       - alert: HoldfastHeadLagging
         expr: >-
           min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
+          or
+          (
+            min by (job, head) (holdfast_head_lag_seconds{head="attested"}) > 30
+            unless on (job) max by (job) (holdfast_core_required) == 1
+          )
           or
           (
             min by (job, head) (holdfast_head_lag_seconds{head="committed"}) > 180

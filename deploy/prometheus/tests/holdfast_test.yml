@@ -86,6 +86,40 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastLayerUnreadable",alertstate="firing",job="holdfast-a",layers="local_l1",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastDataMissing",alertstate="firing",job="holdfast-a",layers="l1_da",severity="critical"}', value: 1}
 
+  - name: a required core that is missing is critical, one that differs is a divergence, and an optional one only lags
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_core_required{job="missing",instance="n1"}', values: '1x40'}
+      - {series: 'holdfast_head_lag_seconds{job="missing",instance="n1",head="attested"}', values: '0+15x40'}
+      - {series: 'holdfast_verdict{job="missing",instance="n1",layers="local_core",finding="unknown"}', values: '1x40'}
+      - {series: 'holdfast_core_required{job="differs",instance="n1"}', values: '1x40'}
+      - {series: 'holdfast_head_lag_seconds{job="differs",instance="n1",head="attested"}', values: '0+15x40'}
+      - {series: 'holdfast_verdict{job="differs",instance="n1",layers="local_core",finding="divergent"}', values: '1x40'}
+      - {series: 'holdfast_core_required{job="optional",instance="n1"}', values: '0x40'}
+      - {series: 'holdfast_head_lag_seconds{job="optional",instance="n1",head="attested"}', values: '0+15x40'}
+      # n2 is cut off, and exports an old head
+      - {series: 'holdfast_core_required{job="well",instance="n1"}', values: '1x40'}
+      - {series: 'holdfast_head_lag_seconds{job="well",instance="n1",head="attested"}', values: '1x40'}
+      - {series: 'holdfast_head_lag_seconds{job="well",instance="n2",head="attested"}', values: '0+15x40'}
+      - {series: 'holdfast_core_required{job="no-core",instance="n1"}', values: '0x40'}
+    alert_rule_test:
+      - {eval_time: 60s, alertname: HoldfastCoreMissing, exp_alerts: []}
+      - eval_time: 75s
+        alertname: HoldfastCoreMissing
+        exp_alerts:
+          - exp_labels: {job: missing, severity: critical}
+            exp_annotations:
+              summary: "the required trading core of missing does not attest: withdrawals wait"
+              description: "A batch has waited 1m 15s for its attestation. Nothing unattested is anchored, so withdrawals and exit requests wait too. Bring the core back, or anchor without it: `holdfast config set core.required false`."
+              runbook_url: deploy/runbooks/HoldfastCoreMissing.md
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 9m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastCoreMissing",alertstate="firing",job="missing",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastDivergence",alertstate="firing",job="differs",layers="local_core",finding="divergent",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastHeadLagging",alertstate="firing",job="optional",head="attested",severity="warning"}', value: 1}
+
   - name: checks that take longer than their interval on every replica, and not on one alone
     interval: 15s
     input_series:

@@ -13,8 +13,10 @@ export interface Alert {
 
 const minute = 60_000
 const limits: Record<string, number> = { // ms that the oldest batch may be behind
-  HEAD_EXECUTED: minute / 2, HEAD_PUBLISHED: minute / 2, HEAD_COMMITTED: 3 * minute, HEAD_PROVEN: 3 * minute, HEAD_FINALIZED: 60 * minute,
+  HEAD_ATTESTED: minute / 2, HEAD_EXECUTED: minute / 2, HEAD_PUBLISHED: minute / 2,
+  HEAD_COMMITTED: 3 * minute, HEAD_PROVEN: 3 * minute, HEAD_FINALIZED: 60 * minute,
 }
+const coreLimit = minute // for the attested head, if the core is required
 const behind = 5000 // entries
 const failing = 5 // failures of a duty in a row
 const heard = 2000 // ms since a replica was last heard of
@@ -30,7 +32,7 @@ export function word(value: string, prefix: string): string {
 }
 
 export function alerts(status?: Status, members?: Members, layers?: Layers, consistency?: Consistency): Alert[] {
-  return [...statusAlerts(status), ...memberAlerts(members), ...verdictAlerts(consistency), ...lagAlerts(layers)]
+  return [...statusAlerts(status), ...memberAlerts(members), ...verdictAlerts(consistency), ...lagAlerts(layers, consistency)]
 }
 
 function statusAlerts(status?: Status): Alert[] {
@@ -68,19 +70,33 @@ function memberAlerts(members?: Members): Alert[] {
 function verdictAlerts(consistency?: Consistency): Alert[] {
   return (consistency?.verdicts ?? []).flatMap(v => {
     const name = v.layers === 'audit' && v.kind === 'VERDICT_KIND_DIVERGENT' ? 'HoldfastAuditDisagreement' : findings[v.kind]
-    if (!name) return []
+    const core = v.layers === 'local_core'
+    if (!name || core && name !== 'HoldfastDivergence') return [] // HoldfastCoreMissing, once a batch waits
     const text = `${v.layers}: ${word(v.kind, 'VERDICT_KIND_')} at batch ${v.batch}. ${v.detail}`
-    return [name === 'HoldfastDivergence' ? { name, text, command: 'holdfast reconcile --dry-run' } : { name, text }]
+    return [name === 'HoldfastDivergence' && !core ? { name, text, command: 'holdfast reconcile --dry-run' } : { name, text }]
   })
 }
 
-function lagAlerts(layers?: Layers): Alert[] {
+/** Whether the trading core has stated other checksums than Holdfast's, and nothing has ended that dispute. */
+export function disputed(consistency?: Consistency): boolean {
+  return consistency?.verdicts.some(v => v.layers === 'local_core' && v.kind === 'VERDICT_KIND_DIVERGENT') ?? false
+}
+
+function coreMissing(age: number): Alert {
+  return {
+    name: 'HoldfastCoreMissing', command: 'holdfast config set core.required false',
+    text: `A batch has waited ${duration(age)} for the trading core. Withdrawals and exit requests wait too. To anchor without the core:`,
+  }
+}
+
+function lagAlerts(layers?: Layers, consistency?: Consistency): Alert[] {
   if (!layers) return []
   const anchored = layers.l1Configured
   return layers.lags.flatMap(lag => {
     if (lag.head === 'HEAD_PROVEN' && layers.proofPolicy !== 'execution') return [] // a proof may take an hour: HoldfastProofsWaiting
-    const local = lag.head === 'HEAD_EXECUTED' || lag.head === 'HEAD_PUBLISHED'
+    const local = ['HEAD_ATTESTED', 'HEAD_EXECUTED', 'HEAD_PUBLISHED'].includes(lag.head)
     const age = Number(lag.ageMs)
+    if (lag.head === 'HEAD_ATTESTED' && layers.cores?.required) return age > coreLimit && !disputed(consistency) ? [coreMissing(age)] : []
     if (!(local || anchored) || age <= (limits[lag.head] ?? Infinity)) return []
     return [{ name: 'HoldfastHeadLagging', text: `The ${word(lag.head, 'HEAD_')} head is ${lag.batches} batches behind, the oldest for ${duration(age)}.` }]
   })

@@ -18,6 +18,7 @@ const titles: Record<string, string> = {
   reconciliation: 'Reconciliation with L1',
   adoption: 'Batch adopted from L1',
   anchor_failed: 'A transaction to L1 failed',
+  lease: "The sequencer's lease",
   activation: 'New version in use',
 }
 

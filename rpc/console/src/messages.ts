@@ -5,14 +5,18 @@ export type Uint64 = string
 
 export interface Heads {
   applied: Uint64, sealed: Uint64, executed: Uint64, published: Uint64, committed: Uint64, proven: Uint64, finalized: Uint64
+  attested: Uint64
 }
 
 export interface Block { number: Uint64 }
 
 export interface Lag { head: string, batches: Uint64, ageMs: Uint64 }
 
+export interface Cores { required: boolean, counted: string, attestations: { core: string, batch: Uint64, equal: boolean }[] }
+
 export interface Layers {
   heads: Heads, lags: Lag[], l1Latest: Block, l1Configured: boolean, proofPolicy: string
+  cores?: Cores | null
 }
 
 export interface Status {

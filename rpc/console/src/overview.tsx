@@ -1,5 +1,5 @@
 import type { Alert } from './alerts'
-import { alerts } from './alerts'
+import { alerts, disputed } from './alerts'
 import { Events } from './events'
 import { grouped } from './format'
 import type { Consistency, Layers, Members, Status } from './messages'
@@ -25,6 +25,9 @@ function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<L
   if (consistency?.consistent === false) return ['broken', 'The layers state different things. Below is what to do.']
   const waiting = consistency?.verdicts.filter(v => !agrees(v)) ?? []
   if (waiting.some(v => v.layers.endsWith('l1') && v.kind === 'VERDICT_KIND_UNKNOWN')) return ['warned', 'Trading runs, but L1 cannot be read. Batches wait for it.']
+  if (layers.value.cores?.required && waiting.some(v => v.layers === 'local_core')) {
+    return ['warned', 'Trading runs, but the trading core does not attest. Batches and withdrawals wait for it.']
+  }
   if (waiting.length) return ['warned', 'Trading runs, but a layer does not keep up. Below is which.']
   const { healthyVoters, voters } = members.value
   if (healthyVoters < voters) return ['warned', `Trading runs on ${healthyVoters} of ${voters} replicas.`]
@@ -59,7 +62,7 @@ export function Overview() {
   return (
     <>
       <p class={`summary ${mood}`} role="status"><span key={text}>{text}</span></p>
-      <Pipeline layers={layers.value} status={status.value} />
+      <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} />
       <Throughput layers={layers.value} />
       <div class="panels">
         <Replicas members={members} status={status.value} />

@@ -6,6 +6,7 @@ import type { Heard } from './poll'
 
 const names: Record<string, string> = {
   local_zkvm: 'Local and zkVM', local_da: 'Local and DA', local_l1: 'Local and L1', l1_da: 'L1 and DA', replicas: 'All replicas', audit: 'Audit',
+  local_core: 'Local and core',
 }
 
 /** Whether the layers agree, as far as the slower one has come. */

@@ -1,7 +1,7 @@
 // Each test loads its page once, before the fault.
 import type { Page } from '@playwright/test'
 import { expect } from '@playwright/test'
-import type { Members } from '../src/messages'
+import type { Layers, Members } from '../src/messages'
 import { call, cause, settled, site, test } from './devnet'
 
 test.beforeAll(settled)
@@ -67,4 +67,19 @@ test('a halt shows its exit, and its reason stays text', async ({ page }) => {
   await expect(page.locator('[data-alert=HoldfastAnchoringHalted]')).toContainText(/<i>a drill<\/i>.*holdfast resume/)
   await call('AdminService/Resume', halt)
   await expect(page.locator('[data-alert=HoldfastAnchoringHalted]')).toHaveCount(0)
+})
+
+test('a trading core that differs stops the picture before L1', async ({ page }) => {
+  await page.goto(site())
+  await advances(page, 'Core')
+  const { heads, cores } = await call<Layers>('VerifyService/Layers')
+  const { finality } = await call<{ finality: { headerHash: string } }>('FinalityService/Finality', { batch: heads.sealed })
+  await call('CoreService/Attest', { core: cores?.counted, headerHash: finality.headerHash, checksums: { orders: '1' } })
+  await expect(page.locator('.stage.disputed')).toContainText('The trading core states other checksums.')
+  await expect(page.locator('[data-alert=HoldfastDivergence]')).toContainText('local_core')
+  await picture(page, 'core')
+
+  await call('AdminService/Resume', { scope: 'HALT_SCOPE_ANCHORING', reason: 'a drill' })
+  await expect(page.locator('.stage.disputed')).toHaveCount(0)
+  await advances(page, 'Core')
 })

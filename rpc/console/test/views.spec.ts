@@ -14,7 +14,7 @@ async function changes(part: Locator) {
 const views: Record<string, (page: Page) => Promise<void>> = {
   overview: async page => {
     await page.goto(site())
-    await expect(page.locator('.stage h2')).toHaveText(['Local', 'DA', 'zkVM', 'L1', 'Final'])
+    await expect(page.locator('.stage h2')).toHaveText(['Local', 'DA', 'zkVM', 'Core', 'L1', 'Final'])
     await expect(page.locator('.replicas')).toContainText('One may fail')
     await expect(page.locator('.verdicts')).toContainText('Yes, as far as each has come')
     await expect(page.locator('[data-event]').first()).toBeVisible()
