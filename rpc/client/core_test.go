@@ -196,12 +196,7 @@ func startExchange(t *testing.T, replicas int) (*group, *client.Session) {
 	return g, s
 }
 
-func inBothModes(t *testing.T, test func(t *testing.T, checked bool)) {
-	t.Helper()
-	t.Parallel()
-	t.Run("attested", func(t *testing.T) { t.Parallel(); test(t, false) })
-	t.Run("checked", func(t *testing.T) { t.Parallel(); test(t, true) })
-}
+func bothModes() map[string]bool { return map[string]bool{"attested": false, "checked": true} }
 
 // A core without Trade follows and attests, and leaves the lease alone. After a stall it does not attest every batch.
 func TestCoreOnlyAttests(t *testing.T) {
@@ -231,37 +226,41 @@ func TestCoreOnlyAttests(t *testing.T) {
 
 // A standby waits while the lease is free or held. A primary that stops has its submissions answered, and hands over.
 func TestPlannedHandover(t *testing.T) {
-	inBothModes(t, func(t *testing.T, checked bool) {
-		g, _ := startExchange(t, 1)
-		standby := g.run(t, client.CoreConfig{Name: "b", Checked: checked, Standby: true}, true)
-		eventually(t, "the standby follows", func() bool { return standby.attests.Load() > 0 })
-		primary := g.run(t, client.CoreConfig{Name: "a", Checked: checked}, true)
-		first := primary.leads(1)
-		first.trades(bid(100, 1, 0))
-		g.awaitAttestation(t, "b", g.seal())
-		var results []<-chan client.Result
-		for range 20 {
-			results = append(results, first.send(bid(100, 1, 0), bid(100, 1<<40, 0)))
-		}
-		first.finish <- nil
-		if err := receive(t, primary.result); err != nil {
-			t.Fatal(err)
-		}
-		for _, result := range results {
-			first.want(result, client.OutcomeAcknowledged, client.OutcomeRejected)
-		}
-		second := standby.leads(2)
-		second.trades(bid(100, 1, 0))
-		if err := first.Submit([]command.Transition{bid(100, 1, 0)}, nil); !errors.Is(err, client.ErrFenced) {
-			t.Errorf("a submission after the handover: %v", err)
-		}
-		if err := standby.stop(); !errors.Is(err, context.Canceled) || standby.loads.Load() != 1 {
-			t.Errorf("the standby loaded %d snapshots, and ended with %v", standby.loads.Load(), err)
-		}
-		if lease := g.leader().machine.Status().Lease; lease.Cause != fsm.EndResigned {
-			t.Errorf("lease %+v", lease)
-		}
-	})
+	t.Parallel()
+	for mode, checked := range bothModes() {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			g, _ := startExchange(t, 1)
+			standby := g.run(t, client.CoreConfig{Name: "b", Checked: checked, Standby: true}, true)
+			eventually(t, "the standby follows", func() bool { return standby.attests.Load() > 0 })
+			primary := g.run(t, client.CoreConfig{Name: "a", Checked: checked}, true)
+			first := primary.leads(1)
+			first.trades(bid(100, 1, 0))
+			g.awaitAttestation(t, "b", g.seal())
+			var results []<-chan client.Result
+			for range 20 {
+				results = append(results, first.send(bid(100, 1, 0), bid(100, 1<<40, 0)))
+			}
+			first.finish <- nil
+			if err := receive(t, primary.result); err != nil {
+				t.Fatal(err)
+			}
+			for _, result := range results {
+				first.want(result, client.OutcomeAcknowledged, client.OutcomeRejected)
+			}
+			second := standby.leads(2)
+			second.trades(bid(100, 1, 0))
+			if err := first.Submit([]command.Transition{bid(100, 1, 0)}, nil); !errors.Is(err, client.ErrFenced) {
+				t.Errorf("a submission after the handover: %v", err)
+			}
+			if err := standby.stop(); !errors.Is(err, context.Canceled) || standby.loads.Load() != 1 {
+				t.Errorf("the standby loaded %d snapshots, and ended with %v", standby.loads.Load(), err)
+			}
+			if lease := g.leader().machine.Status().Lease; lease.Cause != fsm.EndResigned {
+				t.Errorf("lease %+v", lease)
+			}
+		})
+	}
 }
 
 // However the lease ends, Trade's context ends with a cause, the core reloads, and it trades again in a later epoch.
@@ -341,30 +340,34 @@ func TestEveryEndOfALeaseIsRecovered(t *testing.T) {
 
 // The lease and the pipeline survive the death of Raft's leader: each order runs once, in the same epoch.
 func TestCoreSurvivesARaftFailover(t *testing.T) {
-	inBothModes(t, func(t *testing.T, checked bool) {
-		g, _ := startExchange(t, 3)
-		s := g.run(t, client.CoreConfig{Name: "a", Checked: checked}, true)
-		held := s.leads(1)
-		var results []<-chan client.Result
-		for i := range 100 {
-			if results = append(results, held.send(bid(100, 1, 0))); i == 50 {
-				g.kill(g.leader())
+	t.Parallel()
+	for mode, checked := range bothModes() {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			g, _ := startExchange(t, 3)
+			s := g.run(t, client.CoreConfig{Name: "a", Checked: checked}, true)
+			held := s.leads(1)
+			var results []<-chan client.Result
+			for i := range 100 {
+				if results = append(results, held.send(bid(100, 1, 0))); i == 50 {
+					g.kill(g.leader())
+				}
 			}
-		}
-		for i, result := range results {
-			r := held.want(result, client.OutcomeAcknowledged).Receipts[0]
-			if want := held.Granted.GetMark().GetSequence() + uint64(i) + 1; r.GetAcceptedSequence() != want {
-				t.Fatalf("order %d has sequence %d, want %d", i, r.GetAcceptedSequence(), want)
+			for i, result := range results {
+				r := held.want(result, client.OutcomeAcknowledged).Receipts[0]
+				if want := held.Granted.GetMark().GetSequence() + uint64(i) + 1; r.GetAcceptedSequence() != want {
+					t.Fatalf("order %d has sequence %d, want %d", i, r.GetAcceptedSequence(), want)
+				}
 			}
-		}
-		b := g.seal()
-		eventually(t, "the batch is attested", func() bool {
-			return g.leader().machine.Cursor().Heads().Attested == b.Header.Number
+			b := g.seal()
+			eventually(t, "the batch is attested", func() bool {
+				return g.leader().machine.Cursor().Heads().Attested == b.Header.Number
+			})
+			if held.ctx.Err() != nil || s.loads.Load() != 1 {
+				t.Errorf("%d snapshots; the lease ended with %v", s.loads.Load(), context.Cause(held.ctx))
+			}
 		})
-		if held.ctx.Err() != nil || s.loads.Load() != 1 {
-			t.Errorf("%d snapshots; the lease ended with %v", s.loads.Load(), context.Cause(held.ctx))
-		}
-	})
+	}
 }
 
 // An idle holder renews its lease.

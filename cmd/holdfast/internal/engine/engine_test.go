@@ -78,13 +78,15 @@ func BenchmarkApply(b *testing.B) {
 	}
 	b.ResetTimer()
 	for i, t := range accepted {
-		check(b, e.Apply(uint64(len(setup)+i+1), t))
+		if err = e.Apply(uint64(len(setup)+i+1), t); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 
 func check(tb testing.TB, err error) {
+	tb.Helper()
 	if err != nil {
-		tb.Helper()
 		tb.Fatal(err)
 	}
 }
