@@ -23,7 +23,7 @@ const minFollowSilence = 5 * time.Second
 func (c *Client) Follow(ctx context.Context, req *pb.FollowRequest, fn func(*pb.FollowResponse) error) error {
 	silence := max(c.cfg.TryTimeout, minFollowSilence)
 	open := func(ctx context.Context, conn grpc.ClientConnInterface) (followStream, error) {
-		ctx, cancel := context.WithCancel(ctx) //nolint:govet // it ends with its parent, which streamOnce cancels
+		ctx, cancel := context.WithCancel(ctx) // it ends with its parent, which streamOnce cancels
 		stream, err := pb.NewStreamServiceClient(conn).Follow(ctx, req)
 		return &timedFollow{followStream: stream, silence: silence, cancel: cancel}, err
 	}

@@ -18,7 +18,7 @@ import (
 const (
 	// maxReaders bounds the memory for decoded batches: a reader holds one at a time.
 	maxReaders = 256
-	// A reader with receipts holds a copy of the state. The first is always admitted.
+	// A reader of receipts or of an older snapshot holds a copy of the state. The first is always admitted.
 	maxReceiptReaders = 64
 	maxCopiedRecords  = 1 << 23
 )
@@ -58,7 +58,7 @@ func (f *streamService) Follow(req *pb.FollowRequest, out grpc.ServerStreamingSe
 	defer f.readers.release(who)
 	if req.GetWithReceipts() || req.GetSnapshotBatch() != 0 {
 		places := receiptPlaces(f.cfg.Machine.Status().Records)
-		if err := f.receiptReaders.take(who, places, "readers with receipts"); err != nil {
+		if err := f.receiptReaders.take(who, places, "readers with a copy of the state"); err != nil {
 			return err
 		}
 		defer f.receiptReaders.release(who)
