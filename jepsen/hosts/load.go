@@ -67,6 +67,7 @@ type load struct {
 	pause    time.Duration // of each client between two calls
 	client   *client.Client
 	hosts    []*host // that are read from
+	leased   bool    // competing sequencers write, instead of plain sessions
 	sessions []*history.Session
 	stop     context.CancelFunc
 	life     context.Context //nolint:containedctx // of calls under way, which outlive stop; ended by end
@@ -76,12 +77,13 @@ type load struct {
 	mu         sync.Mutex // guards the fields below
 	errs       []error
 	operations []operation
+	epochs     []epoch
 	value      uint64   // newest that a writer took
 	perSecond  []uint64 // accepted, by second
 }
 
 func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*load, error) {
-	l := &load{began: began, pause: o.pause, hosts: hosts}
+	l := &load{began: began, pause: o.pause, hosts: hosts, leased: o.seed%5 == 0}
 	var err error
 	if l.client, err = newClient(hosts); err != nil {
 		return nil, err
@@ -99,13 +101,31 @@ func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*
 	l.life, l.end = context.WithCancel(context.WithoutCancel(ctx))
 	submitting, stop := context.WithCancel(ctx)
 	l.stop = stop
+	for i := range readers {
+		l.running.Go(func() { l.read(submitting, writers+i) })
+	}
+	if !l.leased {
+		return l, l.startSessions(submitting, generators)
+	}
+	for i := range sequencers {
+		l.running.Go(func() {
+			if failed := l.compete(submitting, i, generators[i]); failed != nil {
+				l.report(fmt.Errorf("sequencer%d: %w", i+1, failed))
+			}
+		})
+	}
+	return l, nil
+}
+
+// startSessions starts the flows and the writers, which submit until ctx ends.
+func (l *load) startSessions(ctx context.Context, generators []*workload.Market) (err error) {
 	start := func(name string, work func(ctx context.Context, s *client.Session, h *history.Session) error) error {
 		s, h, refused := l.open(ctx, name)
 		if refused != nil {
 			return refused
 		}
 		l.running.Go(func() {
-			if failed := work(submitting, s, h); failed != nil {
+			if failed := work(ctx, s, h); failed != nil {
 				l.report(fmt.Errorf("%s: %w", name, failed))
 			}
 		})
@@ -121,10 +141,7 @@ func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*
 			return l.write(ctx, s, h, i)
 		}))
 	}
-	for i := range readers {
-		l.running.Go(func() { l.read(submitting, writers+i) })
-	}
-	return l, err
+	return err
 }
 
 func (l *load) report(err error) {
@@ -232,29 +249,46 @@ func (l *load) flow(ctx context.Context, s *client.Session, h *history.Session, 
 	return stream.Close(l.life)
 }
 
-// write gives registers new values, each of which is written once.
+// write writes registers until ctx ends.
 func (l *load) write(ctx context.Context, s *client.Session, h *history.Session, id int) error {
-	for ctx.Err() == nil {
-		l.mu.Lock()
-		l.value++
-		o := operation{Client: id, Register: rand.IntN(registers), Write: true, Value: l.value, Called: l.now()}
-		l.mu.Unlock()
-		t := command.Transition{Kind: command.Amend, Account: registerAccount + uint64(o.Register), ClientID: 1, Size: registerTick * o.Value}
-		h.Submit(t)
-		r, err := s.Submit(l.life, t)
-		if err != nil {
+	for ; ctx.Err() == nil; harness.Sleep(ctx, l.pause) {
+		if err := l.writeRegister(s, h, id); err != nil {
 			return err
 		}
-		o.Returned, o.Index, o.Batch, o.Sequence = l.now(), r.GetIndex(), r.GetBatch(), r.GetAcceptedSequence()
-		h.Answer(r)
-		l.add(o)
-		if !client.Accepted(r) {
-			return fmt.Errorf("the write %+v was answered %v", t, r)
-		}
-		l.count(1)
-		harness.Sleep(ctx, l.pause)
 	}
 	return nil
+}
+
+// writeRegister gives a register a value that is written only once.
+func (l *load) writeRegister(s *client.Session, h *history.Session, id int) error {
+	l.mu.Lock()
+	l.value++
+	o := operation{Client: id, Register: rand.IntN(registers), Write: true, Value: l.value, Called: l.now()}
+	l.mu.Unlock()
+	t := command.Transition{Kind: command.Amend, Account: registerAccount + uint64(o.Register), ClientID: 1, Size: registerTick * o.Value}
+	r, err := l.submit(s, h, t)
+	if err != nil {
+		return err
+	}
+	o.Returned, o.Index, o.Batch, o.Sequence = l.now(), r.GetIndex(), r.GetBatch(), r.GetAcceptedSequence()
+	l.add(o)
+	if !client.Accepted(r) {
+		return fmt.Errorf("the write %+v was answered %v", t, r)
+	}
+	return nil
+}
+
+// submit submits one transition, and records it with its receipt. A fenced one never ran, and is not recorded.
+func (l *load) submit(s *client.Session, h *history.Session, t command.Transition) (*pb.Receipt, error) {
+	r, err := s.Submit(l.life, t)
+	if !errors.Is(err, client.ErrFenced) {
+		h.Submit(t)
+	}
+	if err == nil {
+		h.Answer(r)
+		l.count(1)
+	}
+	return r, err
 }
 
 // levels are the consistency levels that reads choose from. Half of the reads are linearizable.
@@ -297,8 +331,26 @@ func (l *load) read(ctx context.Context, id int) {
 	}
 }
 
-// progress returns how many submissions of each session were accepted.
+// histories returns the sessions of all clients, with those of the leases so far.
+func (l *load) histories() []*history.Session {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := slices.Clone(l.sessions)
+	for _, e := range l.epochs {
+		all = append(all, e.history)
+	}
+	return all
+}
+
+// progress returns how many submissions of each session were accepted. The sequencers count as one client.
 func (l *load) progress() []int {
+	if l.leased {
+		total := 0
+		for _, s := range l.histories() {
+			total += s.Accepted()
+		}
+		return []int{total}
+	}
 	counts := make([]int, len(l.sessions))
 	for i, s := range l.sessions {
 		counts[i] = s.Accepted()

@@ -65,7 +65,7 @@ func play(ctx context.Context, o *options, out io.Writer) (err error) {
 	}
 	err = r.injectFaults(ctx)
 	err = errors.Join(err, r.load.finish(recoveryLimit))
-	err = errors.Join(err, writeHistory(o.dir, r.load.operations, r.load.sessions))
+	err = errors.Join(err, writeHistory(o.dir, r.load.operations, r.load.histories()))
 	if err == nil {
 		err = r.check(ctx)
 	}
@@ -185,7 +185,7 @@ func (r *run) check(ctx context.Context) error {
 	if err := await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
 		return err
 	}
-	accepted, err := r.cluster.checkHistory(ctx, r.load.sessions)
+	accepted, err := r.cluster.checkHistory(ctx, r.load.histories())
 	if err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func (r *run) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = checkReads(operations); err != nil {
+	if err = errors.Join(checkReads(operations), checkEpochs(r.load.epochs)); err != nil {
 		return err
 	}
 	if err = checkLinearizable(operations, filepath.Join(r.o.dir, "registers.html")); err != nil {
@@ -202,7 +202,8 @@ func (r *run) check(ctx context.Context) error {
 	if err = errors.Join(append(r.unreported, r.load.checkResubmission(ctx))...); err != nil {
 		return err
 	}
-	r.timeline.add("holds: %d faults, %d accepted submissions, %d operations on registers, %d equal roots; slowest recovery %v",
-		r.begun, accepted, len(operations), roots, r.slowest.Round(time.Millisecond))
+	r.timeline.add("holds: %d faults, %d accepted submissions, %d operations on registers, %d equal roots, "+
+		"%d epochs of the lease; slowest recovery %v",
+		r.begun, accepted, len(operations), roots, len(r.load.epochs), r.slowest.Round(time.Millisecond))
 	return nil
 }

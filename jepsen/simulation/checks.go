@@ -178,6 +178,9 @@ func (s *simulation) retryAll(ctx context.Context) error {
 		bySession[r.submission.Session] = append(bySession[r.submission.Session], r)
 	}
 	for id, records := range bySession {
+		if s.grants.forgotten(id, s.replicas[0].current().machine.Status().Lease.Epoch) {
+			continue
+		}
 		c := &client{sim: s, session: id}
 		for chunk := range slices.Chunk(records, 50) {
 			var subs []command.Submission

@@ -27,6 +27,7 @@ type client struct {
 	sim     *simulation
 	session uint64
 	next    uint64 // sequence
+	leased  bool   // its session is that of a lease, so it may be fenced
 }
 
 // acknowledged collects the receipts of all clients.
@@ -64,18 +65,27 @@ func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error)
 	}
 }
 
-func (c *client) open(ctx context.Context, nonce byte) error {
-	return c.leaderDo(ctx, func(n *cluster.Node) error {
-		body := command.SessionOpen{Nonce: [16]byte{nonce}, Owner: "simulation", TimeMs: n.TimeMs()}.Append(nil)
+// propose commits a command that is safe to repeat. Its refusal is the error.
+func (c *client) propose(ctx context.Context, t command.Type, body func(nowMs int64) []byte) (r *fsm.Result, err error) {
+	err = c.leaderDo(ctx, func(n *cluster.Node) error {
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		r, err := n.Propose(attempt, command.TypeSessionOpen, body)
-		if err != nil {
+		if r, err = n.Propose(attempt, t, body(n.TimeMs())); err != nil {
 			return err
 		}
-		c.session, c.next = r.Session, 1
 		return r.Err
 	})
+	return r, err
+}
+
+func (c *client) open(ctx context.Context, nonce byte) error {
+	r, err := c.propose(ctx, command.TypeSessionOpen, func(nowMs int64) []byte {
+		return command.SessionOpen{Nonce: [16]byte{nonce}, Owner: "simulation", TimeMs: nowMs}.Append(nil)
+	})
+	if err == nil {
+		c.session, c.next = r.Session, 1
+	}
+	return err
 }
 
 // read makes linearizable reads at any replica until ctx ends. Each must see all that was acknowledged before it began.
@@ -92,27 +102,32 @@ func (s *simulation) read(ctx context.Context) {
 	}
 }
 
-// submit has a group of transitions acknowledged.
-func (c *client) submit(ctx context.Context, ts []command.Transition) error {
+// number gives transitions the session's next sequences.
+func (c *client) number(ts []command.Transition) []command.Submission {
 	subs := make([]command.Submission, len(ts))
 	for i, t := range ts {
 		subs[i] = command.Submission{Session: c.session, Sequence: c.next + uint64(i), Transition: t}
 	}
+	c.next += uint64(len(ts))
+	return subs
+}
+
+// send has a group of submissions answered, and records those that were executed.
+func (c *client) send(ctx context.Context, subs []command.Submission) ([]session.Receipt, error) {
 	receipts, err := c.receipts(ctx, subs)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	c.next += uint64(len(ts))
 	c.sim.acked.mu.Lock()
 	defer c.sim.acked.mu.Unlock()
 	for i := range subs {
-		if receipts[i].Status == session.Reverted {
-			continue // removed before the client had its receipt
+		if receipts[i].Status == session.Reverted || receipts[i].Status == session.Fenced {
+			continue // removed before the client had its receipt, or never executed
 		}
 		c.sim.acked.records = append(c.sim.acked.records, record{subs[i], receipts[i]})
 		c.sim.acked.index = max(c.sim.acked.index, receipts[i].Index)
 	}
-	return nil
+	return receipts, nil
 }
 
 func (c *client) receipts(ctx context.Context, subs []command.Submission) (receipts []session.Receipt, err error) {
@@ -125,7 +140,8 @@ func (c *client) receipts(ctx context.Context, subs []command.Submission) (recei
 			return err
 		}
 		for i, r := range receipts {
-			if r.Status != session.Executed && r.Status != session.Duplicate && r.Status != session.Reverted {
+			executed := r.Status == session.Executed || r.Status == session.Duplicate || r.Status == session.Reverted
+			if !executed && (!c.leased || r.Status != session.Fenced) {
 				return fmt.Errorf("session %d, sequence %d at index %d: status %v", c.session, subs[i].Sequence, position.Index, r.Status)
 			}
 		}

@@ -29,7 +29,8 @@ type leaderDuties struct {
 	random  *random
 	fail    func(format string, args ...any)
 
-	orphaned *atomic.Int64 // deposits
+	orphaned   *atomic.Int64 // deposits
+	sequencers bool          // they compete for the lease, and an operator rolls back
 }
 
 // run is one leadership. Without L1 batches are sealed and executed, and
@@ -37,6 +38,7 @@ type leaderDuties struct {
 func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 	epoch := false
 	for ctx.Err() == nil {
+		rollbacks := d.operatorRollbacks()
 		err := d.pass(ctx)
 		if err == nil && !epoch {
 			err = d.takeEpoch(ctx)
@@ -45,12 +47,17 @@ func (d *leaderDuties) run(ctx context.Context, _ uint64) error {
 		if err == nil {
 			err = d.anchoring(ctx)
 		}
-		if err != nil && !retryable(err) {
+		if err != nil && !retryable(err) && d.operatorRollbacks() == rollbacks {
 			return err
 		}
 		harness.Sleep(ctx, dutyPause)
 	}
 	return ctx.Err()
+}
+
+// operatorRollbacks counts the rollbacks that the duties did not cause. A pass that one overtakes may be refused.
+func (d *leaderDuties) operatorRollbacks() int {
+	return countRollbacks(d.machine.Cursor().Rollbacks(), true)
 }
 
 // retryable errors are looked at again in the next pass.
@@ -184,7 +191,11 @@ func (d *leaderDuties) credit(ctx context.Context) error {
 	if next.From == next.To {
 		return nil
 	}
-	return d.propose(ctx, command.TypeCredit, command.Credit{From: next.From, To: next.To, TimeMs: d.node.TimeMs()}.Append(nil))
+	err := d.propose(ctx, command.TypeCredit, command.Credit{From: next.From, To: next.To, TimeMs: d.node.TimeMs()}.Append(nil))
+	if errors.Is(err, fsm.ErrStaleCredit) && d.sequencers {
+		return nil // a holder in checked mode submits the deposits, or the lease's timer has credited them
+	}
+	return err
 }
 
 // recordOutcomes records the outcome of anchors.
@@ -285,6 +296,9 @@ func (d *leaderDuties) anchor(ctx context.Context) error {
 		})
 		if errors.Is(err, cursor.ErrNonceOpen) {
 			continue // a removed anchor used the nonce, and that is not final yet
+		}
+		if errors.Is(err, cursor.ErrNotAttested) {
+			continue // sync/manager would not have asked; this tests the cursor's own refusal
 		}
 		if err != nil {
 			return err

@@ -86,7 +86,10 @@ func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
 	if p.node, err = cluster.Open(context.Background(), cfg, watchedMachine{p.machine, p}, log); err != nil {
 		return nil, err
 	}
-	duties := &leaderDuties{node: p.node, machine: p.machine, chain: s.chain, random: s.random, fail: s.checks.fail, orphaned: &s.orphaned}
+	duties := &leaderDuties{
+		node: p.node, machine: p.machine, chain: s.chain, random: s.random, fail: s.checks.fail, orphaned: &s.orphaned,
+		sequencers: leased(s.seed),
+	}
 	p.node.RunDuties(duties.run, 10*time.Second)
 	return p, nil
 }

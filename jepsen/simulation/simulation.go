@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -22,7 +23,9 @@ import (
 type Summary struct {
 	Acknowledged, Unknown, Batches, Crashes, Faults, Reorgs, Outages, Seals int
 	Deposits, Withdrawals                                                   int
-	Orphaned, Rollbacks, Reverted                                           int // deposits taken off the record; rollbacks; transitions that they removed
+	Orphaned, Rollbacks                                                     int // deposits that reorganizations took off the record, and rollbacks that they caused
+	Reverted                                                                int // transitions that any rollback removed
+	Epochs                                                                  int // of the lease, that a sequencer knows of
 }
 
 const (
@@ -42,6 +45,7 @@ type simulation struct {
 	chain       *l1
 	replicas    []*replica
 	acked       acknowledged
+	grants      grants
 	checks      *checks
 	promises    promises
 	summary     Summary
@@ -101,6 +105,9 @@ func (s *simulation) genesis() command.Genesis {
 	if s.earlyCredit {
 		g.DepositDepth = 1
 	}
+	if leased(s.seed) {
+		g.MinVersion, g.CoreRequired, g.CoreName = fsm.Cores, true, "follower"
+	}
 	return g
 }
 
@@ -120,8 +127,15 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 	background.Go(func() { s.claimWithdrawals(ctx) })
 	clients.Go(func() { s.makeDeposits(faulty) })
 	clients.Go(func() { s.read(faulty) })
-	for i := range clientCount {
-		clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2))) })
+	if leased(s.seed) {
+		background.Go(func() { s.attest(ctx) })
+		clients.Go(func() { s.must(s.trade(ctx, faulty, 2, 3*time.Second)) }) // without the lease
+		clients.Go(func() { s.must(s.compete(ctx, faulty, "primary")) })
+		clients.Go(func() { s.must(s.compete(ctx, faulty, "standby")) })
+	} else {
+		for i := range clientCount {
+			clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2), 400*time.Millisecond)) })
+		}
 	}
 	s.injectFaults()
 	endFaults()
@@ -134,7 +148,7 @@ func (c *client) setup(ctx context.Context) error {
 		return err
 	}
 	for chunk := range slices.Chunk(c.sim.setup, 25) {
-		if err := c.submit(ctx, chunk); err != nil {
+		if _, err := c.send(ctx, c.number(chunk)); err != nil {
 			return err
 		}
 	}
@@ -155,25 +169,30 @@ func (s *simulation) awaitImportSealed(ctx context.Context) error {
 }
 
 // trade is one client's life, which lasts as long as the faults.
-func (s *simulation) trade(ctx, faulty context.Context, nonce byte) error {
+func (s *simulation) trade(ctx, faulty context.Context, nonce byte, longestPause time.Duration) error {
 	c := &client{sim: s}
 	if err := c.open(ctx, nonce); err != nil {
 		return err
 	}
 	for faulty.Err() == nil {
-		ts := make([]command.Transition, 1+s.random.below(4))
-		s.flowMu.Lock()
-		for i := range ts {
-			s.flow.Next(&ts[i])
-			s.withdrawal(&ts[i])
-		}
-		s.flowMu.Unlock()
-		if err := c.submit(ctx, ts); err != nil {
+		if _, err := c.send(ctx, c.number(s.nextTransitions())); err != nil {
 			return err
 		}
-		time.Sleep(s.random.upTo(400 * time.Millisecond))
+		time.Sleep(s.random.upTo(longestPause))
 	}
 	return nil
+}
+
+// nextTransitions returns the next few transitions of the flow.
+func (s *simulation) nextTransitions() []command.Transition {
+	ts := make([]command.Transition, 1+s.random.below(4))
+	s.flowMu.Lock()
+	defer s.flowMu.Unlock()
+	for i := range ts {
+		s.flow.Next(&ts[i])
+		s.withdrawal(&ts[i])
+	}
+	return ts
 }
 
 func (s *simulation) mine(ctx, faulty context.Context) {
@@ -190,6 +209,9 @@ func (s *simulation) watch(ctx context.Context) {
 			s.checks.notAhead(r.id, r.current().machine)
 		}
 		s.checks.chain(s.chain.view())
+		if leased(s.seed) {
+			s.must(s.grants.attested(s.chain.view()))
+		}
 	}
 }
 
@@ -205,13 +227,17 @@ func (s *simulation) finish(ctx context.Context) error {
 	s.summary.Seals = s.checks.count()
 	h := s.history()
 	s.summary.Deposits, s.summary.Withdrawals = len(h.deposits), len(h.withdrawals)
-	s.summary.Orphaned, s.summary.Rollbacks = int(s.orphaned.Load()), len(s.replicas[0].current().machine.Cursor().Rollbacks())
+	s.summary.Orphaned, s.summary.Epochs = int(s.orphaned.Load()), len(s.grants.all)
+	rollbacks := s.replicas[0].current().machine.Cursor().Rollbacks()
+	s.summary.Rollbacks = countRollbacks(rollbacks, false)
 	for _, r := range s.acked.records {
 		if s.removed(r.receipt) {
 			s.summary.Reverted++
 		}
 	}
-	return errors.Join(s.retryAll(ctx), s.againstModel(), s.onTime(), s.checks.final(s.chain))
+	return errors.Join(
+		s.grants.check(s.acked.records, rollbacks), s.retryAll(ctx), s.againstModel(), s.onTime(), s.checks.final(s.chain),
+	)
 }
 
 // onTime checks the log's time, however wrong one replica's clock is.
@@ -234,6 +260,9 @@ func (s *simulation) settled() bool {
 		return false
 	}
 	for _, r := range s.replicas {
+		if r.current().machine.Status().Lease.State == fsm.LeaseHeld { // the last holder has stopped, so it must expire
+			return false
+		}
 		h, p := r.current().machine.Cursor().Heads(), r.current().machine.Position()
 		if !r.current().machine.Status().AllSealed() || h.Finalized != h.Sealed || p.Batch != first.Batch || p.Root != first.Root || h.Sealed == 0 {
 			return false
@@ -245,9 +274,10 @@ func (s *simulation) settled() bool {
 func (s *simulation) describe() string {
 	var text strings.Builder
 	for _, r := range s.replicas {
-		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d; ", r.id,
+		_, _ = fmt.Fprintf(&text, "%s %+v %+v %v open %d, lease held %t; ", r.id,
 			r.current().machine.Cursor().Heads(), r.current().machine.Position().Index,
-			r.current().node.Status().State, r.current().machine.Status().Open.Transitions)
+			r.current().node.Status().State, r.current().machine.Status().Open.Transitions,
+			r.current().machine.Status().Lease.State == fsm.LeaseHeld)
 	}
 	return text.String()
 }

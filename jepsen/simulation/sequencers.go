@@ -1,0 +1,218 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+)
+
+// Two sequencers compete for the lease, and both misbehave in every way that the lease must survive. They act on stale
+// reads, ask for a lease that is held, pause for longer than it lasts, and keep submitting after it has ended. Only a
+// receipt that says FENCED stops them. In checked mode their core now and then claims a wrong checksum.
+
+const (
+	leaseDuration = time.Second
+	// operatorRollback is the reason of the rollbacks that no reorganization causes.
+	operatorRollback = "an operator drops the open batch"
+)
+
+// leased reports whether sequencers compete in a seed. Eleven has no factor in common with the other kinds of seeds, or with
+// the number of scenes.
+func leased(seed uint64) bool { return seed%11 >= 7 }
+
+// sequencer is one of the two.
+type sequencer struct {
+	client
+	name  string
+	leads uint64 // calls of Lead so far
+}
+
+// compete is one sequencer's life, which lasts as long as the faults.
+func (s *simulation) compete(ctx, faulty context.Context, name string) error {
+	q := &sequencer{client: client{sim: s, leased: true}, name: name}
+	for faulty.Err() == nil {
+		seen := s.replicas[s.random.below(len(s.replicas))].current().machine.Status().Lease
+		time.Sleep(s.random.upTo(300 * time.Millisecond))
+		if seen.State == fsm.LeaseHeld && s.random.chance(70) {
+			continue
+		}
+		g, err := q.lead(ctx, seen.Epoch)
+		if err == nil {
+			err = q.hold(ctx, faulty, g)
+		}
+		if err != nil && !errors.Is(err, fsm.ErrFenced) {
+			return fmt.Errorf("sequencer %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (q *sequencer) lead(ctx context.Context, epoch uint64) (*grant, error) {
+	q.leads++
+	c := command.Lead{
+		ExpectedEpoch: epoch, TakeOver: q.sim.random.chance(10), Owner: q.name,
+		Nonce: [16]byte{q.name[0], byte(q.leads), byte(q.leads >> 8)},
+		Terms: command.LeaseTerms{Holder: q.name, DurationMs: leaseDuration.Milliseconds(), GraceMs: 10_000},
+	}
+	if q.sim.random.chance(40) {
+		c.Terms.Mode = command.Checked
+	}
+	called := time.Now()
+	r, err := q.propose(ctx, command.TypeLead, func(nowMs int64) []byte { c.TimeMs = nowMs; return c.Append(nil) })
+	if err != nil {
+		return nil, err
+	}
+	q.session, q.next = r.Lease.Session, 1
+	g := &grant{asked: c, lease: *r.Lease, index: r.Index, granted: time.Now(), renewed: called}
+	q.sim.grants.add(g)
+	return g, nil
+}
+
+// hold trades under a lease until it is fenced.
+func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
+	s := q.sim
+	var core *state.Native
+	if g.lease.Mode == command.Checked {
+		if core, err = s.loadCore(ctx, g.index); err != nil {
+			return err
+		}
+	}
+	for err == nil && faulty.Err() == nil {
+		called := time.Now()
+		switch lot := s.random.below(100); {
+		case lot < 5:
+			time.Sleep(leaseDuration - 100*time.Millisecond + s.random.upTo(leaseDuration))
+		case lot < 8:
+			g.resigned = true
+			err = q.change(ctx, command.LeaseResign)
+		case lot < 10:
+			s.dropOpenBatch(ctx)
+		case lot < 25:
+			if err = q.change(ctx, command.LeaseRenew); err == nil {
+				g.renewed = called
+			}
+		default:
+			if err = q.trade(ctx, core); err == nil {
+				g.renewed = called
+			}
+		}
+		time.Sleep(s.random.upTo(200 * time.Millisecond))
+	}
+	return err
+}
+
+func (q *sequencer) change(ctx context.Context, action command.LeaseAction) error {
+	_, err := q.propose(ctx, command.TypeLeaseChange, func(nowMs int64) []byte {
+		return command.LeaseChange{Action: action, Session: q.session, TimeMs: nowMs}.Append(nil)
+	})
+	return err
+}
+
+// trade submits a group of transitions. With a core it executes them there first, and claims the results. A right claim
+// that the cluster disputes shows that the state has changed behind the holder's back.
+func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
+	s := q.sim
+	subs := q.number(s.nextTransitions())
+	wrong := make([]bool, len(subs))
+	for i := range subs {
+		if core == nil {
+			break
+		}
+		var r state.Receipt
+		state.Version1.Apply(core, &subs[i].Transition, &r, nil)
+		sums := core.Checksums()
+		if wrong[i] = s.random.chance(3); wrong[i] {
+			sums.Orders++
+		} else {
+			s.grants.vouch(core.Counters().Sequence)
+		}
+		subs[i].Claim = command.Claim{
+			Orders: sums.Orders, Funds: sums.Funds, Covers: command.OrdersAndFunds, Accepted: r.Code == state.Accepted,
+		}
+	}
+	receipts, err := q.send(ctx, subs)
+	for i, r := range receipts {
+		switch {
+		case r.Status == session.Fenced:
+			return fsm.ErrFenced
+		case r.Status != session.Reverted && wrong[i] != (r.Code == state.ClaimDiffers):
+			return fmt.Errorf("invariant 15: a claim is wrong: %t, and its receipt says %s", wrong[i], r.Code)
+		}
+	}
+	return err
+}
+
+// loadCore copies the state of a replica that has applied an index. If that state is later than the beginning of a checked
+// lease, the lease has ended.
+func (s *simulation) loadCore(ctx context.Context, index uint64) (*state.Native, error) {
+	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		m := s.replicas[s.random.below(len(s.replicas))].current().machine
+		if m.AppliedIndex() < index {
+			continue
+		}
+		loader := state.NewNativeLoader(s.seed, nil)
+		err := m.Read(func(r *fsm.Reader) (err error) {
+			add := func(key, value []byte) bool { return loader.Add(key, value) == nil }
+			for _, prefix := range []byte{1, 2, 3, 4, 5, 7, 8} { // all records but withdrawals
+				err = errors.Join(err, r.Records().Ascend([]byte{prefix}, nil, add))
+			}
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		return loader.Finish()
+	}
+	return nil, context.Cause(ctx)
+}
+
+// dropOpenBatch rolls back to the newest seal, as an operator might. It tries once: later the batch could be on L1.
+func (s *simulation) dropOpenBatch(ctx context.Context) {
+	if p := s.leader(); p != nil {
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		c := command.Rollback{ToBatch: p.machine.Position().Batch, Reason: operatorRollback, TimeMs: p.node.TimeMs()}
+		_, _ = p.node.Propose(attempt, command.TypeRollback, c.Append(nil))
+	}
+}
+
+// countRollbacks counts either the operator's rollbacks, or the others.
+func countRollbacks(rollbacks []cursor.RollbackRecord, byOperator bool) (n int) {
+	for _, r := range rollbacks {
+		if (r.Reason == operatorRollback) == byOperator {
+			n++
+		}
+	}
+	return n
+}
+
+// attest states the checksums of the newest batch, in the name of whichever core counts, until ctx ends. It is slow enough
+// that anchors wait for it.
+func (s *simulation) attest(ctx context.Context) {
+	for harness.Sleep(ctx, s.random.upTo(3*time.Second)) {
+		p := s.leader()
+		if p == nil {
+			continue
+		}
+		b, err := p.machine.SealedHeader(p.machine.Position().Batch)
+		if err != nil {
+			continue // there is none yet, or a rollback has just removed it
+		}
+		s.grants.vouch(b.Header.LastSequence)
+		e := cursor.Attested{
+			Core: p.machine.Cursor().CountingCore(), Batch: b.Header.Number, Sealed: b.Hash, Stated: *b.Checksums,
+			TimeMs: p.node.TimeMs(),
+		}
+		attempt, cancel := context.WithTimeout(ctx, time.Second)
+		_, _ = p.node.Propose(attempt, command.TypeCursor, cursor.Append(nil, e)) // the next one covers this one
+		cancel()
+	}
+}
