@@ -21,10 +21,10 @@ var mutantsFlag = flag.Bool("mutants", false, "build each mutant and run seeds u
 // mutantSeeds is the number of seeds within which a mutant must be flagged.
 const mutantSeeds = 200
 
-// mutant is package cluster without one of its safeguards.
+// mutant is the program without one of its safeguards.
 type mutant struct {
 	what  string
-	file  string
+	file  string // from the directory of package cluster
 	edits map[string]string // each text stands once in the file, and is replaced
 }
 
@@ -95,6 +95,47 @@ var mutants = []mutant{
 	}},
 }
 
+// coreMutant lacks a safeguard of the lease or of the comparison with the trading core. The seeds with competing sequencers
+// must flag it. They halt nothing and arm no dead man's switch, so for those safeguards a test is named that must fail.
+type coreMutant struct {
+	mutant
+	pkg, test string
+}
+
+func without(what, file, old, replacement string) mutant {
+	return mutant{what, "../fsm/" + file, map[string]string{old: replacement}}
+}
+
+var coreMutants = []coreMutant{
+	{mutant: without("Lead does not compare the epoch", "lease.go", "c.ExpectedEpoch != l.Epoch:", "false:")},
+	{mutant: without("Lead takes a lease that is held", "lease.go", "l.State == LeaseHeld && !c.TakeOver:", "false:")},
+	{mutant: without("an ended lease keeps its session", "lease.go", "r.sessions.EndLease(l.Session, r.clockMs)", "")},
+	{mutant: without("other sessions trade", "commands.go", "r.lease.excludes(s):", "false:")},
+	{mutant: without("a rollback does not end the lease", "lease.go", "r.endLease(cause, detail)", "")},
+	{mutant: without("a submission does not renew the lease", "commands.go", "r.lease.Renewed = r.index", "")},
+	{mutant: mutant{"the lease never expires", "leader.go", map[string]string{"ls.watchLease(": "func(context.Context) {}("}}},
+	{mutant: without("claims are not compared", "checked.go", " && c.Orders == sums.Orders", "")},
+	{mutant: without("a disputed transition is not undone", "checked.go", "return r.undo(before)", "")},
+	{mutant: without("another writer does not end a checked lease", "checked.go",
+		"r.endLease(EndOtherSession,", "func(...any) {}(")},
+	{mutant: without("the leader credits under a checked lease", "deposits.go", "if a.r.lease.Checked() {", "if false {")},
+	{mutant: without("an unattested batch is anchored", "cursor/anchoring.go", "e.Last > c.Anchorable():", "false:")},
+	{without("an expiry wins against a renewal", "lease.go", " || l.Renewed != c.Seen", ""), "fsm", "TestExpiryLosesToARenewal"},
+	{without("an adoption does not end the lease", "adopt.go", "r.historyReplaced(", "func(...any) {}("), "fsm", "TestEndsOfALease"},
+	{
+		without("a differing attestation does not end the lease", "attest.go", "r.endLease(EndAttestationDiffers, difference)", ""),
+		"fsm", "TestDifferingAttestationOfTheHolderEndsTheLease",
+	},
+	{
+		without("the dead man's switch runs under a successor", "deadman.go", "!l.SwitchPending() || l.Session != c.Session:", "false:"),
+		"fsm", "TestSuccessorOrReleaseStopsTheSwitch",
+	},
+	{
+		without("a reloaded core ends its own dispute", "cursor/core.go", "disputed && c.HaltsOn(last.Verdict):", "false:"),
+		"fsm/cursor", "TestCursorStories",
+	},
+}
+
 // apply returns the path of the mutant's file, and the file's text with the edits.
 func (m mutant) apply(t *testing.T) (path, text string) {
 	t.Helper()
@@ -109,7 +150,7 @@ func (m mutant) apply(t *testing.T) (path, text string) {
 	text = string(raw)
 	for from, to := range m.edits {
 		if n := strings.Count(text, from); n != 1 {
-			t.Fatalf("mutant %q: cluster/%s has %q %d times, want once; adapt the mutant and run `make mutants`", m.what, m.file, from, n)
+			t.Fatalf("mutant %q: %s has %q %d times, want once; adapt the mutant and run `make mutants`", m.what, path, from, n)
 		}
 		text = strings.Replace(text, from, to, 1)
 	}
@@ -118,9 +159,8 @@ func (m mutant) apply(t *testing.T) (path, text string) {
 
 var flagged = regexp.MustCompile(`seed (\d+) is flagged: (.*)`)
 
-// hunt builds the simulation with the mutant, and returns the first seed that flags it. A build that fails, panics or
-// hangs is not flagged.
-func (m mutant) hunt(t *testing.T) (seed uint64, finding string) {
+// run runs the tests of a package that match a pattern, with the mutant, until one fails.
+func (m mutant) run(t *testing.T, pkg, pattern string) (output string, err error) {
 	t.Helper()
 	dir := t.TempDir()
 	path, text := m.apply(t)
@@ -129,10 +169,19 @@ func (m mutant) hunt(t *testing.T) (seed uint64, finding string) {
 	if err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=30m", "-run=^TestSeeds$", ".")
+	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=30m",
+		"-run="+pattern, "../../"+pkg)
 	run.Env = append(os.Environ(), "TMPDIR="+dir, seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds))
 	out, err := run.CombinedOutput()
-	found := flagged.FindStringSubmatch(string(out))
+	return string(out), err
+}
+
+// hunt returns the first seed that flags the mutant, among those that match a pattern. A build that fails, panics or hangs
+// is not flagged.
+func (m mutant) hunt(t *testing.T, chosen string) (seed uint64, finding string) {
+	t.Helper()
+	out, err := m.run(t, "jepsen/simulation", "^TestSeeds$/^("+chosen+")$")
+	found := flagged.FindStringSubmatch(out)
 	if found == nil {
 		t.Fatalf("none of %d seeds flags %q (%v):\n%s", mutantSeeds, m.what, err, out)
 	}
@@ -142,9 +191,30 @@ func (m mutant) hunt(t *testing.T) (seed uint64, finding string) {
 	return seed, found[2]
 }
 
+// hunt returns the first seed with competing sequencers that flags the mutant, or 0 and the name of its test.
+func (m coreMutant) hunt(t *testing.T) (seed uint64, finding string) {
+	t.Helper()
+	if m.test != "" {
+		if out, err := m.run(t, m.pkg, "^"+m.test+"$"); !strings.Contains(out, "--- FAIL: "+m.test) {
+			t.Fatalf("%s does not flag %q (%v):\n%s", m.test, m.what, err, out)
+		}
+		return 0, m.test + " fails"
+	}
+	var chosen []string
+	for candidate := range uint64(mutantSeeds) {
+		if leased(candidate) {
+			chosen = append(chosen, fmt.Sprint(candidate))
+		}
+	}
+	return m.mutant.hunt(t, strings.Join(chosen, "|"))
+}
+
 // Every mutant still fits the source.
 func TestEditsMatchTheSource(t *testing.T) {
 	for _, m := range mutants {
+		m.apply(t)
+	}
+	for _, m := range coreMutants {
 		m.apply(t)
 	}
 }
@@ -158,9 +228,16 @@ func TestMutants(t *testing.T) {
 	var highest uint64
 	for i, m := range mutants {
 		t.Run(fmt.Sprint("fault-", i+1), func(t *testing.T) {
-			seed, finding := m.hunt(t)
+			seed, finding := m.hunt(t, ".*")
 			t.Logf("seed %d: %s", seed, finding)
 			rows, highest = append(rows, fmt.Sprintf("| %d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
+		})
+	}
+	for i, m := range coreMutants {
+		t.Run(fmt.Sprint("core-", i+1), func(t *testing.T) {
+			seed, finding := m.hunt(t)
+			t.Logf("seed %d: %s", seed, finding)
+			rows, highest = append(rows, fmt.Sprintf("| core-%d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
 		})
 	}
 	t.Run("unmutated", func(t *testing.T) {
