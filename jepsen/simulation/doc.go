@@ -16,6 +16,9 @@
 // withdrawals. In every third seed a deposit is credited one block after its own, so that a reorganization that
 // orphans it rolls the cluster back.
 //
+// In four seeds of eleven, two sequencers compete for the lease in both modes (sequencers.go), an operator now and then
+// rolls the open batch back, and anchors wait for the attestations of a slow trading core.
+//
 // # What is checked
 //
 // At each seal of each replica, across restarts: the same index has the same root, header and digest (invariant 1).
@@ -38,6 +41,10 @@
 // book is the model's. Every deposit that L1 kept is credited once. Every withdrawal is paid once, under the index
 // that its receipt names. The contract then holds the sum of all balances of each asset (invariant 7). All replicas
 // are equal, and every sealed batch is finalized.
+//
+// With sequencers (grants.go): at most one epoch writes at a time, none after a rollback, and no other session trades. A
+// lease lasts for its duration after each renewal, and expires in the end (invariant 14). Exactly the wrong claims are
+// disputed, and L1 holds no batch that was not attested (invariant 15).
 //
 // On the wire and on the disks: a replica votes once in a term, and never for a candidate whose log is behind its
 // own. Its term never goes back. All state machines get the same entries. A linearizable read sees every acknowledged
