@@ -104,7 +104,7 @@ func (q *sequencer) hold(ctx, faulty context.Context, g *grant) (err error) {
 				g.renewed = called
 			}
 		}
-		time.Sleep(s.random.upTo(200 * time.Millisecond))
+		time.Sleep(s.random.upTo(80 * time.Millisecond))
 	}
 	return err
 }

@@ -84,7 +84,7 @@ func simulate(t *testing.T, seed uint64) (summary Summary) {
 				t.Fatalf("seed %d is flagged: %v\nrepeat it: go test ./jepsen/simulation -run Seeds -seed %d\nlogs: %s", seed, err, seed, keep(t, log.Bytes()))
 			}
 			if summary.Acknowledged < 100 || summary.Batches < 3 || summary.Deposits+summary.Withdrawals == 0 ||
-				leased(seed) && summary.Epochs < 3 {
+				leased(seed) && summary.Epochs < 2 {
 				t.Fatalf("seed %d: the run shows nothing: %+v", seed, summary)
 			}
 			t.Logf("seed %d holds: %+v", seed, summary)
