@@ -338,9 +338,14 @@ func (x *example) followsInAttestedMode() {
 	for range 200 {
 		x.order(anyOrder(random))
 	}
-	x.order(command.Transition{
-		Kind: command.Place, Market: 1, Account: 1, Side: command.Ask, Price: 14 * tick, Size: 1 << 20 * lot,
-	})
+	ask := command.Transition{
+		Kind: command.Place, Market: 1, Account: 1, Side: command.Ask, Price: 1 << 53 * tick, Size: lot,
+	}
+	if got := x.order(ask); got.CodeName != "unsupported" {
+		x.t.Fatalf("an order that the engine cannot hold: %+v", got)
+	}
+	ask.Price, ask.Size = 14*tick, 1<<20*lot
+	x.order(ask)
 	cut := x.order(command.Transition{
 		Kind: command.Place, Market: 1, Account: poorAccount, Type: command.Market, Size: 1 << 20 * lot,
 	})

@@ -36,7 +36,7 @@ export class Book {
   ) {}
 
   /** Rejects an order that the engine cannot hold exactly. The engine also adds up the sizes of each side. */
-  checkRange({ price, remaining }: Order) {
+  checkRange({ price, remaining }: Pick<Order, 'price' | 'remaining'>) {
     if (price / this.tick > maxExact || (this.volume + remaining) / this.lot > maxExact) {
       throw new Rejection('unsupported', 'the engine holds prices below 2^53 ticks, and below 2^53 lots in a market')
     }

@@ -12,6 +12,8 @@ export interface Core {
   follow(transition: Transition, sequence: bigint, receipt?: Receipt): void
   /** Executes a new transition under this sequence, and returns how many sequences it took; or throws a Rejection. */
   match(transition: Transition, sequence: bigint): number
+  /** Throws a Rejection if the core could not follow a new transition, should Holdfast accept it. */
+  admit(transition: Transition): void
   /** The account that gets a deposit: the one that has its address, or an unused id. */
   accountFor(deposit: Deposit): bigint
   checksums(): Sums

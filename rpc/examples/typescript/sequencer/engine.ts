@@ -59,6 +59,13 @@ export class Engine implements Core {
     return 1
   }
 
+  admit({ kind }: Transition) {
+    if (kind.case !== 'place' && kind.case !== 'amend') return
+    // An amend may name an order that the stream has yet to bring, so it must fit every market.
+    const markets = kind.case === 'place' ? [this.market(kind.value.market)] : this.markets.values()
+    for (const { book } of markets) book.checkRange({ price: kind.value.price, remaining: kind.value.size })
+  }
+
   /** A new id is random: after a rollback, a request for a removed account must not reach another one. */
   accountFor({ address }: Deposit): bigint {
     let id = this.addresses.get(hex(address))

@@ -92,7 +92,10 @@ class Run {
   /** In checked mode the core matches at once, so it is called in the order of the submissions. */
   submit(transition: Transition): Promise<Receipt> {
     if (!this.primary || !this.lease?.open) throw new NotExecuted('this sequencer is not the primary, or is overloaded')
-    if (!this.matches) return this.lease.submit(transition)
+    if (!this.matches) {
+      this.core.admit(transition)
+      return this.lease.submit(transition)
+    }
     this.sequence += BigInt(this.core.match(transition, this.sequence + 1n))
     return this.lease.submit(transition, { accepted: true, checksums: this.core.checksums() })
   }
