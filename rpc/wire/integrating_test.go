@@ -1,7 +1,8 @@
-package docs
+package wire_test
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,11 +12,15 @@ import (
 )
 
 func TestIntegratorsPageHasEveryRejectionCode(t *testing.T) {
+	page, err := os.ReadFile("../INTEGRATING.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	var want []string
 	for code := state.Accepted + 1; !strings.HasPrefix(code.String(), "code_"); code++ {
-		want = append(want, fmt.Sprintf("%d | `%s`", code, code))
+		want = append(want, fmt.Sprintf("| %d | `%s` |", code, code))
 	}
-	got := find(regexp.MustCompile("(?m)^\\| (\\d+ \\| `\\w+`) \\|"), read(t, ".md")["rpc/INTEGRATING.md"])
+	got := regexp.MustCompile("(?m)^\\| \\d+ \\| `\\w+` \\|").FindAllString(string(page), -1)
 	if !slices.Equal(got, want) {
 		t.Errorf("the page has the codes\n%q\nwant\n%q", got, want)
 	}
