@@ -462,7 +462,7 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		taken := 0
-		s := &Server{cfg: Config{Cluster: instantCluster{taken: &taken}, StreamWindow: 64}}
+		s := &Server{cfg: Config{Cluster: instantCluster{taken: &taken}, Machine: fsm.New(fsm.Config{}), StreamWindow: 64}}
 		ctx, cancel := context.WithCancel(t.Context())
 		f := &unreadSubmitStream{ctx: ctx}
 		for left := n; left > 0; left -= wire.MaxGroup {
