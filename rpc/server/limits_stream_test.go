@@ -17,6 +17,7 @@ const streamHead = `
 Nothing is buffered for a reader of Follow, so it may be any number of batches behind. It holds one decoded batch and
 the next payload. With receipts, or for the snapshot of an older batch, it also holds a copy of the state; the first
 such reader is admitted whatever the size of the state. One identity may have half of the readers of each kind.
+Identities with the role sequencer have as many readers again, so that other readers cannot keep a trading core out.
 
 ` + tableHead
 

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +32,7 @@ type streamService struct {
 	source         *stream.Source
 	fetches        *slots
 	readers        quota
+	sequencers     quota // their readers count apart, because a core that cannot follow cannot lead
 	receiptReaders quota
 }
 
@@ -51,11 +53,14 @@ func newStreamService(s *Server) *streamService {
 func (f *streamService) Follow(req *pb.FollowRequest, out grpc.ServerStreamingServer[pb.FollowResponse]) error {
 	ctx, cancel := context.WithCancelCause(out.Context())
 	defer cancel(nil)
-	who := turnKey(ctx)
-	if err := f.readers.take(who, maxReaders, "readers of the stream"); err != nil {
+	who, readers := turnKey(ctx), &f.readers
+	if slices.Contains(callerOf(ctx).roles, RoleSequencer) {
+		readers = &f.sequencers
+	}
+	if err := readers.take(who, maxReaders, "readers of the stream"); err != nil {
 		return err
 	}
-	defer f.readers.release(who)
+	defer readers.release(who)
 	if req.GetWithReceipts() || req.GetSnapshotBatch() != 0 {
 		places := receiptPlaces(f.cfg.Machine.Status().Records)
 		if err := f.receiptReaders.take(who, places, "readers with a copy of the state"); err != nil {

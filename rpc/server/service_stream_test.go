@@ -117,3 +117,18 @@ func TestOneCallerGetsHalfOfThePlaces(t *testing.T) {
 		}
 	}
 }
+
+// A core follows again after each rollback and each lease, and cannot lead before that.
+func TestReadersCannotKeepASequencerOut(t *testing.T) {
+	service := streamOf(t, 1)
+	for service.readers.take("indexer", 2*maxReaders, "") == nil {
+	}
+	served := errors.New("served")
+	for role, want := range map[Role]bool{RoleReader: false, RoleSequencer: true} {
+		ctx := context.WithValue(t.Context(), callerKey{}, caller{who: "new", roles: []Role{role}, proven: true})
+		call := followCall{ctx: ctx, read: func() error { return served }}
+		if err := service.Follow(&pb.FollowRequest{}, call); errors.Is(err, served) != want {
+			t.Errorf("a %s gets: %v", role, err)
+		}
+	}
+}
