@@ -65,7 +65,7 @@ func (l *fillLog) reset(index uint64) {
 func (l *fillLog) add(f fsm.Fills) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.startsAfter(f.Index) {
+	if !l.floor.before(mark{f.Index, f.Offset}) { // the floor may be within an earlier event of the same command
 		return
 	}
 	for i := range f.Fills {

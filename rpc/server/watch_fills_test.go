@@ -268,3 +268,15 @@ func TestAWatchOfAQuietAccountCanBeResumed(t *testing.T) {
 		}
 	})
 }
+
+// An entry within which a batch is cut has an event for each batch. The first one may overflow the history.
+func TestFillLogKeepsTheSecondBatchOfAnEntry(t *testing.T) {
+	l := newFillLog(8)
+	l.add(fillsAt(1, 20))
+	second := fillsAt(1, 1)
+	second.Offset = 20
+	l.add(second)
+	if got := sizes(t, l, &mark{1, 19}); len(got) != 1 {
+		t.Errorf("fills after the first batch: %v, want one", got)
+	}
+}
