@@ -5,8 +5,8 @@ package config
 //
 //   - A form that only 0.1.0 accepted has its old meaning.
 //   - A form that both accepted has the meaning of 0.2.0, but paths and URLs keep their typographic characters.
-//   - If a path does not exist and a release read it as one that does, that one is used. Otherwise a replica would
-//     begin an empty history next to its data.
+//   - If a path is missing or an empty directory, and a release read it as one that is not, that one is used.
+//     Otherwise a replica would begin an empty history next to its data.
 //
 // Each of these cases gives a warning. A warning never repeats a text, which may be a secret.
 
@@ -129,12 +129,12 @@ func (d *decoder) reconcileText(n ast.Node, v reflect.Value, path string) {
 	}
 }
 
-// differs warns that a release read a text as other, and says how. It takes other if only that exists on the disk.
+// differs warns that a release read a text as other, and says how. It takes other if the disk has more there.
 func (d *decoder) differs(n ast.Node, v reflect.Value, path, other, how string) {
 	problem := "had another meaning: " + how
-	if namesFile(path, v.String()) && !d.exists(v.String()) && d.exists(other) {
+	if namesFile(path, v.String()) && d.presence(v.String()) < d.presence(other) {
 		v.SetString(other)
-		problem = fmt.Sprintf("does not exist, so %q is used, which does: %s", diskPath(other), how)
+		problem = fmt.Sprintf("is missing or empty, so %q is used: %s", diskPath(other), how)
 	}
 	d.warn(d.at(n, path, problem))
 }
@@ -155,9 +155,22 @@ func diskPath(value string) string {
 	return strings.TrimPrefix(value, "file:")
 }
 
-func (d *decoder) exists(value string) bool {
-	_, err := os.Stat(absolute(d.dir, diskPath(value)))
-	return value != "" && !os.IsNotExist(err)
+// How much is at a path.
+const (
+	missing = iota
+	emptyDirectory
+	occupied // or unreadable
+)
+
+func (d *decoder) presence(value string) int {
+	entries, err := os.ReadDir(absolute(d.dir, diskPath(value)))
+	switch {
+	case value == "" || os.IsNotExist(err):
+		return missing
+	case err == nil && (len(entries) == 0 || len(entries) == 1 && entries[0].Name() == "lost+found"):
+		return emptyDirectory
+	}
+	return occupied
 }
 
 // warnOfTipCap warns if a configuration chooses a cap for fees and leaves tips a lower one, which 0.1.0 did not have.

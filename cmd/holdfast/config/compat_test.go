@@ -129,6 +129,22 @@ func TestExistingDirectoryIsFound(t *testing.T) {
 	}
 }
 
+// An installer may have made the directory as typed, while a release kept its data under the name that it read.
+func TestEmptyDirectoryDoesNotHideTheData(t *testing.T) {
+	for _, inTyped := range []string{"", "lost+found"} {
+		path := write(t, "node:\n  data_dir: desk\u2019s\n")
+		typed, want := filepath.Join(filepath.Dir(path), "desk\u2019s"), filepath.Join(filepath.Dir(path), "desk's")
+		for _, dir := range []string{filepath.Join(typed, inTyped), filepath.Join(want, "snapshots")} {
+			if err := os.MkdirAll(dir, 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got, _ := warned(t, config.Sources{File: path}); got.Node.DataDir != want {
+			t.Errorf("opens %q, want %q", got.Node.DataDir, want)
+		}
+	}
+}
+
 func TestTipCapBelowAChosenFeeCapGivesAWarning(t *testing.T) {
 	path := write(t, saved)
 	for set, want := range map[string]bool{

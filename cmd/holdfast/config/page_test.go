@@ -30,7 +30,8 @@ Every key of a replica's configuration. ` + "`go generate ./cmd/holdfast/config`
   ` + "`rpc.bind`" + `, and ` + "`--set rpc.bind=127.0.0.1:7101`" + ` over both. An unknown key is a fault, an unknown variable a warning.
 - What an earlier release accepted still works, with a warning if it should be changed. A replica logs the warnings when it starts,
   and ` + "`holdfast config check`" + ` prints them. Where releases read a value differently, the newer meaning applies.
-- Paths and URLs stay as typed. If a path does not exist and an earlier release read it as one that does, that one is used.
+- Paths and URLs stay as typed. If a path is missing or an empty directory, and an earlier release read it as one that
+  is not, that one is used.
 - Leave out what you do not change: later releases may have better defaults. ` + "`holdfast config print`" + ` shows the values in force.
 - A duration has a unit: ` + "`250ms`, `10s`, `1.5h`, `2d`" + `. Bytes are a number, or have one: ` + "`1GiB`, `500 MB`" + `.
 - Relative paths begin at the file's directory.
