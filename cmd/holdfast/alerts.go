@@ -60,6 +60,9 @@ func (s *topSample) alerts() (out []alert) {
 				add("HoldfastDutyFailing", "duty %s failed %d times in a row: %s", d.GetName(), d.GetFailures(), d.GetError())
 			}
 		}
+		if l := r.reply.GetLease(); l.GetState() == pb.LeaseState_LEASE_STATE_ENDED && r.reply.GetId() == r.reply.GetLeader() {
+			add("HoldfastLeaseEnded", "%s", leaseText(l))
+		}
 		for _, h := range r.reply.GetHalts() {
 			name := "HoldfastAnchoringHalted"
 			if haltsIntake(h) {

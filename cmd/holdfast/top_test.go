@@ -60,6 +60,11 @@ func TestTopAlerts(t *testing.T) {
 		}},
 		{"HoldfastReplicaDown", func(s *topSample) { s.Replicas[2].Error, s.Replicas[2].reply = "refused", nil }},
 		{"HoldfastIntakeHalted", func(s *topSample) { s.Replicas[0].reply.Halts = []string{"intake halted: x"} }},
+		{"HoldfastLeaseEnded", func(s *topSample) {
+			for _, r := range s.Replicas {
+				r.reply.Lease = &pb.Lease{State: pb.LeaseState_LEASE_STATE_ENDED}
+			}
+		}},
 		{"HoldfastAnchoringHalted", func(s *topSample) { // all replicas report it, and top shows it once
 			for _, r := range s.Replicas {
 				r.reply.Halts = []string{"anchoring halted: x"}

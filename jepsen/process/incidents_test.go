@@ -179,6 +179,13 @@ func coreIncidents() []incident {
 			return func() { w.operate("config set core.required false") }
 		},
 	}, {
+		name: "sequencer is gone", fires: []string{"HoldfastLeaseEnded"},
+		cause: func(w *watched) func() {
+			_, err := w.client.Lead(w.t.Context(), &pb.LeadRequest{Holder: "engine", DurationMs: 100})
+			must(w.t, err)
+			return func() { w.operate("core release --reason test") }
+		},
+	}, {
 		name:  "required core drifts",
 		fires: []string{"HoldfastDivergence layers=local_core", "HoldfastAnchoringHalted"},
 		cause: func(w *watched) func() {

@@ -46,6 +46,17 @@ groups:
             An operator halted it, no majority of the replicas agrees on a root, or the contract on L1 shows another
             history. `holdfast status` shows the reason and the exit that ends it.
           runbook_url: deploy/runbooks/HoldfastIntakeHalted.md
+      - alert: HoldfastLeaseEnded
+        # Only the leader's view counts, because a replica that is cut off exports an old state.
+        expr: >-
+          max by (job) (holdfast_lease_state{state="ended"} and on (job, instance) holdfast_raft_accepting == 1) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "nobody trades on {{ $labels.job }}: no sequencer holds the lease"
+          description: >-
+            The lease has ended, and no standby has taken it. `holdfast core status` says why it ended.
+          runbook_url: deploy/runbooks/HoldfastLeaseEnded.md
       - alert: HoldfastAnchoringHalted
         expr: max by (job) (holdfast_halted{scope="anchoring"}) == 1
         labels: {severity: critical}

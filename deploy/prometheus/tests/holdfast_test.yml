@@ -86,6 +86,25 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastLayerUnreadable",alertstate="firing",job="holdfast-a",layers="local_l1",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastDataMissing",alertstate="firing",job="holdfast-a",layers="l1_da",severity="critical"}', value: 1}
 
+  - name: a lease without a successor is critical, but not a takeover, or the old view of a follower
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_raft_accepting{job="ended",instance="n1"}', values: '1x8'}
+      - {series: 'holdfast_lease_state{job="ended",instance="n1",state="ended"}', values: '1x8'}
+      - {series: 'holdfast_raft_accepting{job="taken",instance="n1"}', values: '1x8'}
+      - {series: 'holdfast_lease_state{job="taken",instance="n1",state="ended"}', values: '0 0 0 1 1 0 0 0 0'}
+      - {series: 'holdfast_raft_accepting{job="taken",instance="n2"}', values: '0x8'}
+      - {series: 'holdfast_lease_state{job="taken",instance="n2",state="ended"}', values: '1x8'}
+    alert_rule_test:
+      - eval_time: 60s
+        alertname: HoldfastLeaseEnded
+        exp_alerts:
+          - exp_labels: {job: ended, severity: critical}
+            exp_annotations:
+              summary: "nobody trades on ended: no sequencer holds the lease"
+              description: "The lease has ended, and no standby has taken it. `holdfast core status` says why it ended."
+              runbook_url: deploy/runbooks/HoldfastLeaseEnded.md
+
   - name: a required core that is missing is critical, one that differs is a divergence, and an optional one only lags
     interval: 15s
     input_series:

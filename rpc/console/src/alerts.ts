@@ -38,6 +38,9 @@ export function alerts(status?: Status, members?: Members, layers?: Layers, cons
 function statusAlerts(status?: Status): Alert[] {
   if (!status) return []
   const out: Alert[] = status.halts.map(text => ({ name: text.startsWith('intake') ? 'HoldfastIntakeHalted' : 'HoldfastAnchoringHalted', text }))
+  if (status.lease?.state === 'LEASE_STATE_ENDED') {
+    out.push({ name: 'HoldfastLeaseEnded', text: `Nobody trades: the lease of ${status.lease.holder} has ended: ${status.lease.endDetail}` })
+  }
   if (status.disk.refuses) out.push({ name: 'HoldfastDiskFull', text: `${status.id}: ${status.disk.refuses}` })
   for (const duty of status.failing.filter(d => Number(d.failures) >= failing)) {
     out.push({ name: 'HoldfastDutyFailing', text: `The leader's duty ${duty.name} failed ${duty.failures} times in a row: ${duty.error}` })

@@ -23,6 +23,7 @@ export interface Status {
   id: string, leader: string, ready: boolean, halts: string[], version: string
   openBatch: { number: Uint64, transitions: number }
   disk: { refuses: string }
+  lease?: { state: string, holder: string, endDetail: string } | null
   failing: { name: string, failures: Uint64, error: string }[]
 }
 
