@@ -23,15 +23,16 @@ type coreRound struct {
 	attester *attester
 
 	loaded     bool
-	sequence   uint64        // newest accepted sequence that the core has
+	sequence   uint64        // newest accepted sequence that the core has from the stream
 	nextInbox  uint64        // index of the next deposit
 	creditable []*pb.Deposit // the newest list
 	sealed     *pb.Sealed    // the newest seal
 	sealedAt   uint64        // its accepted sequence
 	stated     *pb.Checksums // the core's checksums at that seal
 
-	tenure  *Tenure // nil before Lead
-	trading bool    // the core has reached the state in which the lease began
+	tenure  *Tenure       // nil before Lead
+	trading bool          // the core has reached the state in which the lease began
+	began   *pb.Checksums // the core's checksums in that state
 }
 
 // round runs one round, and returns the cause of its end.
@@ -67,8 +68,11 @@ func (r *coreRound) take(ctx context.Context, m *pb.FollowResponse) error {
 	case *pb.FollowResponse_Transitions:
 		return r.apply(ctx, item.Transitions.GetAccepted())
 	case *pb.FollowResponse_Sealed:
-		if !r.matching() { // otherwise the claims have attested the batch
+		if !r.matching() {
 			return r.seal(item.Sealed)
+		}
+		if m.GetMark().GetSequence() == r.sequence { // it ends where the lease began; claims attest the later batches
+			r.attester.post(statement{item.Sealed, r.began})
 		}
 	case *pb.FollowResponse_RolledBack:
 		return reload("a rollback to batch %d: %s", item.RolledBack.GetToBatch(), item.RolledBack.GetReason())
@@ -189,8 +193,9 @@ func (r *coreRound) beginTrading(ctx context.Context) error {
 	if t == nil || r.trading || r.sequence != t.Granted.GetMark().GetSequence() {
 		return nil
 	}
-	if own, want := r.core.Checksums(), t.Granted.GetChecksums(); !sameChecksums(own, want) {
-		return reload("its checksums at the start of the lease are {%v} instead of {%v}", own, want)
+	r.began = r.core.Checksums()
+	if want := t.Granted.GetChecksums(); !sameChecksums(r.began, want) {
+		return reload("its checksums at the start of the lease are {%v} instead of {%v}", r.began, want)
 	}
 	r.client.log.InfoContext(ctx, "trading core leads", "core", r.cfg.Name, "epoch", t.Granted.GetLease().GetEpoch())
 	r.trading, t.nextInbox = true, r.nextInbox

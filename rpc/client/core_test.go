@@ -513,3 +513,15 @@ func TestRunCoreRefuses(t *testing.T) {
 		}
 	}
 }
+
+// No claim covers the transitions that were open when a lease began, so an idle holder in checked mode attests them.
+func TestIdleCheckedCoreAttestsWhatItTookOver(t *testing.T) {
+	t.Parallel()
+	g, session := startExchange(t, 1)
+	mustAccept(t, session, bid(100, 1, 0))
+	g.run(t, client.CoreConfig{Name: "a", Checked: true}, true).leads(1)
+	b := g.seal()
+	eventually(t, "the batch is attested", func() bool {
+		return g.leader().machine.Cursor().Heads().Attested == b.Header.Number
+	})
+}

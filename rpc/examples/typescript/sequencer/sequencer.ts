@@ -102,6 +102,11 @@ class Run {
 
   private get matches() { return this.primary && this.options.mode === CoreMode.CHECKED }
 
+  /** Whether the core and a mark are both at the sequence at which the lease began. */
+  private idleAt(mark: StreamMark | undefined): boolean {
+    return this.sequence === mark?.sequence && this.sequence === this.lease?.granted.mark?.sequence
+  }
+
   private async live(): Promise<string> {
     const reason = await this.cluster.call(this.signal, replica => this.follow(replica))
       .catch((error: unknown) => error)
@@ -134,7 +139,8 @@ class Run {
         break
       // A primary that matches has executed its own transitions, and any other one ends its lease.
       case 'transitions': for (const accepted of item.value.accepted) if (!this.matches) this.apply(accepted); break
-      case 'sealed': if (!this.matches) await this.sealed(item.value); break
+      // Its claims attest the batches. Until the first one, it attests the transitions from before its lease itself.
+      case 'sealed': if (!this.matches || this.idleAt(mark)) await this.sealed(item.value); break
       case 'rolledBack': throw new Error(`rollback to sequence ${item.value.toSequence}: ${item.value.reason}`)
       case 'creditable': this.creditable = item.value.deposits; this.credit(); break
       case 'caughtUp': await this.caughtUp(item.value); break
