@@ -214,14 +214,16 @@ func (l *load) checkResubmission(ctx context.Context) error {
 			continue
 		}
 		again, err := l.client.ResumeSession(client.SessionState{ID: h.ID, Next: uint64(last) + 1}).Submit(ctx, h.Sent[last])
+		if errors.Is(err, client.ErrStaleState) {
+			continue // acknowledged
+		}
 		if err != nil {
 			return fmt.Errorf("submit sequence %d of session %d again: %w", last+1, h.ID, err)
 		}
 		first := h.Receipts[last]
-		acknowledged := again.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_ACKNOWLEDGED
 		duplicate := again.GetStatus() == pb.ReceiptStatus_RECEIPT_STATUS_DUPLICATE &&
 			again.GetAcceptedSequence() == first.GetAcceptedSequence() && again.GetCode() == first.GetCode()
-		if !acknowledged && !duplicate {
+		if !duplicate {
 			return fmt.Errorf("submitted again, %+v got another receipt than first: %v, first %v", h.Sent[last], again, first)
 		}
 	}
