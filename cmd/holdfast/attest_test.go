@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -116,14 +117,19 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	mustTrade(t, x.endpoint, true)
 	x.awaitHead(t, "executed")
 	x.awaitHead(t, "published")
-	mustRefuse(t, exitFailed, "anchoring waits for the trading core", at("synchronize", "--wait", "1s")...)
+	err := core.c.Synchronize(t.Context(), &pb.SynchronizeRequest{}, func(m *pb.SynchronizeResponse) error {
+		return errors.New(m.String()) // its first message is enough
+	})
+	if err == nil || !strings.Contains(err.Error(), "anchoring waits for the trading core") {
+		t.Errorf("synchronize does not say what it waits for: %v", err)
+	}
 	if l := core.layers(); len(l.GetAnchors()) > 0 || l.GetHeads().GetCommitted() > 0 {
 		t.Fatalf("anchored without an attestation: %v", l)
 	}
 	req, good := core.newest()
 	var answer struct{ Equal, Counted bool }
 	text := httpText(t, web+pb.CoreService_Attest_FullMethodName, protojson.Format(req))
-	if err := json.Unmarshal([]byte(text), &answer); err != nil || !answer.Equal || !answer.Counted {
+	if err = json.Unmarshal([]byte(text), &answer); err != nil || !answer.Equal || !answer.Counted {
 		t.Fatalf("over HTTP: %s, %v", text, err)
 	}
 	x.awaitHead(t, "attested")
@@ -156,7 +162,7 @@ func TestRequiredCoreHoldsBackAnchoring(t *testing.T) {
 	if h := core.layers().GetHeads(); h.GetSealed() != good || h.GetCommitted() != good {
 		t.Fatalf("heads after the rollback to %d: %v", good, h)
 	}
-	_, err := core.send(disputed)
+	_, err = core.send(disputed)
 	if status.Code(err) != codes.NotFound || !strings.Contains(err.Error(), "rollback 1") {
 		t.Errorf("a removed batch: %v", err)
 	}
