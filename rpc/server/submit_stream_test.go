@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -39,7 +40,7 @@ func TestStreamWaitsForRoom(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
 				b := &overloadedCluster{until: start.Add(c.busy)}
-				q := &sequencerService{Server: &Server{cfg: Config{Cluster: b}}}
+				q := &sequencerService{Server: &Server{cfg: Config{Cluster: b, Machine: fsm.New(fsm.Config{})}}}
 				err := q.submitWithRetry(t.Context(), &group{started: start})
 				var over *cluster.OverloadError
 				if c.ok != (err == nil) || !c.ok && !errors.As(err, &over) {
@@ -53,7 +54,8 @@ func TestStreamWaitsForRoom(t *testing.T) {
 	}
 	ctx, leave := context.WithCancel(t.Context())
 	leave()
-	q := &sequencerService{Server: &Server{cfg: Config{Cluster: &overloadedCluster{until: time.Now().Add(time.Hour)}}}}
+	overloaded := &overloadedCluster{until: time.Now().Add(time.Hour)}
+	q := &sequencerService{Server: &Server{cfg: Config{Cluster: overloaded, Machine: fsm.New(fsm.Config{})}}}
 	if err := q.submitWithRetry(ctx, &group{started: time.Now()}); err == nil {
 		t.Fatal("a caller that left waits for room")
 	}
