@@ -59,17 +59,23 @@ export function Overview() {
   const layers = useCall<Layers>('VerifyService/Layers')
   const consistency = useCall<Consistency>('VerifyService/Consistency', {}, 2000)
   const [mood, text] = summary(status, members, layers, consistency.value)
+  // The first answer says how many stages the picture has. Anything drawn before it would have to move.
+  const laidOut = layers.value ?? layers.error
   return (
     <>
       <p class={`summary ${mood}`} role="status"><span key={text}>{text}</span></p>
-      <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} />
-      <Throughput layers={layers.value} />
-      <div class="panels">
-        <Replicas members={members} status={status.value} />
-        <Verdicts consistency={consistency} />
-        <Attention list={alerts(status.value, members.value, layers.value, consistency.value)} known={!!members.value && !!consistency.value} />
-        <Events />
-      </div>
+      {laidOut ? (
+        <>
+          <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} />
+          <Throughput layers={layers.value} />
+          <div class="panels">
+            <Replicas members={members} status={status.value} />
+            <Verdicts consistency={consistency} />
+            <Attention list={alerts(status.value, members.value, layers.value, consistency.value)} known={!!members.value && !!consistency.value} />
+            <Events />
+          </div>
+        </>
+      ) : null}
     </>
   )
 }
