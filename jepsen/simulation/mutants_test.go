@@ -96,7 +96,7 @@ var mutants = []mutant{
 }
 
 // coreMutant lacks a safeguard of the lease or of the comparison with the trading core. The seeds with competing sequencers
-// must flag it. They halt nothing and arm no dead man's switch, so for those safeguards a test is named that must fail.
+// must flag it. For a safeguard that they do not reach, a test is named that must fail.
 type coreMutant struct {
 	mutant
 	pkg, test string
