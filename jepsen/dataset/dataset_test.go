@@ -15,6 +15,7 @@ type outcome struct {
 }
 
 func (o *outcome) Skipf(format string, args ...any) { o.said = "skip: " + fmt.Sprintf(format, args...) }
+
 func (o *outcome) Fatalf(format string, args ...any) {
 	o.said = "fail: " + fmt.Sprintf(format, args...)
 }

@@ -149,7 +149,8 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 	s := openWith(t, c, append(setup(), bid(5, 10, 71))...)
 	g.seal()
 	broken, streams := make(chan struct{}), atomic.Int32{}
-	flaky, err := client.New(client.Config{Endpoints: g.endpoints(),
+	flaky, err := client.New(client.Config{
+		Endpoints: g.endpoints(),
 		DialOptions: []grpc.DialOption{grpc.WithStreamInterceptor(
 			func(
 				ctx context.Context, d *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer,
@@ -160,13 +161,15 @@ func TestAnAcknowledgedRollbackIsStillReported(t *testing.T) {
 					stream = brokenStream{stream, broken}
 				}
 				return stream, failed
-			})}})
+			})},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = flaky.Close() })
 	reconnected := collect(t, 1, func(ctx context.Context, ready func(),
-		fn func(*pb.WatchRevertedResponse) error) error {
+		fn func(*pb.WatchRevertedResponse) error,
+	) error {
 		return flaky.WatchReverted(ctx, nil, ready, fn)
 	})
 	mustAccept(t, s, command.Transition{Kind: command.Cancel, Account: 1, ClientID: 71})

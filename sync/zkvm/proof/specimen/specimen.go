@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
+	"github.com/holdfast-rollup/holdfast/jepsen/dataset" //nolint:depguard // only tests import this package
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
 )
 
