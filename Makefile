@@ -117,7 +117,7 @@ peers: ## etcd, raft stores, trees and codecs beside Holdfast in one run; writes
 	cd jepsen/peers && $(GO) run -mod=mod . -o RESULTS.md $(PEERS_FLAGS)
 
 lint: ## golangci-lint and buf, pinned in .tools/go.mod
-	$(TOOL) golangci-lint run ./...
+	$(TOOL) golangci-lint run --allow-serial-runners ./...
 	$(BUF) lint --config .tools/buf.yaml
 
 generate: ## protobuf, contract artifact and bindings, guest, console; needs Node for the contract and the console

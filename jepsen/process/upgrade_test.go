@@ -17,7 +17,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/state" //nolint:depguard // shows that the old rules differ; no checker uses it
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
 
