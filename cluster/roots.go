@@ -328,6 +328,13 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	if err := n.dir.Quarantine(q); err != nil {
 		n.logger.Error("quarantine not written", slog.Any("error", err))
 	}
+	// The leader records the quarantine only if it has this claim. A replica that lags knows the majority's claims before
+	// it makes its own, and would exit before pushRoots has sent it.
+	for _, id := range n.voters() {
+		if id != n.cfg.NodeID {
+			_ = rx.pushRoot(n.life, id, r)
+		}
+	}
 	n.fatal(q)
 }
 
