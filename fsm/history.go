@@ -38,7 +38,7 @@ func (r *Reader) History() History {
 	return History{
 		Status: r.Status(), Checksums: r.r.store.Checksums(), Rollbacks: r.Cursor().Rollbacks(), Retained: r.r.sealed,
 		SealedSequence: r.r.base.counters.Sequence,
-		Next: NextBatch{Transitions: slices.Clip(next.transitions), FirstTimeMs: next.firstTimeMs, Rules: rules},
+		Next:           NextBatch{Transitions: slices.Clip(next.transitions), FirstTimeMs: next.firstTimeMs, Rules: rules},
 	}
 }
 

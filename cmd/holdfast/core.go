@@ -14,7 +14,7 @@ import (
 )
 
 func newCore(a *app) *cobra.Command {
-	return group("core", "Work with the sequencer's trading core and its lease", 
+	return group("core", "Work with the sequencer's trading core and its lease",
 		newCoreStatus(a), newCoreDiff(a), newCoreRelease(a))
 }
 

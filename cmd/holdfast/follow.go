@@ -89,7 +89,7 @@ func runFollow(ctx context.Context, a *app, req *pb.FollowRequest, untilCaughtUp
 		return untilCaughtUp && m.GetCaughtUp() != nil, a.printLine(m)
 	})
 	if began && !untilCaughtUp && ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // ^C and --timeout are the usual ends of the stream
 	}
 	return err
 }

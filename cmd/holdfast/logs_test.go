@@ -22,7 +22,10 @@ func loggedMessages(t *testing.T) map[string]string {
 	levels := map[string]string{"Warn": "warning", "WarnContext": "warning", "Error": "error", "ErrorContext": "error"}
 	skipped := []string{"sync/layer1/embedded", "sync/layer1/counterpart"} // run in no replica
 	found := map[string]string{}
-	for _, dir := range []string{"cluster", "cmd/holdfast/node", "cmd/holdfast/supervisor.go", "cmd/holdfast/traces", "fsm", "rpc/server", "sync"} {
+	for _, dir := range []string{
+		"cluster", "cmd/holdfast/node", "cmd/holdfast/node.go", "cmd/holdfast/supervisor.go", "cmd/holdfast/traces", "fsm",
+		"rpc/server", "sync",
+	} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil {
 				return err

@@ -24,7 +24,7 @@ const mutantSeeds = 200
 // mutant is the program without one of its safeguards.
 type mutant struct {
 	what  string
-	file  string // from the directory of package cluster
+	file  string            // from the directory of package cluster
 	edits map[string]string // each text stands once in the file, and is replaced
 }
 
