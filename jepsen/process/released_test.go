@@ -10,7 +10,7 @@ import (
 )
 
 // released is the commit of the newest release.
-const released = "7c274d5"
+const released = "9ea16e7"
 
 // releasedBuild builds the release from the repository's history.
 func releasedBuild(t *testing.T) string {
@@ -50,7 +50,7 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	first := c.followersOf(leader)[0]
 	c.restart(l, first, binary(t))
 	lead(first)
-	if out, err := c.runLine("holdfast upgrade activate --minimum 2 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 1") {
+	if out, err := c.runLine("holdfast upgrade activate --minimum 3 --endpoints " + first.rpc); err == nil || !strings.Contains(out, "version 2") {
 		t.Errorf("a minimum that two members do not have: %v\n%s", err, out)
 	}
 	killed(c, l, first, 0)
