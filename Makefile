@@ -104,6 +104,9 @@ bench: build ## every figure of this tree, as ratios within one run where there 
 	$(GO) test -count 1 -v -run BytesPerTransition ./fsm/batch
 	$(GO) test -run '^$$' -bench . -benchtime $(BENCHTIME) -cpu 1 ./sync/zkvm
 	$(GO) test -run '^$$' -bench 'Million|ReadBarrier|Stream|Entry|Answer|Request' -benchtime $(BENCHTIME) ./fsm/state ./fsm ./cluster ./rpc/...
+	$(GO) test -run '^$$' -bench 'Checked|Takeover' -benchtime 20x ./rpc/client
+	$(GO) test -run '^$$' -bench FollowLatency -benchtime 20000x ./rpc/client
+	$(GO) test -run '^$$' -bench . -benchtime 3x ./rpc/internal/stream
 	HOLDFAST_FAILOVER_ROUNDS=20 $(GO) test -count 1 -v -run Failover -timeout 20m ./jepsen/process
 	./bin/holdfast devnet --processes --speed max --duration 60s --drain 3m
 

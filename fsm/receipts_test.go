@@ -42,8 +42,10 @@ func TestReceiptDetails(t *testing.T) {
 		Maker: plain.Order - 2, Taker: plain.Order, MakerAccount: 1, TakerAccount: 2, Market: 1, Price: 1000, Size: 10,
 		Quote: 100, MakerFee: 1, TakerFee: 1,
 	}
-	want := state.Receipt{Order: plain.Order, Sequence: plain.Order, Filled: 10, QuoteFilled: 100,
-		Fills: []state.Fill{fill}}
+	want := state.Receipt{
+		Order: plain.Order, Sequence: plain.Order, Filled: 10, QuoteFilled: 100,
+		Fills: []state.Fill{fill},
+	}
 	if diff := cmp.Diff(want, plain.Receipt); diff != "" || plain.TimeMs != 0 || h.m.Status().Receipts != held+4 {
 		t.Errorf("below the version: time %d, %d more held\n%s", plain.TimeMs, h.m.Status().Receipts-held, diff)
 	}
@@ -54,8 +56,10 @@ func TestReceiptDetails(t *testing.T) {
 		return nil
 	})
 
-	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2,
-		TimeMs: h.now()}.Append(nil))
+	h.must(command.TypeActivate, command.Activate{
+		MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2,
+		TimeMs: h.now(),
+	}.Append(nil))
 	held = h.m.Status().Receipts
 	late, full := h.sweep(f)
 	fill.Maker, fill.Taker, fill.MakerClientID, fill.TakerClientID = full.Order-2, full.Order, 11, 33

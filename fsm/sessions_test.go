@@ -150,8 +150,10 @@ func TestASessionStopsOnARollback(t *testing.T) {
 	if err := rule(h, command.SessionRollback{Session: loser.session, Stop: true}); !errors.Is(err, fsm.ErrActivation) {
 		t.Errorf("below the version: %v", err)
 	}
-	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2,
-		TimeMs: h.now()}.Append(nil))
+	h.must(command.TypeActivate, command.Activate{
+		MinVersion: fsm.Cores, ProgramVersion: 1, AtBatch: 2,
+		TimeMs: h.now(),
+	}.Append(nil))
 	h.seal()
 	order := limitOrder(1, command.Bid, 10, 0)
 	for _, f := range []*flow{loser, bystander} {

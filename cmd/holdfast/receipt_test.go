@@ -37,8 +37,10 @@ func TestOrderTableShowsEveryChange(t *testing.T) {
 }
 
 func TestRecoveredHistoryIsNamedAsInTheAPI(t *testing.T) {
-	withdraw := command.Transition{Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 5,
-		Address: command.Address{0xab}}
+	withdraw := command.Transition{
+		Kind: command.Withdraw, Account: 7, Asset: 1, Amount: 5,
+		Address: command.Address{0xab},
+	}
 	line, err := describeExecuted(&batch.Header{Number: 3, SealTimeMs: 2000}, &withdraw, &state.Receipt{Sequence: 12})
 	if err != nil {
 		t.Fatal(err)

@@ -28,8 +28,10 @@ func writeReceipt(w *command.Writer, r *storedReceipt) {
 		w.U8(status)
 	}
 	w.U16(uint16(r.Code))
-	for _, v := range []uint64{r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index,
-		r.Batch, uint64(len(r.Fills))} {
+	for _, v := range []uint64{
+		r.Order, r.Receipt.Receipt.Sequence, r.Remaining, r.Filled, r.QuoteFilled, r.Index,
+		r.Batch, uint64(len(r.Fills)),
+	} {
 		w.Uvarint(v)
 	}
 	for i := range r.Fills {

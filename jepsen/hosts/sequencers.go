@@ -48,7 +48,7 @@ func (l *load) compete(ctx context.Context, id int, g *workload.Market) error {
 		if err == nil {
 			err = l.hold(ctx, lease, id, g)
 		} else if ctx.Err() != nil {
-			break
+			continue // the run ends, and a lease that was granted all the same expires
 		}
 		if err != nil && !errors.Is(err, client.ErrFenced) {
 			return err

@@ -69,12 +69,14 @@ func nameLimits() []limitRow {
 			t.Helper()
 			return tryLead(t, &pb.LeadRequest{Holder: name})
 		})},
-		{"Core that attests: one line of printable text", cursor.MaxCoreName, "bytes", "", false, "INVALID", false,
+		{
+			"Core that attests: one line of printable text", cursor.MaxCoreName, "bytes", "", false, "INVALID", false,
 			named(func(_ *testing.T, name string) string {
 				req := &pb.AttestRequest{Core: name, HeaderHash: make([]byte, 32), Checksums: &pb.Checksums{}}
 				_, err := parseAttestation(req)
 				return reason(err)
-			})},
+			}),
+		},
 	}
 }
 
