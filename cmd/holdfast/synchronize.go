@@ -62,7 +62,8 @@ func notSynchronized(ctx context.Context, rem *remote, until string, wait time.D
 		_, _ = fmt.Fprintf(&text, ", attested %d", h.GetAttested())
 	}
 	if now.layers.GetCores().GetRequired() && h.GetAttested() < h.GetSealed() {
-		text.WriteString("; " + waitsForCore)
+		text.WriteString("; anchoring waits for the trading core, and so do withdrawals and exit requests; " +
+			"`holdfast config set core.required false` anchors without it")
 	}
 	for _, r := range now.Replicas {
 		for _, d := range r.reply.GetFailing() {

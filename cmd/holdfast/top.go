@@ -3,6 +3,7 @@ package main
 // Each sample asks the replicas anew. Top shows only their answers, never expected values.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,11 +95,12 @@ func runTop(ctx context.Context, a *app, every time.Duration, count int) (err er
 }
 
 // takeSample asks the replicas, and computes the rates since the sample last.
-func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSample) *topSample {
-	ctx, cancel := context.WithTimeout(ctx, rem.timeout)
+func takeSample(parent context.Context, rem *remote, c *client.Client, last *topSample) *topSample {
+	ctx, cancel := context.WithTimeout(parent, rem.timeout)
 	defer cancel()
 	s := &topSample{statusReport: collectStatus(ctx, rem, c), TimeMs: time.Now().UnixMilli()}
-	for _, r := range s.leaderFirst() { // the first replica that answers all questions
+	replicas := s.leaderFirst()
+	for _, r := range replicas { // the first replica that answers all questions
 		if r.Error != "" {
 			continue
 		}
@@ -111,6 +113,7 @@ func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSam
 			break
 		}
 	}
+	s.Alerts = s.mergeAlerts(askAlerts(parent, c, replicas)) // a replica that hangs may have used up ctx
 	if s.members != nil {
 		s.Members = document(s.members)
 	}
@@ -122,19 +125,24 @@ func takeSample(ctx context.Context, rem *remote, c *client.Client, last *topSam
 		s.PerSecond = perSecond(now.GetApplied(), then.GetApplied(), seconds)
 		s.BatchesPerSecond = perSecond(now.GetSealed(), then.GetSealed(), seconds)
 	}
-	if s.Alerts = s.alerts(); s.Alerts == nil {
-		s.Alerts = []alert{}
-	}
 	return s
 }
 
-// leaderFirst returns the replicas, the leader first, because the Prometheus rules also use its view of the members.
+// leaderFirst returns the replicas, the most current first: the leader, whose view the Prometheus rules use too, then its
+// followers, then those without a leader. Among equals the one that has applied more comes first.
 func (s *topSample) leaderFirst() []*replicaStatus {
-	all := slices.Clone(s.Replicas)
-	if i := slices.IndexFunc(all, func(r *replicaStatus) bool { return r.reply.GetState() == "leader" }); i > 0 {
-		all[0], all[i] = all[i], all[0]
+	rank := func(r *replicaStatus) int {
+		switch {
+		case r.reply.GetState() == "leader":
+			return 0
+		case r.reply.GetLeader() != "":
+			return 1
+		}
+		return 2
 	}
-	return all
+	return slices.SortedStableFunc(slices.Values(s.Replicas), func(a, b *replicaStatus) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.reply.GetAppliedIndex(), a.reply.GetAppliedIndex()))
+	})
 }
 
 // since returns the seconds since the sample last, or 0 if one of the two has no heads.

@@ -3,12 +3,9 @@ package main
 import (
 	"bytes"
 	"errors"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
@@ -30,109 +27,41 @@ func healthySample() *topSample {
 	return s
 }
 
-// Each fault gives exactly one alert, which has the name of a Prometheus rule. A healthy cluster and a passing delay give
-// none.
-func TestTopAlerts(t *testing.T) {
-	if got := healthySample().alerts(); len(got) > 0 {
-		t.Errorf("of a cluster that is well: %v", got)
-	}
-	verdict := func(k pb.VerdictKind) func(*topSample) {
-		return func(s *topSample) { s.verdicts.Verdicts[0].Kind = k }
-	}
-	lag := func(h pb.Head, age time.Duration) func(*topSample) {
-		return func(s *topSample) { s.layers.Lags[0] = &pb.Lag{Head: h, Batches: 1, AgeMs: age.Milliseconds()} }
-	}
-	requiredCore := func(k pb.VerdictKind, age time.Duration) func(*topSample) {
-		return func(s *topSample) {
-			s.layers.Cores = &pb.Cores{Required: true}
-			s.verdicts.Verdicts[0] = &pb.Verdict{Layers: "local_core", Kind: k}
-			lag(pb.Head_HEAD_ATTESTED, age)(s)
-		}
-	}
-	cases := []struct {
-		want    string // of the rule; empty for none
-		corrupt func(*topSample)
+// Top shows each alert once, ignores old news, and reports a replica whose alerts it does not know.
+func TestTopMergesAlerts(t *testing.T) {
+	halt := &pb.Alert{Name: "Halted", Text: "run:", Command: "holdfast resume"}
+	lag := func(text string) *pb.Alert { return &pb.Alert{Name: "Lagging", Subject: "executed", Text: text} }
+	disk := func(id string) *pb.Alert { return &pb.Alert{Name: "Disk", Subject: id, Text: id, Local: true} }
+	down := func(id string) *pb.Alert { return &pb.Alert{Name: replicaDown, Subject: id, Text: id} }
+	for name, c := range map[string]struct {
+		alerts  [3][]*pb.Alert // of the leader, a ready follower, and a replica that is not ready
+		failure [3]string
+		want    []alert
 	}{
-		{"HoldfastNoLeader", func(s *topSample) {
-			for _, r := range s.Replicas {
-				r.reply.Leader = ""
-			}
-		}},
-		{"HoldfastReplicaDown", func(s *topSample) { s.Replicas[2].Error, s.Replicas[2].reply = "refused", nil }},
-		{"HoldfastIntakeHalted", func(s *topSample) { s.Replicas[0].reply.Halts = []string{"intake halted: x"} }},
-		{"HoldfastLeaseEnded", func(s *topSample) {
-			for _, r := range s.Replicas {
-				r.reply.Lease = &pb.Lease{State: pb.LeaseState_LEASE_STATE_ENDED}
-			}
-		}},
-		{"HoldfastAnchoringHalted", func(s *topSample) { // all replicas report it, and top shows it once
-			for _, r := range s.Replicas {
-				r.reply.Halts = []string{"anchoring halted: x"}
-			}
-		}},
-		{"HoldfastDiskFull", func(s *topSample) { s.Replicas[1].reply.Disk = &pb.Disk{Refuses: "1 GB is left"} }},
-		{"HoldfastQuorumAtRisk", func(s *topSample) { s.members.HealthyVoters = 2 }},
-		{"", func(s *topSample) { s.members.HealthyVoters, s.members.Voters = 1, 1 }},
-		{"", func(s *topSample) { s.members.HealthyVoters, s.members.Leader = 2, "" }},
-		{"HoldfastDutyFailing", func(s *topSample) { s.Replicas[0].reply.Failing = []*pb.FailingDuty{{Name: "publish", Failures: 5}} }},
-		{"", func(s *topSample) { s.Replicas[0].reply.Failing = []*pb.FailingDuty{{Name: "publish", Failures: 4}} }},
-		{"HoldfastAuditDisagreement", func(s *topSample) {
-			s.verdicts.Verdicts[0] = &pb.Verdict{Layers: "audit", Kind: pb.VerdictKind_VERDICT_KIND_DIVERGENT}
-		}},
-		{"HoldfastReplicaBehind", func(s *topSample) { s.members.Members[1].Lag = 5001 }},
-		{"HoldfastReplicaBehind", func(s *topSample) { s.members.Members[0].AppliedIndex, s.members.Members[1].LastContactMs = 5001, 3000 }},
-		{"", func(s *topSample) { s.members.Members[0].AppliedIndex, s.members.Members[1].LastContactMs = 5001, 200 }},
-		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_DIVERGENT)},
-		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_FOREIGN)},
-		{"HoldfastDivergence", verdict(pb.VerdictKind_VERDICT_KIND_REVERTED)},
-		{"HoldfastDataMissing", verdict(pb.VerdictKind_VERDICT_KIND_MISSING)},
-		{"HoldfastLayerUnreadable", verdict(pb.VerdictKind_VERDICT_KIND_UNKNOWN)},
-		{"", verdict(pb.VerdictKind_VERDICT_KIND_STALLED)},
-		{"HoldfastHeadLagging", lag(pb.Head_HEAD_ATTESTED, 31*time.Second)},
-		{"HoldfastCoreMissing", requiredCore(pb.VerdictKind_VERDICT_KIND_UNKNOWN, 61*time.Second)},
-		{"", requiredCore(pb.VerdictKind_VERDICT_KIND_UNKNOWN, 59*time.Second)},
-		{"HoldfastDivergence", requiredCore(pb.VerdictKind_VERDICT_KIND_DIVERGENT, time.Hour)},
-		{"HoldfastHeadLagging", lag(pb.Head_HEAD_EXECUTED, 31*time.Second)},
-		{"HoldfastHeadLagging", lag(pb.Head_HEAD_COMMITTED, 181*time.Second)},
-		{"HoldfastHeadLagging", lag(pb.Head_HEAD_FINALIZED, 3601*time.Second)},
-		{"", lag(pb.Head_HEAD_PROVEN, 179*time.Second)},
-		{"HoldfastHeadLagging", lag(pb.Head_HEAD_PROVEN, 181*time.Second)},
-		{"", func(s *topSample) { // provers are at work
-			s.layers.ProofPolicy = "sp1"
-			lag(pb.Head_HEAD_PROVEN, time.Hour)(s)
-		}},
-		{"", func(s *topSample) { // nothing is anchored
-			s.layers.L1Latest = nil
-			lag(pb.Head_HEAD_COMMITTED, time.Hour)(s)
-		}},
-	}
-	rules := alerts(t)
-	for _, c := range cases {
+		"none":            {want: []alert{}},
+		"the same":        {alerts: [3][]*pb.Alert{{lag("31s")}, {lag("32s")}}, want: []alert{{"Lagging", "31s"}}},
+		"a newer release": {alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast resume`"}}},
+		"old news": {
+			alerts: [3][]*pb.Alert{{disk("node1")}, 2: {halt, disk("node3")}}, want: []alert{{"Disk", "node1"}, {"Disk", "node3"}},
+		},
+		"down": {
+			alerts: [3][]*pb.Alert{{down("node3"), down("node4"), down("node5")}}, want: []alert{{replicaDown, "node5"}},
+		},
+		"the only answer": {
+			alerts: [3][]*pb.Alert{2: {lag("1h")}}, failure: [3]string{"x", "y"},
+			want: []alert{{replicaDown, "node1:1 does not answer: x"}, {replicaDown, "node2:1 does not answer: y"}, {"Lagging", "1h"}},
+		},
+	} {
 		s := healthySample()
-		c.corrupt(s)
-		got := s.alerts()
-		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || got[0].Name != c.want) {
-			t.Errorf("%v, want %q", got, c.want)
+		s.Replicas[0].reply.Peers = []*pb.Peer{{Id: "node4", RpcAddress: "node4:1"}, {Id: "node5"}}
+		s.Replicas[1].reply.Ready = true
+		var reports []alertReport
+		for i, r := range s.Replicas {
+			reports = append(reports, alertReport{r, c.alerts[i], c.failure[i]})
 		}
-		if c.want != "" && !slices.ContainsFunc(rules, func(r alertRule) bool { return r.Alert == c.want }) {
-			t.Errorf("no rule is called %s", c.want)
+		if got := s.mergeAlerts(reports); got == nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
-	}
-}
-
-// The console and top know the same alerts.
-func TestConsoleHasTheAlertsOfTop(t *testing.T) {
-	names := func(path string) []string {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := regexp.MustCompile(`["']Holdfast\w+`).FindAllString(strings.ReplaceAll(string(text), `'`, `"`), -1)
-		slices.Sort(found)
-		return slices.Compact(found)
-	}
-	if top, console := names("alerts.go"), names(root+"/rpc/console/src/alerts.ts"); len(top) == 0 || !slices.Equal(top, console) {
-		t.Errorf("top has %v, the console %v", top, console)
 	}
 }
 
@@ -140,7 +69,8 @@ func TestConsoleHasTheAlertsOfTop(t *testing.T) {
 func TestTopAsksTheLeaderFirst(t *testing.T) {
 	s := healthySample()
 	s.Replicas[2].reply.State = "leader"
-	if all := s.leaderFirst(); len(all) != 3 || all[0] != s.Replicas[2] {
+	s.Replicas[0].reply.Leader, s.Replicas[0].reply.AppliedIndex = "", 9
+	if all := s.leaderFirst(); len(all) != 3 || all[0] != s.Replicas[2] || all[1] != s.Replicas[1] {
 		t.Errorf("%s is first of %d", all[0].Endpoint, len(all))
 	}
 }
@@ -148,7 +78,7 @@ func TestTopAsksTheLeaderFirst(t *testing.T) {
 // A cluster that does not answer is shown as unreachable, not as healthy.
 func TestTopWithoutAnAnswer(t *testing.T) {
 	s := &topSample{statusReport: &statusReport{Replicas: []*replicaStatus{{Endpoint: "a:1", Error: "refused"}}}}
-	s.Alerts = s.alerts()
+	s.Alerts = s.mergeAlerts(askAlerts(t.Context(), nil, s.Replicas))
 	text := strings.Join(s.picture(), "\n")
 	for _, want := range []string{"unreachable", "no verdict yet", "ALERT HoldfastNoLeader: no replica answered", "leader -"} {
 		if !strings.Contains(text, want) {

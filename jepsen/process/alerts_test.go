@@ -258,7 +258,7 @@ func (c *cluster) background(program string, args ...string) (stop func()) {
 // HoldfastHeadLagging only by the limits that are not shortened.
 func (w *watched) awaitTop(alerts []string) {
 	w.t.Helper()
-	known := matches(`"(Holdfast\w+)"`, source(w.t, "cmd/holdfast/alerts.go"))
+	known := matches(`"(Holdfast\w+)"`, source(w.t, "rpc/internal/alert/rules.go"))
 	awaitEvery(w.t, time.Second, "top to say the same as the rules", func(context.Context) error {
 		out, _ := w.runLine(w.commandLine("top --count 1")) // it fails without a leader
 		named := matches(`ALERT (\w+):`, out)

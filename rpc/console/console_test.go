@@ -5,8 +5,6 @@ import (
 	"compress/gzip"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -80,23 +78,6 @@ func TestPageNamesNoOtherHost(t *testing.T) {
 			if url != "http://www.w3.org" { // XML namespaces, which browsers do not load
 				t.Errorf("%s names %s", e.Name(), url)
 			}
-		}
-	}
-}
-
-// An alert on the page has the name of its runbook.
-func TestAlertsHaveRunbooks(t *testing.T) {
-	source, err := os.ReadFile(filepath.Join("src", "alerts.ts"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := regexp.MustCompile(`'(Holdfast\w+)'`).FindAllStringSubmatch(string(source), -1)
-	if len(names) < 10 {
-		t.Errorf("found %d alerts in alerts.ts: the pattern misses them", len(names))
-	}
-	for _, m := range names {
-		if _, err := os.Stat(filepath.Join("..", "..", "deploy", "runbooks", m[1]+".md")); err != nil {
-			t.Errorf("%s has no runbook: %v", m[1], err)
 		}
 	}
 }

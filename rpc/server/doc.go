@@ -57,6 +57,7 @@
 //	watch_reverted.go       WatchReverted, which reads the replicated state instead
 //
 // StreamService is served by package rpc/internal/stream; service_stream.go admits its readers, and paces them.
+// Package rpc/internal/alert computes the alerts; service_alerts.go gathers its facts.
 //
 // The handlers share these parts:
 //

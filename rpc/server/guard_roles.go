@@ -225,6 +225,8 @@ func readerMethods() []string {
 
 		pb.UpgradeService_Versions_FullMethodName,
 
+		pb.AlertService_ListAlerts_FullMethodName,
+
 		pb.AdminService_Status_FullMethodName, pb.AdminService_SubmitLatency_FullMethodName,
 		pb.AdminService_ListAnchors_FullMethodName,
 

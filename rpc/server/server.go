@@ -178,6 +178,7 @@ func (s *Server) registerServices(g registrar) []string {
 	pb.RegisterVerifyServiceServer(g, &verifyService{Server: s})
 	pb.RegisterFinalityServiceServer(g, &finalityService{Server: s})
 	pb.RegisterAdminServiceServer(g, &adminService{Server: s})
+	pb.RegisterAlertServiceServer(g, &alertService{Server: s})
 	pb.RegisterMembersServiceServer(g, &membersService{Server: s})
 	pb.RegisterProverServiceServer(g, &proverService{Server: s})
 	pb.RegisterAuditServiceServer(g, &auditService{Server: s})

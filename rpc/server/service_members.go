@@ -46,7 +46,10 @@ func (m *membersService) ListMembers(ctx context.Context, req *pb.ListMembersReq
 	if leader, _ := m.cfg.Cluster.Leader(); !m.cfg.Cluster.IsLeader() && leader != "" && leader != m.cfg.NodeID {
 		return forward(ctx, m.forwarder, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers, req)
 	}
-	seen := m.cfg.Cluster.Membership()
+	return membershipProto(m.cfg.Cluster.Membership()), nil
+}
+
+func membershipProto(seen cluster.Membership) *pb.ListMembersResponse {
 	for i := range seen.Members { // the others may have a leader that cannot reach this replica
 		if self := &seen.Members[i]; seen.Leader == "" && self.ID == seen.Observer && self.Healthy {
 			self.Healthy, self.Problem = false, "hears from no leader"
@@ -60,7 +63,7 @@ func (m *membersService) ListMembers(ctx context.Context, req *pb.ListMembersReq
 	for i := range seen.Members {
 		resp.Members = append(resp.Members, memberProto(&seen.Members[i]))
 	}
-	return resp, nil
+	return resp
 }
 
 func memberProto(s *cluster.Member) *pb.Member {
@@ -75,8 +78,7 @@ func memberProto(s *cluster.Member) *pb.Member {
 	return m
 }
 
-// maxMemberName is the longest name that the handshake between replicas has room
-// for, in bytes.
+// maxMemberName is the longest name that the handshake between replicas can carry, in bytes.
 const maxMemberName = 255
 
 func checkMemberName(id string) error { return checkLength("id", id, 1, maxMemberName) }

@@ -1,5 +1,4 @@
-import { word } from './alerts'
-import { clock, grouped, hex } from './format'
+import { clock, grouped, hex, word } from './format'
 import type { Batch, Layers } from './messages'
 import { Command, Panel, Trouble } from './parts'
 import { local, useCall } from './poll'

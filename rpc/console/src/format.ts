@@ -23,6 +23,11 @@ export function decimalsOf(step: string, decimals: number): number {
   return Math.max(0, decimals - zeros)
 }
 
+/** An enum's value without its prefix, for people. */
+export function word(value: string, prefix: string): string {
+  return value.replace(prefix, '').replaceAll('_', ' ').toLowerCase()
+}
+
 /** A duration for people. */
 export function duration(ms: number): string {
   const seconds = Math.round(ms / 1000)

@@ -22,9 +22,6 @@ export interface Layers {
 export interface Status {
   id: string, leader: string, ready: boolean, halts: string[], version: string
   openBatch: { number: Uint64, transitions: number }
-  disk: { refuses: string }
-  lease?: { state: string, holder: string, endDetail: string } | null
-  failing: { name: string, failures: Uint64, error: string }[]
 }
 
 export interface Member {
@@ -39,6 +36,8 @@ export interface Members {
 export interface Verdict { layers: string, batch: Uint64, kind: string, detail: string }
 
 export interface Consistency { verdicts: Verdict[], consistent: boolean }
+
+export interface Alerts { alerts: { name: string, text: string, command: string }[] }
 
 export interface AuditEntry { number: Uint64, timeMs: Uint64, kind: string, batch: Uint64, subject: string, detail: string }
 

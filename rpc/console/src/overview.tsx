@@ -1,9 +1,7 @@
-import type { Alert } from './alerts'
-import { alerts, disputed } from './alerts'
 import { Events } from './events'
 import { grouped } from './format'
-import type { Consistency, Layers, Members, Status } from './messages'
-import { Command, Panel, Prose } from './parts'
+import type { Alerts, Consistency, Layers, Members, Status } from './messages'
+import { Command, Panel, Prose, Trouble } from './parts'
 import { Pipeline } from './pipeline'
 import type { Heard } from './poll'
 import { useCall } from './poll'
@@ -36,10 +34,19 @@ function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<L
   return ['well', final ? `Trading runs. Batch ${grouped(final)} is final, and ${way}.` : 'Trading runs. No batch is final yet.']
 }
 
-function Attention({ list, known }: { list: Alert[], known: boolean }) {
+/** Whether the trading core has stated other checksums than Holdfast's, and nothing has ended that dispute. */
+function disputed(consistency?: Consistency): boolean {
+  return consistency?.verdicts.some(v => v.layers === 'local_core' && v.kind === 'VERDICT_KIND_DIVERGENT') ?? false
+}
+
+/** The replica's alerts. While it does not answer, the last ones stay, and the panel never claims that there are none. */
+function Attention({ heard }: { heard: Heard<Alerts> }) {
+  const list = heard.value?.alerts ?? []
   return (
     <Panel title="Needs attention" name="attention">
-      <p class="lead">{list.length ? 'Runbooks: deploy/runbooks' : known ? 'Nothing.' : ' '}</p>
+      {heard.error
+        ? <Trouble error={heard.error} what="alerts" />
+        : <p class="lead">{list.length ? 'Runbooks: deploy/runbooks' : heard.value ? 'Nothing.' : ' '}</p>}
       <ul>
         {list.map((a, row) => (
           <li key={row} data-alert={a.name}>
@@ -58,6 +65,7 @@ export function Overview() {
   const members = useCall<Members>('MembersService/ListMembers')
   const layers = useCall<Layers>('VerifyService/Layers')
   const consistency = useCall<Consistency>('VerifyService/Consistency', {}, 2000)
+  const alerts = useCall<Alerts>('AlertService/ListAlerts')
   const [mood, text] = summary(status, members, layers, consistency.value)
   // The first answer says how many stages the picture has. Anything drawn before it would have to move.
   const laidOut = layers.value ?? layers.error
@@ -71,7 +79,7 @@ export function Overview() {
           <div class="panels">
             <Replicas members={members} status={status.value} />
             <Verdicts consistency={consistency} />
-            <Attention list={alerts(status.value, members.value, layers.value, consistency.value)} known={!!members.value && !!consistency.value} />
+            <Attention heard={alerts} />
             <Events />
           </div>
         </>

@@ -1,5 +1,4 @@
-import { word } from './alerts'
-import { grouped } from './format'
+import { grouped, word } from './format'
 import type { Consistency, Verdict } from './messages'
 import { Panel, Trouble } from './parts'
 import type { Heard } from './poll'

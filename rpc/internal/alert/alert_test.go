@@ -1,0 +1,135 @@
+package alert
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// healthy returns the facts of a follower in a healthy cluster of three.
+func healthy() *Facts {
+	return &Facts{
+		Status: &pb.StatusResponse{Id: "node2", Leader: "node1"},
+		Members: &pb.ListMembersResponse{
+			Leader: "node1", Voters: 3, HealthyVoters: 3, Members: []*pb.Member{{Id: "node1"}, {Id: "node2"}, {Id: "node3"}},
+		},
+		Layers: &pb.LayersResponse{L1Configured: true, ProofPolicy: "execution"},
+		Consistency: &pb.ConsistencyResponse{
+			Verdicts: []*pb.Verdict{{Layers: "local_l1", Kind: pb.VerdictKind_VERDICT_KIND_LAGGING}},
+		},
+	}
+}
+
+type fault func(*Facts)
+
+func all(faults ...fault) fault {
+	return func(f *Facts) {
+		for _, cause := range faults {
+			cause(f)
+		}
+	}
+}
+
+func verdict(layers string, kind pb.VerdictKind) fault {
+	return func(f *Facts) { f.Consistency.Verdicts[0] = &pb.Verdict{Layers: layers, Kind: kind} }
+}
+
+func lagging(head pb.Head, by time.Duration) fault {
+	return func(f *Facts) { f.Layers.Lags = []*pb.Lag{{Head: head, Batches: 1, AgeMs: by.Milliseconds()}} }
+}
+
+func failing(times uint64) fault {
+	return func(f *Facts) { f.Status.Failing = []*pb.FailingDuty{{Name: "publish", Failures: times}} }
+}
+
+func unheard(ms int64) fault { return func(f *Facts) { f.Members.Members[2].LastContactMs = ms } }
+
+func leaderless(f *Facts)   { f.Status.Leader, f.Members.Leader = "", "" }
+func coreRequired(f *Facts) { f.Layers.Cores = &pb.Cores{Required: true} }
+func leaseOver(f *Facts)    { f.Status.Lease = &pb.Lease{State: pb.LeaseState_LEASE_STATE_ENDED} }
+func withoutL1(f *Facts)    { f.Layers.L1Configured = false }
+func farAhead(f *Facts)     { f.Members.Members[0].AppliedIndex = 5001 }
+
+// Each fault fires exactly its alerts, and each alert has a fault.
+func TestEvaluate(t *testing.T) {
+	const divergent, unknown = pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_UNKNOWN
+	fired := map[string]bool{}
+	for i, c := range []struct {
+		want  string // name/subject of each alert, without "Holdfast"
+		cause fault
+	}{
+		{"", all()},
+		{"", func(f *Facts) { *f = Facts{} }},
+		{"NoLeader/", leaderless},
+		{"", all(leaderless, func(f *Facts) { f.Members = nil })}, // a server without Raft
+		{"IntakeHalted/intake halted: x", func(f *Facts) { f.Status.Halts = []string{"intake halted: x"} }},
+		{"AnchoringHalted/anchoring halted: intake", func(f *Facts) { f.Status.Halts = []string{"anchoring halted: intake"} }},
+		{"LeaseEnded/", leaseOver},
+		{"NoLeader/", all(leaseOver, leaderless)},
+		{"DiskFull/node2", func(f *Facts) { f.Status.Disk = &pb.Disk{Refuses: "1 GB is left"} }},
+		{"DutyFailing/publish", failing(5)},
+		{"", failing(4)},
+
+		{"QuorumAtRisk/", func(f *Facts) { f.Members.HealthyVoters = 2 }},
+		{"", func(f *Facts) { f.Members.HealthyVoters, f.Members.Voters = 1, 1 }},
+		{"NoLeader/", all(leaderless, func(f *Facts) { f.Members.HealthyVoters = 2 })},
+		{"ReplicaDown/node3", unheard(2001)},
+		{"ReplicaDown/node3", unheard(-1)},
+		{"ReplicaBehind/node2", func(f *Facts) { f.Members.Members[1].Lag = 5001 }},
+		{"", func(f *Facts) { f.Members.Members[1].Lag = 5000 }},
+		{"ReplicaDown/node3 ReplicaBehind/node3", all(farAhead, unheard(3000))},
+		{"", all(farAhead, unheard(2000))},
+
+		{"Divergence/local_l1", verdict("local_l1", divergent)},
+		{"Divergence/local_l1", verdict("local_l1", pb.VerdictKind_VERDICT_KIND_FOREIGN)},
+		{"Divergence/local_l1", verdict("local_l1", pb.VerdictKind_VERDICT_KIND_REVERTED)},
+		{"AuditDisagreement/audit", verdict("audit", divergent)},
+		{"DataMissing/local_da", verdict("local_da", pb.VerdictKind_VERDICT_KIND_MISSING)},
+		{"LayerUnreadable/local_l1", verdict("local_l1", unknown)},
+		{"", verdict("local_l1", pb.VerdictKind_VERDICT_KIND_STALLED)},
+
+		{"CoreMissing/", all(coreRequired, verdict("local_core", unknown), lagging(pb.Head_HEAD_ATTESTED, 61*time.Second))},
+		{"", all(coreRequired, verdict("local_core", unknown), lagging(pb.Head_HEAD_ATTESTED, time.Minute))},
+		{"Divergence/local_core", all(coreRequired, verdict("local_core", divergent), lagging(pb.Head_HEAD_ATTESTED, time.Hour))},
+		{"HeadLagging/attested", lagging(pb.Head_HEAD_ATTESTED, time.Hour)},
+		{"HeadLagging/executed", all(withoutL1, lagging(pb.Head_HEAD_EXECUTED, 31*time.Second))},
+		{"", lagging(pb.Head_HEAD_PUBLISHED, 30*time.Second)},
+		{"HeadLagging/committed", lagging(pb.Head_HEAD_COMMITTED, 181*time.Second)},
+		{"", lagging(pb.Head_HEAD_COMMITTED, 180*time.Second)},
+		{"", all(withoutL1, lagging(pb.Head_HEAD_COMMITTED, time.Hour))},
+		{"HeadLagging/proven", lagging(pb.Head_HEAD_PROVEN, 181*time.Second)},
+		{"", lagging(pb.Head_HEAD_PROVEN, 180*time.Second)},
+		{"", all(lagging(pb.Head_HEAD_PROVEN, time.Hour), func(f *Facts) { f.Layers.ProofPolicy = "sp1" })},
+		{"HeadLagging/finalized", lagging(pb.Head_HEAD_FINALIZED, 3601*time.Second)},
+		{"", lagging(pb.Head_HEAD_FINALIZED, time.Hour)},
+	} {
+		f := healthy()
+		c.cause(f)
+		var got []string
+		for _, a := range Evaluate(f) {
+			fired[a.GetName()] = true
+			got = append(got, strings.TrimPrefix(a.GetName(), "Holdfast")+"/"+a.GetSubject())
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("case %d fires %q, want %q", i, got, c.want)
+		}
+	}
+	for _, r := range rules {
+		if !fired[r.name] {
+			t.Errorf("no case fires %s", r.name)
+		}
+	}
+}
+
+func TestThresholdComparesAsPrometheusDoes(t *testing.T) {
+	for op, want := range map[string][3]bool{
+		">": {false, false, true}, ">=": {false, true, true}, "<": {true, false, false}, "<=": {true, true, false},
+	} {
+		at := threshold{op: op, limit: 2}
+		if got := [3]bool{at.crossedBy(1), at.crossedBy(2), at.crossedBy(3)}; got != want {
+			t.Errorf("1, 2 and 3 %s 2: %v", op, got)
+		}
+	}
+}

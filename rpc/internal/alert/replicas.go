@@ -1,0 +1,94 @@
+package alert
+
+// Alerts about the replicas, and about what the cluster has stopped doing.
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+var (
+	severalVoters = threshold{"holdfast_raft_voters", ">", 1}
+	replicaLag    = threshold{"holdfast_raft_peer_lag_entries", ">", 5000}
+	dutyFailures  = threshold{"holdfast_duty_failures", ">=", 5}
+)
+
+// silenceLimit is the time without contact after which a member counts as down.
+const silenceLimit = 2 * time.Second
+
+func silent(m *pb.Member) bool { return m.GetLastContactMs() > silenceLimit.Milliseconds() }
+
+func noLeader(f *Facts, fire fireFunc) {
+	if f.Members != nil && f.Members.GetLeader() == "" {
+		fire("", "%s reaches no leader: fewer than a majority are up, an election is running, or it is cut off; "+
+			"a new cluster waits for all its replicas", f.Status.GetId())
+	}
+}
+
+func quorumAtRisk(f *Facts, fire fireFunc) {
+	voters, healthy := f.Members.GetVoters(), f.Members.GetHealthyVoters()
+	if f.Members.GetLeader() != "" && severalVoters.crossedBy(float64(voters)) && healthy == voters/2+1 {
+		fire("", "%d of %d voters are healthy: the next loss stops writes", healthy, voters)
+	}
+}
+
+func replicaDown(f *Facts, fire fireFunc) {
+	for _, m := range f.Members.GetMembers() {
+		if never := m.GetLastContactMs() < 0; never || silent(m) {
+			fire(m.GetId(), "%s %s. If its disk is lost, start it with an empty one and run:",
+				m.GetId(), cmp.Or(m.GetProblem(), "is silent")).Command = "holdfast members replace " + m.GetId()
+		}
+	}
+}
+
+func replicaBehind(f *Facts, fire fireFunc) {
+	var newest uint64
+	for _, m := range f.Members.GetMembers() {
+		newest = max(newest, m.GetAppliedIndex())
+	}
+	for _, m := range f.Members.GetMembers() {
+		lag := m.GetLag()
+		if silent(m) { // its lag dates from the last contact, and the others have continued since
+			lag = newest - m.GetAppliedIndex()
+		}
+		if replicaLag.crossedBy(float64(lag)) {
+			fire(m.GetId(), "%s has yet to apply %d entries", m.GetId(), lag)
+		}
+	}
+}
+
+func diskFull(f *Facts, fire fireFunc) {
+	if why := f.Status.GetDisk().GetRefuses(); why != "" {
+		fire(f.Status.GetId(), "%s: %s", f.Status.GetId(), why)
+	}
+}
+
+func dutyFailing(f *Facts, fire fireFunc) {
+	for _, d := range f.Status.GetFailing() {
+		if dutyFailures.crossedBy(float64(d.GetFailures())) {
+			fire(d.GetName(), "duty %s failed %d times in a row: %s", d.GetName(), d.GetFailures(), d.GetError())
+		}
+	}
+}
+
+// halted returns the check for the halts of one scope, with which their texts begin.
+func halted(scope string) func(*Facts, fireFunc) {
+	return func(f *Facts, fire fireFunc) {
+		for _, h := range f.Status.GetHalts() {
+			if strings.HasPrefix(h, scope) {
+				fire(h, "%s", h) // a scope can be halted for several reasons
+			}
+		}
+	}
+}
+
+// leaseEnded needs a leader, because a replica that is cut off does not learn that a standby has taken the lease.
+func leaseEnded(f *Facts, fire fireFunc) {
+	if l := f.Status.GetLease(); l.GetState() == pb.LeaseState_LEASE_STATE_ENDED && f.Status.GetLeader() != "" {
+		fire("", "nobody trades: epoch %d of %s has ended (%s: %s)",
+			l.GetEpoch(), l.GetHolder(), l.GetEndCause(), l.GetEndDetail())
+	}
+}

@@ -1,0 +1,23 @@
+package alert
+
+// rules has a row for each alert, the most urgent first.
+var rules = []rule{
+	{name: "HoldfastNoLeader", check: noLeader},
+	{name: "HoldfastIntakeHalted", check: halted("intake")},
+	{name: "HoldfastAnchoringHalted", check: halted("anchoring")},
+	{name: "HoldfastDivergence", check: divergence},
+	{name: "HoldfastAuditDisagreement", check: auditDisagreement},
+	{name: "HoldfastDataMissing", check: dataMissing},
+	{name: "HoldfastLeaseEnded", check: leaseEnded},
+	{name: "HoldfastCoreMissing", check: coreMissing, thresholds: []threshold{requiredCoreLag}},
+	{name: "HoldfastDiskFull", check: diskFull, local: true},
+	{name: "HoldfastQuorumAtRisk", check: quorumAtRisk, thresholds: []threshold{severalVoters}},
+	{name: "HoldfastReplicaDown", check: replicaDown},
+	{name: "HoldfastReplicaBehind", check: replicaBehind, thresholds: []threshold{replicaLag}},
+	{name: "HoldfastDutyFailing", check: dutyFailing, local: true, thresholds: []threshold{dutyFailures}},
+	{name: "HoldfastLayerUnreadable", check: layerUnreadable},
+	{
+		name: "HoldfastHeadLagging", check: headLagging,
+		thresholds: []threshold{localLag, attestedLag, committedLag, provenLag, finalizedLag},
+	},
+}

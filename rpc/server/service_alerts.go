@@ -1,0 +1,44 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/rpc/internal/alert"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// membersTimeout is how long ListAlerts waits for the leader's view of the members.
+const membersTimeout = 2 * time.Second
+
+type alertService struct {
+	pb.UnimplementedAlertServiceServer
+	*Server
+}
+
+// ListAlerts gathers the facts from the other services, so that an alert agrees with what they report.
+func (a *alertService) ListAlerts(ctx context.Context, _ *pb.ListAlertsRequest) (*pb.ListAlertsResponse, error) {
+	verify := &verifyService{Server: a.Server}
+	layers, layersErr := verify.Layers(ctx, &pb.LayersRequest{})
+	verdicts, verdictsErr := verify.Consistency(ctx, &pb.ConsistencyRequest{})
+	status, statusErr := (&adminService{Server: a.Server}).Status(ctx, &pb.StatusRequest{})
+	if err := errors.Join(layersErr, verdictsErr, statusErr); err != nil {
+		return nil, err
+	}
+	facts := &alert.Facts{Status: status, Layers: layers, Consistency: verdicts, Members: a.members(ctx)}
+	return &pb.ListAlertsResponse{Alerts: alert.Evaluate(facts)}, nil
+}
+
+// members returns the leader's view of the members. A leader that does not answer is as good as none, and alerts matter
+// most then, so the replica falls back on its own view.
+func (a *alertService) members(ctx context.Context) *pb.ListMembersResponse {
+	ctx, cancel := context.WithTimeout(ctx, beforeDeadline(ctx, membersTimeout))
+	defer cancel()
+	if list, err := (&membersService{Server: a.Server}).ListMembers(ctx, &pb.ListMembersRequest{}); err == nil {
+		return list
+	}
+	own := a.cfg.Cluster.Membership()
+	own.Leader = ""
+	return membershipProto(own)
+}
