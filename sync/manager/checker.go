@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
 
 // Checker compares the layers on this replica.
@@ -39,7 +40,7 @@ func (c *Checker) watch(ctx context.Context) {
 	if c.l1 != nil {
 		auditor = consistency.NewAuditor(c.parts.Machine, c.l1)
 	}
-	pprof.Do(ctx, pprof.Labels(profileLabel, "verify"), func(ctx context.Context) {
+	pprof.Do(ctx, pprof.Labels(duty.ProfileLabel, "verify"), func(ctx context.Context) {
 		consistency.Watch(ctx, consistency.New(c.comparisons()), c.config.Interval, events, func(report consistency.Report) {
 			c.report.Store(&report)
 			c.checks.Add(1)

@@ -14,13 +14,14 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
 
 const (
 	// executionPatience is how often the leader checks that it still reaches the replica that executes a batch.
 	executionPatience = 10 * time.Second
 	// firstLimitFactor is the first time limit of an execution, in units of executionPatience. On a busy machine an executor
-	// gets only the processor time that is left.
+	// gets only the CPU time that is left.
 	firstLimitFactor = 6
 	// maxExecution is the most that the limit of an execution grows to.
 	maxExecution = 10 * time.Minute
@@ -91,7 +92,7 @@ func (x *dispatcher) executeOn(ctx context.Context, node string, n uint64, seale
 	defer cancel()
 	watch.Go(func() {
 		for ctx.Err() == nil {
-			pause(ctx, x.patience(), nil)
+			duty.Pause(ctx, x.patience(), nil)
 			if nodes, err := x.executorsOf(n, sealed); err != nil || !slices.Contains(nodes, node) {
 				cancel() // the batch needs no execution any more, or the replica is gone
 			}

@@ -38,11 +38,11 @@
 //	verdict     verdicts that changed, and the other replicas' audits -> Verdict. A verdict that forbids anchoring halts it, and
 //	            the halt names its exit
 //
-// A commit carries as many batches as are ready, up to a limit of number and of room in its blobs or call data. It waits for
+// A commit carries as many batches as are ready, up to a maximum number and the capacity of its blobs or call data. It waits for
 // cheaper blobs up to a limit of lag (sync/layer1/cost). Before it counts as committed, the payloads that L1 names are fetched from
 // the primary and decoded. The duty then records Published once more, with L1's reference.
 //
-// The anchor duty also does an operator's orders about an anchor ([Anchorer.RetryAnchor], [Anchorer.CancelAnchor]), between two steps,
+// The anchor duty also executes an operator's commands about an anchor ([Anchorer.RetryAnchor], [Anchorer.CancelAnchor]), between two steps,
 // after they are in the audit trail.
 //
 // # Where a leader may die
@@ -68,9 +68,9 @@
 //
 // Where finality needs proofs ([Config].Proofs), external provers lease committed batches without a proof, the oldest first
 // (package queue; [Prover.LeaseProof]). The leader verifies a proof against the journal that it makes of the header, as the
-// contract does, and only then records it as Proved. Replicas believe the record, so the next leader needs no prover for it. It
+// contract does, and only then records it as Proved. Replicas trust the record, so the next leader needs no prover for it. It
 // verifies once more each proof that it sends to L1, after it has compared the contract's schedule of programs with its
-// configuration. The next proof replaces a recorded one that does not hold.
+// configuration. The next proof replaces a recorded one that is invalid.
 //
 // Leases live in the leader's memory and end with it. A proof whose proposal is unknown may be submitted again: a batch has one
 // proof, whichever of several comes first.
@@ -78,7 +78,7 @@
 // A prover needs the batch's input, which is made of versions that are released long before a proof comes. So every replica keeps
 // the input in a file while the batch waits (package inputs), and gives it to any prover. The replica that executes a batch keeps
 // its input before it states the result. After a recovery no replica has the input, so it is made again on a scratch state. At
-// the limit of these files no batch is executed until a proof makes room, and intake slows down as for any lag of the zkVM layer.
+// the limit of these files no batch is executed until a proof frees space, and intake slows down as for any lag of the zkVM layer.
 //
 // # On every replica
 //
@@ -87,11 +87,12 @@
 //
 // # Errors
 //
-// A step that fails is logged once per change of its error, kept for [Manager.Status], and tried again after a delay that doubles up
-// to a limit. Steps that ask L1 wait for the poll interval. No duty gives up: only the end of leadership, or a machine that has
-// poisoned itself, ends it. When a step has not returned for an hour, the leader hands over (cluster.Node.Yield).
+// Package internal/duty runs the loops. It logs a step that fails once per change of its error, keeps the error for
+// [Manager.Status], and retries with backoff. Steps that ask L1 wait for the poll interval. No duty gives up: only the end of
+// leadership, or a machine that has poisoned itself, ends it. When a step has not returned for an hour, the leader hands over
+// (cluster.Node.Yield).
 //
-// Samples of a processor profile carry the duty that they were taken in as the label "duty", and the checker's as "verify":
+// Samples of a CPU profile carry the duty that they were taken in as the label "duty", and the checker's as "verify":
 // go tool pprof -tagfocus duty=verify.
 //
 // # Why not let each replica anchor
@@ -101,7 +102,7 @@
 //
 // # Trust
 //
-// The leader believes a statement that agrees. The other replicas detect a wrong root, but not a replica that states a result
+// The leader trusts a statement that agrees. The other replicas detect a wrong root, but not a replica that states a result
 // without executing. A batch is anchored only when the zkVM layer stated the same root, a provider gave the payload back, and a
 // majority of the replicas reported the same root. The cursor refuses an intent without the first two. Only the duty waits for
 // the majority (newestAgreed): the cursor accepts a batch without reports, and refuses one only if at least half of its reports

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
 
 const (
@@ -50,7 +51,7 @@ func (a *Anchorer) watchFunds(ctx context.Context) {
 		if err := a.lookAtFunds(ctx); err != nil && ctx.Err() == nil {
 			a.log.DebugContext(ctx, "the L1 accounts' balances cannot be read", slog.Any("error", err))
 		}
-		pause(ctx, fundsInterval, nil)
+		duty.Pause(ctx, fundsInterval, nil)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
@@ -35,7 +36,7 @@ func (p *Prover) ProofInputs() (count int, bytes int64) {
 	return p.proofs.Inputs.Kept()
 }
 
-// roomFor returns an error if there is no room to keep the input of a batch. Such a batch is not executed, because it could
+// roomFor returns an error if there is no free space for the input of a batch. Such a batch is not executed, because it could
 // not be proved.
 func (p *Prover) roomFor(k inputs.Key) error {
 	if p == nil || !p.proofs.Inputs.Full(k) {
@@ -59,7 +60,7 @@ func (p *Prover) keepInputs(ctx context.Context) {
 	failed := map[inputs.Key]time.Time{}
 	for ctx.Err() == nil {
 		p.keepInputsOnce(ctx, failed)
-		pause(ctx, every, nil)
+		duty.Pause(ctx, every, nil)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -73,13 +74,13 @@ func (k *Keeper) RecoveryStatus() RecoveryStatus {
 }
 
 // duties returns the leader's duties for checkpoints and marks.
-func (k *Keeper) duties() []duty {
+func (k *Keeper) duties() []duty.Loop {
 	if k.parts.Snapshots == nil {
 		return nil
 	}
-	ds := []duty{{name: "checkpoint", idle: checkpointCheckInterval, step: k.checkpointStep}}
+	ds := []duty.Loop{{Name: "checkpoint", Idle: checkpointCheckInterval, Step: k.checkpointStep}}
 	if k.l1 != nil {
-		ds = append(ds, duty{name: "mark", idle: markInterval, limit: markInterval, step: k.markStep})
+		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, MaxBackoff: markInterval, Step: k.markStep})
 	}
 	return ds
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
@@ -114,7 +115,7 @@ type Manager struct {
 	Anchorer   *Anchorer // nil without an L1
 	Prover     *Prover   // nil where finality needs no proofs
 
-	runner     *dutyRunner
+	runner     *duty.Runner
 	sealer     *sealer
 	publisher  *publisher
 	verdicts   *verdicts
@@ -127,7 +128,7 @@ func New(config Config, parts Parts) (*Manager, error) {
 	r := &replica{config: config, parts: parts, log: parts.Logger}
 	m := &Manager{
 		replica: r, Checker: &Checker{replica: r, reported: make(chan struct{}, 1)}, Keeper: newKeeper(r),
-		runner: newDutyRunner(r.log),
+		runner: duty.NewRunner(r.log),
 		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}
 	m.Census, m.verdicts = &Census{publisher: m.publisher}, &verdicts{Checker: m.Checker}
@@ -160,44 +161,50 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 	defer m.leading.Store(nil)
 	var group sync.WaitGroup
 	for _, d := range m.duties() {
-		group.Go(func() { m.runner.run(ctx, d) })
+		group.Go(func() { m.runner.Run(ctx, d) })
 	}
-	group.Go(func() { m.runner.watchSteps(ctx, m.parts.Cluster.Yield) })
+	group.Go(func() { m.runner.Watch(ctx, m.parts.Cluster.Yield) })
 	group.Wait()
 	return nil
 }
 
+// maxExecuteDelay is longer than the default backoff: an execution that lacks memory fails again, and costs a core meanwhile.
+const maxExecuteDelay = 30 * time.Second
+
 // duties lists the loops of one leadership. Each finds its work in the replicated state; none calls another.
-func (m *Manager) duties() []duty {
+func (m *Manager) duties() []duty.Loop {
 	dispatch := newDispatcher(m.Executions, &m.late)
 	var room chan struct{}
 	if m.Prover != nil {
 		room = m.Prover.room
 	}
-	ds := []duty{
-		{name: "seal", idle: 10 * time.Millisecond, step: m.sealer.sealStep},
-		{name: "publish", idle: 50 * time.Millisecond, step: m.publisher.publishStep},
-		{name: "execute", idle: 50 * time.Millisecond, limit: maxExecuteDelay, wake: room, step: dispatch.step, end: dispatch.wait},
-		{name: "report", idle: 50 * time.Millisecond, step: m.reportStep},
-		{name: "verdict", idle: m.config.Interval, wake: m.Checker.reported, step: m.verdicts.verdictStep},
+	ds := []duty.Loop{
+		{Name: "seal", Idle: 10 * time.Millisecond, Step: m.sealer.sealStep},
+		{Name: "publish", Idle: 50 * time.Millisecond, Step: m.publisher.publishStep},
+		{
+			Name: "execute", Idle: 50 * time.Millisecond, MaxBackoff: maxExecuteDelay, Wake: room,
+			Step: dispatch.step, End: dispatch.wait,
+		},
+		{Name: "report", Idle: 50 * time.Millisecond, Step: m.reportStep},
+		{Name: "verdict", Idle: m.config.Interval, Wake: m.Checker.reported, Step: m.verdicts.verdictStep},
 	}
 	if m.config.SealOnly {
 		return ds[:1]
 	}
 	if m.config.ExecutorPaused {
-		ds = slices.DeleteFunc(ds, func(d duty) bool { return d.name == "execute" })
+		ds = slices.DeleteFunc(ds, func(d duty.Loop) bool { return d.Name == "execute" })
 	}
 	if m.l1 != nil {
-		// Retries keep the poll interval, so anchoring goes on within two polls of L1's return, however long L1 was away.
+		// Retries keep the poll interval, so anchoring continues within two polls of L1's return, however long L1 was away.
 		poll := m.l1.config.PollInterval
 		ds = append(ds,
-			duty{name: "follow", idle: poll, limit: poll, step: m.Anchorer.followStep},
-			duty{name: "reconcile", idle: poll, limit: poll, step: m.reconciler.reconcileStep},
-			duty{name: "credit", idle: 50 * time.Millisecond, step: m.Anchorer.creditStep},
-			duty{name: "anchor", idle: 50 * time.Millisecond, limit: poll, step: m.Anchorer.anchorStep},
+			duty.Loop{Name: "follow", Idle: poll, MaxBackoff: poll, Step: m.Anchorer.followStep},
+			duty.Loop{Name: "reconcile", Idle: poll, MaxBackoff: poll, Step: m.reconciler.reconcileStep},
+			duty.Loop{Name: "credit", Idle: 50 * time.Millisecond, Step: m.Anchorer.creditStep},
+			duty.Loop{Name: "anchor", Idle: 50 * time.Millisecond, MaxBackoff: poll, Step: m.Anchorer.anchorStep},
 		)
 		if m.config.CensusInterval > 0 {
-			ds = append(ds, duty{name: "census", idle: m.config.CensusInterval, step: m.Census.censusStep})
+			ds = append(ds, duty.Loop{Name: "census", Idle: m.config.CensusInterval, Step: m.Census.censusStep})
 		}
 	}
 	return append(ds, m.Keeper.duties()...)
@@ -220,5 +227,9 @@ func (m *Manager) Watch(ctx context.Context) {
 	m.Checker.watch(ctx)
 }
 
+// DutyStatus is the state of one duty: its Name, its Steps that made progress, its Failures in a row, the Err of its last
+// step, and the time at which the Step in flight began (zero if there is none).
+type DutyStatus = duty.Status
+
 // Status returns the state of each duty on this replica, sorted by name. After leadership it returns their last state.
-func (m *Manager) Status() []DutyStatus { return m.runner.all() }
+func (m *Manager) Status() []DutyStatus { return m.runner.Statuses() }

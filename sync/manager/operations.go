@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
 
@@ -114,7 +115,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 		if blocked(cur, until, target) {
 			return heads, &BlockedError{Heads: heads, Halts: cur.Halts()}
 		}
-		if pause(ctx, watchInterval, nil); ctx.Err() != nil {
+		if duty.Pause(ctx, watchInterval, nil); ctx.Err() != nil {
 			return heads, context.Cause(ctx)
 		}
 	}
@@ -178,7 +179,7 @@ func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun b
 	out, err := m.reconciler.decideOn(ctx, order, progress)
 	for err == nil && out.Decision.Unsettled { // L1's next blocks settle it
 		progress.tell("wait", 0, 0, "%s", out.Decision.Reason)
-		if pause(ctx, m.l1.config.PollInterval, nil); ctx.Err() != nil {
+		if duty.Pause(ctx, m.l1.config.PollInterval, nil); ctx.Err() != nil {
 			return out, context.Cause(ctx)
 		}
 		out, err = m.reconciler.decideOn(ctx, order, progress)
@@ -214,7 +215,7 @@ func (m *Manager) awaitPlan(ctx context.Context, plan cursor.Plan, progress Prog
 		case ok: // the plan was recorded, and another one has followed it since
 			return r, fmt.Errorf("%w: reconciliation %d followed it; the audit trail says how it ended", ErrReconcileStopped, r.Number)
 		}
-		if pause(ctx, watchInterval, nil); ctx.Err() != nil {
+		if duty.Pause(ctx, watchInterval, nil); ctx.Err() != nil {
 			return r, context.Cause(ctx)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 )
 
 // SealPolicy says when the open batch is sealed: when it reaches the first of these limits.
@@ -110,7 +111,7 @@ func (s *sealer) sealNow(ctx context.Context) (uint64, error) {
 				return 0, err
 			}
 		}
-		if pause(ctx, watchInterval, nil); ctx.Err() != nil {
+		if duty.Pause(ctx, watchInterval, nil); ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}
 		status = s.parts.Machine.Status()

@@ -1,4 +1,4 @@
-package manager
+package duty
 
 import (
 	"context"
@@ -31,21 +31,21 @@ func TestWedgedStepHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		y := &yieldRecorder{began: time.Now(), hand: cancel}
-		b := newDutyRunner(slog.New(slog.DiscardHandler))
-		go b.run(ctx, duty{name: "checkpoint", step: func(ctx context.Context) (bool, error) {
-			pause(ctx, hangLimit*9/10, nil)
+		b := NewRunner(slog.New(slog.DiscardHandler))
+		go b.Run(ctx, Loop{Name: "checkpoint", Step: func(ctx context.Context) (bool, error) {
+			Pause(ctx, hangLimit*9/10, nil)
 			return true, nil
 		}})
 		const healthy = 5 * hangLimit
-		go b.run(ctx, duty{name: "anchor", step: func(ctx context.Context) (bool, error) {
+		go b.Run(ctx, Loop{Name: "anchor", Step: func(ctx context.Context) (bool, error) {
 			if time.Since(y.began) < healthy {
-				pause(ctx, time.Minute, nil)
+				Pause(ctx, time.Minute, nil)
 				return true, nil
 			}
 			<-ctx.Done()
 			return false, nil
 		}})
-		b.watchSteps(ctx, y.Yield)
+		b.Watch(ctx, y.Yield)
 		if len(y.asked) != 2 || y.asked[0] < healthy+hangLimit || y.asked[0] > healthy+hangLimit+2*hangCheckInterval {
 			t.Errorf("asked to hand over after %v, the step hangs from %v on", y.asked, healthy)
 		}

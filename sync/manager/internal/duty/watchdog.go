@@ -1,6 +1,4 @@
-package manager
-
-// What must hold here: a duty that hangs in a step does not stop its layer for as long as the leader lives.
+package duty
 
 import (
 	"context"
@@ -15,15 +13,15 @@ const (
 	hangCheckInterval = time.Minute
 )
 
-// watchSteps hands leadership over when a step hangs, and tries again as long as it hangs. The handover ends the step's
-// context. If the step ignores that, the process ends (cluster.ErrDutyWedged).
-func (r *dutyRunner) watchSteps(ctx context.Context, yield func(ctx context.Context, why string) error) {
+// Watch hands leadership over when a step hangs, and tries again as long as it hangs. The handover ends the step's
+// context. If the step ignores that, the process exits (cluster.ErrDutyWedged).
+func (r *Runner) Watch(ctx context.Context, yield func(ctx context.Context, why string) error) {
 	for {
-		pause(ctx, hangCheckInterval, nil)
+		Pause(ctx, hangCheckInterval, nil)
 		if ctx.Err() != nil {
 			return
 		}
-		for _, s := range r.all() {
+		for _, s := range r.Statuses() {
 			if s.Step.IsZero() || time.Since(s.Step) < hangLimit {
 				continue
 			}

@@ -1,4 +1,4 @@
-package manager
+package duty
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// However long an outage lasts, a duty with a limit goes on within that limit, and one
+// However long an outage lasts, a duty with a limit continues within that limit, and one
 // that fails never runs without a pause.
-func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
+func TestDutiesContinueSoonAfterTheLongestOutage(t *testing.T) {
 	const poll = time.Second
 	cases := []struct{ limit, outage, want time.Duration }{
 		{poll, time.Hour, poll},
@@ -21,12 +21,12 @@ func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.limit.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newDutyRunner(slog.New(slog.DiscardHandler))
+				b := NewRunner(slog.New(slog.DiscardHandler))
 				ctx, cancel := context.WithCancel(t.Context())
 				began, last := time.Now(), time.Now()
 				returned := began.Add(c.outage)
 				calls := 0
-				b.run(ctx, duty{name: "follow", idle: poll, limit: c.limit, step: func(context.Context) (bool, error) {
+				b.Run(ctx, Loop{Name: "follow", Idle: poll, MaxBackoff: c.limit, Step: func(context.Context) (bool, error) {
 					calls++
 					if calls > 1 && !time.Now().After(last) {
 						t.Fatal("a failing step ran again without a pause")
@@ -39,7 +39,7 @@ func TestDutiesGoOnSoonAfterTheLongestOutage(t *testing.T) {
 					return false, nil
 				}})
 				if late := last.Sub(returned); late > c.want {
-					t.Errorf("went on %v after the outage, want at most %v", late, c.want)
+					t.Errorf("continued %v after the outage, want at most %v", late, c.want)
 				}
 			})
 		})
