@@ -16,13 +16,14 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// Raft's configuration holds the address of each member, and only a leader changes it. Replicas that have all moved look
-// for each other at the old addresses, so none is elected. [Readdress] notes the new addresses beside the stores of each
-// stopped replica. The replicas then call each other there, by name, and elect a leader as always. The leader commits the
-// new addresses, and each replica removes its note after that.
+// Raft's configuration holds the address of each member, and only a leader changes it. Replicas that have all moved
+// look for each other at the old addresses, so none is elected. [Readdress] notes the new addresses beside the stores
+// of each stopped replica. The replicas then call each other there, by name, and elect a leader as always. The leader
+// commits the new addresses, and each replica removes its note after that.
 //
 // The log stays as it is. raft.RecoverCluster would write the new addresses into a snapshot of everything that one
 // replica's log holds, and so commit entries that no majority ever had.
@@ -51,8 +52,8 @@ func moves(members, peers []Peer) (out []Move) {
 	return out
 }
 
-// Readdress notes the addresses of peers in the data directory of a stopped replica. From its next start on, the replica
-// looks for the members at these addresses, and for itself too. Readdress returns the addresses that change.
+// Readdress notes the addresses of peers in the data directory of a stopped replica. From its next start on, the
+// replica looks for the members at these addresses, and for itself too. Readdress returns the addresses that change.
 func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 	d, err := storage.LockStopped(dir)
 	if err != nil {
@@ -136,15 +137,15 @@ func (b *addressBook) clearMoves() {
 	b.moved = nil
 }
 
-// addressMigration carries a change of the members' addresses through: it reports that one is due, commits the addresses
-// that Readdress noted, and removes the note.
+// addressMigration carries a change of the members' addresses through: it reports that one is due, commits the
+// addresses that Readdress noted, and removes the note.
 type addressMigration struct {
 	node *Node
 	book *addressBook
 }
 
-// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until there
-// is a leader.
+// reportMismatch logs an error if raft.peers has other addresses than the stored configuration, and repeats it until
+// there is a leader.
 func (am *addressMigration) reportMismatch() {
 	n := am.node
 	changed := moves(am.book.stored, n.cfg.Peers)
@@ -156,12 +157,12 @@ func (am *addressMigration) reportMismatch() {
 		stored, configured = append(stored, m.ID+"="+m.From), append(configured, m.ID+"="+m.To)
 	}
 	const again = 10 * time.Second
-	for n.life.Err() == nil {
+	for n.tasks.Context().Err() == nil {
 		n.logger.Error("raft.peers has other addresses than the stored configuration, which counts",
 			slog.String("raft_peers", strings.Join(configured, ",")), slog.String("stored", strings.Join(stored, ",")),
 			slog.String("next", "if all members have moved, stop them and run `holdfast members readdress --config FILE` for each; "+
 				"if one has, `holdfast members replace NAME --address HOST:PORT`; if none has, correct raft.peers"))
-		sleep(n.life, again)
+		task.Sleep(n.tasks.Context(), again)
 		if leader, _ := n.Leader(); leader != "" {
 			return
 		}
@@ -171,7 +172,7 @@ func (am *addressMigration) reportMismatch() {
 // commit commits the members' new addresses to Raft's configuration. It runs while this node leads.
 func (am *addressMigration) commit(ctx context.Context) {
 	n := am.node
-	for id, s := range n.servers() {
+	for id, s := range n.raft.Servers() {
 		addr := am.book.current(id, string(s.Address))
 		for ctx.Err() == nil && addr != string(s.Address) {
 			_, err := n.reconfig.commit(ctx, 0, func(prev uint64) raft.IndexFuture {
@@ -185,7 +186,7 @@ func (am *addressMigration) commit(ctx context.Context) {
 				break
 			}
 			n.logger.WarnContext(ctx, "a member's new address is not in force yet", slog.String("member", id), slog.Any("error", err))
-			sleep(ctx, addressesPause)
+			task.Sleep(ctx, addressesPause)
 		}
 	}
 }
@@ -196,7 +197,7 @@ func (am *addressMigration) finish() {
 	if !am.book.hasMoved() || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
-	for id, s := range n.servers() {
+	for id, s := range n.raft.Servers() {
 		if am.book.current(id, string(s.Address)) != string(s.Address) {
 			return
 		}

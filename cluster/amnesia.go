@@ -9,11 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
-// amnesiaCheck finds out whether this replica has forgotten a promise, or shares its name with a clone: a second process on
-// a copy of its directory. promises.go has the argument.
+// amnesiaCheck finds out whether this replica has forgotten a promise, or shares its name with a clone: a second
+// process on a copy of its directory. promises.go has the argument.
 type amnesiaCheck struct {
 	node *Node
 
@@ -29,8 +30,8 @@ type amnesiaCheck struct {
 const (
 	// askLimit is how long a starting replica waits for another one that neither answers nor refuses the connection.
 	askLimit = 500 * time.Millisecond
-	// copyLimit is how long a directory that may be a copy waits for the first answer at its own address. A busy original
-	// must not be taken for none.
+	// copyLimit is how long a directory that may be a copy waits for the first answer at its own address. A busy
+	// original must not be taken for none.
 	copyLimit = 5 * time.Second
 	// clonePause is the time between two calls to a process that runs under this replica's name.
 	clonePause = time.Second
@@ -46,7 +47,7 @@ func (ac *amnesiaCheck) run() {
 		ac.awaitNoClone()
 		ac.askVoters()
 	}
-	if n.life.Err() != nil {
+	if n.tasks.Context().Err() != nil {
 		return // a node that closes while it waits has checked nothing
 	}
 	if err := ac.adoptFiles(); err != nil {
@@ -59,7 +60,7 @@ func (ac *amnesiaCheck) run() {
 // awaitNoClone waits while another process answers at this member's address under this replica's name.
 func (ac *amnesiaCheck) awaitNoClone() {
 	n := ac.node
-	for n.life.Err() == nil {
+	for n.tasks.Context().Err() == nil {
 		addr := ac.findClone()
 		if addr == "" {
 			ac.cloneAddr.Store(nil)
@@ -68,19 +69,19 @@ func (ac *amnesiaCheck) awaitNoClone() {
 		if ac.cloneAddr.Swap(&addr) == nil {
 			n.logger.Error("another process runs under this replica's name: this one takes no part until that one has ended; stop one of the two", slog.String("address", addr))
 		}
-		sleep(n.life, clonePause)
+		task.Sleep(n.tasks.Context(), clonePause)
 	}
 }
 
-// findClone returns this member's address if another process answers there under this replica's name. A process that has
-// answered before counts until its host refuses connections: a silent one may be busy or cut off, and still votes.
+// findClone returns this member's address if another process answers there under this replica's name. A process that
+// has answered before counts until its host refuses connections: a silent one may be busy or cut off, and still votes.
 func (ac *amnesiaCheck) findClone() string {
 	n := ac.node
 	limit := askLimit
 	if ac.cloneAddr.Load() == nil && ac.mayBeCopy() {
 		limit = copyLimit
 	}
-	ctx, cancel := context.WithTimeout(n.life, limit)
+	ctx, cancel := context.WithTimeout(n.tasks.Context(), limit)
 	defer cancel()
 	self, _ := n.addresses.peer(n.cfg.NodeID)
 	client, err := n.peers.client(n.cfg.NodeID)
@@ -90,7 +91,7 @@ func (ac *amnesiaCheck) findClone() string {
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: ac.process}})
 	if err != nil {
 		n.peers.forget(n.cfg.NodeID)
-		if ac.cloneAddr.Load() != nil && (n.mux == nil || !refusesConnections(n.life, self.Addr)) {
+		if ac.cloneAddr.Load() != nil && (n.mux == nil || !refusesConnections(n.tasks.Context(), self.Addr)) {
 			return self.Addr
 		}
 		return ""

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
@@ -373,7 +374,7 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 		}
 		g.submitIn(t, 2)
 		g.awaitApplied(t, 1, 2)
-		if s := g.leader().node.servers()[original.id]; s.Suffrage != 0 {
+		if s := g.leader().node.raft.Servers()[original.id]; s.Suffrage != 0 {
 			t.Errorf("the original is %v", s.Suffrage)
 		}
 		g.crash(second)
@@ -391,7 +392,7 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	}
 	addr := silent.Addr().String()
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
-	n := &Node{cfg: cfg, mux: &mux{}, addresses: newAddressBook(cfg), life: t.Context(), machine: newLedger()}
+	n := &Node{cfg: cfg, mux: &mux{}, addresses: newAddressBook(cfg), tasks: task.NewGroup(t.Context()), machine: newLedger()}
 	n.amnesia = &amnesiaCheck{node: n}
 	n.peers = newPeerSet(cfg, n.addresses, &identity{node: "a", lineage: (&lineageGuard{node: n}).current})
 	if at := n.amnesia.findClone(); at != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // A leader without a history begins one only if it finds none elsewhere. Empty replicas
@@ -55,7 +56,7 @@ func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
 				said = err.Error()
 				n.logger.WarnContext(ctx, "no history is begun yet", slog.Any("error", err))
 			}
-			sleep(ctx, beginInterval)
+			task.Sleep(ctx, beginInterval)
 			if ctx.Err() != nil {
 				return false, context.Cause(ctx)
 			}
@@ -78,7 +79,7 @@ func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
 func (ls *leadership) beginning() Beginning {
 	n := ls.node
 	b := Beginning{Index: n.machine.AppliedIndex()}
-	for _, id := range n.voters() {
+	for _, id := range n.raft.Voters() {
 		if id == n.cfg.NodeID {
 			continue
 		}
@@ -120,7 +121,7 @@ func (ls *leadership) restore(ctx context.Context, write func(io.Writer) error) 
 	}()
 	select {
 	case err = <-done:
-	case <-n.done:
+	case <-n.tasks.Done():
 		return ErrClosed
 	}
 	if err != nil {

@@ -73,7 +73,7 @@ func BenchmarkFailover(b *testing.B) {
 		stopped := l.node
 		l.setNode(nil) // clients see a dead process at once
 		start := time.Now()
-		stopped.shutdown.begun.Store(true)
+		stopped.tasks.BeginClose()
 		stopped.raft.Shutdown()
 		if err := stopped.mux.close(); err != nil { // as the kernel does
 			b.Fatal(err)

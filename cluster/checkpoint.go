@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // Checkpoint takes a snapshot and opens it. If nothing was applied since the newest
@@ -14,17 +16,17 @@ import (
 // other, and the state machine goes on meanwhile. The caller closes the content,
 // which stays readable however many snapshots follow.
 func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	if n.closing() {
+	if n.tasks.Closing() {
 		return nil, nil, ErrClosed
 	}
 	select {
-	case err := <-answerOf(n.raft.Snapshot()):
+	case err := <-task.Await(n.raft.Snapshot()):
 		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 			return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", err)
 		}
 	case <-ctx.Done():
 		return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", context.Cause(ctx))
-	case <-n.done:
+	case <-n.tasks.Done():
 		return nil, nil, ErrClosed
 	}
 	newest, err := n.stores.NewestSnapshot()

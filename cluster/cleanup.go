@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // A voter that has been silent for long still counts towards the majority that
@@ -24,11 +26,11 @@ func (vc *voterCleanup) run(ctx context.Context) {
 		return
 	}
 	for ctx.Err() == nil {
-		sleep(ctx, n.cfg.ExchangeInterval)
+		task.Sleep(ctx, n.cfg.ExchangeInterval)
 		if id, since := vc.deadVoter(); id != "" {
 			if err := vc.remove(ctx, id, since); err != nil && ctx.Err() == nil {
 				n.logger.WarnContext(ctx, "dead voter not removed", slog.String("voter", id), slog.Any("error", err))
-				sleep(ctx, n.cfg.CleanUpAfter)
+				task.Sleep(ctx, n.cfg.CleanUpAfter)
 			}
 		}
 	}
@@ -39,7 +41,7 @@ func (vc *voterCleanup) run(ctx context.Context) {
 // the earliest.
 func (vc *voterCleanup) deadVoter() (id string, silent time.Duration) {
 	n := vc.node
-	voters := n.voters()
+	voters := n.raft.Voters()
 	if len(voters) <= n.cfg.CleanUpVoters {
 		return "", 0
 	}

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // The stores are closed only after Raft and all goroutines of the node have ended.
@@ -17,7 +18,6 @@ import (
 // shutdown closes a node, once.
 type shutdown struct {
 	node    *Node
-	begun   atomic.Bool
 	leaving context.Context //nolint:containedctx // ends when Raft begins to stop, before the node's life
 	leave   context.CancelFunc
 	once    sync.Once
@@ -36,9 +36,9 @@ func (n *Node) Close(ctx context.Context) error {
 // run refuses new writes, hands leadership over, waits for the pending entries, and stops the node.
 func (s *shutdown) run(ctx context.Context) error {
 	n := s.node
-	s.begun.Store(true)
-	signal(n.commits.wake)
-	if n.raft.State() == raft.Leader && len(n.voters()) > 1 && !n.replication.muted.Load() {
+	n.tasks.BeginClose()
+	task.Signal(n.commits.wake)
+	if n.raft.State() == raft.Leader && len(n.raft.Voters()) > 1 && !n.replication.muted.Load() {
 		transfer, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 		if err := n.TransferLeadership(transfer, ""); err != nil {
 			n.logger.Warn("leadership not handed over at close", slog.Any("error", err))
@@ -55,7 +55,7 @@ func (s *shutdown) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 	defer cancel()
 	for n.commits.pending.Load() > 0 && ctx.Err() == nil {
-		sleep(ctx, time.Millisecond)
+		task.Sleep(ctx, time.Millisecond)
 	}
 }
 
@@ -71,12 +71,12 @@ func (s *shutdown) stop(ctx context.Context) error {
 	case <-ctx.Done():
 		err = fmt.Errorf("cluster: close: %w", context.Cause(ctx))
 	}
-	n.end()
+	n.tasks.Cancel()
 	if n.grpc != nil {
 		n.grpc.Stop()
 	}
 	select {
-	case <-n.tasks.stop():
+	case <-n.tasks.Wait():
 	case <-ctx.Done():
 		return errors.Join(err, fmt.Errorf("cluster: close: %w", context.Cause(ctx)))
 	}
@@ -105,32 +105,4 @@ func (s *shutdown) release() error {
 		errs = append(errs, n.stores.Close())
 	}
 	return errors.Join(append(errs, n.dir.Close())...)
-}
-
-// taskGroup counts the goroutines that Close waits for.
-type taskGroup struct {
-	mu      sync.Mutex // guards the fields below; nothing blocks under it
-	stopped bool       // no more goroutines are counted
-	wg      sync.WaitGroup
-}
-
-// spawn starts a goroutine that Close waits for.
-func (g *taskGroup) spawn(fn func()) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.stopped {
-		go fn() // the node's context has ended, so fn returns at once
-		return
-	}
-	g.wg.Go(fn)
-}
-
-// stop counts no more goroutines. The channel is closed when the counted ones have returned.
-func (g *taskGroup) stop() <-chan struct{} {
-	g.mu.Lock()
-	g.stopped = true
-	g.mu.Unlock()
-	idle := make(chan struct{})
-	go func() { g.wg.Wait(); close(idle) }()
-	return idle
 }

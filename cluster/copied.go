@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // Only a replica that received a promise can tell that it was forgotten, and that replica may be down. Waiting for all
 // voters at every start would be safe, but then two of three could not start without the third. So by default a replica
-// waits only if its files are copies: the stable store notes which file it is in, and a copy is another file. A volume or
-// a virtual machine that is put back has the same files, so the operator has to say so (AwaitAlways).
+// waits only if its files are copies: the stable store notes which file it is in, and a copy is another file. A volume
+// or a virtual machine that is put back has the same files, so the operator has to say so (AwaitAlways).
 
 // Values of Config.AwaitVoters.
 const (
@@ -24,8 +25,8 @@ const (
 
 var fileKey = []byte("HoldfastFile")
 
-// stableFile returns the identity of the stable store's file, and the one that is noted in it. Either may be unknown, and
-// is empty then.
+// stableFile returns the identity of the stable store's file, and the one that is noted in it. Either may be unknown,
+// and is empty then.
 func (ac *amnesiaCheck) stableFile() (is, noted string) {
 	n := ac.node
 	if n.dir == nil {
@@ -57,16 +58,17 @@ func (ac *amnesiaCheck) adoptFiles() error {
 	return nil
 }
 
-// askVoters asks the other replicas for their records of this one: once, or until enough have answered if it may be a copy.
+// askVoters asks the other replicas for their records of this one: once, or until enough have answered if it may be a
+// copy.
 func (ac *amnesiaCheck) askVoters() {
 	n := ac.node
 	defer ac.awaited.Store(nil)
 	leads := map[string]bool{} // by replica that has answered
-	for waitForAll := ac.mayBeCopy(); n.life.Err() == nil; sleep(n.life, askPauseMax/5) {
+	for waitForAll := ac.mayBeCopy(); n.tasks.Context().Err() == nil; task.Sleep(n.tasks.Context(), askPauseMax/5) {
 		for id, resp := range n.statuses.askAll(askLimit) {
 			leads[id] = resp.GetStatus().GetLeader()
 		}
-		silent := strings.Join(missingVoters(n.cfg.NodeID, n.voters(), leads), ", ")
+		silent := strings.Join(missingVoters(n.cfg.NodeID, n.raft.Voters(), leads), ", ")
 		if !waitForAll || silent == "" || n.gate.uninvited.Load() {
 			return
 		}

@@ -21,8 +21,8 @@ const (
 	diskInterval = 500 * time.Millisecond
 	// slowPolls is the number of polls in a row with a slow write after which a disk counts as slow.
 	slowPolls = 4
-	// shortPolls is the number of polls in a row without room after which a leader hands over. By then it has heard whether
-	// the others have room.
+	// shortPolls is the number of polls in a row without room after which a leader hands over. By then it has heard
+	// whether the others have room.
 	shortPolls = 4
 	// peakWindow is the number of polls for which the slowest write is remembered.
 	peakWindow = 10
@@ -60,7 +60,7 @@ func (w *diskWatch) run() {
 		w.poll(time.Now())
 		select {
 		case <-tick.C:
-		case <-w.node.done:
+		case <-w.node.tasks.Done():
 			return
 		}
 	}
@@ -83,7 +83,7 @@ func (w *diskWatch) poll(now time.Time) {
 	w.trimLog(d, now)
 	w.noRoom.Store(w.judgeRoom(d.Refuses))
 	if why := w.whyYield(d, now); why != "" && now.Sub(w.yielded) >= yieldPause {
-		err := n.Yield(n.life, why)
+		err := n.Yield(n.tasks.Context(), why)
 		if !errors.Is(err, errNoSuccessor) {
 			w.yielded = now
 			if err != nil {
@@ -161,7 +161,7 @@ func (w *diskWatch) judgeRoom(own string) *DiskError {
 	if n.raft.State() != raft.Leader {
 		return nil
 	}
-	voters, roomy, short := n.voters(), 0, ""
+	voters, roomy, short := n.raft.Voters(), 0, ""
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
 			roomy++
@@ -194,7 +194,7 @@ func (w *diskWatch) room() *DiskError {
 // because their leader would refuse transitions as well.
 func (w *diskWatch) bestSuccessor() (best string) {
 	n := w.node
-	voters := n.voters()
+	voters := n.raft.Voters()
 	fit, longest := 0, uint64(0)
 	for _, id := range voters {
 		h, ok := n.statuses.recent(id)
@@ -257,7 +257,7 @@ func (w *diskWatch) trimLog(d storage.Disk, now time.Time) {
 		}
 		now := n.raft.ReloadableConfig() // its timeouts may have changed meanwhile
 		now.TrailingLogs = usual.TrailingLogs
-		if err = errors.Join(err, n.raft.ReloadConfig(now)); err != nil && !n.closing() {
+		if err = errors.Join(err, n.raft.ReloadConfig(now)); err != nil && !n.tasks.Closing() {
 			n.logger.Error("the log was not cut to its budget", slog.Any("error", err))
 		}
 	}()

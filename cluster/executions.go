@@ -88,7 +88,7 @@ func (n *Node) Execute(ctx context.Context, node string, batch uint64, sealed [3
 // of their ids.
 func (n *Node) Reachable() []string {
 	var out []string
-	for _, id := range n.voters() {
+	for _, id := range n.raft.Voters() {
 		if h, ok := n.peers.lastHeard(id); ok && time.Since(h.at) < n.statuses.presenceLimit() {
 			out = append(out, id)
 		}
@@ -117,12 +117,12 @@ func (n *Node) serveExecution(ctx context.Context, index, batch uint64, sealed [
 		return Execution{}, errNoExecutor
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	defer context.AfterFunc(n.life, cancel)()
+	defer context.AfterFunc(n.tasks.Context(), cancel)()
 	defer cancel()
 	done := make(chan struct{})
-	n.tasks.spawn(func() {
+	n.tasks.Go(func() {
 		defer close(done)
-		if n.life.Err() != nil {
+		if n.tasks.Context().Err() != nil {
 			err = ErrClosed
 			return
 		}

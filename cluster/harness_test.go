@@ -154,7 +154,7 @@ func (g *group) elect(r *replica) {
 	term := r.node.Term()
 	eventually(g.t, "an election", func() bool {
 		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node.raft.State() != raft.Follower })
-		return begun || r.node.Term() > term || timeoutNow(r.node.network, r.node.self(), r.node.servers()[r.id]) == nil
+		return begun || r.node.Term() > term || timeoutNow(r.node.network, r.node.self(), r.node.raft.Servers()[r.id]) == nil
 	})
 }
 
@@ -218,7 +218,7 @@ func (g *group) crash(r *replica) {
 	if n == nil {
 		return
 	}
-	n.shutdown.begun.Store(true)
+	n.tasks.BeginClose()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	n.shutdown.once.Do(func() { n.shutdown.err = n.shutdown.stop(ctx) })
@@ -489,7 +489,7 @@ func (m *mesh) peer(from, to string) peerv1.PeerServiceClient {
 		m.mu.Lock()
 		node := m.nodes[to]
 		m.mu.Unlock()
-		if node == nil || node.closing() || m.isCut(from, to) {
+		if node == nil || node.tasks.Closing() || m.isCut(from, to) {
 			return errCut
 		}
 		err := call(node.PeerServer())

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -51,7 +52,7 @@ func (jg *joinGate) awaitInvitation() {
 	}
 	g := &doubleCollect{own: jg.empty.Load(), others: jg.configuredOthers(), skipSilent: n.cfg.BeginWithoutSilent}
 	said, pause := "", askPauseMin
-	for n.life.Err() == nil {
+	for n.tasks.Context().Err() == nil {
 		n.amnesia.awaitNoClone() // otherwise a copy would be filled in the place of its original
 		heard, invited, err := jg.askOthers()
 		if err != nil {
@@ -67,7 +68,7 @@ func (jg *joinGate) awaitInvitation() {
 		}
 		if jg.empty.Load() != 0 {
 			if with := g.add(heard, time.Now()); with != nil {
-				if err := jg.beginWith(with); err != nil && !n.closing() {
+				if err := jg.beginWith(with); err != nil && !n.tasks.Closing() {
 					n.fatal(err)
 				}
 				return
@@ -78,7 +79,7 @@ func (jg *joinGate) awaitInvitation() {
 			n.logger.Info("this replica takes no part and waits", slog.String("for", why))
 		}
 		select {
-		case <-n.life.Done():
+		case <-n.tasks.Context().Done():
 		case <-jg.statusChanged:
 		case <-time.After(pause):
 		}
@@ -129,9 +130,9 @@ func (jg *joinGate) askOthers() (heard map[string]*peerv1.NodeStatus, invited st
 	return heard, invited, err
 }
 
-// doubleCollect finds a moment at which all replicas were empty (Afek et al., 1993). If the same directory is empty in two
-// rounds of questions, it was empty between them. So if all directories were empty in the same two rounds, all were empty
-// when the first round ended.
+// doubleCollect finds a moment at which all replicas were empty (Afek et al., 1993). If the same directory is empty in
+// two rounds of questions, it was empty between them. So if all directories were empty in the same two rounds, all were
+// empty when the first round ended.
 type doubleCollect struct {
 	own        uint64   // number of this replica's directory
 	others     []string // ids
@@ -195,11 +196,11 @@ func (jg *joinGate) beginWith(directories []uint64) error {
 		return err
 	}
 	select {
-	case err := <-answerOf(n.raft.BootstrapCluster(storage.Voters(n.cfg.Peers))):
+	case err := <-task.Await(n.raft.BootstrapCluster(storage.Voters(n.cfg.Peers))):
 		if err != nil {
 			return fmt.Errorf("cluster: bootstrap: %w", err)
 		}
-	case <-n.done:
+	case <-n.tasks.Done():
 		return ErrClosed
 	}
 	if err := n.dir.SetInitialized(); err != nil {

@@ -9,12 +9,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// At most one tenure exists in this process at any time: the next begins only after everything that the one before started
-// has returned. A tenure takes writes only after its term marker has been applied here, so every entry of earlier terms has
-// been too.
+// At most one tenure exists in this process at any time: the next begins only after everything that the one before
+// started has returned. A tenure takes writes only after its term marker has been applied here, so every entry of
+// earlier terms has been too.
 
 const (
 	markerBackoff = 10 * time.Millisecond
@@ -38,9 +39,9 @@ type leadership struct {
 }
 
 // RunDuties registers the leader's duties. duties runs once per leadership, after the term marker and the genesis are
-// applied. If it returns an error while leadership lasts, it is started again. Its context ends with leadership. If it has
-// not returned limit later, OnFatal is called with ErrDutyWedged. RunDuties may be called once, at any time; a second call
-// panics.
+// applied. If it returns an error while leadership lasts, it is started again. Its context ends with leadership. If it
+// has not returned limit later, OnFatal is called with ErrDutyWedged. RunDuties may be called once, at any time; a
+// second call panics.
 func (n *Node) RunDuties(duties func(ctx context.Context, term uint64) error, limit time.Duration) {
 	if n.leadership.hasDuties.Swap(true) {
 		panic("cluster: RunDuties called twice")
@@ -54,12 +55,12 @@ func (n *Node) RunDuties(duties func(ctx context.Context, term uint64) error, li
 func (ls *leadership) run() {
 	n := ls.node
 	hint := make(chan struct{}, 1)
-	n.tasks.spawn(func() {
+	n.tasks.Go(func() {
 		for {
 			select {
 			case <-ls.notify:
-				signal(hint)
-			case <-n.done:
+				task.Signal(hint)
+			case <-n.tasks.Done():
 				return
 			}
 		}
@@ -67,7 +68,7 @@ func (ls *leadership) run() {
 	var t *tenure
 	for {
 		term := n.raft.CurrentTerm()
-		leads := n.leadsIn(term)
+		leads := n.raft.LeadsIn(term)
 		if t != nil && (!leads || t.term != term) {
 			ls.endTenure(t)
 			t = nil
@@ -78,7 +79,7 @@ func (ls *leadership) run() {
 		}
 		select {
 		case <-hint:
-		case <-n.done:
+		case <-n.tasks.Done():
 			if t != nil {
 				ls.endTenure(t)
 			}
@@ -94,17 +95,17 @@ type tenure struct {
 }
 
 func (ls *leadership) beginTenure(term uint64) *tenure {
-	ctx, cancel := context.WithCancel(ls.node.life)
+	ctx, cancel := context.WithCancel(ls.node.tasks.Context())
 	t := &tenure{term: term, cancel: cancel, done: make(chan struct{})}
-	ls.node.tasks.spawn(func() {
+	ls.node.tasks.Go(func() {
 		defer close(t.done)
 		ls.lead(ctx, term)
 	})
 	return t
 }
 
-// endTenure ends a tenure, and waits until nothing of it runs any more, so that duties never overlap across terms. Once the
-// duties' limit has passed it calls OnFatal, and goes on waiting.
+// endTenure ends a tenure, and waits until nothing of it runs any more, so that duties never overlap across terms. Once
+// the duties' limit has passed it calls OnFatal, and goes on waiting.
 func (ls *leadership) endTenure(t *tenure) {
 	ls.node.ready.Store(0)
 	t.cancel()
@@ -130,7 +131,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 			break
 		}
 		n.logger.WarnContext(ctx, "not taken over yet", slog.Uint64("term", term), slog.Any("error", err))
-		sleep(ctx, markerBackoff)
+		task.Sleep(ctx, markerBackoff)
 		if ctx.Err() != nil {
 			return
 		}
@@ -164,7 +165,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 			return
 		}
 		n.logger.ErrorContext(ctx, "leader duties failed", slog.Uint64("term", term), slog.Any("error", err))
-		sleep(ctx, dutyBackoff)
+		task.Sleep(ctx, dutyBackoff)
 	}
 }
 
@@ -180,8 +181,8 @@ func (ls *leadership) openTerm(ctx context.Context, term uint64) error {
 func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 	n := ls.node
 	for {
-		// The log's time is known only once all its entries are applied, and this marker commits them. So the marker leaves
-		// the time as it is.
+		// The log's time is known only once all its entries are applied, and this marker commits them. So the marker
+		// leaves the time as it is.
 		marker := command.TermMarker{TermHint: term, Node: n.cfg.NodeID, TimeMs: n.machine.Status().ClockMs}
 		attempt, cancel := context.WithTimeout(ctx, markerTimeout)
 		result, err := n.proposer.propose(attempt, command.TypeTermMarker, marker.Append(nil))
@@ -193,10 +194,10 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 			return n.notLeader()
 		case err == nil:
 			return nil
-		case ctx.Err() != nil || !n.leadsIn(term):
+		case ctx.Err() != nil || !n.raft.LeadsIn(term):
 			return err
 		}
-		sleep(ctx, markerBackoff)
+		task.Sleep(ctx, markerBackoff)
 	}
 }
 
@@ -211,7 +212,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	}
 	g := n.cfg.Genesis
 	_, _ = rand.Read(g.Lineage[:]) // never fails
-	n.clock.awaitVoters(ctx, n.statuses.presenceLimit())
+	n.clock.AwaitVoters(ctx, n.statuses.presenceLimit())
 	g.TimeMs = n.TimeMs()
 	result, err := n.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))
 	if err != nil {
@@ -223,19 +224,11 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	return nil
 }
 
-// diskHung gives leadership up. Raft's own goroutine waits for the disk, and its heartbeats would go on until the process
-// has ended.
+// diskHung gives leadership up. Raft's own goroutine waits for the disk, and its heartbeats would go on until the
+// process has ended.
 func (ls *leadership) diskHung(err error) {
 	n := ls.node
 	n.replication.muted.Store(true)
 	n.ready.Store(0)
 	n.fatal(err)
-}
-
-// sleep returns when d has passed or ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -32,8 +33,8 @@ type leaderWatch struct {
 	consulting atomic.Bool // campaignIfGone is running
 }
 
-// watchPeer holds a liveness connection to a peer. When the connection to the leader breaks, this node consults the other
-// voters.
+// watchPeer holds a liveness connection to a peer. When the connection to the leader breaks, this node consults the
+// other voters.
 func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 	for life.Err() == nil {
 		ctx, cancel := context.WithTimeout(life, livenessDial)
@@ -47,7 +48,7 @@ func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 			lw.campaignIfGone(p) // again at each redial until there is another leader: a peer may have noticed too late
 		}
 		if err != nil {
-			sleep(life, livenessRedial)
+			task.Sleep(life, livenessRedial)
 		}
 	}
 }
@@ -58,9 +59,9 @@ func (lw *leaderWatch) leads(id string) bool {
 	return string(leader) == id
 }
 
-// refusesConnections reports whether the host at an address refuses connections. The kernel of a dying process may close
-// its connections before its listener, and completes new ones until then. So the function tries again for a while after a
-// connection succeeds.
+// refusesConnections reports whether the host at an address refuses connections. The kernel of a dying process may
+// close its connections before its listener, and completes new ones until then. So the function tries again for a while
+// after a connection succeeds.
 func refusesConnections(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, refusalDial)
 	defer cancel()
@@ -72,7 +73,7 @@ func refusesConnections(ctx context.Context, addr string) bool {
 		if err == nil {
 			_ = conn.Close()
 		}
-		sleep(ctx, refusalPause)
+		task.Sleep(ctx, refusalPause)
 	}
 	return false
 }
@@ -85,12 +86,12 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 		return
 	}
 	defer lw.consulting.Store(false)
-	// If a better candidate answers too late, both campaign and may split the votes. Then only the election timer helps,
-	// so the longer that is, the longer it pays to wait for the answers.
-	ctx, cancel := context.WithTimeout(n.life, max(consultLimit, n.cfg.HeartbeatTimeout/4))
+	// If a better candidate answers too late, both campaign and may split the votes. Then only the election timer
+	// helps, so the longer that is, the longer it pays to wait for the answers.
+	ctx, cancel := context.WithTimeout(n.tasks.Context(), max(consultLimit, n.cfg.HeartbeatTimeout/4))
 	defer cancel()
 	term, last := n.raft.CurrentTerm(), n.raft.LastIndex()
-	voters := n.voters()
+	voters := n.raft.Voters()
 	type answer struct{ heard, gone, better bool }
 	answers := make(chan answer, len(voters))
 	asked, agree, best := 0, 1, true
@@ -99,7 +100,7 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 			continue
 		}
 		asked++
-		n.tasks.spawn(func() {
+		n.tasks.Go(func() {
 			resp, err := lw.askGone(ctx, id, gone.ID, term)
 			answers <- answer{
 				heard: err == nil, gone: resp.GetGone(),
@@ -152,7 +153,7 @@ func (s *peerServer) LeaderGone(ctx context.Context, req *peerv1.LeaderGoneReque
 		return resp, nil
 	}
 	if resp.Gone = refusesConnections(ctx, peer.Addr); resp.Gone {
-		n.tasks.spawn(func() { n.leaderWatch.campaignIfGone(peer) })
+		n.tasks.Go(func() { n.leaderWatch.campaignIfGone(peer) })
 	}
 	return resp, nil
 }

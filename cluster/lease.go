@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -49,7 +50,7 @@ func (ls *leadership) watchLease(ctx context.Context) {
 		}
 		change, wait := timers.look(&status, creditable, time.Now())
 		if wait > 0 {
-			sleep(ctx, wait)
+			task.Sleep(ctx, wait)
 			continue
 		}
 		change.TimeMs = n.TimeMs()
@@ -59,7 +60,7 @@ func (ls *leadership) watchLease(ctx context.Context) {
 		}
 		if err != nil {
 			n.logger.DebugContext(ctx, "a timer of the lease had no effect", slog.Any("error", err))
-			sleep(ctx, leasePoll)
+			task.Sleep(ctx, leasePoll)
 		}
 	}
 }

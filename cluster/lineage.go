@@ -28,7 +28,7 @@ func (lg *lineageGuard) current() [16]byte {
 // learn records the lineage once the state machine knows it.
 func (lg *lineageGuard) learn() {
 	n := lg.node
-	for n.life.Err() == nil {
+	for n.tasks.Context().Err() == nil {
 		index := n.machine.AppliedIndex()
 		if lineage := n.machine.Position().Lineage; lineage != ([16]byte{}) {
 			if err := errors.Join(n.dir.SetInitialized(), n.dir.SetLineage(lineage)); err != nil {
@@ -36,7 +36,7 @@ func (lg *lineageGuard) learn() {
 			}
 			return
 		}
-		if err := n.machine.WaitApplied(n.life, index+1); err != nil {
+		if err := n.machine.WaitApplied(n.tasks.Context(), index+1); err != nil {
 			return // the node closes, or the machine has called its own OnFatal
 		}
 	}

@@ -8,13 +8,15 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
-// For each other member, this replica exchanges statuses, sends roots and holds a liveness connection. It does so exactly
-// while the other replica is a member, at the address in the newest configuration.
+// For each other member, this replica exchanges statuses, sends roots and holds a liveness connection. It does so
+// exactly while the other replica is a member, at the address in the newest configuration.
 
-// linkInterval is the time between two polls of the configuration. Raft reports a change only to the leader, so a follower
-// has to poll.
+// linkInterval is the time between two polls of the configuration. Raft reports a change only to the leader, so a
+// follower has to poll.
 const linkInterval = 100 * time.Millisecond
 
 // link controls the goroutines that serve one other member.
@@ -69,14 +71,14 @@ func (ls *linkSet) refresh() {
 
 func (ls *linkSet) connect(p Peer) *link {
 	n := ls.node
-	ctx, cancel := context.WithCancel(n.life)
+	ctx, cancel := context.WithCancel(n.tasks.Context())
 	l := &link{addr: p.Addr, roots: make(chan Root, pushQueue), end: cancel}
-	n.tasks.spawn(func() { ls.exchange(ctx, p.ID) })
+	n.tasks.Go(func() { ls.exchange(ctx, p.ID) })
 	if n.cfg.Seals != nil {
-		n.tasks.spawn(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
+		n.tasks.Go(func() { n.roots.pushRoots(ctx, p.ID, l.roots) })
 	}
 	if n.mux != nil {
-		n.tasks.spawn(func() { n.leaderWatch.watchPeer(ctx, p) })
+		n.tasks.Go(func() { n.leaderWatch.watchPeer(ctx, p) })
 	}
 	return l
 }
@@ -92,7 +94,7 @@ func (ls *linkSet) exchange(life context.Context, id string) {
 		asked := time.Now()
 		resp, err := n.statuses.exchange(ctx, id, client)
 		if err == nil {
-			n.clock.hear(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
+			n.clock.ObserveVoter(id, resp.GetStatus().GetWallClockMs(), asked, time.Now())
 		}
 		if resp.GetRemoved() {
 			ls.leave(id)
@@ -128,7 +130,7 @@ func (ls *linkSet) followMembers() {
 			n.gate.finishRefill()
 			ls.saveMembers()
 			n.migration.finish()
-		case <-n.done:
+		case <-n.tasks.Done():
 			return
 		}
 	}
@@ -139,7 +141,7 @@ func (ls *linkSet) offerRoot(r Root) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	for _, l := range ls.byID {
-		offer(l.roots, r)
+		task.Offer(l.roots, r)
 	}
 }
 
@@ -151,18 +153,18 @@ const lineagePause = 250 * time.Millisecond
 // log names would then be those of that cluster.
 func (ls *linkSet) probeLineage() {
 	n := ls.node
-	for n.life.Err() == nil && !n.gate.uninvited.Load() {
+	for n.tasks.Context().Err() == nil && !n.gate.uninvited.Load() {
 		for _, p := range n.cfg.Peers {
 			if member, _ := n.addresses.peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it
 			}
-			ctx, cancel := context.WithTimeout(n.life, livenessDial)
+			ctx, cancel := context.WithTimeout(n.tasks.Context(), livenessDial)
 			if conn, err := n.id.dial(ctx, kindLiveness, p.Addr); err == nil {
 				_ = conn.Close()
 			}
 			cancel()
 		}
-		sleep(n.life, lineagePause)
+		task.Sleep(n.tasks.Context(), lineagePause)
 		if id, _ := n.Leader(); id != "" {
 			return
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -237,7 +238,7 @@ func (m *mux) run() {
 				return
 			}
 			m.refuse(m.inner.Addr().String(), fmt.Errorf("cluster: accept: %w", err))
-			sleep(m.life, 50*time.Millisecond) // out of descriptors, most likely
+			task.Sleep(m.life, 50*time.Millisecond) // out of descriptors, most likely
 			continue
 		}
 		leave := m.handshakes.Enter(conn)
@@ -272,7 +273,8 @@ func (m *mux) admit(raw net.Conn, leave func()) {
 	}
 }
 
-// answerHello reads and answers the hello. The caller goes on with the connection that answerHello returns, or closes it.
+// answerHello reads and answers the hello. The caller goes on with the connection that answerHello returns, or closes
+// it.
 func (m *mux) answerHello(raw net.Conn) (conn net.Conn, h hello, err error) {
 	conn = raw
 	if err = raw.SetDeadline(time.Now().Add(helloDeadline)); err != nil {

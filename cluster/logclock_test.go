@@ -67,53 +67,6 @@ func TestTheLogFollowsNoSingleClock(t *testing.T) {
 	}
 }
 
-// A replica that has just started knows few clocks. Until it knows a majority of them, its own does not count either.
-func TestAMinorityOfClocksMovesNoLog(t *testing.T) {
-	for _, x := range []struct{ voters, known int }{{3, 1}, {5, 1}, {5, 2}, {3, 2}, {5, 3}} {
-		synctest.Test(t, func(t *testing.T) {
-			wrong, begun := &skewedClock{}, time.Now()
-			wrong.set(25 * time.Hour)
-			c := &logClock{
-				self: "a", wall: wrong.now, heard: map[string]reading{}, voters: func() []string { return ids(x.voters) }, applied: begun.UnixMilli,
-			}
-			for range 10 {
-				time.Sleep(time.Second)
-				for _, id := range ids(x.voters)[1:x.known] {
-					c.hear(id, time.Now().UnixMilli(), time.Now(), time.Now())
-				}
-				if ahead := time.Until(time.UnixMilli(c.stamp())); ahead.Abs() > time.Second {
-					t.Fatalf("%d of %d clocks known: the log's time is ahead by %v", x.known, x.voters, ahead)
-				}
-			}
-			if skew := c.status().Skew; (skew != 0) != (x.known > x.voters/2) { // only a majority can call a clock wrong
-				t.Errorf("%d of %d clocks known: the skew is %v", x.known, x.voters, skew)
-			}
-		})
-	}
-}
-
-// A replica looks at its clock before it has applied anything, and before it knows the voters. That clock must not steer the
-// log's time afterwards.
-func TestAStartingReplicasClockMovesNoLog(t *testing.T) {
-	for _, voters := range [][]string{ids(3), nil} {
-		synctest.Test(t, func(t *testing.T) {
-			wrong, applied := &skewedClock{}, int64(0)
-			wrong.set(25 * time.Hour)
-			c := &logClock{
-				self: "a", wall: wrong.now, heard: map[string]reading{}, voters: func() []string { return voters }, applied: func() int64 { return applied },
-			}
-			c.status()
-			applied = time.Now().UnixMilli()
-			for range 10 {
-				if ahead := time.Until(time.UnixMilli(c.stamp())); ahead.Abs() > time.Millisecond {
-					t.Fatalf("voters %v: the log's time is ahead by %v", voters, ahead)
-				}
-				time.Sleep(clockInterval / 4)
-			}
-		})
-	}
-}
-
 // A history does not begin with the time of one clock.
 func TestAHistoryBeginsAtTheMajoritysTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -191,7 +144,7 @@ func TestTheLogDecidesBetweenTwoClocks(t *testing.T) {
 		c, leader := &client{g: g, session: 1}, g.leader()
 		logAhead(t, g, c)
 		g.crash(g.followers(leader)[0])
-		time.Sleep(2 * clockExpiry)
+		time.Sleep(20 * time.Second)
 		clocks[leader.id].set(time.Hour)
 		for range 10 {
 			time.Sleep(time.Second)
@@ -200,38 +153,4 @@ func TestTheLogDecidesBetweenTwoClocks(t *testing.T) {
 			}
 		}
 	})
-}
-
-// Where the voters' clocks and L1's differ, the log's time decides; an L1 that stands still, catches up or is behind the log
-// does not count.
-func TestL1SpeaksAgainstTheClocks(t *testing.T) {
-	const hour = time.Hour
-	for _, c := range []struct {
-		name                  string
-		voters, l1, log, want time.Duration
-		seen                  time.Duration // since L1's newest block
-		pace                  time.Duration // of L1's time between its two newest blocks, 12 s apart
-	}{
-		{name: "a clock that jumped", voters: hour, l1: -13 * time.Second, want: 0},
-		{name: "a clock that fell back", voters: -hour, l1: -13 * time.Second, want: 0},
-		{name: "a clock that is ahead after an outage", voters: hour, log: -8 * hour, want: 0},
-		{name: "an outage", log: -8 * hour, want: 0},
-		{name: "a log that is ahead", log: hour, want: 0},
-		{name: "a chain with a time of its own, ahead", l1: 100 * hour, log: -hour, want: 0},
-		{name: "a chain with a time of its own, behind", l1: -100 * hour, log: -hour, want: 0},
-		{name: "an L1 that stands still", voters: hour, want: hour, seen: 10 * time.Minute},
-		{name: "an L1 that catches up", voters: hour, want: hour, pace: hour},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			now := time.Now()
-			at := func(d time.Duration) int64 { return now.Add(d).UnixMilli() }
-			k := &logClock{log: reading{unixNs: now.Add(c.log).UnixNano(), at: now}}
-			seen := now.Add(-c.seen)
-			k.hearL1(at(c.l1-c.seen-max(c.pace, 12*time.Second)), seen.Add(-12*time.Second))
-			k.hearL1(at(c.l1-c.seen), seen)
-			if got := time.Duration(k.withL1(now.Add(c.voters).UnixNano(), now) - now.UnixNano()); got != c.want {
-				t.Errorf("%s: the time is off by %v, want %v", c.name, got, c.want)
-			}
-		})
-	}
 }

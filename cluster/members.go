@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A change of the membership names the configuration that its caller saw, and applies to that one or not at all. Unless it
-// is forced, a change leaves a majority of voters that were heard of lately. No change removes a replica that receives a
-// snapshot. A replica gets a vote only when it has caught up.
+// A change of the membership names the configuration that its caller saw, and applies to that one or not at all. Unless
+// it is forced, a change leaves a majority of voters that were heard of lately. No change removes a replica that
+// receives a snapshot. A replica gets a vote only when it has caught up.
 
 // ErrMembership marks refusals of changes of the membership. Nothing was changed.
 var ErrMembership = errors.New("cluster: the membership stays as it is")
@@ -49,12 +49,13 @@ func noChange(format string, args ...any) error {
 func quorum(voters int) int { return voters/2 + 1 }
 
 // AddNonvoter invites a replica: it gets a copy of everything and does not vote. seen is the index of the configuration
-// that the caller saw, 0 for the newest. AddNonvoter returns the index of the new configuration, as the other changes do.
+// that the caller saw, 0 for the newest. AddNonvoter returns the index of the new configuration, as the other changes
+// do.
 func (n *Node) AddNonvoter(ctx context.Context, id, addr string, seen uint64) (uint64, error) {
 	if id == "" || addr == "" {
 		return 0, noChange("a member needs a name and an address")
 	}
-	for _, s := range n.servers() {
+	for _, s := range n.raft.Servers() {
 		switch {
 		case string(s.ID) == id && string(s.Address) == addr && s.Suffrage != raft.Voter:
 			return n.stores.Config.Index(), nil // it is invited already
@@ -78,7 +79,7 @@ type CatchUp struct {
 
 // Promote waits until a member has caught up, then gives it its vote. It calls progress now and then, which may be nil.
 func (n *Node) Promote(ctx context.Context, id string, seen uint64, force bool, progress func(CatchUp)) (uint64, error) {
-	s, ok := n.servers()[id]
+	s, ok := n.raft.Servers()[id]
 	if !ok {
 		return 0, noChange("%s is not a member: add it first", id)
 	}
@@ -91,7 +92,7 @@ func (n *Node) Promote(ctx context.Context, id string, seen uint64, force bool, 
 	if err := n.reconfig.awaitCaughtUp(ctx, id, progress); err != nil {
 		return 0, err
 	}
-	if err := n.reconfig.checkQuorum(append(n.voters(), id), id); err != nil && !force {
+	if err := n.reconfig.checkQuorum(append(n.raft.Voters(), id), id); err != nil && !force {
 		return 0, err
 	}
 	return n.reconfig.commit(ctx, seen, func(prev uint64) raft.IndexFuture {
@@ -101,7 +102,7 @@ func (n *Node) Promote(ctx context.Context, id string, seen uint64, force bool, 
 
 // Demote takes a member's vote.
 func (n *Node) Demote(ctx context.Context, id string, seen uint64, force bool) (uint64, error) {
-	s, ok := n.servers()[id]
+	s, ok := n.raft.Servers()[id]
 	switch {
 	case !ok:
 		return 0, noChange("%s is not a member", id)
@@ -118,7 +119,7 @@ func (n *Node) Demote(ctx context.Context, id string, seen uint64, force bool) (
 
 // Remove ends a membership.
 func (n *Node) Remove(ctx context.Context, id string, seen uint64, force bool) (uint64, error) {
-	s, ok := n.servers()[id]
+	s, ok := n.raft.Servers()[id]
 	if !ok {
 		return 0, noChange("%s is not a member", id)
 	}
@@ -146,15 +147,15 @@ type Replacement struct {
 }
 
 // Replace removes a member, adds the replica that takes its place, waits until that one has caught up, and gives it its
-// vote. A replica of another name gets its vote before the old member goes. Called again with the same arguments after an
-// interruption, Replace goes on where it stopped. An emptied replica comes back as a new member and never with the vote of
-// its name, because it has forgotten its promises.
+// vote. A replica of another name gets its vote before the old member goes. Called again with the same arguments after
+// an interruption, Replace goes on where it stopped. An emptied replica comes back as a new member and never with the
+// vote of its name, because it has forgotten its promises.
 func (n *Node) Replace(ctx context.Context, r Replacement, progress func(CatchUp)) (uint64, error) {
 	r.NewID = cmp.Or(r.NewID, r.ID)
 	if err := n.reconfig.checkSeen(r.Seen); err != nil {
 		return 0, err
 	}
-	old, member := n.servers()[r.ID]
+	old, member := n.raft.Servers()[r.ID]
 	if r.NewAddr == "" {
 		switch p, known := n.addresses.peer(r.ID); {
 		case member:

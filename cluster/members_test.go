@@ -179,7 +179,7 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	for _, r := range g.replicas {
 		eventually(t, r.id+" to know d", func() bool {
 			p, ok := r.node.addresses.peer("d")
-			return ok && p.RPCAddr == "rpc-d" && len(r.node.voters()) == 4
+			return ok && p.RPCAddr == "rpc-d" && len(r.node.raft.Voters()) == 4
 		})
 	}
 	g.handOver(d)
@@ -226,7 +226,7 @@ func TestReplaceByAnother(t *testing.T) {
 	if _, err := leader.node.Replace(oneMinute(t), Replacement{ID: old.id, NewID: "d", NewAddr: d.cfg.Bind}, nil); err != nil {
 		t.Fatal(err)
 	}
-	servers := leader.node.servers()
+	servers := leader.node.raft.Servers()
 	if _, still := servers[old.id]; still || len(servers) != 3 || servers["d"].Suffrage != raft.Voter {
 		t.Errorf("the servers are %v", servers)
 	}
@@ -350,7 +350,7 @@ func TestDeadVotersAreCleanedUp(t *testing.T) {
 		for i, dead := range rest[:2] {
 			g.crash(dead)
 			eventually(t, dead.id+" to be removed", func() bool {
-				_, still := leader.node.servers()[dead.id]
+				_, still := leader.node.raft.Servers()[dead.id]
 				return !still
 			})
 			if got := leader.node.Replicas(); got != 4-i {

@@ -6,10 +6,13 @@ import (
 	"io"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -41,7 +44,7 @@ type Node struct {
 	machine     Machine
 	dir         *storage.Directory // nil without a data directory
 	stores      *storage.Stores
-	raft        *raft.Raft
+	raft        *consensus
 	addresses   *addressBook
 	id          *identity
 	mux         *mux // nil with a transport of the caller's
@@ -57,7 +60,7 @@ type Node struct {
 	commits  *committer
 	proposer *proposer
 	reads    *readBarriers
-	clock    *logClock
+	clock    *logclock.Clock
 
 	// Leadership.
 	leadership  *leadership
@@ -84,10 +87,7 @@ type Node struct {
 
 	damaged []string // paths of the snapshots and stores that were set aside at open
 
-	life     context.Context //nolint:containedctx // the node's own, ends with Close
-	end      context.CancelFunc
-	done     <-chan struct{} // life's: everything must stop, and futures are no longer waited for
-	tasks    taskGroup
+	tasks    *task.Group
 	shutdown *shutdown
 }
 
@@ -97,11 +97,10 @@ func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logg
 		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
 		addresses: newAddressBook(cfg),
 	}
-	n.life, n.end = context.WithCancel(context.WithoutCancel(ctx))
+	n.tasks = task.NewGroup(context.WithoutCancel(ctx))
 	n.shutdown = &shutdown{node: n}
-	n.shutdown.leaving, n.shutdown.leave = context.WithCancel(n.life)
-	n.done = n.life.Done()
-	n.commits, n.intake, n.clock = newCommitter(n), newIntake(cfg), newLogClock(n)
+	n.shutdown.leaving, n.shutdown.leave = context.WithCancel(n.tasks.Context())
+	n.commits, n.intake = newCommitter(n), newIntake(cfg)
 	n.roots = &rootExchange{node: n, claims: newClaimTable()}
 	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
 	n.gate = &joinGate{node: n, statusChanged: make(chan struct{}, 1)}
@@ -111,8 +110,8 @@ func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logg
 	n.proposer, n.reconfig, n.health = &proposer{node: n}, &reconfigurer{node: n}, &healthCheck{node: n}
 	n.statuses, n.migration = &statusExchange{node: n}, &addressMigration{node: n, book: n.addresses}
 	n.lineage = &lineageGuard{node: n, foreign: map[string]bool{}}
-	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.spawn}
-	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.spawn}
+	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
+	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	return n
 }
 
@@ -125,11 +124,9 @@ func (n *Node) self() Peer {
 // writes fail then.
 func (n *Node) fatal(err error) { n.cfg.OnFatal(cmp.Or(n.dir.Moved(), err)) }
 
-func (n *Node) closing() bool { return n.shutdown.begun.Load() }
-
 // accepting reports whether writes are taken.
 func (n *Node) accepting() bool {
-	return n.ready.Load() != 0 && !n.closing() && !n.quarantined.Load()
+	return n.ready.Load() != 0 && !n.tasks.Closing() && !n.quarantined.Load()
 }
 
 func (n *Node) notLeader() error {
@@ -139,7 +136,7 @@ func (n *Node) notLeader() error {
 
 // refusal is the definite error of a node that takes no writes.
 func (n *Node) refusal() error {
-	if n.closing() {
+	if n.tasks.Closing() {
 		return ErrClosed
 	}
 	return n.notLeader()
@@ -156,34 +153,14 @@ func (n *Node) Leader() (id, rpcAddr string) {
 // the time it returns; ConfirmLeadership is not.
 func (n *Node) IsLeader() bool { return n.accepting() && n.raft.State() == raft.Leader }
 
-// leadsIn reports whether Raft has this node as the leader of a term.
-func (n *Node) leadsIn(term uint64) bool {
-	return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
-}
-
 // Term returns Raft's current term.
 func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 
-// servers returns the members by id.
-func (n *Node) servers() map[string]raft.Server {
-	out := map[string]raft.Server{}
-	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
-		out[string(s.ID)] = s
-	}
-	return out
-}
-
-// voters returns the ids of the voting members of the newest configuration.
-func (n *Node) voters() []string {
-	var ids []string
-	f := n.raft.GetConfiguration()
-	for _, s := range f.Configuration().Servers {
-		if s.Suffrage == raft.Voter {
-			ids = append(ids, string(s.ID))
-		}
-	}
-	return ids
-}
-
 // Replicas returns how many replicas vote.
-func (n *Node) Replicas() int { return len(n.voters()) }
+func (n *Node) Replicas() int { return len(n.raft.Voters()) }
+
+// TimeMs is the log's time on the leader, in Unix milliseconds. Every timestamp that enters the log comes from here.
+func (n *Node) TimeMs() int64 { return n.clock.NowMs() }
+
+// HearL1 records the time of L1's latest block, in Unix milliseconds, and when this replica first saw that block.
+func (n *Node) HearL1(unixMs int64, seen time.Time) { n.clock.ObserveL1(unixMs, seen) }

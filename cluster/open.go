@@ -13,12 +13,13 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message before
-// the stores are checked. A failed open releases everything that it acquired.
+// A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message
+// before the stores are checked. A failed open releases everything that it acquired.
 
 // Open starts a replica. It returns before there is a leader. The caller must
 // Close the node; the machine must be fresh and belongs to the node until then.
@@ -29,7 +30,7 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 	n := newNode(ctx, cfg.WithDefaults(), machine, logger)
 	defer func() {
 		if err != nil {
-			n.end()
+			n.tasks.Cancel()
 			err = errors.Join(err, n.shutdown.release())
 		}
 	}()
@@ -37,6 +38,7 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 	if err := o.open(ctx); err != nil {
 		return nil, err
 	}
+	n.clock = logclock.New(n.cfg.NodeID, n.cfg.Seams.Clock, n.raft.Voters, func() int64 { return n.machine.Status().ClockMs })
 	o.start()
 	return n, nil
 }
@@ -104,7 +106,7 @@ func (o *opener) openNetwork(ctx context.Context) error {
 		}
 	}
 	n.mux = newMux(listener, n.id, func(remote string, err error) {
-		if !n.closing() && !errors.Is(err, errUninvited) { // a node that waits has said so once
+		if !n.tasks.Closing() && !errors.Is(err, errUninvited) { // a node that waits has said so once
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})
@@ -146,14 +148,15 @@ func (o *opener) openRaft() (err error) {
 		return err
 	}
 	n.replication = newReplication(n)
-	n.raft, err = raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.replication)
+	r, err := raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.replication)
 	if err != nil {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
 	}
-	if n.damaged, err = n.stores.Started(n.raft, cfg.DataDir); err != nil {
+	n.raft = &consensus{Raft: r, config: n.stores.Config}
+	if n.damaged, err = n.stores.Started(r, cfg.DataDir); err != nil {
 		return err
 	}
-	n.network.attach(n.raft, n.stores.Config)
+	n.network.attach(r, n.stores.Config)
 	n.addresses.configure(n.raft.GetConfiguration().Configuration().Servers)
 	n.gate.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
@@ -162,8 +165,8 @@ func (o *opener) openRaft() (err error) {
 	return nil
 }
 
-// installGuards puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores are
-// known to be whole.
+// installGuards puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores
+// are known to be whole.
 func (o *opener) installGuards() (err error) {
 	n := o.node
 	if n.promises, err = openPromiseRecord(n.stores.Stable); err != nil {
@@ -262,41 +265,41 @@ func (o *opener) startOver(cause error) error {
 func (o *opener) start() {
 	n := o.node
 	if n.grpc != nil {
-		n.tasks.spawn(func() {
-			if err := n.grpc.Serve(newMuxListener(n.mux, n.mux.grpc)); err != nil && !n.closing() {
+		n.tasks.Go(func() {
+			if err := n.grpc.Serve(newMuxListener(n.mux, n.mux.grpc)); err != nil && !n.tasks.Closing() {
 				n.fatal(fmt.Errorf("cluster: peer service: %w", err))
 			}
 		})
 	}
-	n.tasks.spawn(n.leadership.run)
-	n.tasks.spawn(n.commits.run)
-	n.tasks.spawn(n.commits.settle)
-	n.tasks.spawn(n.lineage.learn)
-	n.tasks.spawn(func() { n.stores.Writes.Run(n.life, n.cfg.DiskHangLimit, n.leadership.diskHung) })
-	n.tasks.spawn(n.diskWatch.run)
-	n.tasks.spawn(func() { n.clock.watchSkew(n.done, n.logger) })
-	n.tasks.spawn(n.migration.reportMismatch)
-	n.tasks.spawn(func() {
-		if err := n.stores.MarkLog(n.life, n.raft.CommitIndex); err != nil {
+	n.tasks.Go(n.leadership.run)
+	n.tasks.Go(n.commits.run)
+	n.tasks.Go(n.commits.settle)
+	n.tasks.Go(n.lineage.learn)
+	n.tasks.Go(func() { n.stores.Writes.Run(n.tasks.Context(), n.cfg.DiskHangLimit, n.leadership.diskHung) })
+	n.tasks.Go(n.diskWatch.run)
+	n.tasks.Go(func() { n.clock.WatchSkew(n.tasks.Context(), n.logger) })
+	n.tasks.Go(n.migration.reportMismatch)
+	n.tasks.Go(func() {
+		if err := n.stores.MarkLog(n.tasks.Context(), n.raft.CommitIndex); err != nil {
 			n.fatal(err)
 		}
 	})
 	n.links.refresh() // first, because a root is offered once, to the links that exist
 	if n.cfg.Seals != nil {
-		n.tasks.spawn(n.roots.run)
+		n.tasks.Go(n.roots.run)
 	}
-	n.tasks.spawn(n.links.followMembers)
+	n.tasks.Go(n.links.followMembers)
 	if n.gate.uninvited.Load() {
-		n.tasks.spawn(n.gate.awaitInvitation)
+		n.tasks.Go(n.gate.awaitInvitation)
 	}
-	n.tasks.spawn(n.amnesia.run)
-	n.tasks.spawn(func() { n.dir.Watch(n.life, n.fatal) })
-	n.tasks.spawn(func() {
-		if err := n.promises.run(n.life, n.amnesia.committed); err != nil {
+	n.tasks.Go(n.amnesia.run)
+	n.tasks.Go(func() { n.dir.Watch(n.tasks.Context(), n.fatal) })
+	n.tasks.Go(func() {
+		if err := n.promises.run(n.tasks.Context(), n.amnesia.committed); err != nil {
 			n.fatal(err)
 		}
 	})
 	if n.mux != nil {
-		n.tasks.spawn(n.links.probeLineage)
+		n.tasks.Go(n.links.probeLineage)
 	}
 }

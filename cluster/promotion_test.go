@@ -22,7 +22,7 @@ func TestAVoterThatMissedAPromotionElectsThePromoted(t *testing.T) {
 	}
 	g.crash(leader)
 	g.restartBusy(absent)
-	if absent.node.servers()[promoted.id].Suffrage == raft.Voter {
+	if absent.node.raft.Servers()[promoted.id].Suffrage == raft.Voter {
 		t.Fatalf("%s knows of the promotion", absent.id)
 	}
 	g.restartBusy(promoted)

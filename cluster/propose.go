@@ -8,20 +8,21 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// A command other than an entry of transitions goes to Raft alone, beside the group commit (submit.go). Every proposal ends
-// as applied, definitely not applied, or unknown.
+// A command other than an entry of transitions goes to Raft alone, beside the group commit (submit.go). Every proposal
+// ends as applied, definitely not applied, or unknown.
 
 // proposer hands single commands to Raft, and turns Raft's answers into outcomes.
 type proposer struct{ node *Node }
 
-// Propose commits one command other than an entry and returns the state machine's result. If the state machine refuses the
-// command, the result's Err says why.
+// Propose commits one command other than an entry and returns the state machine's result. If the state machine refuses
+// the command, the result's Err says why.
 func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
 	if !n.accepting() {
 		return nil, n.refusal()
@@ -60,13 +61,13 @@ func (pr *proposer) recordAction(ctx context.Context, method, subject string) er
 func (pr *proposer) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
 	n := pr.node
 	select {
-	case err := <-answerOf(future):
+	case err := <-task.Await(future):
 		if err != nil {
 			return nil, pr.classify(err)
 		}
 	case <-ctx.Done():
 		return nil, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.done:
+	case <-n.tasks.Done():
 		return nil, &UnknownOutcomeError{Cause: ErrClosed}
 	}
 	// A panicking state machine still answers; only its own result counts.
@@ -93,11 +94,4 @@ func (pr *proposer) classify(err error) error {
 	default:
 		return &UnknownOutcomeError{Cause: err}
 	}
-}
-
-// answerOf delivers a future's error. Close does not wait for its goroutine: Raft drops futures at shutdown.
-func answerOf(future raft.Future) <-chan error {
-	answered := make(chan error, 1)
-	go func() { answered <- future.Error() }()
-	return answered
 }

@@ -58,12 +58,12 @@ func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 		if err == nil {
 			return r.index, n.reads.waitApplied(ctx, r.index)
 		}
-		if n.closing() {
+		if n.tasks.Closing() {
 			return 0, ErrClosed
 		}
 		select {
 		case <-time.After(backoff):
-		case <-n.done:
+		case <-n.tasks.Done():
 			return 0, ErrClosed
 		case <-ctx.Done():
 			return 0, fmt.Errorf("cluster: read barrier: %w", errors.Join(context.Cause(ctx), err))
@@ -108,13 +108,13 @@ func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
 func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	n := rb.node
 	term := n.ready.Load()
-	if term == 0 || !n.leadsIn(term) {
+	if term == 0 || !n.raft.LeadsIn(term) {
 		return readIndex{}, n.notLeader()
 	}
 	// The index is taken before the question. So it covers every entry that was
 	// committed, and could be seen, before this round began.
 	r := readIndex{index: n.raft.CommitIndex(), term: term}
-	voters := n.voters()
+	voters := n.raft.Voters()
 	need, left := quorum(len(voters)), len(voters)
 	answers := make(chan error, len(voters))
 	for _, id := range voters {
@@ -122,7 +122,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 			need, left = need-1, left-1
 			continue
 		}
-		n.tasks.spawn(func() { answers <- rb.askTerm(ctx, id, term) })
+		n.tasks.Go(func() { answers <- rb.askTerm(ctx, id, term) })
 	}
 	var errs []error
 	for need > 0 {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // The checks and steps that changes of the membership share. members.go has the rules, and the changes that an operator
@@ -16,8 +18,8 @@ import (
 // thesis, section 4.2.1: rounds, until one is short).
 const caughtUpRounds = 4
 
-// silenceLimit is how long a member may be silent while it waits for its promotion. An operator waits longer than that for
-// a first answer.
+// silenceLimit is how long a member may be silent while it waits for its promotion. An operator waits longer than that
+// for a first answer.
 const silenceLimit = 25 * time.Second
 
 // reconfigurer checks and commits changes of Raft's configuration, on the leader.
@@ -39,7 +41,7 @@ func (rc *reconfigurer) checkWithout(id string, force bool) error {
 	if id == n.cfg.NodeID {
 		return noChange("%s leads: transfer leadership to another voter first", id)
 	}
-	rest := slices.DeleteFunc(n.voters(), func(v string) bool { return v == id })
+	rest := slices.DeleteFunc(n.raft.Voters(), func(v string) bool { return v == id })
 	if err := rc.checkQuorum(rest); err != nil && !force {
 		return err
 	}
@@ -74,13 +76,13 @@ func (rc *reconfigurer) awaitCaughtUp(ctx context.Context, id string, progress f
 			if !n.IsLeader() {
 				return n.notLeader()
 			}
-			sleep(ctx, n.cfg.ExchangeInterval/caughtUpRounds)
+			task.Sleep(ctx, n.cfg.ExchangeInterval/caughtUpRounds)
 			if ctx.Err() != nil {
 				return fmt.Errorf("%w: waiting for %s to catch up, which has applied %d of %d: %w", ErrNotApplied, id, c.Applied, c.Target, context.Cause(ctx))
 			}
 			if time.Since(heard) > silenceLimit {
 				return noChange("%s at %s has not answered for %s: start it and run this again, which goes on where it stopped; "+
-					"a new replica starts with an empty data directory and raft.join: true", id, n.servers()[id].Address, silenceLimit)
+					"a new replica starts with an empty data directory and raft.join: true", id, n.raft.Servers()[id].Address, silenceLimit)
 			}
 			if h, ok := n.peers.lastHeard(id); ok && h.at.After(began) {
 				heard = h.at
@@ -111,7 +113,7 @@ func (rc *reconfigurer) commit(ctx context.Context, seen uint64, begin func(prev
 	}
 	future := begin(prev)
 	select {
-	case err := <-answerOf(future):
+	case err := <-task.Await(future):
 		if err == nil {
 			n.links.refresh()
 			return future.Index(), nil
@@ -122,7 +124,7 @@ func (rc *reconfigurer) commit(ctx context.Context, seen uint64, begin func(prev
 		return 0, n.proposer.classify(err)
 	case <-ctx.Done():
 		return 0, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.done:
+	case <-n.tasks.Done():
 		return 0, &UnknownOutcomeError{Cause: ErrClosed}
 	}
 }
@@ -130,7 +132,7 @@ func (rc *reconfigurer) commit(ctx context.Context, seen uint64, begin func(prev
 // replaceByOther is Replace by a replica of another name.
 func (rc *reconfigurer) replaceByOther(ctx context.Context, r Replacement, member bool, progress func(CatchUp)) (uint64, error) {
 	n := rc.node
-	if next, ok := n.servers()[r.NewID]; !ok {
+	if next, ok := n.raft.Servers()[r.NewID]; !ok {
 		if _, err := n.AddNonvoter(ctx, r.NewID, r.NewAddr, 0); err != nil {
 			return 0, err
 		}
@@ -149,7 +151,7 @@ func (rc *reconfigurer) replaceByOther(ctx context.Context, r Replacement, membe
 // and the replica has a vote.
 func (rc *reconfigurer) invites(id string) (invited, voter bool) {
 	n := rc.node
-	s, ok := n.servers()[id]
+	s, ok := n.raft.Servers()[id]
 	if !ok || !n.IsLeader() {
 		return false, false
 	}
@@ -161,7 +163,7 @@ func (rc *reconfigurer) invites(id string) (invited, voter bool) {
 func (rc *reconfigurer) removed(ctx context.Context, id string) bool {
 	n := rc.node
 	gone := func() bool {
-		_, member := n.servers()[id]
+		_, member := n.raft.Servers()[id]
 		return !member && n.IsLeader() && n.stores.Config.Index() <= n.raft.CommitIndex()
 	}
 	if !gone() {

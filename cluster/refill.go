@@ -12,8 +12,8 @@ import (
 // A replica whose stores are damaged sets all of them aside, and is from then on like an emptied one. It takes no Raft
 // message and confirms no term before the leader has taken its vote by a committed change (joingate.go). After that its
 // forgotten promises do not matter. Once the replica is filled, it gets its vote back. The leader does both by itself,
-// one member at a time, and always keeps a majority of voters that hold their acknowledged entries. Without such a majority
-// no replica leads, and nothing happens.
+// one member at a time, and always keeps a majority of voters that hold their acknowledged entries. Without such a
+// majority no replica leads, and nothing happens.
 
 // noteRefill writes the record, or removes it if r is nil. A node without a directory keeps it in the stable store.
 func (jg *joinGate) noteRefill(r *storage.RefillRecord) error {
@@ -47,7 +47,8 @@ func (jg *joinGate) noteVoter() error {
 	return nil
 }
 
-// acceptInvitation lets this replica take part after a leader invited it. committed is the leader's commit index at that time.
+// acceptInvitation lets this replica take part after a leader invited it. committed is the leader's commit index at
+// that time.
 func (jg *joinGate) acceptInvitation(committed uint64) error {
 	r := storage.RefillRecord{Reason: "empty", Moved: true}
 	if known := jg.refill.Load(); known != nil {
@@ -67,8 +68,8 @@ var errNotFilled = errors.New("cluster: a replica that is not filled yet gives n
 
 // mayVote refuses votes until this replica holds the entries that were committed when it was invited. Otherwise several
 // emptied replicas that are filled at the same time could elect one that still counts them as voters. That one may know
-// of none of the changes that took their votes, because some of the replicas that had acknowledged the first change have
-// forgotten it.
+// of none of the changes that took their votes, because some of the replicas that had acknowledged the first change
+// have forgotten it.
 func (jg *joinGate) mayVote() error {
 	r := jg.refill.Load()
 	switch {
@@ -85,8 +86,8 @@ func (jg *joinGate) mayVote() error {
 	return nil
 }
 
-// finishRefill ends the refill once this replica has its old place again: a committed change gave its vote back, or it had no
-// vote.
+// finishRefill ends the refill once this replica has its old place again: a committed change gave its vote back, or it
+// had no vote.
 func (jg *joinGate) finishRefill() {
 	n := jg.node
 	r := jg.refill.Load()
@@ -100,7 +101,7 @@ func (jg *joinGate) finishRefill() {
 	if r == nil || jg.uninvited.Load() || n.machine.Position().Lineage == ([16]byte{}) || n.machine.AppliedIndex() < r.Since || n.stores.Config.Index() > n.raft.CommitIndex() {
 		return
 	}
-	if s, member := n.servers()[n.cfg.NodeID]; !member || r.Voter && s.Suffrage != raft.Voter {
+	if s, member := n.raft.Servers()[n.cfg.NodeID]; !member || r.Voter && s.Suffrage != raft.Voter {
 		return
 	}
 	if err := jg.noteRefill(nil); err != nil {
@@ -128,5 +129,5 @@ func (jg *joinGate) requestRefill(reason string) {
 	if err := jg.noteRefill(&r); err != nil { // the next start finds the same again
 		n.logger.Warn("the reason for the refill was not noted", slog.Any("error", err))
 	}
-	n.tasks.spawn(jg.awaitInvitation)
+	n.tasks.Go(jg.awaitInvitation)
 }

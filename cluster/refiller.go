@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
-// The leader's side of a refill (refill.go): it demotes a voter that lost its stores, and promotes it once it is filled.
+// The leader's side of a refill (refill.go): it demotes a voter that lost its stores, and promotes it once it is
+// filled.
 
 const (
 	// refillWait is how long the leader waits for one member to catch up before it
@@ -28,11 +31,11 @@ type refiller struct {
 func (rf *refiller) run(ctx context.Context) {
 	n := rf.node
 	for ctx.Err() == nil {
-		sleep(ctx, n.cfg.ExchangeInterval)
-		for id, s := range n.servers() {
+		task.Sleep(ctx, n.cfg.ExchangeInterval)
+		for id, s := range n.raft.Servers() {
 			if err := rf.step(ctx, id, s.Suffrage); err != nil && ctx.Err() == nil {
 				n.logger.WarnContext(ctx, "member not refilled yet", slog.String("member", id), slog.Any("error", err))
-				sleep(ctx, refillBackoff)
+				task.Sleep(ctx, refillBackoff)
 			}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -22,8 +23,8 @@ import (
 
 // Replicas exchange their roots after each seal, and the majority is right (invariant 1).
 //
-// Claims about one seal are compared only if they name the same Raft index, because a batch number is sealed again after
-// a rollback. The majority is that of all voters in the configuration, not of the replicas that answered, so two
+// Claims about one seal are compared only if they name the same Raft index, because a batch number is sealed again
+// after a rollback. The majority is that of all voters in the configuration, not of the replicas that answered, so two
 // minorities never judge each other.
 
 const (
@@ -78,7 +79,7 @@ func NewSealFeed() *SealFeed { return &SealFeed{ch: make(chan fsm.SealInfo, feed
 
 // Add never blocks. When the feed is full the oldest seal is dropped: a root
 // commits to the whole state, so a divergence shows in every later one.
-func (f *SealFeed) Add(s fsm.SealInfo) { offer(f.ch, s) }
+func (f *SealFeed) Add(s fsm.SealInfo) { task.Offer(f.ch, s) }
 
 // rootExchange tells the other replicas the roots of this one, and acts when they differ.
 type rootExchange struct {
@@ -87,14 +88,15 @@ type rootExchange struct {
 	acted  sync.Map // actions that evaluate has started, by name
 }
 
-// Roots returns the claims about the newest seal of a batch, by node; nil if none is kept. The map belongs to the caller.
+// Roots returns the claims about the newest seal of a batch, by node; nil if none is kept. The map belongs to the
+// caller.
 func (n *Node) Roots(batch uint64) map[string]Root { return n.roots.claims.newest(batch) }
 
 // MajorityRoot returns the root that a majority of the voters stated for the
 // newest seal of a batch, if there is one.
 func (n *Node) MajorityRoot(batch uint64) (Root, bool) {
 	for _, r := range n.Roots(batch) {
-		v, majority, _ := n.roots.claims.judge(sealKey{r.Batch, r.Index}, n.voters())
+		v, majority, _ := n.roots.claims.judge(sealKey{r.Batch, r.Index}, n.raft.Voters())
 		if v == agreed && r.claim() == majority {
 			return r, true
 		}
@@ -102,8 +104,8 @@ func (n *Node) MajorityRoot(batch uint64) (Root, bool) {
 	return Root{}, false
 }
 
-// run hands this replica's seals to the table of claims and to every peer. It begins with the seals in the state that the
-// replica started with, because a majority that restarts together has forgotten all claims that the cursor had not
+// run hands this replica's seals to the table of claims and to every peer. It begins with the seals in the state that
+// the replica started with, because a majority that restarts together has forgotten all claims that the cursor had not
 // recorded.
 func (rx *rootExchange) run() {
 	n := rx.node
@@ -114,7 +116,7 @@ func (rx *rootExchange) run() {
 		select {
 		case s := <-n.cfg.Seals.ch:
 			rx.announce(s)
-		case <-n.done:
+		case <-n.tasks.Done():
 			return
 		}
 	}
@@ -135,21 +137,6 @@ func (rx *rootExchange) announce(s fsm.SealInfo) {
 	n.links.offerRoot(r)
 }
 
-// offer queues v and drops the oldest if the queue is full.
-func offer[T any](q chan T, v T) {
-	for {
-		select {
-		case q <- v:
-			return
-		default:
-		}
-		select {
-		case <-q:
-		default:
-		}
-	}
-}
-
 // pushRoots sends claims to one peer. It repeats a claim until the peer takes it, or until the queue is full of newer
 // ones.
 func (rx *rootExchange) pushRoots(ctx context.Context, id string, q chan Root) {
@@ -161,7 +148,7 @@ func (rx *rootExchange) pushRoots(ctx context.Context, id string, q chan Root) {
 			return
 		}
 		for ctx.Err() == nil && rx.pushRoot(ctx, id, r) != nil && len(q) < cap(q) {
-			sleep(ctx, pushBackoff)
+			task.Sleep(ctx, pushBackoff)
 		}
 	}
 }
@@ -220,7 +207,7 @@ func (s *peerServer) ReportRoot(_ context.Context, req *peerv1.ReportRootRequest
 // evaluate judges one seal and acts on it.
 func (rx *rootExchange) evaluate(k sealKey) {
 	n := rx.node
-	v, majority, minority := rx.claims.judge(k, n.voters())
+	v, majority, minority := rx.claims.judge(k, n.raft.Voters())
 	switch v {
 	case undecided:
 	case noMajority:
@@ -250,7 +237,7 @@ func (rx *rootExchange) evaluateAll() {
 // once runs fn in a goroutine, unless it did so before for the same action.
 func (rx *rootExchange) once(action string, fn func()) {
 	if _, again := rx.acted.LoadOrStore(action, nil); !again {
-		rx.node.tasks.spawn(fn)
+		rx.node.tasks.Go(fn)
 	}
 }
 
@@ -258,7 +245,7 @@ func (rx *rootExchange) once(action string, fn func()) {
 // another's. It leaves the halt to another leader if there is one, and tries again while there is none.
 func (rx *rootExchange) haltNoMajority(k sealKey) {
 	n := rx.node
-	for n.life.Err() == nil {
+	for n.tasks.Context().Err() == nil {
 		if n.accepting() {
 			h := command.Halt{
 				Scope:  command.ScopeIntake | command.ScopeAnchoring,
@@ -266,7 +253,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 				Exit:   "find the correct replica, recover the cluster from it (deploy/runbooks/disputed-roots.md), then resume",
 				TimeMs: n.TimeMs(),
 			}
-			ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
+			ctx, cancel := context.WithTimeout(n.tasks.Context(), enqueueTimeout)
 			result, err := n.proposer.propose(ctx, command.TypeHalt, h.Append(nil))
 			cancel()
 			if err == nil && result.Err == nil {
@@ -279,7 +266,7 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 				return // the leader has the same claims, or will have
 			}
 		}
-		sleep(n.life, pushBackoff)
+		task.Sleep(n.tasks.Context(), pushBackoff)
 	}
 }
 
@@ -295,7 +282,7 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	}
 	evidence := bytes.Join([][]byte{r.Root[:], r.Digest[:], r.HeaderHash[:], majority.root[:], majority.digest[:], majority.header[:]}, nil)
 	q := command.Quarantine{Node: r.Node, Batch: r.Batch, Evidence: evidence, TimeMs: n.TimeMs()}
-	ctx, cancel := context.WithTimeout(n.life, enqueueTimeout)
+	ctx, cancel := context.WithTimeout(n.tasks.Context(), enqueueTimeout)
 	defer cancel()
 	result, err := n.proposer.propose(ctx, command.TypeQuarantine, q.Append(nil))
 	if err == nil {
@@ -307,8 +294,8 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	}
 }
 
-// quarantineSelf takes this replica out of the group: it refuses writes, hands leadership over, marks the directory, and
-// ends the process.
+// quarantineSelf takes this replica out of the group: it refuses writes, hands leadership over, marks the directory,
+// and ends the process.
 func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	n := rx.node
 	n.quarantined.Store(true)
@@ -319,7 +306,7 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	n.logger.Error("this replica is in the minority", slog.Uint64("batch", r.Batch),
 		slog.String("root", q.Root), slog.String("majority", q.Majority))
 	if n.raft.State() == raft.Leader {
-		ctx, cancel := context.WithTimeout(n.life, handoverLimit)
+		ctx, cancel := context.WithTimeout(n.tasks.Context(), handoverLimit)
 		if err := n.TransferLeadership(ctx, rx.majorityVoter(sealKey{r.Batch, r.Index}, majority)); err != nil {
 			n.logger.Error("leadership not handed over", slog.Any("error", err))
 		}
@@ -328,11 +315,11 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	if err := n.dir.Quarantine(q); err != nil {
 		n.logger.Error("quarantine not written", slog.Any("error", err))
 	}
-	// The leader records the quarantine only if it has this claim. A replica that lags knows the majority's claims before
-	// it makes its own, and would exit before pushRoots has sent it.
-	for _, id := range n.voters() {
+	// The leader records the quarantine only if it has this claim. A replica that lags knows the majority's claims
+	// before it makes its own, and would exit before pushRoots has sent it.
+	for _, id := range n.raft.Voters() {
 		if id != n.cfg.NodeID {
-			_ = rx.pushRoot(n.life, id, r)
+			_ = rx.pushRoot(n.tasks.Context(), id, r)
 		}
 	}
 	n.fatal(q)
@@ -340,7 +327,7 @@ func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 
 // majorityVoter returns a voter of the majority.
 func (rx *rootExchange) majorityVoter(k sealKey, majority claim) string {
-	for _, id := range rx.node.voters() {
+	for _, id := range rx.node.raft.Voters() {
 		if r, ok := rx.claims.get(k, id); ok && id != rx.node.cfg.NodeID && r.claim() == majority {
 			return id
 		}

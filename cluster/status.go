@@ -26,6 +26,12 @@ type PeerStatus struct {
 	Problem      string // why it does not count for a majority; empty if it does
 }
 
+// Clock says how the times that this replica knows differ.
+type Clock struct {
+	Skew time.Duration // by which this replica's clock is ahead of the agreed time; negative if it is behind
+	Lead time.Duration // by which the log's time is ahead of the agreed time; negative if it is behind
+}
+
 // Status is the state of this node.
 type Status struct {
 	NodeID       string
@@ -68,12 +74,12 @@ func (n *Node) Status() Status {
 	if s.SlowedTotal = n.intake.refused.Load(); s.Accepting {
 		s.Slowed = n.intake.behind(backlogOf(n.machine.Cursor()))
 	}
-	s.Clock = n.clock.status()
+	s.Clock.Skew, s.Clock.Lead = n.clock.Offsets()
 	s.LeaderID, s.LeaderRPC = n.Leader()
 	if at := n.raft.LastContact(); n.raft.State() != raft.Leader && !at.IsZero() {
 		s.SinceLeader = time.Since(at)
 	}
-	voters := n.voters()
+	voters := n.raft.Voters()
 	for _, p := range n.addresses.peers() {
 		if p.ID == n.cfg.NodeID {
 			continue

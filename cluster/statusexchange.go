@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -46,7 +47,7 @@ func (sx *statusExchange) own() *peerv1.NodeStatus {
 		BeganWith:      n.dir.Began(),
 		DiskRefuses:    n.disk.Refuses(),
 		SlowestWriteUs: n.diskWatch.slowestUs.Load(),
-		WallClockMs:    n.clock.wall().UnixMilli(),
+		WallClockMs:    n.clock.WallMs(),
 		Process:        n.amnesia.process,
 		Unproven:       n.amnesia.pending.Load(),
 		Biography:      n.promises.runs(),
@@ -86,7 +87,7 @@ func (sx *statusExchange) exchange(ctx context.Context, id string, client *peerC
 // ask exchanges the status with one replica; nil without an answer.
 func (sx *statusExchange) ask(id string, limit time.Duration) *peerv1.ExchangeResponse {
 	n := sx.node
-	ctx, cancel := context.WithTimeout(n.life, limit)
+	ctx, cancel := context.WithTimeout(n.tasks.Context(), limit)
 	defer cancel()
 	client, err := n.peers.client(id)
 	if err != nil {
@@ -144,7 +145,7 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	before, known := n.peers.lastHeard(said.GetNode())
 	if n.statuses.receive(said); !known || statusDiffers(before.status, said) {
 		// Only after a change: otherwise two waiting replicas would ask each other in turns without a pause.
-		signal(n.gate.statusChanged)
+		task.Signal(n.gate.statusChanged)
 	}
 	resp := &peerv1.ExchangeResponse{Remembered: n.promises.promise(said.GetNode())}
 	resp.Invited, resp.Voter = n.reconfig.invites(said.GetNode())

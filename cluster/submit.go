@@ -9,22 +9,24 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 )
 
-// Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as one
-// entry. While Raft syncs its log the dispatcher is blocked and the next group grows, so the size of a group follows the disk.
-// Several entries are in flight at once; none is handed over out of order. A second goroutine (committer.settle) waits for
-// the result of each entry, and gives its calls their receipts.
+// Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as
+// one entry. While Raft syncs its log the dispatcher is blocked and the next group grows, so the size of a group
+// follows the disk. Several entries are in flight at once; none is handed over out of order. A second goroutine
+// (committer.settle) waits for the result of each entry, and gives its calls their receipts.
 //
-// However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed since
-// the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as many callers
-// wait as were in the largest recent group: more callers are unlikely to come. Thus a single caller never
-// waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at their
-// own times share the cost of an entry. (PostgreSQL's commit_delay does this above a fixed number of commit_siblings.)
+// However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed
+// since the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as
+// many callers wait as were in the largest recent group: more callers are unlikely to come. Thus a single caller never
+// waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at
+// their own times share the cost of an entry. (PostgreSQL's commit_delay does this above a fixed number of
+// commit_siblings.)
 //
 // Every admitted call gets exactly one outcome. A call that has not been handed
 // to Raft can still be withdrawn, and then is definitely not applied.
@@ -133,11 +135,11 @@ func (n *Node) Submit(ctx context.Context, subs []command.Submission, acks []com
 	return o.Receipts, o.Position, o.Err
 }
 
-// SubmitAsync is Submit for callers with many transitions in flight. A returned error is a refusal: nothing is applied and
-// done is not called. Otherwise done is called exactly once, at the latest when the node closes; it must not block. When
-// ctx ends first, a call that is still queued is not applied, and one that is under way goes on. So a caller that must not
-// wait longer has to watch ctx as well. Calls of one goroutine are applied in the order in which they were made, unless one
-// of them fails. The slices belong to the node until done is called.
+// SubmitAsync is Submit for callers with many transitions in flight. A returned error is a refusal: nothing is applied
+// and done is not called. Otherwise done is called exactly once, at the latest when the node closes; it must not block.
+// When ctx ends first, a call that is still queued is not applied, and one that is under way goes on. So a caller that
+// must not wait longer has to watch ctx as well. Calls of one goroutine are applied in the order in which they were
+// made, unless one of them fails. The slices belong to the node until done is called.
 func (n *Node) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(Outcome)) error {
 	return n.commits.submit(&call{ctx: ctx, subs: subs, acks: acks, done: done})
 }
@@ -156,7 +158,7 @@ func (cm *committer) submit(c *call) error {
 // admit counts the submissions as admitted, or says why it refuses them.
 func (cm *committer) admit(subs, acks int) error {
 	n := cm.node
-	if n.closing() {
+	if n.tasks.Closing() {
 		return ErrClosed
 	}
 	if subs+acks > n.cfg.MaxEntryCount {
@@ -203,10 +205,10 @@ func (cm *committer) enqueue(c *call) error {
 	grown := cm.queued >= cm.node.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual
 	cm.mu.Unlock()
 	if first {
-		signal(cm.wake)
+		task.Signal(cm.wake)
 	}
 	if grown {
-		signal(cm.grown)
+		task.Signal(cm.grown)
 	}
 	return nil
 }
@@ -227,7 +229,7 @@ func (cm *committer) run() {
 	for {
 		select {
 		case <-cm.wake:
-		case <-cm.node.done:
+		case <-cm.node.tasks.Done():
 			cm.refuse(ErrClosed)
 			return
 		}
@@ -261,14 +263,14 @@ func (cm *committer) gather() bool {
 			if cm.complete() {
 				return true
 			}
-		case <-cm.node.done:
+		case <-cm.node.tasks.Done():
 			return true
 		}
 	}
 }
 
-// complete reports whether the group in the queue has no reason to wait: it fills an entry, or it is as large as usual and
-// no other is in flight.
+// complete reports whether the group in the queue has no reason to wait: it fills an entry, or it is as large as usual
+// and no other is in flight.
 func (cm *committer) complete() bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
@@ -329,7 +331,7 @@ func (cm *committer) dispatch(group []*call) {
 	cm.pending.Add(1) // before both checks, so that a transfer or Close that begins after them waits for this entry
 	if cm.node.handover.held.Load() != nil {
 		cm.parked.Store(1)
-		cm.node.handover.awaitRelease(cm.node.life)
+		cm.node.handover.awaitRelease(cm.node.tasks.Context())
 		cm.parked.Store(0)
 	}
 	if !cm.node.accepting() {
@@ -418,13 +420,5 @@ func (cm *committer) refuse(err error) {
 		if c.claim() {
 			cm.finish(c, Outcome{Err: err})
 		}
-	}
-}
-
-// signal wakes a receiver that has not been woken yet.
-func signal(ch chan struct{}) {
-	select {
-	case ch <- struct{}{}:
-	default:
 	}
 }

@@ -14,15 +14,16 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // Raft's own transfer refuses every write until the follower has answered, and a dead follower never answers. This
-// transfer begins only if the follower answers now. Writes wait meanwhile instead of being refused, for a bounded time. If
-// leadership stays, they go on here.
+// transfer begins only if the follower answers now. Writes wait meanwhile instead of being refused, for a bounded time.
+// If leadership stays, they go on here.
 //
-// A follower wins the election that it is told to hold only if its log ends where this leader's does. So writes wait until
-// the follower has the whole log, and then until it has been elected.
+// A follower wins the election that it is told to hold only if its log ends where this leader's does. So writes wait
+// until the follower has the whole log, and then until it has been elected.
 
 const (
 	// probeLimit is how long a voter has at least to answer a question about its status.
@@ -70,7 +71,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	var why []string
 	for i, id := range able {
 		err := n.handover.transferTo(ctx, id, term)
-		if err == nil || !n.leadsIn(term) {
+		if err == nil || !n.raft.LeadsIn(term) {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -88,8 +89,8 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	return &TransferError{Why: strings.Join(why, "; ")}
 }
 
-// successors asks all other voters for their status. It returns those that could lead now, the longest log first. unable
-// says of each voter why it could not lead; the text is empty if it could.
+// successors asks all other voters for their status. It returns those that could lead now, the longest log first.
+// unable says of each voter why it could not lead; the text is empty if it could.
 func (ho *handover) successors(ctx context.Context) (able []string, unable map[string]string) {
 	n := ho.node
 	unable = map[string]string{}
@@ -97,7 +98,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 	limit := min(max(probeLimit, n.cfg.ElectionTimeout), exchangeTimeout) // slow hosts are given long election timeouts
 	var mu sync.Mutex                                                     // guards both maps
 	var asked sync.WaitGroup
-	for _, id := range n.voters() {
+	for _, id := range n.raft.Voters() {
 		if id == n.cfg.NodeID {
 			continue
 		}
@@ -137,13 +138,13 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		return err
 	}
 	told := make(chan error, 1)
-	go func() { told <- timeoutNow(n.replication, n.self(), n.servers()[id]) }() // bounded by Raft's transport
+	go func() { told <- timeoutNow(n.replication, n.self(), n.raft.Servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()
 	look := time.NewTicker(probePause)
 	defer look.Stop()
-	for n.leadsIn(term) {
+	for n.raft.LeadsIn(term) {
 		select {
 		case err := <-told:
 			if err != nil {
@@ -156,7 +157,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
 			return fmt.Errorf("%s was not elected within %v", id, limit)
-		case <-n.done:
+		case <-n.tasks.Done():
 			return ErrClosed
 		}
 	}
@@ -169,9 +170,9 @@ func timeoutNow(via Wire, self Peer, to raft.Server) error {
 	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
 }
 
-// awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that log
-// is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being written, so
-// the entries in flight count too.
+// awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that
+// log is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being
+// written, so the entries in flight count too.
 func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	n := ho.node
 	limit := n.cfg.ElectionTimeout
@@ -184,7 +185,7 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil
 		}
-		if sleep(ctx, probePause); ctx.Err() != nil {
+		if task.Sleep(ctx, probePause); ctx.Err() != nil {
 			return fmt.Errorf("%s did not catch up with the log within %v", id, limit)
 		}
 	}
@@ -217,7 +218,7 @@ func (ho *handover) awaitRelease(ctx context.Context) {
 		select {
 		case <-*held:
 		case <-ctx.Done():
-		case <-ho.node.done:
+		case <-ho.node.tasks.Done():
 		}
 	}
 }

@@ -13,15 +13,17 @@ import (
 
 // Every Raft message passes a transport, in both directions. It changes five things that hashicorp/raft does.
 //
-//   - A follower commits entries only up to the last one that the leader's message compares with its log. Raft would commit
-//     up to the end of the follower's log, and a returning leader's log can end in entries that were never committed.
+//   - A follower commits entries only up to the last one that the leader's message compares with its log. Raft would
+//     commit up to the end of the follower's log, and a returning leader's log can end in entries that were never
+//     committed.
 //   - A heartbeat takes Raft's fast path only while it cannot change term or state (storage.TermFence).
-//   - A sender never hangs in a pipeline. Raft's sender and the reader of a follower's answers are two goroutines. The reader
-//     leaves at the first answer that is no success. The network's pipeline takes no request while its answers are unread, so
-//     that a sender in AppendEntries would wait for ever: the leader keeps its heartbeats, replicates nothing to this
-//     follower, and cannot be closed (hashicorp/raft #612).
+//   - A sender never hangs in a pipeline. Raft's sender and the reader of a follower's answers are two goroutines. The
+//     reader leaves at the first answer that is no success. The network's pipeline takes no request while its answers
+//     are unread, so that a sender in AppendEntries would wait for ever: the leader keeps its heartbeats, replicates
+//     nothing to this follower, and cannot be closed (hashicorp/raft #612).
 //   - A member gets a vote although this replica has not learned of its promotion yet (candidateID).
-//   - No heartbeat is at work after Close. Raft's shutdown does not wait for the fast path, and the stores are closed next.
+//   - No heartbeat is at work after Close. Raft's shutdown does not wait for the fast path, and the stores are closed
+//     next.
 
 // Wire is a network between replicas, as Raft uses it.
 type Wire interface {
@@ -56,7 +58,8 @@ func (t *transport) attach(r *raft.Raft, snapshots *storage.ConfigWatch) {
 	t.node.Store(&localRaft{in, servers, snapshots})
 }
 
-// newTransport takes over the messages that arrive on the wire, until Close. Raft sends at most full entries in a request.
+// newTransport takes over the messages that arrive on the wire, until Close. Raft sends at most full entries in a
+// request.
 func newTransport(wire Wire, full int) *transport {
 	t := &transport{Wire: wire, full: full, incoming: make(chan raft.RPC), done: make(chan struct{})}
 	go t.receive()
@@ -100,12 +103,13 @@ func (t *transport) deliver(rpc raft.RPC) {
 	}
 }
 
-// candidateID returns the id under which Raft sees a candidate: a voter's, if the candidate is a member without a vote here.
+// candidateID returns the id under which Raft sees a candidate: a voter's, if the candidate is a member without a vote
+// here.
 //
-// Raft refuses such a candidate. If this replica missed the promotion and the leader is gone, neither of the two could then be
-// elected, although they are a majority. A vote does not depend on the voter's configuration (Ongaro's thesis, section 4.1).
-// Raft uses the id for this check alone, and records the vote by address. A member that missed its own demotion still gets
-// no vote, because its log is behind.
+// Raft refuses such a candidate. If this replica missed the promotion and the leader is gone, neither of the two could
+// then be elected, although they are a majority. A vote does not depend on the voter's configuration (Ongaro's thesis,
+// section 4.1). Raft uses the id for this check alone, and records the vote by address. A member that missed its own
+// demotion still gets no vote, because its log is behind.
 func (t *transport) candidateID(id []byte) []byte {
 	n := t.node.Load()
 	if n == nil {
@@ -119,7 +123,8 @@ func (t *transport) candidateID(id []byte) []byte {
 	return id
 }
 
-// sanitize returns the request as Raft may take it: a copy if something changes, because the sender may still use its own.
+// sanitize returns the request as Raft may take it: a copy if something changes, because the sender may still use its
+// own.
 func (t *transport) sanitize(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	continues := t.continuesSnapshot(q)
 	if !continues && q.LeaderCommitIndex <= lastCompared(q) {
@@ -133,8 +138,8 @@ func (t *transport) sanitize(q *raft.AppendEntriesRequest) *raft.AppendEntriesRe
 	return &own
 }
 
-// continuesSnapshot reports whether a request's entries follow the newest snapshot. Raft would compare the entry before them
-// with this replica's log, which may hold another one there that was never committed (storage/contiguouslog.go).
+// continuesSnapshot reports whether a request's entries follow the newest snapshot. Raft would compare the entry before
+// them with this replica's log, which may hold another one there that was never committed (storage/contiguouslog.go).
 func (t *transport) continuesSnapshot(q *raft.AppendEntriesRequest) bool {
 	n := t.node.Load()
 	if n == nil || q.PrevLogEntry == 0 {
@@ -172,8 +177,8 @@ func (t *transport) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
 	return true
 }
 
-// Close implements raft.WithClose: Raft's shutdown calls it last. It waits for the heartbeats on the fast path and lets no
-// more in.
+// Close implements raft.WithClose: Raft's shutdown calls it last. It waits for the heartbeats on the fast path and lets
+// no more in.
 func (t *transport) Close() error {
 	err := t.Wire.Close()
 	t.terms.Close()
@@ -194,10 +199,10 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q
 	return err //nolint:wrapcheck // Raft's own
 }
 
-// restoreScale is the part of a snapshot, in bytes, for which Raft gives the receiver the time of one call: 2 s by default,
-// so 9 hours for 1 MiB. The follower answers only when it has restored the snapshot. With just enough time for the bytes,
-// the leader would give up before that and send the snapshot again. A connection on which no byte moves ends much earlier
-// (idletimeout.go).
+// restoreScale is the part of a snapshot, in bytes, for which Raft gives the receiver the time of one call: 2 s by
+// default, so 9 hours for 1 MiB. The follower answers only when it has restored the snapshot. With just enough time for
+// the bytes, the leader would give up before that and send the snapshot again. A connection on which no byte moves ends
+// much earlier (idletimeout.go).
 const restoreScale = 64
 
 // InstallSnapshot implements raft.Transport. It returns when the member has restored the snapshot.

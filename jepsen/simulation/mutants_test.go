@@ -77,8 +77,8 @@ var mutants = []mutant{
 		}
 		able, unable := n.handover.successors(ctx)`,
 	}},
-	{"the leader stamps its own clock", "logclock.go", map[string]string{
-		"return n.clock.stamp()": "return n.clock.wall().UnixMilli()",
+	{"the leader stamps its own clock", "internal/logclock/logclock.go", map[string]string{
+		"return c.advance(time.Now()) / int64(time.Millisecond)": "return c.WallMs()",
 	}},
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
 		"n.replication.muted.Store(true)\n\tn.ready.Store(0)": "",

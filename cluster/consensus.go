@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// consensus is the Raft instance, with the queries that hashicorp/raft lacks. Each package under internal/ declares the
+// subset of its methods that it needs.
+type consensus struct {
+	*raft.Raft
+	config *storage.ConfigWatch
+}
+
+// Leads reports whether Raft is in the leader state.
+func (c *consensus) Leads() bool { return c.State() == raft.Leader }
+
+// LeadsIn reports whether this replica is the leader of a term.
+func (c *consensus) LeadsIn(term uint64) bool { return c.Leads() && c.CurrentTerm() == term }
+
+// LeaderID returns the id of the leader; it is empty if none is known.
+func (c *consensus) LeaderID() string {
+	_, id := c.LeaderWithID()
+	return string(id)
+}
+
+// Servers returns the members of the latest configuration, by id.
+func (c *consensus) Servers() map[string]raft.Server {
+	out := map[string]raft.Server{}
+	for _, s := range c.GetConfiguration().Configuration().Servers {
+		out[string(s.ID)] = s
+	}
+	return out
+}
+
+// Voters returns the ids of the voters in the latest configuration.
+func (c *consensus) Voters() []string {
+	var ids []string
+	for _, s := range c.GetConfiguration().Configuration().Servers {
+		if s.Suffrage == raft.Voter {
+			ids = append(ids, string(s.ID))
+		}
+	}
+	return ids
+}
+
+// ConfigIndex returns the log index of the latest configuration, committed or not.
+func (c *consensus) ConfigIndex() uint64 { return c.config.Index() }
+
+// ConfigCommitted reports whether the latest configuration is committed.
+func (c *consensus) ConfigCommitted() bool { return c.config.Index() <= c.CommitIndex() }
