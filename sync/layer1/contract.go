@@ -122,6 +122,9 @@ func (c *Contract) decodeRevert(err error) error {
 	if decoded, uerr := c.binding.UnpackError(a.Data); uerr == nil {
 		return &RevertError{Reason: decoded, Answer: a}
 	}
+	if decoded, uerr := binding2().UnpackError(a.Data); uerr == nil {
+		return &RevertError{Reason: decoded, Answer: a}
+	}
 	for _, signature := range verifierErrors {
 		if [4]byte(crypto.Keccak256([]byte(signature))) == [4]byte(a.Data) {
 			return &RevertError{Reason: VerifierError(signature), Answer: a}

@@ -4,9 +4,11 @@ package layer1
 // nobody uses; the operator deploys again.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -25,13 +27,48 @@ type DeployParams struct {
 	// execution-only adapter, which development chains alone accept.
 	Verifier [20]byte
 	// ProgramDelay between scheduling a later program version and its use, in
-	// whole seconds; 0 means none on development chains, elsewhere DefaultProgramDelay.
+	// whole seconds; 0 means none on development chains, elsewhere DefaultProgramDelay,
+	// or DefaultProgramDelay2 for contract version 2.
 	ProgramDelay time.Duration
+
+	// ContractVersion is ContractVersion1, which 0 means too, or ContractVersion2. Only the latter takes the fields below.
+	ContractVersion uint32
+	// ExitDeadline is the time in which a verified batch must consume an exit request, in whole seconds; 0 means
+	// DevelopmentExitDeadline on development chains, elsewhere DefaultExitDeadline.
+	ExitDeadline time.Duration
+	Treasury     [20]byte // gets the fees after a freeze, and cannot be changed; zero means the owner
+	Rollup       bool     // the contract refuses batches whose payloads are not on L1
+	Spare        [20]byte // a second adapter of ProgramVersion, active at once; zero for none
 }
 
 // DefaultProgramDelay is the time between the scheduling of a new program version and its use. It gives users time to withdraw
 // before a new verifier decides about payments. A contract never changes its delay.
 const DefaultProgramDelay = 7 * 24 * time.Hour
+
+// Defaults of contract version 2. The program delay exceeds the exit deadline and [ClaimsHold] together, so users can
+// force their money out before a new verifier decides about payments.
+const (
+	DefaultProgramDelay2    = 30 * 24 * time.Hour
+	DefaultExitDeadline     = 14 * 24 * time.Hour
+	DevelopmentExitDeadline = 10 * time.Minute
+)
+
+// WithDefaults returns the parameters that Deploy uses on a chain.
+func (p *DeployParams) WithDefaults(chainID uint64) DeployParams {
+	full := *p
+	full.ContractVersion = cmp.Or(p.ContractVersion, ContractVersion1)
+	delay, deadline := DefaultProgramDelay, DevelopmentExitDeadline
+	if full.ContractVersion == ContractVersion2 {
+		if !IsDevelopmentChain(chainID) {
+			delay, deadline = DefaultProgramDelay2, DefaultExitDeadline
+		}
+		full.ExitDeadline, full.Treasury = cmp.Or(p.ExitDeadline, deadline), cmp.Or(p.Treasury, p.Owner)
+	}
+	if !IsDevelopmentChain(chainID) {
+		full.ProgramDelay = cmp.Or(p.ProgramDelay, delay)
+	}
+	return full
+}
 
 // Validate reports everything that is wrong.
 func (p *DeployParams) Validate() error {
@@ -50,7 +87,23 @@ func (p *DeployParams) Validate() error {
 	if p.ProgramDelay < 0 || p.ProgramDelay%time.Second != 0 {
 		errs = append(errs, fmt.Errorf("program delay %s is not a number of whole seconds", p.ProgramDelay))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, p.validateVersion())...)
+}
+
+func (p *DeployParams) validateVersion() error {
+	switch {
+	case p.ContractVersion > ContractVersion2:
+		return fmt.Errorf("contract version %d is unknown", p.ContractVersion)
+	case p.ContractVersion < ContractVersion2:
+		if p.ExitDeadline != 0 || p.Treasury != ([20]byte{}) || p.Rollup || p.Spare != ([20]byte{}) {
+			return errors.New("an exit deadline, a treasury, rollup mode and a spare verifier need contract version 2")
+		}
+	case p.ProgramVersion < 2:
+		return fmt.Errorf("contract version 2 refuses program version %d, which cannot consume exit requests", p.ProgramVersion)
+	case p.ExitDeadline < 0 || p.ExitDeadline%time.Second != 0 || p.ExitDeadline > math.MaxUint32*time.Second:
+		return fmt.Errorf("exit deadline %s is not a number of whole seconds, up to 136 years", p.ExitDeadline)
+	}
+	return nil
 }
 
 // Deployment is where the contract was put.
@@ -103,12 +156,17 @@ func Deploy(ctx context.Context, client *Client, signer Signer, p DeployParams) 
 
 // code returns the creation code of the contract with a verifier's adapter.
 func (p *DeployParams) code(chainID uint64, verifier [20]byte) []byte {
-	delay := p.ProgramDelay
-	if delay == 0 && !IsDevelopmentChain(chainID) {
-		delay = DefaultProgramDelay
+	full := p.WithDefaults(chainID)
+	delay := uint64(full.ProgramDelay / time.Second)
+	if full.ContractVersion == ContractVersion2 {
+		options := contract.Holdfast2Options{
+			ExitDeadline: uint32(full.ExitDeadline / time.Second), Treasury: full.Treasury, Rollup: p.Rollup, Spare: p.Spare,
+		}
+		return append(common.FromHex(contract.Holdfast2MetaData.Bin), binding2().PackConstructor(
+			p.Owner, p.Submitter, p.Prover, p.Guardian, p.GenesisRoot, p.ProgramVersion, verifier, delay, options)...)
 	}
 	return append(common.FromHex(contract.HoldfastMetaData.Bin), contract.NewHoldfast().PackConstructor(
-		p.Owner, p.Submitter, p.Prover, p.Guardian, p.GenesisRoot, p.ProgramVersion, verifier, uint64(delay/time.Second))...)
+		p.Owner, p.Submitter, p.Prover, p.Guardian, p.GenesisRoot, p.ProgramVersion, verifier, delay)...)
 }
 
 // EstimateDeploy returns the transaction that Deploy would send, and estimates its gas. If Deploy would create the execution-only

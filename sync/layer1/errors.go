@@ -4,6 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/ethereum/go-ethereum/accounts/abi"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
 // Sentinels of this package.
@@ -107,7 +111,8 @@ func (e *ForeignNonceError) Error() string {
 }
 
 // VerifierError is the signature of the error with which a verifier refuses a proof. If the signature says that a route or a
-// selector is frozen, removed or unknown, the verifier takes no proof of that version: the contract needs another program version.
+// selector is frozen, removed or unknown, the verifier takes no proof of that version: the contract needs a spare verifier or
+// another program version.
 type VerifierError string
 
 // RevertError is a transaction or call that the contract refused with one of its custom errors. Reason is one of package
@@ -123,7 +128,14 @@ func (e *RevertError) Error() string {
 	if verifier, ok := e.Reason.(VerifierError); ok {
 		return "L1 verifier refused: " + string(verifier)
 	}
-	name := strings.TrimPrefix(fmt.Sprintf("%T", e.Reason), "*contract.Holdfast")
+	if failed, ok := e.Reason.(*contract.Holdfast2TransferReverted); ok {
+		reason := fmt.Sprintf("%#.256x", failed.Reason) // a custom error, which only the token's ABI explains
+		if text, err := abi.UnpackRevert(failed.Reason); err == nil {
+			reason = fmt.Sprintf("%.256q", text)
+		}
+		return fmt.Sprintf("L1 contract refused: TransferReverted{Token:%s Reason:%s}", failed.Token, reason)
+	}
+	name := strings.TrimPrefix(strings.TrimPrefix(fmt.Sprintf("%T", e.Reason), "*contract.Holdfast"), "2")
 	return fmt.Sprintf("L1 contract refused: %s%s", name, strings.TrimPrefix(fmt.Sprintf("%+v", e.Reason), "&"))
 }
 

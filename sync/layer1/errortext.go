@@ -57,6 +57,11 @@ func (e *AnswerError) rateLimited() bool {
 	return e.Code == codeLimitExceeded && !containsAny(e.Message, "range", "result", "block", "gas", "log", "size")
 }
 
+// reverted says whether the node executed a call, and the call reverted.
+func (e *AnswerError) reverted() bool {
+	return e.Code == codeReverted || containsAny(e.Message, "revert", "vmexecutionerror")
+}
+
 // unhealthy says whether the endpoint has trouble of its own or refuses our key, so that another one may answer the same
 // request. An internal error with data is a revert: some nodes report reverts under that code.
 func (e *AnswerError) unhealthy() bool {

@@ -85,6 +85,18 @@ func (c *Contract) RetireProgramOrder(version uint32) Order {
 	return Order{Name: "retire program", Data: c.binding.PackRetireProgram(version)}
 }
 
+// ScheduleVerifierOrder schedules a spare adapter of a program version. After the program delay, a proof is valid if any
+// of the version's adapters accepts it. For the owner, on contract version 2.
+func (c *Contract) ScheduleVerifierOrder(version uint32, verifier [20]byte) Order {
+	return Order{Name: "schedule spare verifier", Data: binding2().PackScheduleVerifier(version, verifier)}
+}
+
+// RetireVerifierOrder ends one adapter of a program version at once, and the version too if it has no other. For the
+// owner, on contract version 2.
+func (c *Contract) RetireVerifierOrder(version uint32, verifier [20]byte) Order {
+	return Order{Name: "retire verifier", Data: binding2().PackRetireVerifier(version, verifier)}
+}
+
 // FundOrder adds units of a listed asset to the contract's holdings, and credits no account. It pays for the balances of a book
 // that the history began with, because nobody deposited those. The order names the amount that the listing shows as funded, and
 // the contract refuses it once that has changed. So it counts once, even if it is sent several times. Any account may send it;

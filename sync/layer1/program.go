@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
@@ -19,6 +18,9 @@ const (
 	AdapterSP1       AdapterKind = "sp1"       // for SP1's interface, which Ziren and the development system have too
 	AdapterRiscZero  AdapterKind = "risc0"
 )
+
+// retired is the ActiveFrom of a retired program version.
+const retired = ^uint64(0)
 
 // Program is one program version, with the adapter by which the contract verifies its proofs.
 type Program struct {
@@ -40,13 +42,35 @@ func (c *Contract) Program(ctx context.Context, version uint32) (Program, error)
 		return fail(err)
 	}
 	p := Program{Kind: AdapterNone, Adapter: scheduled.Verifier}
-	if p.Adapter != ([20]byte{}) && scheduled.ActiveFrom != ^uint64(0) {
+	if p.Adapter != ([20]byte{}) && scheduled.ActiveFrom != retired {
 		if p, err = c.Adapter(ctx, p.Adapter); err != nil {
 			return fail(err)
 		}
 	}
 	p.Version, p.ActiveFrom = version, scheduled.ActiveFrom
 	return p, nil
+}
+
+// Spares reads the adapters of a program version after the one that [Contract.Program] returns, in the order of their
+// scheduling. It needs contract version 2.
+func (c *Contract) Spares(ctx context.Context, version uint32) ([]Program, error) {
+	all, err := read(ctx, c, Latest, binding2().PackVerifiers(version), binding2().UnpackVerifiers)
+	if err != nil {
+		return nil, fmt.Errorf("verifiers of program version %d: %w", version, err)
+	}
+	var spares []Program
+	for _, scheduled := range all[1:] {
+		if scheduled.Verifier == ([20]byte{}) || all[0].ActiveFrom == retired {
+			break
+		}
+		p, err := c.Adapter(ctx, scheduled.Verifier)
+		if err != nil {
+			return nil, fmt.Errorf("verifiers of program version %d: %w", version, err)
+		}
+		p.Version, p.ActiveFrom = version, scheduled.ActiveFrom
+		spares = append(spares, p)
+	}
+	return spares, nil
 }
 
 // Adapter reads which proofs an adapter verifies. The adapter need not be scheduled. A contract with neither SP1's nor RISC Zero's
@@ -81,7 +105,7 @@ func (c *Contract) Adapter(ctx context.Context, at [20]byte) (Program, error) {
 // callWord asks a contract for 32 bytes; has is false if the contract reverts or answers with another length.
 func (c *Contract) callWord(ctx context.Context, at [20]byte, call []byte) (word [32]byte, has bool, err error) {
 	out, err := c.client.Call(ctx, at, call, Latest)
-	if a, ok := errors.AsType[*AnswerError](err); ok && strings.Contains(a.Message, "revert") {
+	if a, ok := errors.AsType[*AnswerError](err); ok && a.reverted() {
 		return word, false, nil
 	}
 	if err != nil || len(out) != len(word) {

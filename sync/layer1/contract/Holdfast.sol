@@ -3,6 +3,9 @@ pragma solidity 0.8.37;
 
 import {IVerifier} from "./Verifiers.sol";
 
+/// This is version 2 of the contract. It has every function, event and error of
+/// version 1, whose code is pinned in Holdfast.json.
+///
 /// What must always hold here:
 /// - batch numbers run from 1 without gaps, lastVerified <= lastCommitted;
 /// - each batch's parent hash and pre-root are the header hash and the post-root
@@ -12,7 +15,10 @@ import {IVerifier} from "./Verifiers.sol";
 /// - the contract rebuilds a proof's journal from a header with the stored hash, and
 ///   pays a withdrawal only against the header of a verified batch;
 /// - it pays each withdrawal index once, and pays no more of a token than came in by
-///   deposits and by funds for a book's balances.
+///   deposits and by funds for a book's balances;
+/// - a freeze is final, and divides all money at the last verified batch: withdrawals
+///   up to it are claimed, balances under its root exit, and deposits that it did not
+///   consume are refunded. Each is paid once, and no role can hold any of them back.
 ///
 /// A header is 274 bytes: its fields big-endian, in order, without padding.
 ///
@@ -54,13 +60,26 @@ struct WithdrawalProof {
     bytes32[] siblings;
 }
 
+/// An account's balance of one asset under the frozen root, in listed units. A path
+/// proves one record: for each branch above its leaf, from the leaf upwards, the
+/// branch's label (1 byte) and the commitment of its other child (32).
+struct Exit {
+    uint64 account;
+    uint32 asset;
+    address holder; // the account's address; the treasury for account 0
+    uint64 available;
+    uint64 locked;
+    bytes accountPath; // not read for account 0, which has no record
+    bytes balancePath;
+}
+
 interface IERC20 {
     function balanceOf(address account) external view returns (uint256);
     function transfer(address to, uint256 amount) external returns (bool);
     function transferFrom(address from, address to, uint256 amount) external returns (bool);
 }
 
-contract Holdfast {
+contract Holdfast2 {
     /// The state that the L1 follower reads, in one call.
     struct State {
         bytes16 lineage;
@@ -78,12 +97,34 @@ contract Holdfast {
         address guardian;
     }
 
+    /// What version 2 adds to the state that followers read, in one call.
+    struct Terms {
+        uint32 version;
+        bool rollup;
+        bool frozen;
+        uint32 exitDeadline;
+        uint64 programDelay;
+        address treasury;
+        uint64 inboxVerified;
+        uint64 holdFrom;
+        bytes32 frozenRoot;
+    }
+
+    /// The constructor's arguments that version 1 does not have.
+    struct Options {
+        uint32 exitDeadline;
+        address treasury;
+        bool rollup;
+        IVerifier spare; // a second adapter of the first program version; zero for none
+    }
+
     /// The fields that every call reads, packed into one slot.
     struct Tip {
         uint64 lastCommitted;
         uint64 lastVerified;
         uint64 inboxConsumed; // the last committed batch's inboxTo
-        uint64 pausedSince; // seconds since the Unix epoch; 0 while the contract runs
+        uint56 pausedSince; // seconds since the Unix epoch; 0 while the contract runs
+        bool frozen;
     }
 
     /// The lineage and counter that may anchor. The lineage is zero until the first
@@ -93,19 +134,26 @@ contract Holdfast {
         uint64 counter;
     }
 
+    /// One adapter of a program version.
     struct Program {
         IVerifier verifier;
-        uint64 activeFrom; // seconds since the Unix epoch
+        uint64 activeFrom; // seconds since the Unix epoch, or RETIRED
     }
 
     /// A listed unit is 10**scale of the token's smallest. `held` is deposits
-    /// and funds minus claims, in listed units.
+    /// and funds minus payments, in listed units.
     struct Token {
         address token; // zero: ether
         uint8 scale;
         uint64 held;
         bool listed;
         bool open; // takes deposits
+    }
+
+    /// What exits and refunds have paid of an asset, in listed units.
+    struct Released {
+        uint64 units;
+        bool filled; // set by the listing, so that no user pays for a new storage slot
     }
 
     /// One asset's listing and amounts, as `listings` returns them.
@@ -118,6 +166,18 @@ contract Holdfast {
         uint64 funded; // in listed units
     }
 
+    uint32 private constant VERSION = 2;
+    /// Program version 1 cannot consume an exit request, so anybody could freeze it.
+    uint32 private constant MIN_PROGRAM = 2;
+    uint256 private constant MAX_VERIFIERS = 4;
+    uint64 private constant RETIRED = type(uint64).max;
+    /// The epoch's counter may be this much above the block's timestamp.
+    uint64 private constant EPOCH_LEAD = 1 << 32;
+    /// An exit request's deadline grows by this much for each entry ahead of it.
+    uint64 private constant TIME_PER_ENTRY = 1 seconds;
+    uint8 private constant KEY_ACCOUNT = 3;
+    uint8 private constant KEY_BALANCE = 4;
+    uint8 private constant ENTRY_EXIT = 2;
     uint8 private constant HEADER_VERSION = 1;
     uint256 private constant HEADER_SIZE = 274;
     uint8 private constant PROVIDER_ARCHIVE = 1;
@@ -136,15 +196,27 @@ contract Holdfast {
     address public owner;
     address public pendingOwner;
     address public prover;
+    /// The last verified batch's inboxTo. It shares the slot that a verification reads anyway.
+    uint64 private inboxVerified;
     address public guardian;
+    /// The first batch whose claims a pause holds. Earlier ones have been through a pause.
+    uint64 private holdFrom;
     address public submitter;
 
     Tip private tip;
     Epoch private epoch;
     bytes32 private lastRoot;
+    /// The last verified batch's post-root, set by the freeze.
+    bytes32 private frozenRoot;
 
-    /// Seconds between scheduling a program version and its first use.
+    /// Seconds between scheduling an adapter and its first use.
     uint64 public immutable programDelay;
+    /// Seconds in which a verified batch must consume an exit request at the head of the queue.
+    uint32 private immutable exitDeadline;
+    /// Gets the balances of account 0, the fees, after a freeze.
+    address private immutable treasury;
+    /// Whether every commit must carry its payloads, in blobs or call data.
+    bool private immutable rollup;
     /// The pre-root of batch 1.
     bytes32 public immutable genesisRoot;
     /// The block of the contract's creation: no event is older.
@@ -152,21 +224,28 @@ contract Holdfast {
 
     mapping(uint64 number => bytes32) public headerHashes;
     mapping(bytes16 lineage => bool) public lineageUsed;
-    mapping(uint32 version => Program) public programs;
+    /// A version's adapters in the order of their scheduling, and so of activeFrom;
+    /// then empty places. A version is retired if its first adapter says so.
+    mapping(uint32 version => Program[MAX_VERIFIERS]) private adapters;
 
-    /// How many deposits were queued, and the rolling hash after each of them;
-    /// zero after none.
+    /// How many deposits and exit requests were queued, and the rolling hash after each
+    /// of them; zero after none.
     uint64 public inboxLength;
     mapping(uint64 length => bytes32) public inboxHashes;
+    /// An exit request's deadline, in seconds since the Unix epoch; zero for any other index.
+    mapping(uint64 index => uint64) public deadlines;
 
     mapping(uint32 asset => Token) public tokens;
     mapping(address token => uint32) public assetOf;
     /// The amount funded, in listed units. It covers the balances of the imported order
     /// book, which were never deposited.
     mapping(uint32 asset => uint64) public funded;
+    mapping(uint32 asset => Released) private releases;
     uint32[] private listed; // in the order of their listing
     /// Bit index % 256 of word index / 256 says that the withdrawal is paid.
     mapping(uint256 word => uint256) private claimed;
+    mapping(uint64 account => mapping(uint32 asset => bool)) public isExited;
+    mapping(uint64 index => bool) public isRefunded;
     bool private transient entered;
 
     event BatchCommitted(uint64 indexed number, bytes32 postRoot, bytes32 headerHash, DaRef ref);
@@ -187,6 +266,13 @@ contract Holdfast {
     event OwnershipTaken(address indexed owner);
     event Paused(address by);
     event Unpaused(address by);
+    event VerifierRetired(uint32 indexed version, address verifier);
+    event ExitRequested(
+        uint64 indexed index, address indexed sender, uint64 account, uint32 asset, uint64 deadline, bytes32 inboxHash
+    );
+    event Frozen(uint64 lastVerified, bytes32 root, uint64 inboxConsumed);
+    event Exited(uint64 indexed account, address indexed holder, uint32 asset, uint64 amount, address recipient);
+    event Refunded(uint64 indexed index, address indexed account, uint32 asset, uint64 amount, address recipient);
 
     error NotOwner(address caller);
     error NotPendingOwner(address caller);
@@ -245,6 +331,23 @@ contract Holdfast {
     error ProofInvalid(bytes32 expected, bytes32 given);
     error AlreadyClaimed(uint64 index);
     error HeldTooLittle(uint32 asset, uint64 held, uint64 amount);
+    error TransferReverted(address token, bytes reason);
+    error EpochTooHigh(uint64 limit, uint64 given);
+    error ProgramTooOld(uint32 version);
+    error VerifierExists(uint32 version, address verifier);
+    error VerifierUnknown(uint32 version, address verifier);
+    error TooManyVerifiers(uint32 version);
+    error DeadlineZero();
+    error IsFrozen();
+    error IsNotFrozen();
+    error NotAnExitRequest(uint64 index);
+    error NotLate(uint64 index, uint64 deadline);
+    error AlreadyConsumed(uint64 index, uint64 inboxVerified);
+    error NotTreasury(address holder);
+    error PathMalformed();
+    error AlreadyExited(uint64 account, uint32 asset);
+    error DepositMismatch(uint64 index);
+    error AlreadyRefunded(uint64 index);
 
     modifier onlyOwner() {
         if (msg.sender != owner) revert NotOwner(msg.sender);
@@ -256,8 +359,19 @@ contract Holdfast {
         _;
     }
 
+    modifier whenNotFrozen() {
+        if (tip.frozen) revert IsFrozen();
+        _;
+    }
+
+    modifier whenFrozen() {
+        if (!tip.frozen) revert IsNotFrozen();
+        _;
+    }
+
+    /// A freeze ends the effect of a pause, because the owner who could end it may be gone.
     modifier whenNotPaused() {
-        if (tip.pausedSince != 0) revert IsPaused();
+        if (tip.pausedSince != 0 && !tip.frozen) revert IsPaused();
         _;
     }
 
@@ -280,9 +394,16 @@ contract Holdfast {
         bytes32 genesisRoot_,
         uint32 programVersion,
         IVerifier verifier,
-        uint64 programDelay_
+        uint64 programDelay_,
+        Options memory options
     ) {
-        if (owner_ == address(0) || address(verifier) == address(0)) revert ZeroAddress();
+        if (owner_ == address(0) || address(verifier) == address(0) || options.treasury == address(0)) {
+            revert ZeroAddress();
+        }
+        if (options.exitDeadline == 0) revert DeadlineZero();
+        exitDeadline = options.exitDeadline;
+        treasury = options.treasury;
+        rollup = options.rollup;
         owner = owner_;
         emit OwnershipTaken(owner_);
         _setRoles(submitter_, prover_, guardian_);
@@ -290,8 +411,8 @@ contract Holdfast {
         genesisRoot = genesisRoot_;
         createdBlock = uint64(block.number);
         lastRoot = genesisRoot_;
-        programs[programVersion] = Program(verifier, uint64(block.timestamp));
-        emit ProgramScheduled(programVersion, address(verifier), uint64(block.timestamp));
+        _addAdapter(programVersion, verifier, 0);
+        if (address(options.spare) != address(0)) _addAdapter(programVersion, options.spare, 0);
     }
 
     // ---- batches ----
@@ -311,7 +432,11 @@ contract Holdfast {
     /// Commits one or more whole batches that follow the last one. Envelopes come as
     /// the transaction's blobs, or concatenated at the end of its call data; a
     /// reference names each of them.
-    function commitBatches(uint64 counter, bytes[] calldata headers, DaRef[] calldata refs) external whenNotPaused {
+    function commitBatches(uint64 counter, bytes[] calldata headers, DaRef[] calldata refs)
+        external
+        whenNotFrozen
+        whenNotPaused
+    {
         if (msg.sender != submitter) revert NotSubmitter(msg.sender);
         if (headers.length == 0) revert NothingToCommit();
         if (headers.length != refs.length) revert ReferencesMismatch(headers.length, refs.length);
@@ -336,11 +461,16 @@ contract Holdfast {
     }
 
     /// Moves the epoch's counter on to `counter` and returns its lineage; the first
-    /// commit registers its own.
+    /// commit registers its own. The counter's limit rises with time: whatever a stolen
+    /// key has set, the next counter is valid a second later. A limit on each jump
+    /// would not do, because a cluster that has followed several jumps could not
+    /// commit after a change of submitter has reset the counter.
     function _claimEpoch(uint64 counter, bytes calldata first) private returns (bytes16) {
         Epoch memory e = epoch;
         if (e.lineage != 0 && counter == e.counter) return e.lineage;
         if (counter < e.counter) revert EpochTooOld(e.counter, counter);
+        uint64 limit = uint64(block.timestamp) + EPOCH_LEAD;
+        if (counter > limit) revert EpochTooHigh(limit, counter);
         if (e.lineage == 0) {
             if (first.length != HEADER_SIZE) revert HeaderLength(first.length);
             e.lineage = bytes16(_word(first, 1));
@@ -370,7 +500,7 @@ contract Holdfast {
         if (_word(h, 190) != expected || (to != 0 && expected == 0)) {
             revert InboxHashMismatch(number, to, expected, _word(h, 190));
         }
-        _program(_u32(h, 270));
+        _activeAdapters(_u32(h, 270));
         w.number = number;
         w.inbox = to;
         w.root = _word(h, 89);
@@ -383,7 +513,7 @@ contract Holdfast {
     function _reference(Walk memory w, DaRef calldata ref) private view {
         if (ref.provider == PROVIDER_BLOB) _blobs(w, ref);
         else if (ref.provider == PROVIDER_CALLDATA) _calldata(w, ref);
-        else if (ref.provider != PROVIDER_ARCHIVE && ref.provider != PROVIDER_ALTDA) {
+        else if (rollup || (ref.provider != PROVIDER_ARCHIVE && ref.provider != PROVIDER_ALTDA)) {
             revert ProviderUnsupported(w.number, ref.provider);
         }
     }
@@ -420,7 +550,11 @@ contract Holdfast {
 
     /// Verifies batches from `first` on, in order. Each needs its committed header and
     /// a proof.
-    function verifyBatches(uint64 first, bytes[] calldata headers, bytes[] calldata proofs) external whenNotPaused {
+    function verifyBatches(uint64 first, bytes[] calldata headers, bytes[] calldata proofs)
+        external
+        whenNotFrozen
+        whenNotPaused
+    {
         if (msg.sender != prover) revert NotProver(msg.sender);
         if (headers.length == 0) revert NothingToVerify();
         if (headers.length != proofs.length) revert ProofsMismatch(headers.length, proofs.length);
@@ -431,18 +565,36 @@ contract Holdfast {
             if (number > t.lastCommitted) revert NotCommitted(number, t.lastCommitted);
             bytes calldata h = headers[i];
             bytes32 hash = _committed(number, h);
-            _program(_u32(h, 270)).verify(_journal(hash, h), proofs[i]);
+            _verify(_u32(h, 270), _journal(hash, h), proofs[i]);
             emit BatchVerified(number, _word(h, 89), hash);
             t.lastVerified = number;
         }
         // The verifiers were called statically: nothing else has changed.
         tip.lastVerified = t.lastVerified;
+        inboxVerified = _u64(headers[headers.length - 1], 182);
+    }
+
+    /// Returns if one of the version's active adapters accepts the proof, so that a spare
+    /// takes over without a transaction. Otherwise it reverts with the first one's reason.
+    function _verify(uint32 version, bytes memory statement, bytes calldata proof) private view {
+        Program[MAX_VERIFIERS] storage list = _activeAdapters(version);
+        bytes memory refusal = "";
+        for (uint256 i = 0; i < MAX_VERIFIERS && _isActive(list[i]); i++) {
+            try list[i].verifier.verify(statement, proof) {
+                return;
+            } catch (bytes memory reason) {
+                if (i == 0) refusal = reason;
+            }
+        }
+        assembly ("memory-safe") {
+            revert(add(refusal, 32), mload(refusal))
+        }
     }
 
     /// Takes back every batch from `from` on, none of which may be verified.
     /// `parent` is the header of the batch before, empty if there is none: the
     /// contract goes back to its root and its position in the inbox.
-    function revertBatches(uint64 from, bytes calldata parent) external onlyGuardian {
+    function revertBatches(uint64 from, bytes calldata parent) external onlyGuardian whenNotFrozen {
         Tip memory t = tip;
         if (from <= t.lastVerified) revert AlreadyVerified(from, t.lastVerified);
         if (from > t.lastCommitted) revert NotCommitted(from, t.lastCommitted);
@@ -450,23 +602,26 @@ contract Holdfast {
             emit BatchReverted(n, headerHashes[n]);
             delete headerHashes[n];
         }
-        if (from == 1) {
-            if (parent.length != 0) revert HeaderLength(parent.length);
-            lastRoot = genesisRoot;
-            t.inboxConsumed = 0;
-        } else {
-            _committed(from - 1, parent);
-            lastRoot = _word(parent, 89);
-            t.inboxConsumed = _u64(parent, 182);
-        }
+        (lastRoot, t.inboxConsumed) = _stateAfter(from - 1, parent);
         t.lastCommitted = from - 1;
         tip = t;
+    }
+
+    /// The root and the inbox position after a committed batch, from its header `h`.
+    /// Number 0 stands for the genesis, whose header is empty.
+    function _stateAfter(uint64 number, bytes calldata h) private view returns (bytes32 root, uint64 inbox) {
+        if (number == 0) {
+            if (h.length != 0) revert HeaderLength(h.length);
+            return (genesisRoot, 0);
+        }
+        _committed(number, h);
+        return (_word(h, 89), _u64(h, 182));
     }
 
     /// Hands the contract to the lineage of a recovered cluster. The old lineage's
     /// pending transactions then revert. A lineage can never return, so they stay
     /// invalid.
-    function takeOver(bytes16 to, uint64 expectedLast, bytes32 expectedHash) external onlyGuardian {
+    function takeOver(bytes16 to, uint64 expectedLast, bytes32 expectedHash) external onlyGuardian whenNotFrozen {
         if (to == 0) revert LineageZero();
         if (lineageUsed[to]) revert LineageReused(to);
         Tip memory t = tip;
@@ -498,6 +653,21 @@ contract Holdfast {
             guardian: guardian
         });
         headerHash = headerHashes[number];
+    }
+
+    /// Version 1 does not have this function, and reverts without data.
+    function terms() external view returns (Terms memory) {
+        return Terms({
+            version: VERSION,
+            rollup: rollup,
+            frozen: tip.frozen,
+            exitDeadline: exitDeadline,
+            programDelay: programDelay,
+            treasury: treasury,
+            inboxVerified: inboxVerified,
+            holdFrom: holdFrom,
+            frozenRoot: frozenRoot
+        });
     }
 
     /// The journal that the program must have written for the batch with this
@@ -549,6 +719,7 @@ contract Holdfast {
         if (scale > MAX_SCALE) revert ScaleTooLarge(scale);
         tokens[asset] = Token({token: token, scale: scale, held: 0, listed: true, open: true});
         assetOf[token] = asset;
+        releases[asset].filled = true;
         listed.push(asset);
         emit TokenListed(asset, token, scale);
     }
@@ -585,16 +756,25 @@ contract Holdfast {
         _collect(token, amount);
     }
 
-    function _queue(address token, address account, uint256 amount) private {
+    function _queue(address token, address account, uint256 amount) private whenNotFrozen {
         if (account == address(0)) revert ZeroAddress();
         (uint32 asset, Token memory t) = _tokenOf(token);
         if (!t.open) revert DepositsClosed(asset);
         uint64 units = _hold(asset, t, amount);
         uint64 index = inboxLength;
-        bytes32 hash = sha256(abi.encodePacked(inboxHashes[index], index, token, account, units));
+        bytes32 hash = _depositHash(index, token, account, units);
+        _append(index, hash);
+        emit Deposited(index, account, token, units, hash);
+    }
+
+    /// The input has 88 bytes and that of an exit request 73, so neither passes for the other.
+    function _depositHash(uint64 index, address token, address account, uint64 units) private view returns (bytes32) {
+        return sha256(abi.encodePacked(inboxHashes[index], index, token, account, units));
+    }
+
+    function _append(uint64 index, bytes32 hash) private {
         inboxHashes[index + 1] = hash;
         inboxLength = index + 1;
-        emit Deposited(index, account, token, units, hash);
     }
 
     /// Adds the attached ether to the contract's holdings without crediting an account.
@@ -613,7 +793,7 @@ contract Holdfast {
         _collect(token, amount);
     }
 
-    /// Claims go on where deposits are closed, so funds may still come.
+    /// Payments continue where deposits are closed, and after a freeze, so funds may still come.
     function _fund(address token, uint256 amount, uint64 before) private {
         (uint32 asset, Token memory t) = _tokenOf(token);
         uint64 total = funded[asset];
@@ -660,11 +840,12 @@ contract Holdfast {
         locked
     {
         Tip memory t = tip;
-        if (t.pausedSince != 0 && block.timestamp < t.pausedSince + CLAIMS_HOLD) revert IsPaused();
-        if (recipient == address(0)) revert ZeroAddress();
-        if (recipient != w.account && msg.sender != w.account) revert NotRecipient(msg.sender, w.account);
+        uint64 number = _u64(header, 17); // trusted only after _committed
+        if (t.pausedSince != 0 && !t.frozen && number >= holdFrom && block.timestamp < t.pausedSince + CLAIMS_HOLD) {
+            revert IsPaused();
+        }
+        _checkRecipient(w.account, recipient);
         if (header.length != HEADER_SIZE) revert HeaderLength(header.length);
-        uint64 number = _u64(header, 17);
         if (number > t.lastVerified) revert NotVerified(number, t.lastVerified);
         _committed(number, header);
         bytes32 root = _withdrawalsRoot(w, p);
@@ -674,20 +855,26 @@ contract Holdfast {
         uint256 bit = 1 << (w.index & 255);
         if (word & bit != 0) revert AlreadyClaimed(w.index);
         claimed[w.index >> 8] = word | bit;
-        _release(w, recipient);
+        emit Claimed(w.index, w.account, w.asset, w.amount, recipient);
+        _payOut(w.asset, w.amount, recipient);
     }
 
-    /// Pays a claimed withdrawal out of what the contract holds.
-    function _release(Withdrawal calldata w, address recipient) private {
-        Token memory t = tokens[w.asset];
-        if (!t.listed) revert AssetUnknown(w.asset);
-        if (w.amount > t.held) revert HeldTooLittle(w.asset, t.held, w.amount);
-        tokens[w.asset].held = t.held - w.amount;
-        emit Claimed(w.index, w.account, w.asset, w.amount, recipient);
-        uint256 amount = uint256(w.amount) * 10 ** uint256(t.scale);
+    /// Only the address to which money is owed can have it paid to another one.
+    function _checkRecipient(address owed, address recipient) private view {
+        if (recipient == address(0)) revert ZeroAddress();
+        if (recipient != owed && msg.sender != owed) revert NotRecipient(msg.sender, owed);
+    }
+
+    /// Pays listed units out of what the contract holds. The caller has marked them as paid.
+    function _payOut(uint32 asset, uint64 units, address recipient) private {
+        Token memory t = tokens[asset];
+        if (!t.listed) revert AssetUnknown(asset);
+        if (units > t.held) revert HeldTooLittle(asset, t.held, units);
+        tokens[asset].held = t.held - units;
+        uint256 amount = uint256(units) * 10 ** uint256(t.scale);
         if (t.token == address(0)) {
-            (bool ok,) = recipient.call{value: amount}("");
-            if (!ok) revert TransferFailed(address(0));
+            (bool ok, bytes memory reason) = recipient.call{value: amount}("");
+            if (!ok) _failTransfer(address(0), reason);
         } else {
             _pay(t.token, abi.encodeCall(IERC20.transfer, (recipient, amount)));
         }
@@ -731,33 +918,205 @@ contract Holdfast {
     function _pay(address token, bytes memory data) private {
         if (token.code.length == 0) revert NotAToken(token);
         (bool ok, bytes memory out) = token.call(data);
-        if (!ok || (out.length != 0 && (out.length < 32 || uint256(bytes32(out)) != 1))) revert TransferFailed(token);
+        if (!ok) _failTransfer(token, out);
+        if (out.length != 0 && (out.length < 32 || uint256(bytes32(out)) != 1)) revert TransferFailed(token);
+    }
+
+    /// The reason is wrapped, so that a token cannot pass its error off as one of this contract.
+    function _failTransfer(address token, bytes memory reason) private pure {
+        if (reason.length == 0) revert TransferFailed(token);
+        revert TransferReverted(token, reason);
+    }
+
+    // ---- exits ----
+
+    /// Queues a request to withdraw an account's whole balance of an asset to the
+    /// caller. The rollup honours it if the caller is the account's address, and
+    /// otherwise consumes it without effect. A pause does not stop requests. The
+    /// deadline grows with the unverified entries ahead, so that a flood of them
+    /// cannot freeze an exchange that works through its queue.
+    function requestExit(uint64 account, uint32 asset) external whenNotFrozen {
+        if (!tokens[asset].listed) revert AssetUnknown(asset);
+        uint64 index = inboxLength;
+        uint64 deadline = uint64(block.timestamp) + exitDeadline + (index - inboxVerified) * TIME_PER_ENTRY;
+        bytes32 hash = sha256(abi.encodePacked(inboxHashes[index], index, ENTRY_EXIT, msg.sender, account, asset));
+        _append(index, hash);
+        deadlines[index] = deadline;
+        emit ExitRequested(index, msg.sender, account, asset, deadline, hash);
+    }
+
+    /// Ends commits, verifications and deposits for good, if the exit request at `index`
+    /// is past its deadline and no verified batch has consumed it. A batch that is only
+    /// committed counts for nothing: it is unproven, and the guardian can revert it.
+    /// `header` is that of the last verified batch, empty if there is none.
+    function freeze(uint64 index, bytes calldata header) external whenNotFrozen {
+        uint64 deadline = deadlines[index];
+        if (deadline == 0) revert NotAnExitRequest(index);
+        if (index < inboxVerified) revert AlreadyConsumed(index, inboxVerified);
+        if (block.timestamp <= deadline) revert NotLate(index, deadline);
+        (bytes32 root, uint64 inbox) = _stateAfter(tip.lastVerified, header);
+        tip.frozen = true;
+        frozenRoot = root;
+        emit Frozen(tip.lastVerified, root, inbox);
+    }
+
+    /// After a freeze, pays an account's balance of an asset, once, with the part that
+    /// resting orders have locked. The recipient is chosen as in `claim`.
+    function exit(Exit calldata e, address recipient) external whenFrozen locked {
+        _checkRecipient(e.holder, recipient);
+        if (isExited[e.account][e.asset]) revert AlreadyExited(e.account, e.asset);
+        if (e.account != 0) {
+            _checkRecord(abi.encodePacked(KEY_ACCOUNT, e.account), abi.encodePacked(e.holder, uint8(0)), e.accountPath);
+        } else if (e.holder != treasury) {
+            revert NotTreasury(e.holder);
+        }
+        _checkRecord(
+            abi.encodePacked(KEY_BALANCE, e.account, e.asset), abi.encodePacked(e.available, e.locked), e.balancePath
+        );
+        isExited[e.account][e.asset] = true;
+        uint64 units = e.available + e.locked;
+        releases[e.asset].units += units;
+        emit Exited(e.account, e.holder, e.asset, units, recipient);
+        _payOut(e.asset, units, recipient);
+    }
+
+    /// After a freeze, pays a deposit that no verified batch consumed back to the account
+    /// that it was for, once. The arguments are those of its Deposited event.
+    function refund(uint64 index, address token, address account, uint64 amount, address recipient)
+        external
+        whenFrozen
+        locked
+    {
+        _checkRecipient(account, recipient);
+        if (index < inboxVerified) revert AlreadyConsumed(index, inboxVerified);
+        if (_depositHash(index, token, account, amount) != inboxHashes[index + 1]) revert DepositMismatch(index);
+        if (isRefunded[index]) revert AlreadyRefunded(index);
+        isRefunded[index] = true;
+        uint32 asset = assetOf[token];
+        releases[asset].units += amount;
+        emit Refunded(index, account, asset, amount, recipient);
+        _payOut(asset, amount, recipient);
+    }
+
+    /// What exits and refunds have paid of an asset, in listed units.
+    function released(uint32 asset) external view returns (uint64) {
+        return releases[asset].units;
+    }
+
+    /// Reverts unless the state tree under the frozen root has this record; fsm/FORMATS.md
+    /// has the tree. The hash inputs of leaves and branches both have 64 bytes, and only
+    /// the label in a commitment tells them apart. So the caller supplies neither the
+    /// leaf's label nor the sides, which are the key's bits, and labels must fall.
+    function _checkRecord(bytes memory key, bytes memory value, bytes calldata path) private view {
+        if (path.length % 33 != 0) revert PathMalformed();
+        bytes32 bits = bytes32(key);
+        bytes32 node = _commitment(
+            0xffff,
+            bytes32(key.length << 248) | bits >> 8,
+            bytes32((0x100 | value.length) << 240) | bytes32(value) >> 16
+        );
+        uint256 below = 248;
+        // The offsets are below the path's length, and labels below 248.
+        unchecked {
+            for (uint256 offset = 0; offset < path.length; offset += 33) {
+                uint256 label = uint256(_word(path, offset)) >> 248;
+                if (label >= below) revert PathMalformed();
+                below = label;
+                bytes32 sibling = _word(path, offset + 1);
+                bool right = uint256(bits << label) >> 255 == 1;
+                node = right ? _commitment(label, sibling, node) : _commitment(label, node, sibling);
+            }
+        }
+        if (node != frozenRoot) revert ProofInvalid(frozenRoot, node);
+    }
+
+    /// The label in 2 bytes, then the first 30 of the SHA-256 of two words.
+    function _commitment(uint256 label, bytes32 first, bytes32 second) private view returns (bytes32 c) {
+        assembly ("memory-safe") {
+            mstore(0, first)
+            mstore(32, second)
+            // The precompile fails only if it runs out of gas.
+            if iszero(staticcall(gas(), 2, 0, 64, 0, 32)) { revert(0, 0) }
+            c := or(shl(240, label), shr(16, mload(0)))
+        }
     }
 
     // ---- programs ----
 
-    /// Schedules the adapter of a new program version. A version's adapter is
-    /// never replaced: a new key is a new version.
+    /// Schedules the first adapter of a new program version.
     function scheduleProgram(uint32 version, IVerifier verifier) external onlyOwner {
         if (address(verifier).code.length == 0) revert NotAVerifier(address(verifier));
-        if (address(programs[version].verifier) != address(0)) revert ProgramExists(version);
-        uint64 activeFrom = uint64(block.timestamp) + programDelay;
-        programs[version] = Program(verifier, activeFrom);
+        if (address(adapters[version][0].verifier) != address(0)) revert ProgramExists(version);
+        _addAdapter(version, verifier, programDelay);
+    }
+
+    /// Schedules a spare adapter of a program version. It decides about payments as the
+    /// first one does, so it has the same delay and the same event.
+    function scheduleVerifier(uint32 version, IVerifier verifier) external onlyOwner {
+        if (address(verifier).code.length == 0) revert NotAVerifier(address(verifier));
+        _scheduledAdapters(version);
+        _addAdapter(version, verifier, programDelay);
+    }
+
+    function _addAdapter(uint32 version, IVerifier verifier, uint64 delay) private {
+        if (version < MIN_PROGRAM) revert ProgramTooOld(version);
+        Program[MAX_VERIFIERS] storage list = adapters[version];
+        uint256 i = 0;
+        while (address(list[i].verifier) != address(0)) {
+            if (address(list[i].verifier) == address(verifier)) revert VerifierExists(version, address(verifier));
+            if (++i == MAX_VERIFIERS) revert TooManyVerifiers(version);
+        }
+        uint64 activeFrom = uint64(block.timestamp) + delay;
+        list[i] = Program(verifier, activeFrom);
         emit ProgramScheduled(version, address(verifier), activeFrom);
     }
 
-    /// Retires a program version at once and for good, if its verifier or key proved
-    /// wrong. Its unverified batches can then only be reverted.
-    function retireProgram(uint32 version) external onlyOwner {
-        if (address(programs[version].verifier) == address(0)) revert ProgramUnknown(version);
-        programs[version].activeFrom = type(uint64).max;
+    /// Retires a program version with all its adapters, at once and for good, if its key
+    /// proved wrong. Its unverified batches can then only be reverted.
+    function retireProgram(uint32 version) public onlyOwner {
+        if (address(adapters[version][0].verifier) == address(0)) revert ProgramUnknown(version);
+        adapters[version][0].activeFrom = RETIRED;
         emit ProgramRetired(version);
     }
 
-    function _program(uint32 version) private view returns (IVerifier) {
-        Program storage p = programs[version];
-        if (address(p.verifier) == address(0) || block.timestamp < p.activeFrom) revert ProgramUnknown(version);
-        return p.verifier;
+    /// Retires one adapter at once. The others keep their order and their times. Retiring
+    /// the only one retires the version.
+    function retireVerifier(uint32 version, IVerifier verifier) external onlyOwner {
+        Program[MAX_VERIFIERS] storage list = _scheduledAdapters(version);
+        uint256 i = 0;
+        while (i < MAX_VERIFIERS && address(list[i].verifier) != address(verifier)) i++;
+        if (i == MAX_VERIFIERS || address(verifier) == address(0)) revert VerifierUnknown(version, address(verifier));
+        emit VerifierRetired(version, address(verifier));
+        if (address(list[1].verifier) == address(0)) return retireProgram(version);
+        for (; i + 1 < MAX_VERIFIERS; i++) list[i] = list[i + 1];
+        delete list[i];
+    }
+
+    /// A version's first adapter.
+    function programs(uint32 version) external view returns (IVerifier verifier, uint64 activeFrom) {
+        Program storage first = adapters[version][0];
+        return (first.verifier, first.activeFrom);
+    }
+
+    /// All adapters of a version, then empty places. None counts if the first is retired.
+    function verifiers(uint32 version) external view returns (Program[MAX_VERIFIERS] memory) {
+        return adapters[version];
+    }
+
+    /// The adapters of a version that is scheduled and not retired.
+    function _scheduledAdapters(uint32 version) private view returns (Program[MAX_VERIFIERS] storage list) {
+        list = adapters[version];
+        if (address(list[0].verifier) == address(0) || list[0].activeFrom == RETIRED) revert ProgramUnknown(version);
+    }
+
+    /// The adapters of a version of which at least the first is active.
+    function _activeAdapters(uint32 version) private view returns (Program[MAX_VERIFIERS] storage list) {
+        list = adapters[version];
+        if (!_isActive(list[0])) revert ProgramUnknown(version);
+    }
+
+    function _isActive(Program storage p) private view returns (bool) {
+        return address(p.verifier) != address(0) && block.timestamp >= p.activeFrom;
     }
 
     // ---- roles ----
@@ -768,6 +1127,8 @@ contract Holdfast {
 
     function _setRoles(address submitter_, address prover_, address guardian_) private {
         if (submitter_ == address(0) || prover_ == address(0) || guardian_ == address(0)) revert ZeroAddress();
+        // The new submitter need not outbid the counters of a stolen key.
+        if (submitter_ != submitter) epoch.counter = 0;
         submitter = submitter_;
         prover = prover_;
         guardian = guardian_;
@@ -791,14 +1152,17 @@ contract Holdfast {
 
     /// Stops commits, verifications, deposits and funding. Claims stop for CLAIMS_HOLD
     /// at most. The guardian acts fast; the owner decides when the pause ends.
-    function pause() external onlyGuardian {
+    function pause() external onlyGuardian whenNotFrozen {
         if (tip.pausedSince != 0) revert IsPaused();
-        tip.pausedSince = uint64(block.timestamp);
+        tip.pausedSince = uint56(block.timestamp);
         emit Paused(msg.sender);
     }
 
+    /// No later pause holds the claims that this one could hold, so a withdrawal is held
+    /// once at most. Batches that are verified afterwards are protected in full.
     function unpause() external onlyOwner {
         if (tip.pausedSince == 0) revert IsNotPaused();
+        holdFrom = tip.lastVerified + 1;
         tip.pausedSince = 0;
         emit Unpaused(msg.sender);
     }

@@ -1,6 +1,11 @@
-// Compiles the contracts with the pinned solc and writes two artifacts with ABI,
-// creation code and runtime code per contract: Holdfast.json, and
-// testdata/Fixtures.json with what the tests put on their chains. The output
+// Compiles the contracts with the pinned solc and writes three artifacts, with ABI,
+// creation code and runtime code per contract:
+//
+//   Holdfast.json           version 1 of the contract, and the verifiers
+//   Holdfast2.json          version 2, with the part of its ABI that version 1 lacks
+//   testdata/Fixtures.json  what the tests put on their chains
+//
+// Version 1 is released, so it is carried over and never compiled again. The rest
 // depends on the sources, the settings below and the compiler's version alone,
 // so that a second run changes nothing.
 import { createRequire } from "node:module";
@@ -15,7 +20,7 @@ if (!solc.version().startsWith(`${pinned}+`)) {
   throw new Error(`solc is ${solc.version()}, package.json pins ${pinned}: run npm ci`);
 }
 
-const settings = {
+const defaults = {
   // Cancun is the oldest fork with blobhash and transient storage.
   evmVersion: "cancun",
   optimizer: { enabled: true, runs: 1000 },
@@ -24,14 +29,15 @@ const settings = {
   outputSelection: { "*": { "*": ["abi", "evm.bytecode.object", "evm.deployedBytecode.object"] } },
 };
 
-// names: which contracts of which source go into the artifact.
-function compile(artifact, names) {
-  const load = (path) => ({ content: readFileSync(join(here, path), "utf8") });
+const read = (path) => readFileSync(join(here, path), "utf8");
+
+// names: which contracts of which source to return.
+function compile(names, settings = defaults) {
   const output = JSON.parse(
     solc.compile(
       JSON.stringify({
         language: "Solidity",
-        sources: Object.fromEntries(Object.keys(names).map((path) => [path, load(path)])),
+        sources: Object.fromEntries(Object.keys(names).map((path) => [path, { content: read(path) }])),
         settings,
       }),
     ),
@@ -47,15 +53,34 @@ function compile(artifact, names) {
       contracts[`${path}:${name}`] = { abi: c.abi, bin: c.evm.bytecode.object, "bin-runtime": c.evm.deployedBytecode.object };
     }
   }
+  return contracts;
+}
+
+function write(artifact, contracts, settings = defaults) {
   const { evmVersion, optimizer, viaIR } = settings;
   const text = JSON.stringify({ version: solc.version(), settings: { evmVersion, optimizer, viaIR }, contracts }, null, 1);
   writeFileSync(join(here, artifact), `${text}\n`);
 }
 
-compile("Holdfast.json", {
-  "Holdfast.sol": ["Holdfast"],
+// Returns the entries of an ABI that the older one lacks, and throws if it has lost one.
+// The bindings of version 1 then serve both versions, with the same Go types.
+function additions(abi, older) {
+  const text = (entry) => JSON.stringify(entry, (key, value) => (key === "internalType" ? undefined : value));
+  const [now, before] = [new Set(abi.map(text)), new Set(older.map(text))];
+  const lost = older.filter((entry) => entry.type !== "constructor" && !now.has(text(entry)));
+  if (lost.length > 0) throw new Error(`version 2 lacks or changes ${lost.map((entry) => entry.name).join(", ")}`);
+  return abi.filter((entry) => !before.has(text(entry)));
+}
+
+const first = JSON.parse(read("Holdfast.json")).contracts["Holdfast.sol:Holdfast"];
+const verifiers = compile({
   "Verifiers.sol": ["ExecutionOnlyVerifier", "SP1Adapter", "RiscZeroAdapter", "Groth16Verifier", "SP1Verifier", "RiscZeroVerifier", "DevelopmentVerifier"],
 });
-compile("testdata/Fixtures.json", {
-  "testdata/Fixtures.sol": ["TestToken", "TestRecipient", "TestVerifier"],
-});
+write("Holdfast.json", { "Holdfast.sol:Holdfast": first, ...verifiers });
+
+// Version 2 is near the limit of a contract's size, and fewer runs make smaller code.
+const small = { ...defaults, optimizer: { enabled: true, runs: 200 } };
+const second = compile({ "Holdfast.sol": ["Holdfast2"], "Verifiers.sol": [] }, small)["Holdfast.sol:Holdfast2"];
+write("Holdfast2.json", { "Holdfast.sol:Holdfast2": { ...second, abi: additions(second.abi, first.abi) } }, small);
+
+write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestToken", "TestRecipient", "TestVerifier"] }));

@@ -51,3 +51,4 @@ package contract
 //go:generate npm ci --silent
 //go:generate node compile.mjs
 //go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast.json --pkg contract --out bindings.go
+//go:generate go tool -modfile=../../../.tools/go.mod abigen --v2 --combined-json Holdfast2.json --pkg contract --out bindings2.go
