@@ -10,7 +10,7 @@ import (
 // the state before it returns it, and its answers depend on the state alone.
 type addressBook struct {
 	lowest map[command.Address]uint64
-	others map[command.Address]map[uint64]struct{} // for addresses that an import gave to several accounts
+	others map[command.Address]map[uint64]struct{} // for addresses with several accounts
 }
 
 func newAddressBook() *addressBook {
@@ -30,7 +30,7 @@ func loadAddressBook(v state.Ascender) (*addressBook, error) {
 // apply adds the accounts that transitions created.
 func (b *addressBook) apply(ts []command.Transition) {
 	for i := range ts {
-		if t := &ts[i]; t.Kind == command.ImportAccount || t.Kind == command.Deposit {
+		if t := &ts[i]; t.Kind == command.ImportAccount || t.Kind == command.OpenAccount || t.Kind == command.Deposit {
 			b.add(t.Address, t.Account)
 		}
 	}

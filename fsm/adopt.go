@@ -56,11 +56,10 @@ func (a *applier) applyAdopt(c command.Adopt, result *Result) error {
 	payload := r.adopting.payload
 	r.adopting = nil
 	var err error
-	if result.Err, err = r.rederive(&header, payload); err != nil || result.Err != nil {
+	if result.Err, err = r.rederive(&header, payload, r.minVersion < ProvenBatches); err != nil || result.Err != nil {
 		return err
 	}
 	b := r.finishSealing()
-	r.clamp(header.SealTimeMs)
 	r.cursor.SetApplied(r.store.Counters().Sequence)
 	r.historyReplaced(header.FirstSequence-1, EndAdoption, fmt.Sprintf("batch %d was adopted from L1", header.Number))
 	a.recordSeal(b)
@@ -90,10 +89,20 @@ func (r *replica) adoptable(c *command.Adopt) (batch.Header, error) {
 		return h, fmt.Errorf("adopt batch %d while batch %d is open: %w", h.Number, r.newestBatch()+1, ErrBatchOpen)
 	case h.Number != r.openNumber():
 		return h, fmt.Errorf("adopt batch %d, next is %d: %w", h.Number, r.openNumber(), ErrStaleAdoption)
-	case h.SealTimeMs > max(r.clockMs, c.TimeMs):
+	case AwaitsSealTime(&h, max(r.clockMs, c.TimeMs), r.minVersion):
 		return h, fmt.Errorf("adopt batch %d, sealed at %d: %w", h.Number, h.SealTimeMs, ErrSealedLater)
 	}
 	return h, r.checkDeposits(&h)
+}
+
+// maxSealLeadMs is how far a seal time may be ahead of the log's clock and still be taken for the time of an honest clock.
+const maxSealLeadMs = 10 * 60_000
+
+// AwaitsSealTime reports whether a batch is adopted only later, when the log's clock has reached its seal time, so that
+// the times of the batches stay in order. Nothing proves a seal time, so a batch from the far future is adopted at once,
+// and the clock ignores it.
+func AwaitsSealTime(h *batch.Header, clockMs int64, minVersion uint32) bool {
+	return h.SealTimeMs > clockMs && (minVersion < ProvenBatches || h.SealTimeMs-maxSealLeadMs <= clockMs)
 }
 
 // Suits checks that a batch under this header can become part of this history

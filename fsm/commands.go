@@ -239,9 +239,11 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.LeaseRequired
 	case s.Claim.Stated() && !r.lease.checks(s.Session): // its sender would believe that it was compared
 		return state.Malformed
-	case t.Kind == command.Deposit && !r.maySubmitDeposit(s): // deposits come from the L1 queue
+	case t.Kind.FromInbox() && (t.Kind != command.Deposit || !r.maySubmitDeposit(s)):
 		return state.NotSubmittable
 	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
+		return state.InvalidAddress
+	case t.Kind == command.OpenAccount && t.Address == r.genesis.Contract:
 		return state.InvalidAddress
 	case addsRecord(t) && r.leaves >= r.maxRecords():
 		return state.StateFull

@@ -40,14 +40,14 @@ func ExportBook(config Config, snapshot io.Reader, heir uint64, out io.Writer) (
 		return at, err
 	}
 	defer v.Close()
-	if err := writeBook(v, heir, out); err != nil {
+	if err := writeBook(v, r.store, heir, out); err != nil {
 		return at, fmt.Errorf("export the book of batch %d: %w", at.Batch, err)
 	}
 	return at, nil
 }
 
 // writeBook writes the records of a state. Each comes after the records that it refers to.
-func writeBook(v *tree.View, heir uint64, out io.Writer) error {
+func writeBook(v *tree.View, store *state.Native, heir uint64, out io.Writer) error {
 	w := book.NewWriter(out)
 	var failed error
 	write := func(supply uint64, t command.Transition) bool {
@@ -86,6 +86,9 @@ func writeBook(v *tree.View, heir uint64, out io.Writer) error {
 	}
 	err = errors.Join(err, feesErr, balances(state.FeeAccount, heir))
 	err = errors.Join(err, state.AscendOrders(v, func(k state.OrderKey, o state.Order) bool {
+		if named, _ := store.ClientOrder(o.Account, o.ClientID); named != k.ID {
+			o.ClientID = 0 // a replayed batch may repeat a client id, but an import may not
+		}
 		return write(0, command.Transition{
 			Kind: command.ImportOrder, Market: k.Market, Account: o.Account, Side: k.Side, Price: k.Price, Size: o.Remaining, ClientID: o.ClientID,
 		})

@@ -113,7 +113,7 @@ func (l *Lease) excludes(s *command.Submission) bool {
 func needsLease(k command.Kind) bool {
 	switch k {
 	case command.Cancel, command.CancelAll, command.RegisterAsset, command.CreateMarket, command.UpdateMarket,
-		command.ImportAccount, command.ImportBalance, command.ImportOrder, command.EndImport:
+		command.ImportAccount, command.ImportBalance, command.ImportOrder, command.EndImport, command.OpenAccount:
 		return false
 	default:
 		return true

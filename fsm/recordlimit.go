@@ -20,7 +20,8 @@ func addsRecord(t *command.Transition) bool {
 	switch t.Kind { //nolint:exhaustive // the others change or remove records, or must never be refused
 	case command.Place:
 		return t.Type == command.Limit && (t.TIF == command.GTC || t.TIF == command.PostOnly)
-	case command.RegisterAsset, command.CreateMarket, command.ImportAccount, command.ImportBalance, command.ImportOrder:
+	case command.RegisterAsset, command.CreateMarket, command.ImportAccount, command.ImportBalance, command.ImportOrder,
+		command.OpenAccount:
 		return true
 	}
 	return false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
@@ -41,14 +42,17 @@ func (e *DerivationError) Unwrap() []error { return []error{ErrNotDerived, e.Rea
 // seals it under the given header. No batch may be open or cut. After a refusal
 // the state is as it was before. If err is not nil, it poisons the machine.
 // Otherwise the batch waits in r.cuts for finishSealing.
-func (r *replica) rederive(header *batch.Header, content []byte) (refusal, err error) {
-	if refusal = r.checkContinues(header, content); refusal != nil {
+//
+// It accepts what the zkVM program accepts, because L1 can finalize any such batch. With legacy it also refuses what
+// replicas below the minimum version ProvenBatches refuse: a repeated client id, and a seal time that goes back.
+func (r *replica) rederive(header *batch.Header, content []byte, legacy bool) (refusal, err error) {
+	if refusal = r.checkContinues(header, content, legacy); refusal != nil {
 		return refusal, nil
 	}
 	if header.PayloadKind == batch.PayloadDiff {
 		refusal = r.cutDiff(header, content)
 	} else {
-		refusal, err = r.cutTransitions(header, content)
+		refusal, err = r.cutTransitions(header, content, legacy)
 	}
 	if refusal != nil || err != nil {
 		return refusal, err
@@ -69,7 +73,7 @@ func (r *replica) rederive(header *batch.Header, content []byte) (refusal, err e
 }
 
 // checkContinues checks the fields of a header that need no execution.
-func (r *replica) checkContinues(h *batch.Header, content []byte) error {
+func (r *replica) checkContinues(h *batch.Header, content []byte, legacy bool) error {
 	var parent SealedBatch // zero before the first batch
 	if b := r.sealed.newest(); b != nil {
 		parent = *b
@@ -90,7 +94,7 @@ func (r *replica) checkContinues(h *batch.Header, content []byte) error {
 		return fail("first sequence", "%d, the state's next is %d", h.FirstSequence, r.base.counters.Sequence+1)
 	case h.InboxFrom != r.base.inbox.Next:
 		return fail("inbox from", "%d, the state has consumed %d", h.InboxFrom, r.base.inbox.Next)
-	case h.SealTimeMs < parent.Header.SealTimeMs:
+	case legacy && h.SealTimeMs < parent.Header.SealTimeMs:
 		return fail("seal time", "%d, the batch before was sealed at %d", h.SealTimeMs, parent.Header.SealTimeMs)
 	}
 	return nil
@@ -98,14 +102,21 @@ func (r *replica) checkContinues(h *batch.Header, content []byte) error {
 
 // cutTransitions executes a payload on the native store, and cuts it as a
 // batch.
-func (r *replica) cutTransitions(h *batch.Header, payload []byte) (refusal, err error) {
+func (r *replica) cutTransitions(h *batch.Header, payload []byte, legacy bool) (refusal, err error) {
 	transitions, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return &DerivationError{Batch: h.Number, Field: "payload", Detail: "its columns", Reason: err}, nil
 	}
 	r.beginRecording()
-	note := func(_ int, receipt *state.Receipt) { r.recorder.fills = append(r.recorder.fills, receipt.Fills...) }
-	if err = state.Rules(h.ProgramVersion).ReplayEach(&r.recorder, transitions, note); err != nil {
+	repeats := legacy && r.repeatsClientID(transitions)
+	err = state.Rules(h.ProgramVersion).ReplayEach(&r.recorder, transitions, func(i int, receipt *state.Receipt) {
+		r.recorder.fills = append(r.recorder.fills, receipt.Fills...)
+		repeats = repeats || legacy && r.repeatsClientID(transitions[i+1:])
+	})
+	if err == nil && repeats {
+		err = fmt.Errorf("%s, which only minimum version %d accepts", state.DuplicateClientID, ProvenBatches)
+	}
+	if err != nil {
 		refusal = &DerivationError{Batch: h.Number, Field: "payload", Detail: "its execution", Reason: err}
 		return refusal, r.discard()
 	}
@@ -114,6 +125,15 @@ func (r *replica) cutTransitions(h *batch.Header, payload []byte) (refusal, err 
 	r.open = openBatch{}
 	r.addresses.apply(transitions)
 	return nil, nil
+}
+
+// repeatsClientID reports whether the first of some transitions has the client id of a live order.
+func (r *replica) repeatsClientID(next []command.Transition) bool {
+	if len(next) == 0 {
+		return false
+	}
+	_, live := r.store.ClientOrder(next[0].Account, next[0].ClientID)
+	return live
 }
 
 // discard takes the native store back to the newest seal. If the payload made

@@ -93,7 +93,7 @@ func (p *Replayer) Add(header batch.Header, content []byte) (*SealedBatch, error
 			return nil, p.err
 		}
 	}
-	refusal, err := p.r.rederive(&header, content)
+	refusal, err := p.r.rederive(&header, content, false)
 	if err != nil {
 		p.err = fmt.Errorf("replay batch %d: %w", header.Number, err)
 		return nil, p.err
@@ -103,7 +103,6 @@ func (p *Replayer) Add(header batch.Header, content []byte) (*SealedBatch, error
 	}
 	p.stale = p.stale || header.PayloadKind == batch.PayloadDiff
 	b := p.r.finishSealing()
-	p.r.clamp(header.SealTimeMs)
 	p.forget()
 	return b, nil
 }
@@ -197,6 +196,9 @@ func (p *Replayer) WriteSnapshot(w io.Writer, h Handover) error {
 	out := *p.r
 	out.genesis, out.activations, out.index = h.Genesis, nil, h.Index
 	out.minVersion = h.Genesis.MinVersion
+	if b := out.sealed.newest(); b != nil && AwaitsSealTime(&b.Header, h.Standing.TimeMs, ProvenBatches) {
+		out.clamp(b.Header.SealTimeMs)
+	}
 	out.cursor = cursor.New()
 	out.cursor.SetCoreDefaults(h.Genesis.CoreRequired, h.Genesis.CoreName)
 	out.sealed = slices.Clone(out.sealed)

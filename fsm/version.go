@@ -22,6 +22,10 @@ const Settings uint32 = 2
 // details, and a session can be stopped by a rollback.
 const Cores uint32 = 3
 
+// ProvenBatches is the minimum version from which a cluster adopts every batch that the zkVM program accepts, whatever
+// its client ids and its times.
+const ProvenBatches uint32 = 3
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

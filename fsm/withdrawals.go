@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
 // ErrWithdrawalsRoot says that the withdrawals do not have the root in the
@@ -22,7 +21,7 @@ func Withdrawals(header *batch.Header, payload []byte, first uint64) ([]batch.Wi
 	}
 	var out []batch.Withdrawal
 	for i := range ts {
-		if t := &ts[i]; t.Kind == command.Withdraw {
+		if t := &ts[i]; t.Withdraws() {
 			out = append(out, batch.Withdrawal{Index: first + uint64(len(out)), Asset: t.Asset, Address: t.Address, Amount: t.Amount})
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"runtime"
 	"runtime/debug"
@@ -32,14 +33,14 @@ func newVersion(a *app) *cobra.Command {
 // programDocument is a version of the zkVM program in this build.
 type programDocument struct {
 	Version uint32 `json:"version"`
-	SP1Key  string `json:"sp1_key"`
+	SP1Key  string `json:"sp1_key"` // empty until the version is released
 }
 
 func builtPrograms() ([]programDocument, error) {
 	var programs []programDocument
 	for _, v := range zkvm.Versions() {
 		key, err := zkvm.SP1Key(v)
-		if err != nil {
+		if err != nil && !errors.Is(err, zkvm.ErrNoKey) {
 			return nil, err
 		}
 		programs = append(programs, programDocument{v, key})

@@ -56,8 +56,8 @@
 //	asset 4 | quote 4 | account 8 | order 8, client id 8, 0 8 (or address 20, 0 4) | price 8 (or tick, inbox) |
 //	size 8 (or lot) | amount 8 | session 8 | sequence 8
 //
-// The address is there for Deposit, Withdraw, RegisterAsset and ImportAccount, tick and lot for CreateMarket, and the
-// inbox index for Deposit.
+// The address, tick, lot and inbox index are there for the kinds that use them. A Return has its tick in the place of
+// the account.
 //
 // # Sources
 //

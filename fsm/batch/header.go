@@ -114,16 +114,21 @@ func (h Header) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Follows checks that h can come directly after parent in the same lineage.
+// Follows checks that one cluster can have sealed h directly after parent: it continues parent in the same lineage, and
+// the seal time does not go back.
 func (h Header) Follows(parent Header) error {
 	if h.Lineage != parent.Lineage {
 		return fmt.Errorf("%w: lineage %x after %x", ErrHeader, h.Lineage, parent.Lineage)
 	}
+	if h.SealTimeMs < parent.SealTimeMs {
+		return fmt.Errorf("%w: batch %d is sealed at %d, before its parent at %d",
+			ErrHeader, h.Number, h.SealTimeMs, parent.SealTimeMs)
+	}
 	return h.Continues(parent)
 }
 
-// Continues is Follows without the lineage, for a recovery, which continues under another one. Numbers, roots,
-// sequence numbers and inbox positions must have no gap, and the seal time must not go back.
+// Continues checks that h can come directly after parent on L1: numbers, roots, sequence numbers and inbox positions
+// have no gap. The lineage changes in a recovery, and neither the contract nor the zkVM program compares times.
 func (h Header) Continues(parent Header) error {
 	switch {
 	case parent.Number == math.MaxUint64 || h.Number != parent.Number+1:
@@ -136,8 +141,6 @@ func (h Header) Continues(parent Header) error {
 		return fmt.Errorf("%w: batch %d starts at sequence %d after %d", ErrHeader, h.Number, h.FirstSequence, parent.LastSequence)
 	case h.InboxFrom != parent.InboxTo:
 		return fmt.Errorf("%w: batch %d consumes the inbox from %d after %d", ErrHeader, h.Number, h.InboxFrom, parent.InboxTo)
-	case h.SealTimeMs < parent.SealTimeMs:
-		return fmt.Errorf("%w: batch %d is sealed at %d, before its parent at %d", ErrHeader, h.Number, h.SealTimeMs, parent.SealTimeMs)
 	}
 	return nil
 }

@@ -28,13 +28,13 @@ func Ratio(n, encoded int) int {
 	return RowSize(n) * 1000 / encoded
 }
 
-// Offsets in a row. Fields that no kind uses together share a place; there are three such places.
+// Offsets in a row. Fields that no kind uses together share a place; see rowNumbers.
 const (
 	rowMarket   = 12
 	rowAccount  = 24
 	rowOrder    = 32 // and the address, 20 bytes, of kinds that have one
-	rowPrice    = 56 // and the tick (CreateMarket) and the inbox index (Deposit)
-	rowSize     = 64 // and the lot (CreateMarket)
+	rowPrice    = 56
+	rowSize     = 64
 	rowAmount   = 72
 	rowSession  = 80
 	rowSequence = 88
@@ -42,10 +42,25 @@ const (
 
 func rowHasAddress(k command.Kind) bool {
 	switch k {
-	case command.Deposit, command.Withdraw, command.RegisterAsset, command.ImportAccount:
+	case command.Deposit, command.Withdraw, command.RegisterAsset, command.ImportAccount,
+		command.OpenAccount, command.Return, command.InboxExit:
 		return true
 	default:
 		return false
+	}
+}
+
+// rowNumbers returns the fields of t that are at the places of account, price and size.
+func rowNumbers(t *command.Transition) (account, price, size *uint64) {
+	switch t.Kind {
+	case command.CreateMarket, command.Transfer:
+		return &t.Account, &t.Tick, &t.Lot
+	case command.Deposit, command.InboxExit:
+		return &t.Account, &t.Inbox, &t.Size
+	case command.Return:
+		return &t.Tick, &t.Inbox, &t.Lot
+	default:
+		return &t.Account, &t.Price, &t.Size
 	}
 }
 
@@ -59,23 +74,16 @@ func AppendRow(dst []byte, session, sequence uint64, t *command.Transition) []by
 	binary.BigEndian.PutUint32(row[rowMarket:], t.Market)
 	binary.BigEndian.PutUint32(row[rowMarket+4:], t.Asset)
 	binary.BigEndian.PutUint32(row[rowMarket+8:], t.Quote)
-	binary.BigEndian.PutUint64(row[rowAccount:], t.Account)
 	if rowHasAddress(t.Kind) {
 		copy(row[rowOrder:], t.Address[:])
 	} else {
 		binary.BigEndian.PutUint64(row[rowOrder:], t.Order)
 		binary.BigEndian.PutUint64(row[rowOrder+8:], t.ClientID)
 	}
-	price, size := t.Price, t.Size
-	switch t.Kind {
-	case command.CreateMarket:
-		price, size = t.Tick, t.Lot
-	case command.Deposit:
-		price = t.Inbox
-	default:
-	}
-	binary.BigEndian.PutUint64(row[rowPrice:], price)
-	binary.BigEndian.PutUint64(row[rowSize:], size)
+	account, price, size := rowNumbers(t)
+	binary.BigEndian.PutUint64(row[rowAccount:], *account)
+	binary.BigEndian.PutUint64(row[rowPrice:], *price)
+	binary.BigEndian.PutUint64(row[rowSize:], *size)
 	binary.BigEndian.PutUint64(row[rowAmount:], t.Amount)
 	binary.BigEndian.PutUint64(row[rowSession:], session)
 	binary.BigEndian.PutUint64(row[rowSequence:], sequence)
@@ -95,7 +103,6 @@ func DecodeRow(row []byte) (session, sequence uint64, t command.Transition, err 
 		Market:   binary.BigEndian.Uint32(row[rowMarket:]),
 		Asset:    binary.BigEndian.Uint32(row[rowMarket+4:]),
 		Quote:    binary.BigEndian.Uint32(row[rowMarket+8:]),
-		Account:  binary.BigEndian.Uint64(row[rowAccount:]),
 		Amount:   binary.BigEndian.Uint64(row[rowAmount:]),
 	}
 	spare := row[rowOrder+16 : rowPrice]
@@ -104,15 +111,9 @@ func DecodeRow(row []byte) (session, sequence uint64, t command.Transition, err 
 	} else {
 		t.Order, t.ClientID = binary.BigEndian.Uint64(row[rowOrder:]), binary.BigEndian.Uint64(row[rowOrder+8:])
 	}
-	price, size := binary.BigEndian.Uint64(row[rowPrice:]), binary.BigEndian.Uint64(row[rowSize:])
-	switch t.Kind {
-	case command.CreateMarket:
-		t.Tick, t.Lot = price, size
-	case command.Deposit:
-		t.Inbox, t.Size = price, size
-	default:
-		t.Price, t.Size = price, size
-	}
+	account, price, size := rowNumbers(&t)
+	*account = binary.BigEndian.Uint64(row[rowAccount:])
+	*price, *size = binary.BigEndian.Uint64(row[rowPrice:]), binary.BigEndian.Uint64(row[rowSize:])
 	for _, b := range append([]byte{row[7]}, spare...) {
 		if b != 0 {
 			return 0, 0, command.Transition{}, fmt.Errorf("%w: padding is not zero", ErrRow)

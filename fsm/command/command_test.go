@@ -303,7 +303,7 @@ func TestNames(t *testing.T) {
 	for ty := command.TypeEntry; ty <= command.TypeAdopt; ty++ {
 		seen[ty.String()] = true
 	}
-	if len(seen) != 13+16 {
+	if len(seen) != 17+16 {
 		t.Errorf("%d different names: %v", len(seen), seen)
 	}
 	for got, want := range map[string]string{

@@ -43,7 +43,7 @@
 //	Amend          Account, Order or ClientID, Price (0 = unchanged), Order, Price (0 = unchanged), Size,
 //	               Size (the new remaining size), STP                 STP (0 when priority is kept)
 //	Deposit        not by clients: Credit                             Account Asset Amount Inbox Address
-//	Withdraw       Account Asset Amount Address                       the same
+//	Withdraw       Account Asset Amount Address (Status FromFees)     the same, without Status
 //	RegisterAsset  Asset Decimals Address                             the same
 //	CreateMarket   Market Asset Quote Tick Lot MakerFee TakerFee      the same
 //	               Status
@@ -52,6 +52,11 @@
 //	ImportBalance  Account Asset Amount                               the same
 //	ImportOrder    Side Market Account ClientID Price Size            the same
 //	EndImport      none                                               the same
+//	Transfer       NewTransfer (Status FromFees or ToFees)            Account Asset Amount, the recipient in Tick
+//	OpenAccount    Account Address                                    the same
+//	Return         not by clients: NewReturn                          Asset Amount Inbox Address, the token in Tick,
+//	                                                                  Lot and Quote
+//	InboxExit      not by clients: Account Asset Inbox Address        the same, and the Amount that it withdrew
 //
 // # Why not Protobuf
 //

@@ -23,10 +23,14 @@ const (
 	ImportBalance
 	ImportOrder
 	EndImport
+	Transfer // this kind and the later ones need program version 2
+	OpenAccount
+	Return
+	InboxExit
 )
 
 // MaxKind is the highest kind. Kind 0 does not exist.
-const MaxKind = EndImport
+const MaxKind = InboxExit
 
 // Side of the book.
 type Side uint8
@@ -112,9 +116,9 @@ type Transition struct {
 	Size   uint64 // base units
 	Amount uint64 // units of Asset
 
-	Tick, Lot uint64 // smallest step of Price and of Size
+	Tick, Lot uint64 // smallest step of Price and of Size; see also Recipient and Token
 
-	Inbox   uint64  // Deposit: index in the L1 queue, from 0
+	Inbox   uint64  // index in the L1 queue, from 0 (Kind.FromInbox)
 	Address Address // of the account, of the token (RegisterAsset), or of the destination (Withdraw)
 }
 
@@ -167,6 +171,14 @@ func (k Kind) String() string {
 		return "import_order"
 	case EndImport:
 		return "end_import"
+	case Transfer:
+		return "transfer"
+	case OpenAccount:
+		return "open_account"
+	case Return:
+		return "return"
+	case InboxExit:
+		return "inbox_exit"
 	}
 	return "kind_" + strconv.Itoa(int(k))
 }

@@ -1,26 +1,9 @@
 package state
 
-// Administration, deposits, withdrawals and the genesis import: transitions
-// that change an asset's supply, or that create assets, markets and accounts.
+// Administration, withdrawals, transfers and the genesis import: transitions
+// that move funds without a trade, or that create assets, markets and accounts.
 
-import (
-	"crypto/sha256"
-	"encoding/binary"
-
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-)
-
-// InboxHash extends the rolling hash over the L1 queue by one deposit (fsm/FORMATS.md
-// has the layout). The first deposit extends 32 zero bytes.
-func InboxHash(previous [32]byte, index uint64, token, address command.Address, amount uint64) [32]byte {
-	var b [32 + 8 + 20 + 20 + 8]byte
-	copy(b[:], previous[:])
-	binary.BigEndian.PutUint64(b[32:], index)
-	copy(b[40:], token[:])
-	copy(b[60:], address[:])
-	binary.BigEndian.PutUint64(b[80:], amount)
-	return sha256.Sum256(b[:])
-}
+import "github.com/holdfast-rollup/holdfast/fsm/command"
 
 func (e *engine) registerAsset() Code {
 	t := e.t
@@ -90,43 +73,6 @@ func (e *engine) updateMarket() Code {
 	return Accepted
 }
 
-// deposit consumes the next entry of the L1 queue. It accepts a zero amount,
-// because a refusal would stop the queue.
-func (e *engine) deposit() Code {
-	t := e.t
-	asset, ok := e.s.Asset(t.Asset)
-	if !ok {
-		return UnknownAsset
-	}
-	if t.Account == FeeAccount {
-		return UnknownAccount
-	}
-	inbox := e.s.Inbox()
-	if t.Inbox != inbox.Next {
-		return InboxGap
-	}
-	account, known := e.s.Account(t.Account)
-	if known && account.Address != t.Address {
-		return AddressMismatch
-	}
-	supply, ok := add(asset.Supply, t.Amount)
-	next, fits := add(inbox.Next, 1)
-	if !ok || !fits {
-		return Overflow
-	}
-	if !known {
-		e.s.PutAccount(t.Account, Account{Address: t.Address})
-	}
-	e.credit(t.Account, t.Asset, t.Amount)
-	asset.Supply = supply
-	e.s.PutAsset(t.Asset, asset)
-	e.s.PutInbox(Inbox{Next: next, Hash: InboxHash(inbox.Hash, t.Inbox, asset.Token, t.Address, t.Amount)})
-	e.record(command.Transition{
-		Kind: command.Deposit, Account: t.Account, Asset: t.Asset, Amount: t.Amount, Inbox: t.Inbox, Address: t.Address,
-	})
-	return Accepted
-}
-
 // withdraw records a withdrawal. The fee account may withdraw too, because fees
 // are paid out in this way.
 func (e *engine) withdraw() Code {
@@ -135,10 +81,8 @@ func (e *engine) withdraw() Code {
 	if !ok {
 		return UnknownAsset
 	}
-	if t.Account != FeeAccount {
-		if _, ok := e.s.Account(t.Account); !ok {
-			return UnknownAccount
-		}
+	if !e.holdsFunds(t.Account) {
+		return UnknownAccount
 	}
 	if t.Amount == 0 {
 		return InvalidAmount
@@ -149,24 +93,76 @@ func (e *engine) withdraw() Code {
 	if e.s.Balance(t.Account, t.Asset).Available < t.Amount {
 		return InsufficientBalance
 	}
-	if asset.Supply < t.Amount {
-		e.corrupt("balances exceed the supply")
+	if !e.release(asset, t.Amount) {
 		return StoreFailed
 	}
-	e.debit(t.Account, t.Asset, t.Amount, 0)
-	asset.Supply -= t.Amount
-	e.s.PutAsset(t.Asset, asset)
-	index := e.c.Withdrawals
-	e.s.PutWithdrawal(Withdrawal{Index: index, Asset: t.Asset, Address: t.Address, Amount: t.Amount})
-	e.c.Withdrawals++
-	e.r.Order = index
 	e.record(command.Transition{
 		Kind: command.Withdraw, Account: t.Account, Asset: t.Asset, Amount: t.Amount, Address: t.Address,
 	})
 	return Accepted
 }
 
-func (e *engine) importAccount() Code {
+// holdsFunds reports whether an account can have balances: it exists, or is the fee account.
+func (e *engine) holdsFunds(account uint64) bool {
+	if account == FeeAccount {
+		return true
+	}
+	_, ok := e.s.Account(account)
+	return ok
+}
+
+// release takes an available amount out of the transition's account and the supply of its asset, and pays it out. It
+// returns false if the store has failed.
+func (e *engine) release(asset Asset, amount uint64) bool {
+	if asset.Supply < amount {
+		e.corrupt("balances exceed the supply")
+		return false
+	}
+	e.debit(e.t.Account, e.t.Asset, amount, 0)
+	asset.Supply -= amount
+	e.s.PutAsset(e.t.Asset, asset)
+	e.payOut(amount)
+	return true
+}
+
+// payOut records a withdrawal of the transition's asset to its address.
+func (e *engine) payOut(amount uint64) {
+	e.r.Order = e.c.Withdrawals
+	e.s.PutWithdrawal(Withdrawal{Index: e.c.Withdrawals, Asset: e.t.Asset, Address: e.t.Address, Amount: amount})
+	e.c.Withdrawals++
+}
+
+func (e *engine) transfer() Code {
+	t, to := e.t, e.t.Recipient()
+	if _, ok := e.s.Asset(t.Asset); !ok {
+		return UnknownAsset
+	}
+	switch {
+	case !e.holdsFunds(t.Account) || !e.holdsFunds(to):
+		return UnknownAccount
+	case t.Amount == 0:
+		return InvalidAmount
+	case t.Account == to:
+		return NoChange
+	case e.s.Balance(t.Account, t.Asset).Available < t.Amount:
+		return InsufficientBalance
+	}
+	e.debit(t.Account, t.Asset, t.Amount, 0)
+	e.credit(to, t.Asset, t.Amount)
+	e.record(command.NewTransfer(t.Account, to, t.Asset, t.Amount))
+	return Accepted
+}
+
+// openAccount refuses the zero address, because nobody could force an exit from such an account.
+func (e *engine) openAccount() Code {
+	if e.t.Address == (command.Address{}) {
+		return InvalidAddress
+	}
+	return e.createAccount()
+}
+
+// createAccount executes an ImportAccount or an OpenAccount.
+func (e *engine) createAccount() Code {
 	t := e.t
 	if t.Account == FeeAccount {
 		return InvalidID
@@ -175,7 +171,7 @@ func (e *engine) importAccount() Code {
 		return AccountExists
 	}
 	e.s.PutAccount(t.Account, Account{Address: t.Address})
-	e.record(command.Transition{Kind: command.ImportAccount, Account: t.Account, Address: t.Address})
+	e.record(command.Transition{Kind: t.Kind, Account: t.Account, Address: t.Address})
 	return Accepted
 }
 

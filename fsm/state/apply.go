@@ -79,7 +79,7 @@ type engine struct {
 	r      *Receipt
 	out    []command.Transition
 	c      Counters
-	replay bool // t is from a payload, where a cancel or amend does not name the account
+	replay bool // t is from a payload, where a cancel or amend does not name the account, and client ids may repeat
 }
 
 func (e *engine) apply() []command.Transition {
@@ -116,10 +116,11 @@ func (e *engine) corrupt(what string) {
 func endsImport(k command.Kind) bool {
 	switch k {
 	case command.RegisterAsset, command.CreateMarket, command.UpdateMarket,
-		command.ImportAccount, command.ImportBalance, command.ImportOrder:
+		command.ImportAccount, command.ImportBalance, command.ImportOrder,
+		command.OpenAccount, command.Return, command.InboxExit:
 		return false
 	case command.Place, command.Cancel, command.CancelAll, command.Amend,
-		command.Deposit, command.Withdraw, command.EndImport:
+		command.Deposit, command.Withdraw, command.EndImport, command.Transfer:
 		return true
 	}
 	return true
@@ -153,6 +154,14 @@ func (e *engine) dispatch() Code {
 			return ImportClosed
 		}
 		return e.importGenesis()
+	case command.Transfer:
+		return e.transfer()
+	case command.OpenAccount:
+		return e.openAccount()
+	case command.Return:
+		return e.returnDeposit()
+	case command.InboxExit:
+		return e.exit()
 	}
 	return Malformed
 }
@@ -160,7 +169,7 @@ func (e *engine) dispatch() Code {
 func (e *engine) importGenesis() Code {
 	switch e.t.Kind {
 	case command.ImportAccount:
-		return e.importAccount()
+		return e.createAccount()
 	case command.ImportBalance:
 		return e.importBalance()
 	case command.ImportOrder:

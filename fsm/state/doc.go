@@ -78,15 +78,24 @@
 //     enters it as a taker under a new id, post-only if it was. If that is rejected, the order stays as it was.
 //   - Deposit: contiguous indices of the L1 queue; creates the account at its first credit. Withdraw: from the available
 //     balance; leaves a withdrawal record.
-//   - Import*: until EndImport, or until the first transition that is neither administration nor import. An imported order
-//     must not cross the book.
+//   - Import*: until EndImport, or until the first order, cancel, amend, deposit, withdrawal or transfer. An imported
+//     order must not cross the book.
 //   - A halted market refuses everything (a cancel-all over all markets skips it). A cancel-only market accepts cancels,
 //     and amends that reduce in place.
 //
+// Version 2 adds four kinds, and changes no result of the others:
+//
+//   - Transfer: a positive amount, from one account's available balance to that of another. Either may be account 0.
+//   - OpenAccount: an account with an unused id other than 0, for an address other than zero.
+//   - Return: consumes a deposit that cannot be credited, because its asset is not registered, has another token, or has
+//     too large a supply. It leaves a withdrawal of the amount, unless that is 0, and changes no supply.
+//   - InboxExit: consumes an exit request. If the account exists and has the sender's address, its balance of the asset
+//     must have nothing locked, and all of it is withdrawn to the sender. Otherwise the request has no other effect.
+//
 // # L1 queue
 //
-// A rolling hash over the deposits identifies the consumed part of the queue. The L1 contract computes the same hash
-// ([InboxHash], fsm/FORMATS.md).
+// A rolling hash over the deposits and exit requests identifies the consumed part of the queue. The L1 contract computes
+// the same hash ([InboxHash], [ExitHash], fsm/FORMATS.md).
 //
 // # Indexes and hints
 //
@@ -99,7 +108,10 @@
 //
 // with shortest varints, and nothing after them. A wrong hint makes Replay fail. CollectHints finds the hints by a scan
 // over the orders of the batch's pre-version. The witness is recorded by replaying the payload on a fork with a HintIndex,
-// as the guest does. Replicas keep client ids unique among an account's live orders. A proof says nothing about that.
+// as the guest does.
+//
+// Apply keeps client ids unique among an account's live orders. The guest cannot see them, so Replay accepts a repeated
+// one too. A client id then names the live order with the lowest id.
 //
 // # Two stores
 //
@@ -138,7 +150,9 @@
 //     the payload's encoding has no bit left for another.
 //  2. Add its row to kindSince (rules.go), with the new version. Earlier versions then reject it as Malformed.
 //  3. Add its case to dispatch and endsImport (apply.go), and to addsRecord in package fsm if it leaves a record.
-//  4. Draw it in internal/flow, with valid and invalid values, and list it under "Transitions" above.
+//  4. Draw it in internal/flow, with valid and invalid values, and list it under "Transitions" above and in
+//     fsm/FORMATS.md.
+//  5. Teach it to rpc/wire, to jepsen/models and to the trading cores (cmd/holdfast/internal/engine, rpc/examples).
 //
 // To change what an existing kind does, branch on e.rules and keep the old branch: old batches are replayed for ever.
 //

@@ -95,8 +95,7 @@ func (x *HintIndex) Locate(order uint64) (Location, bool) {
 	return x.hints[i].Location, true
 }
 
-// ByClient finds nothing. Replicas keep client ids unique, and a proof says
-// nothing about that.
+// ByClient finds nothing, because a replay does not ask for client ids.
 func (x *HintIndex) ByClient(uint64, uint64) (uint64, bool) { return 0, false }
 
 // Orders finds nothing.

@@ -41,7 +41,8 @@ type MapIndex struct {
 	slots    []indexSlot
 	free     []uint32
 	byOrder  map[uint64]uint32
-	byClient map[clientKey]uint64
+	byClient map[clientKey]uint64   // the lowest order
+	repeated map[clientKey][]uint64 // the others, ascending; only a replayed payload can have them
 	accounts map[uint64]indexList
 }
 
@@ -66,6 +67,7 @@ func NewMapIndex() *MapIndex {
 	return &MapIndex{
 		byOrder:  map[uint64]uint32{},
 		byClient: map[clientKey]uint64{},
+		repeated: map[clientKey][]uint64{},
 		accounts: map[uint64]indexList{},
 	}
 }
@@ -106,7 +108,7 @@ func (x *MapIndex) Locate(order uint64) (Location, bool) {
 	return Location{Market: s.market, Side: s.side, Price: s.price}, true
 }
 
-// ByClient finds an account's live order by its client id.
+// ByClient finds the lowest of an account's live orders with a client id.
 func (x *MapIndex) ByClient(account, clientID uint64) (uint64, bool) {
 	id, ok := x.byClient[clientKey{account, clientID}]
 	return id, ok
@@ -147,8 +149,27 @@ func (x *MapIndex) Insert(k OrderKey, account, clientID uint64) {
 	l.tail = i
 	x.accounts[account] = l
 	x.byOrder[k.ID] = i
-	if clientID != 0 {
-		x.byClient[clientKey{account, clientID}] = k.ID
+	if key := (clientKey{account, clientID}); x.byClient[key] != 0 {
+		x.repeated[key] = append(x.repeated[key], k.ID)
+	} else if clientID != 0 {
+		x.byClient[key] = k.ID
+	}
+}
+
+// forgetClient removes an order's client id, which the next order with the same one then answers to.
+func (x *MapIndex) forgetClient(order uint64, key clientKey) {
+	others := x.repeated[key]
+	if len(others) == 0 {
+		delete(x.byClient, key)
+		return
+	}
+	if at, found := slices.BinarySearch(others, order); found {
+		others = slices.Delete(others, at, at+1)
+	} else {
+		x.byClient[key], others = others[0], others[1:]
+	}
+	if x.repeated[key] = others; len(others) == 0 {
+		delete(x.repeated, key)
 	}
 }
 
@@ -159,8 +180,8 @@ func (x *MapIndex) Remove(order, account, clientID uint64) {
 		return
 	}
 	delete(x.byOrder, order)
-	if clientID != 0 && x.byClient[clientKey{account, clientID}] == order {
-		delete(x.byClient, clientKey{account, clientID})
+	if clientID != 0 {
+		x.forgetClient(order, clientKey{account, clientID})
 	}
 	s, l := x.slots[i], x.accounts[account]
 	if s.prev == noSlot {

@@ -35,11 +35,14 @@ type Native struct {
 	ordersSum uint64 // Checksums.Orders
 	byID      table
 	byClient  table
-	touched   []touchedOrder
-	gone      []placed
-	back      []placed // working memory of Rewind
-	seats     []seat   // working memory of restore
-	ids       []uint64 // the result of AccountOrders
+	// repeated counts the orders that are not in byClient, because another one had their client id. Only a replayed
+	// payload can have such orders.
+	repeated map[clientKey]int
+	touched  []touchedOrder
+	gone     []placed
+	back     []placed // working memory of Rewind
+	seats    []seat   // working memory of restore
+	ids      []uint64 // the result of AccountOrders
 }
 
 var _ Store = (*Native)(nil)
@@ -56,6 +59,7 @@ func NewNative(seed uint64) *Native {
 		accounts: newAccounts(&key),
 		byID:     newTable(),
 		byClient: newTable(),
+		repeated: map[clientKey]int{},
 	}
 }
 
@@ -240,9 +244,16 @@ func (n *Native) Order(id uint64) (OrderKey, Order, bool) {
 	return n.resting(i)
 }
 
-// ClientOrder finds the id of an account's live order by its client id.
+// ClientOrder finds the lowest id of an account's live orders with a client id.
 func (n *Native) ClientOrder(account, clientID uint64) (uint64, bool) {
-	if i := n.client(account, clientID); i != 0 {
+	i := n.client(account, clientID)
+	if len(n.repeated) > 0 && n.err == nil && n.repeated[clientKey{account, clientID}] > 0 {
+		i = n.accounts.slab.at(n.accounts.find(account)).list.first
+		for n.orders.at(i).clientID != clientID {
+			i = n.orders.at(i).links[inAccount].next
+		}
+	}
+	if i != 0 {
 		return n.orders.at(i).id, true
 	}
 	return 0, false

@@ -207,7 +207,6 @@ func TestNativeRefusesWhatCannotBe(t *testing.T) {
 		"order rests elsewhere": {order(state.OrderKey{Market: 1, Side: command.Ask, Price: 4, ID: 1}, o)},
 		"order in no market":    {order(elsewhere, o)},
 		"order of no account":   {order(k, stranger)},
-		"one client id twice":   {order(k, state.Order{Account: 1, Remaining: 1, ClientID: 3}), order(odd, state.Order{Account: 1, Remaining: 1, ClientID: 3})},
 		"market with orders":    {gone(state.AppendMarketKey(nil, 1))},
 		"account with orders":   {gone(state.AppendAccountKey(nil, 1))},
 		"order off the tick":    {order(state.OrderKey{Market: 2, Price: 7, ID: 8}, o)},

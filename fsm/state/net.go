@@ -192,7 +192,7 @@ type seat struct {
 // reseat lets an order rest again. The search for its place is shorter the nearer
 // it is after the previous one. The caller must call enlistAll afterwards.
 func (n *Native) reseat(k OrderKey, o Order) {
-	if n.order(k.ID) != 0 || n.client(o.Account, o.ClientID) != 0 {
+	if n.order(k.ID) != 0 {
 		n.corrupt("order %d rests twice", k.ID)
 		return
 	}

@@ -25,9 +25,10 @@ func (e *engine) terms() (Market, Code) {
 	return m, Accepted
 }
 
-// duplicate reports whether a live order of the account has this client id.
+// duplicate reports whether a live order of the account has this client id. Only intake refuses that: the zkVM program
+// cannot see client ids, and a replay must accept every payload that the program accepts.
 func (e *engine) duplicate(account, clientID uint64) bool {
-	if clientID == 0 {
+	if clientID == 0 || e.replay {
 		return false
 	}
 	_, ok := e.s.ClientOrder(account, clientID)

@@ -31,25 +31,29 @@ const (
 	Unfillable          Code = 16 // a fill-or-kill order cannot fill completely
 	NoLiquidity         Code = 17 // an order that cannot rest found nothing to trade with
 	SelfTrade           Code = 18 // self-trade prevention left nothing of the order
-	NoChange            Code = 19 // the amend would change nothing
+	NoChange            Code = 19 // the amend would change nothing, or the transfer is from an account to itself
 	NothingToCancel     Code = 20 // cancel-all found no order that it may cancel
 	InvalidID           Code = 21 // the reserved id 0
 	AssetExists         Code = 22 // registered before
 	MarketExists        Code = 23 // created before
-	AccountExists       Code = 24 // imported before
+	AccountExists       Code = 24 // created before
 	InvalidDecimals     Code = 25 // more than MaxDecimals
 	InvalidMarket       Code = 26 // base and quote are equal, tick or lot is zero, or tick x lot has no whole quote amount
-	InvalidAddress      Code = 27 // a withdrawal to the zero address
+	InvalidAddress      Code = 27 // a withdrawal to the zero address, or an account for it
 	AddressMismatch     Code = 28 // the account has another L1 address
 	InboxGap            Code = 29 // not the next index of the L1 queue
 	ImportClosed        Code = 30 // the genesis import has ended
-	NotSubmittable      Code = 31 // a client submitted a deposit, but only the L1 queue brings them; set by package fsm
+	NotSubmittable      Code = 31 // a client submitted a kind that only the L1 queue brings; set by package fsm
 	StateFull           Code = 32 // the state has its most records, and the transition would add one; set by package fsm
 	LeaseRequired       Code = 33 // only the session of the lease's holder may trade; set by package fsm
 	ClaimDiffers        Code = 34 // the trading core claimed another result, and the transition was undone; set by package fsm
 
 	// RollbackUnacknowledged says that a rollback has stopped the session; set by package session.
 	RollbackUnacknowledged Code = 35
+
+	WithdrawalLimit Code = 36 // the withdrawal would exceed the asset's daily limit; set by package fsm
+	Creditable      Code = 37 // a deposit that can be credited is not returned
+	FundsLocked     Code = 38 // an exit must wait until the orders that lock the account's balance are cancelled
 
 	// StoreFailed marks a receipt without meaning, because the store failed
 	// (Store.Err). It is never replicated.
@@ -63,7 +67,7 @@ var codeNames = [...]string{
 	"self_trade", "no_change", "nothing_to_cancel", "invalid_id", "asset_exists", "market_exists",
 	"account_exists", "invalid_decimals", "invalid_market", "invalid_address", "address_mismatch",
 	"inbox_gap", "import_closed", "not_submittable", "state_full", "lease_required", "claim_differs",
-	"rollback_unacknowledged",
+	"rollback_unacknowledged", "withdrawal_limit", "creditable", "funds_locked",
 }
 
 func (c Code) String() string {
@@ -123,7 +127,7 @@ type Reduction struct {
 type Receipt struct {
 	Code Code
 	// Order is the id of the order that was placed, cancelled or amended (the new
-	// id if an amend lost the priority). For Withdraw it is the withdrawal's index.
+	// id if an amend lost the priority). After a withdrawal of any kind it is that one's index.
 	Order uint64
 	// Sequence is the number of the accepted transition. A cancel-all uses one for
 	// each order, and this is the last one.

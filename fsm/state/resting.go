@@ -68,7 +68,7 @@ func (n *Native) order(id uint64) uint32 {
 	}
 }
 
-// client returns the slot of an account's order by its client id, or 0.
+// client returns the slot that byClient has for an account's client id, or 0.
 func (n *Native) client(account, clientID uint64) uint32 {
 	if n.err != nil || clientID == 0 {
 		return 0
@@ -150,9 +150,21 @@ func (n *Native) occupy(k OrderKey, o Order) uint32 {
 	n.sumOrder(n.orders.at(i), o.Remaining)
 	n.byID.insert(n.hash.tag(k.ID, 0), i)
 	if o.ClientID != 0 {
-		n.byClient.insert(n.hash.tag(o.Account, o.ClientID), i)
+		if tag := n.hash.tag(o.Account, o.ClientID); n.byClient.insert(tag, i) && n.client(o.Account, o.ClientID) != i {
+			n.byClient.remove(tag, i) // no split can divide the entries of one key, so the table takes only one
+			n.repeated[clientKey{o.Account, o.ClientID}]++
+		}
 	}
 	return i
+}
+
+// forgetClient removes the client id of the order in slot i.
+func (n *Native) forgetClient(i uint32, key clientKey) {
+	if len(n.repeated) == 0 || n.client(key.account, key.clientID) == i {
+		n.byClient.remove(n.hash.tag(key.account, key.clientID), i)
+	} else if n.repeated[key]--; n.repeated[key] == 0 {
+		delete(n.repeated, key)
+	}
 }
 
 // touch records that the batch changes an order.
@@ -212,7 +224,7 @@ func (n *Native) RemoveOrder(k OrderKey, _ Order) {
 func (n *Native) vacate(i uint32, o *resting) {
 	n.byID.remove(n.hash.tag(o.id, 0), i)
 	if o.clientID != 0 {
-		n.byClient.remove(n.hash.tag(o.account, o.clientID), i)
+		n.forgetClient(i, clientKey{o.account, o.clientID})
 	}
 	n.delist(inQueue, o)
 	n.delist(inAccount, o)

@@ -6,8 +6,11 @@ import "github.com/holdfast-rollup/holdfast/fsm/command"
 // newest has the newest rules. A genesis may name version 0, which has the rules of version 1.
 type Rules uint32
 
-// Version1 is the rules of the first program.
-const Version1 Rules = 1
+// The rules of the programs.
+const (
+	Version1 Rules = 1
+	Version2 Rules = 2 // adds transfers, opened accounts, returned deposits and forced exits, and changes no result
+)
 
 // kindSince is the first program version that allows each kind of transition. No version allows a kind without a row.
 var kindSince = [command.MaxKind + 1]Rules{
@@ -24,6 +27,10 @@ var kindSince = [command.MaxKind + 1]Rules{
 	command.ImportBalance: Version1,
 	command.ImportOrder:   Version1,
 	command.EndImport:     Version1,
+	command.Transfer:      Version2,
+	command.OpenAccount:   Version2,
+	command.Return:        Version2,
+	command.InboxExit:     Version2,
 }
 
 // Allows reports whether a kind of transition exists in this version. Any other kind is rejected as Malformed, which is

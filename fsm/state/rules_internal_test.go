@@ -20,13 +20,14 @@ func TestEveryKindHasItsVersion(t *testing.T) {
 				t.Errorf("%v: version %d allows it: %v", k, v, got)
 			}
 		}
+		if got, want := Version2.Allows(k), n >= 1 && n <= 17; got != want {
+			t.Errorf("%v: version 2 allows it: %v", k, got)
+		}
 	}
 }
 
 func TestKindIsMalformedBeforeItsVersion(t *testing.T) {
-	kindSince[command.RegisterAsset] = 2
-	defer func() { kindSince[command.RegisterAsset] = Version1 }()
-	payload := []command.Transition{{Kind: command.RegisterAsset, Asset: 1}}
+	payload := []command.Transition{{Kind: command.OpenAccount, Account: 1, Address: command.Address{1}}}
 	for v, want := range []Code{Malformed, Malformed, Accepted, Accepted} {
 		var r Receipt
 		out := Rules(v).Apply(NewNative(1), &payload[0], &r, nil)

@@ -34,7 +34,7 @@ type Store interface {
 	After(k OrderKey) (OrderKey, Order, bool)
 	// Order finds a resting order by its id.
 	Order(id uint64) (OrderKey, Order, bool)
-	// ClientOrder finds the id of an account's live order by its client id.
+	// ClientOrder finds the lowest id of an account's live orders with a client id.
 	ClientOrder(account, clientID uint64) (id uint64, ok bool)
 	// AccountOrders lists the ids of an account's live orders, ascending. The
 	// slice is valid until the next call.
@@ -265,7 +265,7 @@ func (s *TreeStore) Order(id uint64) (OrderKey, Order, bool) {
 	return k, o, ok
 }
 
-// ClientOrder finds the id of an account's live order by its client id.
+// ClientOrder finds the lowest id of an account's live orders with a client id.
 func (s *TreeStore) ClientOrder(account, clientID uint64) (uint64, bool) {
 	if s.err != nil {
 		return 0, false

@@ -62,24 +62,27 @@ func newTable() table { return table{dir: []*segment{{}}} }
 // modulo segmentLen, up to an empty one.
 func (t *table) of(tag uint32) *segment { return t.dir[tag>>(32-t.depth)] }
 
-// insert adds an entry that the table does not have yet.
-func (t *table) insert(tag, index uint32) {
+// insert adds an entry that the table does not have yet, and reports whether another entry has the same tag. A lookup
+// finds that one first.
+func (t *table) insert(tag, index uint32) (shared bool) {
 	s := t.of(tag)
 	for s.used >= segmentMax {
 		t.split(s, tag)
 		s = t.of(tag)
 	}
-	s.put(uint64(tag)<<32 | uint64(index))
 	t.count++
+	return s.put(uint64(tag)<<32 | uint64(index))
 }
 
-func (s *segment) put(entry uint64) {
+func (s *segment) put(entry uint64) (shared bool) {
 	for i := uint32(entry >> 32); ; i++ {
-		if e := &s.entries[i%segmentLen]; *e == 0 {
+		e := &s.entries[i%segmentLen]
+		if *e == 0 {
 			*e = entry
 			s.used++
-			return
+			return shared
 		}
+		shared = shared || *e>>32 == entry>>32
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -24,7 +23,7 @@ type coreRound struct {
 
 	loaded     bool
 	sequence   uint64        // newest accepted sequence that the core has from the stream
-	nextInbox  uint64        // index of the next deposit
+	nextInbox  uint64        // index of the next entry of the L1 queue
 	creditable []*pb.Deposit // the newest list
 	sealed     *pb.Sealed    // the newest seal
 	sealedAt   uint64        // its accepted sequence
@@ -117,7 +116,7 @@ func (r *coreRound) apply(ctx context.Context, accepted []*pb.AcceptedTransition
 		if err != nil {
 			return fmt.Errorf("apply transition %d: %w", a.GetSequence(), err)
 		}
-		if r.sequence = a.GetSequence(); t.Kind == command.Deposit {
+		if r.sequence = a.GetSequence(); t.Kind.FromInbox() {
 			r.nextInbox = t.Inbox + 1
 		}
 		if err = r.beginTrading(ctx); err != nil {

@@ -68,8 +68,8 @@ func (t *Tenure) Submit(ts []command.Transition, done func(Result)) error {
 	}
 	for i := range ts {
 		err := t.validate(&ts[i])
-		if ts[i].Kind == command.Deposit {
-			err = errors.New("deposits come from L1")
+		if ts[i].Kind.FromInbox() {
+			err = errors.New("deposits and exit requests come from L1")
 		}
 		if err != nil {
 			return fmt.Errorf("submit: transition %d: %w", i, err)

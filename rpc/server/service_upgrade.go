@@ -53,6 +53,9 @@ func (u *upgradeService) Activate(ctx context.Context, req *pb.ActivateRequest) 
 		MinVersion: cmp.Or(req.GetMinimumVersion(), fsm.Version), ProgramVersion: req.GetProgramVersion(),
 		AtBatch: cmp.Or(req.GetAtBatch(), s.Open.Number+1), TimeMs: u.cfg.Cluster.TimeMs(),
 	}
+	if req.GetAtBatch() == 0 && a.ProgramVersion > s.ProgramVersion && s.Open.Transitions == 0 {
+		a.AtBatch = s.Open.Number // an idle cluster would otherwise never reach the new version
+	}
 	if a.ProgramVersion == 0 { // the scheduled program version stays
 		a.ProgramVersion, a.AtBatch = last.ProgramVersion, max(a.AtBatch, last.AtBatch)
 	}

@@ -168,7 +168,7 @@ func (v *verifyService) archivedWithdrawals(
 	}
 	var ws []batch.Withdrawal
 	for i := range ts {
-		if t := &ts[i]; t.Kind == command.Withdraw {
+		if t := &ts[i]; t.Withdraws() {
 			ws = append(ws, batch.Withdrawal{Asset: t.Asset, Address: t.Address, Amount: t.Amount})
 		}
 	}

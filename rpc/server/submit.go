@@ -10,10 +10,13 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // serviceDesc is the generated description, except that Submit, SubmitOne and SubmitShared are decoded and encoded by hand
@@ -61,7 +64,7 @@ func (q *sequencerService) submitOne(ctx context.Context, raw *wire.Raw) (*wire.
 	if !q.cfg.Cluster.IsLeader() {
 		return q.forwardOne(ctx, raw)
 	}
-	if err := cmp.Or(q.checkOwner(ctx, req.Session), q.checkClaims(req)); err != nil {
+	if err := cmp.Or(q.checkOwner(ctx, req.Session), q.checkOnLeader(req)); err != nil {
 		return nil, err
 	}
 	return q.submitGroup(ctx, g)
@@ -118,6 +121,11 @@ func checkRequest(req wire.Request) error {
 				Problem: "comes from L1 alone, never from a client; accounts are funded by import",
 			}
 		}
+		if k := subs[i].Transition.Kind; k.FromInbox() && k != command.Deposit {
+			return &wire.FieldError{
+				Field: fmt.Sprintf("submissions[%d].transition", i), Problem: "comes from L1 alone, never from a client",
+			}
+		}
 		if i > 0 && subs[i].Sequence <= subs[i-1].Sequence {
 			return &wire.FieldError{
 				Field:   fmt.Sprintf("submissions[%d].sequence", i),
@@ -131,13 +139,16 @@ func checkRequest(req wire.Request) error {
 	return nil
 }
 
-// checkClaims refuses, on the leader, a request with claims that the log cannot take yet. For the session of the newest
-// lease it also names a claim that is missing or is one too many. The state machine would only reject the submission,
-// and in checked mode end the lease.
-func (q *sequencerService) checkClaims(req wire.Request) error {
+// checkOnLeader refuses a request with kinds or claims that the cluster cannot take yet. For the session of the newest
+// lease it also names a claim that is missing or is one too many. The state machine would only reject the submission
+// as malformed, and in checked mode end the lease.
+func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	status := q.cfg.Machine.Status()
 	lease := &status.Lease
 	for i := range req.Submissions {
+		if kind := req.Submissions[i].Transition.Kind; !state.Rules(status.ProgramVersion).Allows(kind) {
+			return notActive(&status, kind)
+		}
 		claimed := req.Submissions[i].Claim.Stated()
 		if req.Session == lease.Session && claimed != (lease.Mode == command.Checked) {
 			return &wire.FieldError{
@@ -152,6 +163,22 @@ func (q *sequencerService) checkClaims(req wire.Request) error {
 		}
 	}
 	return nil
+}
+
+// notActive is the refusal of a kind that the open batch's program version lacks.
+func notActive(s *fsm.Status, kind command.Kind) error {
+	needed := state.Rules(s.ProgramVersion)
+	for !needed.Allows(kind) && needed < zkvm.NewestVersion {
+		needed++
+	}
+	remedy := fmt.Sprintf("an operator activates it with `holdfast upgrade activate --program %d`", needed)
+	for _, a := range slices.Backward(s.Activations) {
+		if state.Rules(a.ProgramVersion) >= needed {
+			remedy = fmt.Sprintf("it is active from batch %d", a.AtBatch)
+		}
+	}
+	return fail(wire.ReasonRefused, "%s needs program version %d, and the open batch %d has version %d; %s",
+		kind, needed, s.Open.Number, s.ProgramVersion, remedy)
 }
 
 // newGroup returns the group of one session's request, or the error of checkRequest.

@@ -53,7 +53,7 @@ func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err er
 	for i, call := range s.calls[:allowed] {
 		req, err := wire.DecodeSubmitOne(call)
 		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil ||
-			s.checkOwner(ctx, req.Session) != nil || s.checkClaims(req) != nil {
+			s.checkOwner(ctx, req.Session) != nil || s.checkOnLeader(req) != nil {
 			continue
 		}
 		g.sessions[i], g.subs = req.Session, append(g.subs, req.Submissions[0])

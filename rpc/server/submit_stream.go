@@ -58,7 +58,7 @@ func (s *sessionStream) read(ctx context.Context, raw wire.Raw) (*group, error) 
 	if req.Session != s.session {
 		return nil, &wire.FieldError{Field: "session", Problem: "must be the same in all requests of a stream"}
 	}
-	if err = s.checkClaims(req); err != nil {
+	if err = s.checkOnLeader(req); err != nil {
 		return nil, err
 	}
 	if g.waitFor != pb.Head_HEAD_UNSPECIFIED && g.waitMs == 0 {

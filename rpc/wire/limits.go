@@ -62,6 +62,10 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"Withdraw.address":      one(addressBytes),
 		"RegisterAsset.token":   one(addressBytes),
 		"ImportAccount.address": one(addressBytes),
+		"OpenAccount.address":   one(addressBytes),
+		"ReturnDeposit.token":   one(addressBytes),
+		"ReturnDeposit.address": one(addressBytes),
+		"InboxExit.address":     one(addressBytes),
 
 		"ProveRequest.keys": {Count: MaxProofKeys},
 		"RecordKey.raw":     one(tree.MaxKey),

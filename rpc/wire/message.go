@@ -52,14 +52,6 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 		m.Kind = &pb.Transition_ImportOrder{ImportOrder: &pb.ImportOrder{
 			Market: t.Market, Account: t.Account, Side: SideProto(t.Side), Price: t.Price, Size: t.Size, ClientOrderId: t.ClientID,
 		}}
-	case command.Deposit:
-		m.Kind = &pb.Transition_Deposit{Deposit: &pb.Deposit{
-			Account: t.Account, Address: bytesOf(t.Address), Asset: t.Asset, Amount: t.Amount, Inbox: t.Inbox,
-		}}
-	case command.Withdraw:
-		m.Kind = &pb.Transition_Withdraw{Withdraw: &pb.Withdraw{
-			Account: t.Account, Asset: t.Asset, Amount: t.Amount, Address: bytesOf(t.Address),
-		}}
 	case command.ImportAccount:
 		m.Kind = &pb.Transition_ImportAccount{ImportAccount: &pb.ImportAccount{Account: t.Account, Address: bytesOf(t.Address)}}
 	case command.ImportBalance:
@@ -79,6 +71,40 @@ func TransitionProto(t *command.Transition) (*pb.Transition, error) {
 		m.Kind = &pb.Transition_UpdateMarket{UpdateMarket: &pb.UpdateMarket{
 			Market: t.Market, MakerFee: uint32(t.MakerFee), TakerFee: uint32(t.TakerFee),
 			Status: StatusProto(t.Status &^ command.KeepFees), KeepFees: t.Status&command.KeepFees != 0,
+		}}
+	default:
+		return fundsProto(t)
+	}
+	return m, nil
+}
+
+// fundsProto is TransitionProto for the kinds that open accounts and move funds.
+func fundsProto(t *command.Transition) (*pb.Transition, error) {
+	m := &pb.Transition{}
+	switch t.Kind {
+	case command.Deposit:
+		m.Kind = &pb.Transition_Deposit{Deposit: &pb.Deposit{
+			Account: t.Account, Address: bytesOf(t.Address), Asset: t.Asset, Amount: t.Amount, Inbox: t.Inbox,
+		}}
+	case command.Withdraw:
+		m.Kind = &pb.Transition_Withdraw{Withdraw: &pb.Withdraw{
+			Account: t.Account, Asset: t.Asset, Amount: t.Amount, Address: bytesOf(t.Address),
+			FromFees: t.Status&command.FromFees != 0,
+		}}
+	case command.Transfer:
+		m.Kind = &pb.Transition_Transfer{Transfer: &pb.Transfer{
+			FromAccount: t.Account, ToAccount: t.Recipient(), Asset: t.Asset, Amount: t.Amount,
+			FromFees: t.Status&command.FromFees != 0, ToFees: t.Status&command.ToFees != 0,
+		}}
+	case command.OpenAccount:
+		m.Kind = &pb.Transition_OpenAccount{OpenAccount: &pb.OpenAccount{Account: t.Account, Address: bytesOf(t.Address)}}
+	case command.Return:
+		m.Kind = &pb.Transition_ReturnDeposit{ReturnDeposit: &pb.ReturnDeposit{
+			Inbox: t.Inbox, Asset: t.Asset, Token: bytesOf(t.Token()), Address: bytesOf(t.Address), Amount: t.Amount,
+		}}
+	case command.InboxExit:
+		m.Kind = &pb.Transition_InboxExit{InboxExit: &pb.InboxExit{
+			Inbox: t.Inbox, Account: t.Account, Asset: t.Asset, Address: bytesOf(t.Address), Amount: t.Amount,
 		}}
 	default:
 		return nil, fmt.Errorf("encode transition: unknown kind %d", t.Kind)

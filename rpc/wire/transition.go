@@ -66,6 +66,22 @@ func (c *checker) address(field string, b []byte) (a command.Address) {
 	return command.Address(b)
 }
 
+// holder takes exactly one of an account's id and the field that names the fee account. It returns flag for the latter.
+func (c *checker) holder(
+	field string, id uint64, feesField string, fees bool, flag command.MarketStatus,
+) command.MarketStatus {
+	if !fees {
+		if id == 0 {
+			c.fail(field, "must not be 0; for the fee account set %s", feesField)
+		}
+		return 0
+	}
+	if id != 0 {
+		c.fail(field, "must be 0 if %s is set", feesField)
+	}
+	return flag
+}
+
 // orderID takes exactly one of the two ways to name an order.
 func (c *checker) orderID(order, client uint64) {
 	if (order == 0) == (client == 0) {
@@ -150,8 +166,26 @@ func transition(c *checker, m *pb.Transition) command.Transition {
 		return importOrder(c, k.ImportOrder)
 	case *pb.Transition_EndImport:
 		return command.Transition{Kind: command.EndImport}
+	case *pb.Transition_Transfer:
+		return transfer(c, k.Transfer)
+	case *pb.Transition_OpenAccount:
+		c.notZero("account", k.OpenAccount.GetAccount())
+		return command.Transition{
+			Kind: command.OpenAccount, Account: k.OpenAccount.GetAccount(),
+			Address: c.address("address", k.OpenAccount.GetAddress()),
+		}
+	case *pb.Transition_ReturnDeposit:
+		r := k.ReturnDeposit
+		token, address := c.address("token", r.GetToken()), c.address("address", r.GetAddress())
+		return command.NewReturn(r.GetInbox(), r.GetAsset(), token, address, r.GetAmount())
+	case *pb.Transition_InboxExit:
+		x := k.InboxExit
+		return command.Transition{
+			Kind: command.InboxExit, Inbox: x.GetInbox(), Account: x.GetAccount(), Asset: x.GetAsset(),
+			Address: c.address("address", x.GetAddress()), Amount: x.GetAmount(),
+		}
 	default:
-		c.fail("kind", "must be given; this server knows place to end_import")
+		c.fail("kind", "must be given; this server knows place to inbox_exit")
 		return command.Transition{}
 	}
 }
@@ -206,12 +240,24 @@ func deposit(c *checker, m *pb.Deposit) command.Transition {
 	}
 }
 
+func transfer(c *checker, m *pb.Transfer) command.Transition {
+	t := command.NewTransfer(m.GetFromAccount(), m.GetToAccount(), m.GetAsset(), m.GetAmount())
+	t.Status = c.holder("from_account", t.Account, "from_fees", m.GetFromFees(), command.FromFees) |
+		c.holder("to_account", t.Recipient(), "to_fees", m.GetToFees(), command.ToFees)
+	c.notZero("asset", uint64(t.Asset))
+	c.notZero("amount", t.Amount)
+	if t.Account == t.Recipient() {
+		c.fail("to_account", "must differ from from_account")
+	}
+	return t
+}
+
 func withdraw(c *checker, m *pb.Withdraw) command.Transition {
-	c.notZero("account", m.GetAccount())
+	flag := c.holder("account", m.GetAccount(), "from_fees", m.GetFromFees(), command.FromFees)
 	c.notZero("asset", uint64(m.GetAsset()))
 	c.notZero("amount", m.GetAmount())
 	return command.Transition{
-		Kind: command.Withdraw, Account: m.GetAccount(), Asset: m.GetAsset(), Amount: m.GetAmount(),
+		Kind: command.Withdraw, Account: m.GetAccount(), Asset: m.GetAsset(), Amount: m.GetAmount(), Status: flag,
 		Address: c.address("address", m.GetAddress()),
 	}
 }

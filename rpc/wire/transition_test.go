@@ -72,7 +72,9 @@ func drawTransition(t *rapid.T) command.Transition {
 		account()
 		asset()
 		amount()
-		x.Address = address
+		if x.Address = address; rapid.Bool().Draw(t, "fees") {
+			x.Account, x.Status = 0, command.FromFees
+		}
 	case command.RegisterAsset:
 		asset()
 		x.Address, x.Decimals = address, rapid.Uint8Range(0, wire.MaxDecimals).Draw(t, "decimals")
@@ -85,7 +87,7 @@ func drawTransition(t *rapid.T) command.Transition {
 	case command.UpdateMarket:
 		market()
 		fees()
-	case command.ImportAccount:
+	case command.ImportAccount, command.OpenAccount:
 		account()
 		x.Address = address
 	case command.ImportBalance:
@@ -99,8 +101,55 @@ func drawTransition(t *rapid.T) command.Transition {
 		side()
 		x.Price, x.ClientID = u64.Draw(t, "price"), rapid.Uint64().Draw(t, "client")
 	case command.EndImport:
+	default:
+		return drawFunds(t, x.Kind, address)
 	}
 	return x
+}
+
+// drawFunds draws a transfer, a return or an exit.
+func drawFunds(t *rapid.T, kind command.Kind, address command.Address) command.Transition {
+	account, number := rapid.Uint64Range(1, math.MaxUint64-1).Draw(t, "account"), rapid.Uint64().Draw(t, "number")
+	asset, amount := rapid.Uint32Min(1).Draw(t, "asset"), rapid.Uint64Min(1).Draw(t, "amount")
+	switch kind {
+	case command.Return:
+		token := command.Address(rapid.SliceOfN(rapid.Byte(), 20, 20).Draw(t, "token"))
+		return command.NewReturn(number, asset, token, address, amount)
+	case command.InboxExit:
+		return command.Transition{Kind: kind, Account: account, Asset: asset, Amount: amount, Inbox: number, Address: address}
+	default:
+	}
+	flag := rapid.SampledFrom([]command.MarketStatus{0, command.FromFees, command.ToFees}).Draw(t, "fees")
+	ends := map[command.MarketStatus][2]uint64{
+		0: {account, account + 1}, command.FromFees: {0, account}, command.ToFees: {account, 0},
+	}[flag]
+	x := command.NewTransfer(ends[0], ends[1], asset, amount)
+	x.Status = flag
+	return x
+}
+
+// Account 0 in a submission is the fee account only if the submission says so.
+func TestForgottenAccountIsNotTheFeeAccount(t *testing.T) {
+	flagged := func(x command.Transition, flags command.MarketStatus) command.Transition {
+		x.Status = flags
+		return x
+	}
+	withdraw := command.Transition{Kind: command.Withdraw, Asset: 1, Amount: 1, Address: command.Address{1}}
+	named := withdraw
+	named.Account = 7
+	for want, x := range map[string]command.Transition{
+		"account: must not be 0; for the fee account set from_fees":      withdraw,
+		"account: must be 0 if from_fees is set":                         flagged(named, command.FromFees),
+		"from_account: must not be 0; for the fee account set from_fees": flagged(command.NewTransfer(0, 7, 1, 1), command.ToFees),
+		"to_account: must not be 0; for the fee account set to_fees":     command.NewTransfer(7, 0, 1, 1),
+		"to_account: must be 0 if to_fees is set":                        flagged(command.NewTransfer(7, 8, 1, 1), command.ToFees),
+		"to_account: must differ from from_account":                      command.NewTransfer(7, 7, 1, 1),
+	} {
+		_, err := wire.AppendSubmission(nil, &command.Submission{Sequence: 1, Transition: x})
+		if err == nil || err.Error() != want {
+			t.Errorf("%+v: %v, want %s", x, err, want)
+		}
+	}
 }
 
 // A valid transition is unchanged after encoding and decoding.

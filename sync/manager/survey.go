@@ -195,7 +195,8 @@ func (s *survey) fetch(ctx context.Context, c *fetchedBatch) error {
 		c.committal.Header = &object.Header
 	}
 	c.header = *c.committal.Header
-	if at := time.UnixMilli(c.header.SealTimeMs); c.header.SealTimeMs > s.parts.Cluster.TimeMs() {
+	if fsm.AwaitsSealTime(&c.header, s.parts.Cluster.TimeMs(), s.parts.Machine.Status().MinVersion) {
+		at := time.UnixMilli(c.header.SealTimeMs)
 		return fmt.Errorf("it says that it was sealed at %s: %w", at.UTC().Format(time.RFC3339Nano), fsm.ErrSealedLater)
 	}
 	fetched, err := s.parts.DA.Reader.Fetch(ctx, c.header, withArchive(c.header, c.committal.Ref))

@@ -24,9 +24,11 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 	if genesis.PayloadKind == 0 {
 		genesis.PayloadKind = uint8(h.PayloadKind)
 	}
+	// The seal time counts in case this machine's clock is behind, but within a bound, because nothing proves it.
+	sealedMs := min(h.SealTimeMs, time.Now().AddDate(1, 0, 0).UnixMilli())
 	standing := fsm.Standing{
 		Lineage: lineage, Committed: h.Number, HeaderHash: newest.Hash, Witness: "recovery",
-		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, h.SealTimeMs)),
+		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)),
 	}
 	if p.config.Contract == nil {
 		standing.Proven, standing.Finalized = h.Number, h.Number // the cluster stays halted until a recovery from L1

@@ -33,7 +33,8 @@
 // and even a new comment line in a package that the guest links, or another patch release of Go, would give another
 // key.
 //
-//   - `go generate ./sync/zkvm` builds the newest version only while it is unreleased.
+//   - `go generate ./sync/zkvm` builds the newest version only while it is unreleased, with the Go version that
+//     build/main.go pins.
 //   - TestReleasedProgramsArePinned holds the hashes, the id and the key of each released version.
 //   - `go run ./sync/zkvm/build reproduce` builds each one again, from the commit and with the Go version in its
 //     manifest.
@@ -49,10 +50,10 @@
 //  1. Raise guest.ProgramVersion, and fsm.Version unless that is still unreleased, so that older builds stop at the
 //     activation.
 //  2. Change the rules for the new version only (fsm/state, "Adding a kind or changing a rule").
-//  3. Run `make prover`, because only SP1 derives the key, and `go generate ./sync/zkvm`. Until the release, repeat
-//     this after each change to the guest's packages.
-//  4. To release it, add "commit" to both manifests, with the full hash of a commit on the main branch that has these
-//     programs, and add a row to TestReleasedProgramsArePinned.
+//  3. Run `go generate ./sync/zkvm`. Until the release, repeat this after each change to the guest's packages.
+//  4. To release it, run `make prover` and generate again, because only SP1 derives the key. Add "commit" to both
+//     manifests, with the full hash of a commit on the main branch that has these programs. Add a row to
+//     TestReleasedProgramsArePinned, and raise [ProgramVersion], so that new clusters begin with it.
 //
 // # Executor
 //

@@ -78,7 +78,7 @@ type compiled func() (wazero.CompiledModule, error)
 // unpacked gives a guest's module.
 type unpacked func() ([]byte, error)
 
-// Open compiles the newest embedded guest; an older one is compiled when a batch first needs it. Close releases them.
+// Open compiles the guest of ProgramVersion; another one is compiled when a batch first needs it. Close releases them.
 func Open(ctx context.Context, config Config) (*Executor, error) {
 	if err := config.Validate(); err != nil {
 		return nil, fmt.Errorf("zkvm: configuration: %w", err)

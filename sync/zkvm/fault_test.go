@@ -285,7 +285,7 @@ func TestUnknownProgramVersionIsNoDivergence(t *testing.T) {
 	l, n := sample(t)
 	in := inputOf(t, l, n)
 	header := l.batches[n].Header
-	header.ProgramVersion = zkvm.ProgramVersion + 1
+	header.ProgramVersion = zkvm.NewestVersion + 1
 	in.Header = header.Append(nil)
 	_, err := executor(t, zkvm.Config{}).Execute(t.Context(), in.Append(nil))
 	if divergence := (*zkvm.DivergenceError)(nil); !errors.Is(err, zkvm.ErrProgramVersion) || errors.As(err, &divergence) {

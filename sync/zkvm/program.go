@@ -8,6 +8,7 @@ import (
 	"embed"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -21,8 +22,14 @@ import (
 
 //go:generate go run ./build
 
-// ProgramVersion is the version of the newest embedded guest, which new clusters begin with; headers name it.
-const ProgramVersion = guest.ProgramVersion
+// ProgramVersion is the newest released program version, which new clusters begin with by default; headers name it.
+const ProgramVersion = 1
+
+// NewestVersion is the version of the newest embedded guest, which may be unreleased.
+const NewestVersion = guest.ProgramVersion
+
+// ErrNoKey says that SP1 cannot prove a program version yet.
+var ErrNoKey = errors.New("it is not released, and has no SP1 key yet")
 
 // programs holds program/VERSION, with a packed program and a manifest for each Artifact.
 //
@@ -115,9 +122,12 @@ func ID(version uint32) (id [32]byte, err error) {
 }
 
 // SP1Key is the hash of the verifying key that SP1 derives from a version's executable, as 0x and 64 digits. It is the value
-// for zkvm.program and for the contract's adapter.
+// for zkvm.program and for the contract's adapter. ErrNoKey if the version is unreleased and has none yet.
 func SP1Key(version uint32) (string, error) {
 	m, err := SP1.ReadManifest(version)
+	if err == nil && m.Key == "" {
+		err = fmt.Errorf("program version %d: %w", version, ErrNoKey)
+	}
 	return m.Key, err
 }
 

@@ -32,7 +32,7 @@ func TestReleasedProgramsArePinned(t *testing.T) {
 			t.Errorf("version %d: the manifests name different sources: %+v and %+v", version, wasm, sp1)
 		}
 		want, pinned := released[version]
-		if !pinned && wasm.Commit == "" && version == zkvm.ProgramVersion {
+		if !pinned && wasm.Commit == "" && version == zkvm.NewestVersion {
 			continue // only the newest version can be unreleased
 		}
 		got := pins{

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
 // Heads may move without a real proof only on development chains.
@@ -24,6 +25,9 @@ func (c *Config) validateZKVM(v *validator) {
 	}
 	if z.Rehearsal && (z.Proofs == ProofsExecution || !development) {
 		v.fault("zkvm.rehearsal", "needs a proof system in zkvm.proofs, and one of the development chains 1337 and 31337")
+	}
+	if z.GenesisVersion > guest.ProgramVersion {
+		v.fault("zkvm.genesis_version", fmt.Sprintf("is %d; the newest is %d", z.GenesisVersion, guest.ProgramVersion))
 	}
 	v.positive("zkvm.lease", z.Lease)
 	seen := map[uint32]bool{}

@@ -1,7 +1,7 @@
 // Command build compiles cmd/guest for the executor (wasip1/wasm) and for the SP1 zkVM (RV64IM), and writes both programs
 // with their manifests into the directory of their program version in sync/zkvm/program. It never writes a released
-// version. Both builds are reproducible: the same source and Go version give the same bytes, in any directory on any
-// machine.
+// version. Both builds are reproducible: the Go version is pinned, so the same source gives the same bytes in any
+// directory on any machine.
 //
 //	go generate ./sync/zkvm               # builds the newest version, unless it is released
 //	go run ./sync/zkvm/build reproduce    # builds each released version from its commit, and compares
@@ -34,7 +34,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	err := errors.New("usage: build [reproduce]")
 	switch {
 	case len(args) == 0:
-		err = generate(ctx, ".", zkvm.ProgramVersion, stdout)
+		err = generate(ctx, ".", zkvm.NewestVersion, stdout)
 	case slices.Equal(args, []string{"reproduce"}):
 		err = reproduceReleased(ctx, stdout)
 	}
@@ -47,6 +47,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	return 0
 }
+
+// goVersion builds the unreleased program. Another patch release gives other bytes, so the go command downloads this
+// one if it is not the installed one.
+const goVersion = "go1.26.8"
 
 var errReleased = errors.New("a released program is never rebuilt; `go doc ./sync/zkvm` says how to add a version")
 
@@ -114,21 +118,21 @@ func generate(ctx context.Context, root string, version uint32, stdout io.Writer
 
 // describe makes the manifest of a program that was built just now.
 func describe(ctx context.Context, program []byte, version uint32) (zkvm.Manifest, error) {
-	goVersion, err := goCommand(ctx, target{}, "env", "GOVERSION")
+	builtBy, err := goCommand(ctx, target{}, "env", "GOVERSION")
 	if err != nil {
 		return zkvm.Manifest{}, err
 	}
 	id := sha256.Sum256(program)
 	return zkvm.Manifest{
 		SHA256: hex.EncodeToString(id[:]), Bytes: len(program),
-		GoVersion: strings.TrimSpace(goVersion), Version: version,
+		GoVersion: strings.TrimSpace(builtBy), Version: version,
 	}, nil
 }
 
 // target is what the guest is built for: settings of the go command, and flags of its build.
 type target struct {
 	env, flags []string
-	goroot     string // of the toolchain to use; empty for the go command on the PATH
+	goroot     string // of the toolchain to use; empty for that of goVersion
 }
 
 var wasip1 = target{env: []string{"GOOS=wasip1", "GOARCH=wasm", "GOWASM="}, flags: []string{"-ldflags=-s -w -buildid="}}
@@ -171,6 +175,7 @@ func linkToolchain(ctx context.Context, t target, dir string) (target, error) {
 func goCommand(ctx context.Context, t target, args ...string) (string, error) {
 	name := "go"
 	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOFIPS140=off", "GODEBUG=")
+	env = append(env, "GOTOOLCHAIN="+goVersion)
 	env = append(env, t.env...)
 	if t.goroot != "" {
 		bin := filepath.Join(t.goroot, "bin")

@@ -20,18 +20,18 @@ import (
 func TestCommittedGuestIsWhatTheSourceGives(t *testing.T) {
 	for _, a := range artifacts {
 		t.Run(string(a.artifact), func(t *testing.T) {
-			committed := manifestIn(t, "..", a.artifact, zkvm.ProgramVersion)
+			committed := manifestIn(t, "..", a.artifact, zkvm.NewestVersion)
 			switch {
 			case committed.Commit != "":
 				t.Skip("the newest version is released, so the source is compared with it by results")
-			case committed.GoVersion != runtime.Version():
-				t.Skipf("the committed guest was built by %s, this is %s", committed.GoVersion, runtime.Version())
+			case runtime.Version() != goVersion:
+				t.Skipf("the guest is built by %s, which would have to be downloaded; this is %s", goVersion, runtime.Version())
 			}
 			program, err := a.compile(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			built, err := describe(t.Context(), program, zkvm.ProgramVersion)
+			built, err := describe(t.Context(), program, zkvm.NewestVersion)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -66,7 +66,7 @@ func TestGenerateWritesTheArtifacts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles the guest twice")
 	}
-	const next = zkvm.ProgramVersion + 1
+	const next = zkvm.NewestVersion + 1
 	root := t.TempDir()
 	var out strings.Builder
 	if err := generate(t.Context(), root, next, &out); err != nil {

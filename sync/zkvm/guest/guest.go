@@ -51,6 +51,9 @@ func Run(input []byte, host Host) ([]byte, error) {
 	if err != nil {
 		return nil, refuse(CodeInput, err)
 	}
+	if len(transitions) == 0 && rulesOf(header.ProgramVersion) >= state.Version2 {
+		return nil, refuse(CodeInput, errors.New("no transitions")) // no replica could decode the header that they give
+	}
 	hints, err := state.DecodeHints(in.Hints, limits.Transitions)
 	if err != nil {
 		return nil, refuse(CodeInput, err)

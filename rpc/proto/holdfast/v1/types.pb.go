@@ -781,6 +781,10 @@ type Transition struct {
 	//	*Transition_ImportBalance
 	//	*Transition_ImportOrder
 	//	*Transition_EndImport
+	//	*Transition_Transfer
+	//	*Transition_OpenAccount
+	//	*Transition_ReturnDeposit
+	//	*Transition_InboxExit
 	Kind          isTransition_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -940,6 +944,42 @@ func (x *Transition) GetEndImport() *EndImport {
 	return nil
 }
 
+func (x *Transition) GetTransfer() *Transfer {
+	if x != nil {
+		if x, ok := x.Kind.(*Transition_Transfer); ok {
+			return x.Transfer
+		}
+	}
+	return nil
+}
+
+func (x *Transition) GetOpenAccount() *OpenAccount {
+	if x != nil {
+		if x, ok := x.Kind.(*Transition_OpenAccount); ok {
+			return x.OpenAccount
+		}
+	}
+	return nil
+}
+
+func (x *Transition) GetReturnDeposit() *ReturnDeposit {
+	if x != nil {
+		if x, ok := x.Kind.(*Transition_ReturnDeposit); ok {
+			return x.ReturnDeposit
+		}
+	}
+	return nil
+}
+
+func (x *Transition) GetInboxExit() *InboxExit {
+	if x != nil {
+		if x, ok := x.Kind.(*Transition_InboxExit); ok {
+			return x.InboxExit
+		}
+	}
+	return nil
+}
+
 type isTransition_Kind interface {
 	isTransition_Kind()
 }
@@ -1009,6 +1049,26 @@ type Transition_EndImport struct {
 	EndImport *EndImport `protobuf:"bytes,13,opt,name=end_import,json=endImport,proto3,oneof"`
 }
 
+type Transition_Transfer struct {
+	// Moves funds between two accounts; from program version 2.
+	Transfer *Transfer `protobuf:"bytes,14,opt,name=transfer,proto3,oneof"`
+}
+
+type Transition_OpenAccount struct {
+	// Makes an account known without a deposit; from program version 2.
+	OpenAccount *OpenAccount `protobuf:"bytes,15,opt,name=open_account,json=openAccount,proto3,oneof"`
+}
+
+type Transition_ReturnDeposit struct {
+	// Pays back a deposit of the L1 inbox that cannot be credited; from program version 2.
+	ReturnDeposit *ReturnDeposit `protobuf:"bytes,16,opt,name=return_deposit,json=returnDeposit,proto3,oneof"`
+}
+
+type Transition_InboxExit struct {
+	// Executes an exit request of the L1 inbox; from program version 2.
+	InboxExit *InboxExit `protobuf:"bytes,17,opt,name=inbox_exit,json=inboxExit,proto3,oneof"`
+}
+
 func (*Transition_Place) isTransition_Kind() {}
 
 func (*Transition_Cancel) isTransition_Kind() {}
@@ -1034,6 +1094,14 @@ func (*Transition_ImportBalance) isTransition_Kind() {}
 func (*Transition_ImportOrder) isTransition_Kind() {}
 
 func (*Transition_EndImport) isTransition_Kind() {}
+
+func (*Transition_Transfer) isTransition_Kind() {}
+
+func (*Transition_OpenAccount) isTransition_Kind() {}
+
+func (*Transition_ReturnDeposit) isTransition_Kind() {}
+
+func (*Transition_InboxExit) isTransition_Kind() {}
 
 // Place places an order.
 type Place struct {
@@ -1451,14 +1519,16 @@ func (x *Deposit) GetInbox() uint64 {
 // Withdraw debits an account towards an L1 address.
 type Withdraw struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Account to debit.
+	// Account to debit. A submission may have 0, the fee account, only together with from_fees.
 	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Asset to debit.
 	Asset uint32 `protobuf:"varint,2,opt,name=asset,proto3" json:"asset,omitempty"`
 	// Amount; not 0.
 	Amount uint64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
 	// L1 address to pay to, 20 bytes.
-	Address       []byte `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	Address []byte `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	// Debits the fee account; account must then be 0. Not set in the history.
+	FromFees      bool `protobuf:"varint,5,opt,name=from_fees,json=fromFees,proto3" json:"from_fees,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1519,6 +1589,13 @@ func (x *Withdraw) GetAddress() []byte {
 		return x.Address
 	}
 	return nil
+}
+
+func (x *Withdraw) GetFromFees() bool {
+	if x != nil {
+		return x.FromFees
+	}
+	return false
 }
 
 // RegisterAsset makes an asset known.
@@ -2025,6 +2102,318 @@ func (*EndImport) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
+// Transfer moves available funds from one account to another.
+type Transfer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Account to debit. A submission may have 0, the fee account, only together with from_fees.
+	FromAccount uint64 `protobuf:"varint,1,opt,name=from_account,json=fromAccount,proto3" json:"from_account,omitempty"`
+	// Account to credit, which must exist. A submission may have 0, the fee account, only together with to_fees.
+	ToAccount uint64 `protobuf:"varint,2,opt,name=to_account,json=toAccount,proto3" json:"to_account,omitempty"`
+	// Asset to move.
+	Asset uint32 `protobuf:"varint,3,opt,name=asset,proto3" json:"asset,omitempty"`
+	// Amount; not 0.
+	Amount uint64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Debits the fee account; from_account must then be 0. Not set in the history.
+	FromFees bool `protobuf:"varint,5,opt,name=from_fees,json=fromFees,proto3" json:"from_fees,omitempty"`
+	// Credits the fee account; to_account must then be 0. Not set in the history.
+	ToFees        bool `protobuf:"varint,6,opt,name=to_fees,json=toFees,proto3" json:"to_fees,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Transfer) Reset() {
+	*x = Transfer{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Transfer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Transfer) ProtoMessage() {}
+
+func (x *Transfer) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
+func (*Transfer) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Transfer) GetFromAccount() uint64 {
+	if x != nil {
+		return x.FromAccount
+	}
+	return 0
+}
+
+func (x *Transfer) GetToAccount() uint64 {
+	if x != nil {
+		return x.ToAccount
+	}
+	return 0
+}
+
+func (x *Transfer) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *Transfer) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *Transfer) GetFromFees() bool {
+	if x != nil {
+		return x.FromFees
+	}
+	return false
+}
+
+func (x *Transfer) GetToFees() bool {
+	if x != nil {
+		return x.ToFees
+	}
+	return false
+}
+
+// OpenAccount makes an account with a chosen id known. Deposits for an address go to its account with the lowest id.
+type OpenAccount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account's id; not 0, and not in use.
+	Account uint64 `protobuf:"varint,1,opt,name=account,proto3" json:"account,omitempty"`
+	// L1 address that owns the account, 20 bytes; not zero.
+	Address       []byte `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenAccount) Reset() {
+	*x = OpenAccount{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenAccount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenAccount) ProtoMessage() {}
+
+func (x *OpenAccount) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenAccount.ProtoReflect.Descriptor instead.
+func (*OpenAccount) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *OpenAccount) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *OpenAccount) GetAddress() []byte {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+// ReturnDeposit consumes a deposit that cannot be credited, and makes it a withdrawal to the deposit's address. It
+// changes no balance. Only the history has it; clients cannot submit it.
+type ReturnDeposit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Index of the entry in the inbox queue.
+	Inbox uint64 `protobuf:"varint,1,opt,name=inbox,proto3" json:"inbox,omitempty"`
+	// The token's id in the contract.
+	Asset uint32 `protobuf:"varint,2,opt,name=asset,proto3" json:"asset,omitempty"`
+	// L1 token address, 20 bytes.
+	Token []byte `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
+	// L1 address that the deposit was for, 20 bytes.
+	Address []byte `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	// Amount of the deposit.
+	Amount        uint64 `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReturnDeposit) Reset() {
+	*x = ReturnDeposit{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReturnDeposit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReturnDeposit) ProtoMessage() {}
+
+func (x *ReturnDeposit) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReturnDeposit.ProtoReflect.Descriptor instead.
+func (*ReturnDeposit) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ReturnDeposit) GetInbox() uint64 {
+	if x != nil {
+		return x.Inbox
+	}
+	return 0
+}
+
+func (x *ReturnDeposit) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *ReturnDeposit) GetToken() []byte {
+	if x != nil {
+		return x.Token
+	}
+	return nil
+}
+
+func (x *ReturnDeposit) GetAddress() []byte {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+func (x *ReturnDeposit) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+// InboxExit consumes an exit request. If the sender owns the account, it withdraws the account's whole balance of the
+// asset; cancels of the orders that locked any of it come before. Only the history has it; clients cannot submit it.
+type InboxExit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Index of the entry in the inbox queue.
+	Inbox uint64 `protobuf:"varint,1,opt,name=inbox,proto3" json:"inbox,omitempty"`
+	// Account that the request names.
+	Account uint64 `protobuf:"varint,2,opt,name=account,proto3" json:"account,omitempty"`
+	// Asset that the request names.
+	Asset uint32 `protobuf:"varint,3,opt,name=asset,proto3" json:"asset,omitempty"`
+	// L1 address that sent the request, and is paid, 20 bytes.
+	Address []byte `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
+	// Amount that was withdrawn; 0 if the request had no effect.
+	Amount        uint64 `protobuf:"varint,5,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InboxExit) Reset() {
+	*x = InboxExit{}
+	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InboxExit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InboxExit) ProtoMessage() {}
+
+func (x *InboxExit) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InboxExit.ProtoReflect.Descriptor instead.
+func (*InboxExit) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *InboxExit) GetInbox() uint64 {
+	if x != nil {
+		return x.Inbox
+	}
+	return 0
+}
+
+func (x *InboxExit) GetAccount() uint64 {
+	if x != nil {
+		return x.Account
+	}
+	return 0
+}
+
+func (x *InboxExit) GetAsset() uint32 {
+	if x != nil {
+		return x.Asset
+	}
+	return 0
+}
+
+func (x *InboxExit) GetAddress() []byte {
+	if x != nil {
+		return x.Address
+	}
+	return nil
+}
+
+func (x *InboxExit) GetAmount() uint64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
 // Submission is a transition with its place in a session.
 type Submission struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2040,7 +2429,7 @@ type Submission struct {
 
 func (x *Submission) Reset() {
 	*x = Submission{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[15]
+	mi := &file_holdfast_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2052,7 +2441,7 @@ func (x *Submission) String() string {
 func (*Submission) ProtoMessage() {}
 
 func (x *Submission) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[15]
+	mi := &file_holdfast_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2065,7 +2454,7 @@ func (x *Submission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Submission.ProtoReflect.Descriptor instead.
 func (*Submission) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Submission) GetSequence() uint64 {
@@ -2103,7 +2492,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2504,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[16]
+	mi := &file_holdfast_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2517,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Claim) GetChecksums() *Checksums {
@@ -2158,7 +2547,7 @@ type Checksums struct {
 
 func (x *Checksums) Reset() {
 	*x = Checksums{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2559,7 @@ func (x *Checksums) String() string {
 func (*Checksums) ProtoMessage() {}
 
 func (x *Checksums) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[17]
+	mi := &file_holdfast_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2572,7 @@ func (x *Checksums) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checksums.ProtoReflect.Descriptor instead.
 func (*Checksums) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Checksums) GetOrders() uint64 {
@@ -2220,7 +2609,7 @@ type StreamMark struct {
 
 func (x *StreamMark) Reset() {
 	*x = StreamMark{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2621,7 @@ func (x *StreamMark) String() string {
 func (*StreamMark) ProtoMessage() {}
 
 func (x *StreamMark) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[18]
+	mi := &file_holdfast_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2634,7 @@ func (x *StreamMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamMark.ProtoReflect.Descriptor instead.
 func (*StreamMark) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StreamMark) GetLineage() []byte {
@@ -2325,7 +2714,7 @@ type Fill struct {
 
 func (x *Fill) Reset() {
 	*x = Fill{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[19]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2337,7 +2726,7 @@ func (x *Fill) String() string {
 func (*Fill) ProtoMessage() {}
 
 func (x *Fill) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[19]
+	mi := &file_holdfast_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2350,7 +2739,7 @@ func (x *Fill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fill.ProtoReflect.Descriptor instead.
 func (*Fill) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Fill) GetMakerOrderId() uint64 {
@@ -2492,7 +2881,7 @@ type Reduction struct {
 
 func (x *Reduction) Reset() {
 	*x = Reduction{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2504,7 +2893,7 @@ func (x *Reduction) String() string {
 func (*Reduction) ProtoMessage() {}
 
 func (x *Reduction) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[20]
+	mi := &file_holdfast_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2517,7 +2906,7 @@ func (x *Reduction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reduction.ProtoReflect.Descriptor instead.
 func (*Reduction) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Reduction) GetOrderId() uint64 {
@@ -2598,8 +2987,8 @@ type Receipt struct {
 	Code uint32 `protobuf:"varint,4,opt,name=code,proto3" json:"code,omitempty"`
 	// Name of the code, such as "insufficient balance".
 	CodeName string `protobuf:"bytes,5,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
-	// Id of the order placed, amended or cancelled; for a withdrawal, its index. For a duplicate client id, the id of the
-	// order that used it first. 0 if there is none.
+	// Id of the order placed, amended or cancelled; for a withdrawal of any kind, its index. For a duplicate client id,
+	// the id of the order that used it first. 0 if there is none.
 	OrderId uint64 `protobuf:"varint,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// Number of the accepted transition in the whole history; 0 when rejected.
 	AcceptedSequence uint64 `protobuf:"varint,7,opt,name=accepted_sequence,json=acceptedSequence,proto3" json:"accepted_sequence,omitempty"`
@@ -2634,7 +3023,7 @@ type Receipt struct {
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[21]
+	mi := &file_holdfast_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +3035,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[21]
+	mi := &file_holdfast_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +3048,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Receipt) GetSession() uint64 {
@@ -2817,7 +3206,7 @@ type ReadOptions struct {
 
 func (x *ReadOptions) Reset() {
 	*x = ReadOptions{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[22]
+	mi := &file_holdfast_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +3218,7 @@ func (x *ReadOptions) String() string {
 func (*ReadOptions) ProtoMessage() {}
 
 func (x *ReadOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[22]
+	mi := &file_holdfast_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +3231,7 @@ func (x *ReadOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOptions.ProtoReflect.Descriptor instead.
 func (*ReadOptions) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReadOptions) GetConsistency() Consistency {
@@ -2912,7 +3301,7 @@ type Heads struct {
 
 func (x *Heads) Reset() {
 	*x = Heads{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[23]
+	mi := &file_holdfast_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3313,7 @@ func (x *Heads) String() string {
 func (*Heads) ProtoMessage() {}
 
 func (x *Heads) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[23]
+	mi := &file_holdfast_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3326,7 @@ func (x *Heads) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heads.ProtoReflect.Descriptor instead.
 func (*Heads) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Heads) GetApplied() uint64 {
@@ -3018,7 +3407,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_holdfast_v1_types_proto_msgTypes[24]
+	mi := &file_holdfast_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3419,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_types_proto_msgTypes[24]
+	mi := &file_holdfast_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3432,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Proof) GetKind() ProofKind {
@@ -3097,7 +3486,7 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\alineage\x18\x01 \x01(\fR\alineage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05batch\x18\x03 \x01(\x04R\x05batch\x12\x12\n" +
-	"\x04root\x18\x04 \x01(\fR\x04root\"\x86\x06\n" +
+	"\x04root\x18\x04 \x01(\fR\x04root\"\xf8\a\n" +
 	"\n" +
 	"Transition\x12*\n" +
 	"\x05place\x18\x01 \x01(\v2\x12.holdfast.v1.PlaceH\x00R\x05place\x12-\n" +
@@ -3115,7 +3504,12 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x0eimport_balance\x18\v \x01(\v2\x1a.holdfast.v1.ImportBalanceH\x00R\rimportBalance\x12=\n" +
 	"\fimport_order\x18\f \x01(\v2\x18.holdfast.v1.ImportOrderH\x00R\vimportOrder\x127\n" +
 	"\n" +
-	"end_import\x18\r \x01(\v2\x16.holdfast.v1.EndImportH\x00R\tendImportB\x06\n" +
+	"end_import\x18\r \x01(\v2\x16.holdfast.v1.EndImportH\x00R\tendImport\x123\n" +
+	"\btransfer\x18\x0e \x01(\v2\x15.holdfast.v1.TransferH\x00R\btransfer\x12=\n" +
+	"\fopen_account\x18\x0f \x01(\v2\x18.holdfast.v1.OpenAccountH\x00R\vopenAccount\x12C\n" +
+	"\x0ereturn_deposit\x18\x10 \x01(\v2\x1a.holdfast.v1.ReturnDepositH\x00R\rreturnDeposit\x127\n" +
+	"\n" +
+	"inbox_exit\x18\x11 \x01(\v2\x16.holdfast.v1.InboxExitH\x00R\tinboxExitB\x06\n" +
 	"\x04kind\"\xf2\x02\n" +
 	"\x05Place\x12\x16\n" +
 	"\x06market\x18\x01 \x01(\rR\x06market\x12\x18\n" +
@@ -3146,12 +3540,13 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\x12\x14\n" +
 	"\x05asset\x18\x03 \x01(\rR\x05asset\x12\x16\n" +
 	"\x06amount\x18\x04 \x01(\x04R\x06amount\x12\x14\n" +
-	"\x05inbox\x18\x05 \x01(\x04R\x05inbox\"l\n" +
+	"\x05inbox\x18\x05 \x01(\x04R\x05inbox\"\x89\x01\n" +
 	"\bWithdraw\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\rR\x05asset\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\x04R\x06amount\x12\x18\n" +
-	"\aaddress\x18\x04 \x01(\fR\aaddress\"W\n" +
+	"\aaddress\x18\x04 \x01(\fR\aaddress\x12\x1b\n" +
+	"\tfrom_fees\x18\x05 \x01(\bR\bfromFees\"W\n" +
 	"\rRegisterAsset\x12\x14\n" +
 	"\x05asset\x18\x01 \x01(\rR\x05asset\x12\x1a\n" +
 	"\bdecimals\x18\x02 \x01(\rR\bdecimals\x12\x14\n" +
@@ -3185,7 +3580,30 @@ const file_holdfast_v1_types_proto_rawDesc = "" +
 	"\x05price\x18\x04 \x01(\x04R\x05price\x12\x12\n" +
 	"\x04size\x18\x05 \x01(\x04R\x04size\x12&\n" +
 	"\x0fclient_order_id\x18\x06 \x01(\x04R\rclientOrderId\"\v\n" +
-	"\tEndImport\"\x8b\x01\n" +
+	"\tEndImport\"\xb0\x01\n" +
+	"\bTransfer\x12!\n" +
+	"\ffrom_account\x18\x01 \x01(\x04R\vfromAccount\x12\x1d\n" +
+	"\n" +
+	"to_account\x18\x02 \x01(\x04R\ttoAccount\x12\x14\n" +
+	"\x05asset\x18\x03 \x01(\rR\x05asset\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\x04R\x06amount\x12\x1b\n" +
+	"\tfrom_fees\x18\x05 \x01(\bR\bfromFees\x12\x17\n" +
+	"\ato_fees\x18\x06 \x01(\bR\x06toFees\"A\n" +
+	"\vOpenAccount\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\fR\aaddress\"\x83\x01\n" +
+	"\rReturnDeposit\x12\x14\n" +
+	"\x05inbox\x18\x01 \x01(\x04R\x05inbox\x12\x14\n" +
+	"\x05asset\x18\x02 \x01(\rR\x05asset\x12\x14\n" +
+	"\x05token\x18\x03 \x01(\fR\x05token\x12\x18\n" +
+	"\aaddress\x18\x04 \x01(\fR\aaddress\x12\x16\n" +
+	"\x06amount\x18\x05 \x01(\x04R\x06amount\"\x83\x01\n" +
+	"\tInboxExit\x12\x14\n" +
+	"\x05inbox\x18\x01 \x01(\x04R\x05inbox\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\x04R\aaccount\x12\x14\n" +
+	"\x05asset\x18\x03 \x01(\rR\x05asset\x12\x18\n" +
+	"\aaddress\x18\x04 \x01(\fR\aaddress\x12\x16\n" +
+	"\x06amount\x18\x05 \x01(\x04R\x06amount\"\x8b\x01\n" +
 	"\n" +
 	"Submission\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x127\n" +
@@ -3369,7 +3787,7 @@ func file_holdfast_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_holdfast_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_holdfast_v1_types_proto_goTypes = []any{
 	(Side)(0),                // 0: holdfast.v1.Side
 	(OrderType)(0),           // 1: holdfast.v1.OrderType
@@ -3396,16 +3814,20 @@ var file_holdfast_v1_types_proto_goTypes = []any{
 	(*ImportBalance)(nil),    // 22: holdfast.v1.ImportBalance
 	(*ImportOrder)(nil),      // 23: holdfast.v1.ImportOrder
 	(*EndImport)(nil),        // 24: holdfast.v1.EndImport
-	(*Submission)(nil),       // 25: holdfast.v1.Submission
-	(*Claim)(nil),            // 26: holdfast.v1.Claim
-	(*Checksums)(nil),        // 27: holdfast.v1.Checksums
-	(*StreamMark)(nil),       // 28: holdfast.v1.StreamMark
-	(*Fill)(nil),             // 29: holdfast.v1.Fill
-	(*Reduction)(nil),        // 30: holdfast.v1.Reduction
-	(*Receipt)(nil),          // 31: holdfast.v1.Receipt
-	(*ReadOptions)(nil),      // 32: holdfast.v1.ReadOptions
-	(*Heads)(nil),            // 33: holdfast.v1.Heads
-	(*Proof)(nil),            // 34: holdfast.v1.Proof
+	(*Transfer)(nil),         // 25: holdfast.v1.Transfer
+	(*OpenAccount)(nil),      // 26: holdfast.v1.OpenAccount
+	(*ReturnDeposit)(nil),    // 27: holdfast.v1.ReturnDeposit
+	(*InboxExit)(nil),        // 28: holdfast.v1.InboxExit
+	(*Submission)(nil),       // 29: holdfast.v1.Submission
+	(*Claim)(nil),            // 30: holdfast.v1.Claim
+	(*Checksums)(nil),        // 31: holdfast.v1.Checksums
+	(*StreamMark)(nil),       // 32: holdfast.v1.StreamMark
+	(*Fill)(nil),             // 33: holdfast.v1.Fill
+	(*Reduction)(nil),        // 34: holdfast.v1.Reduction
+	(*Receipt)(nil),          // 35: holdfast.v1.Receipt
+	(*ReadOptions)(nil),      // 36: holdfast.v1.ReadOptions
+	(*Heads)(nil),            // 37: holdfast.v1.Heads
+	(*Proof)(nil),            // 38: holdfast.v1.Proof
 }
 var file_holdfast_v1_types_proto_depIdxs = []int32{
 	12, // 0: holdfast.v1.Transition.place:type_name -> holdfast.v1.Place
@@ -3421,32 +3843,36 @@ var file_holdfast_v1_types_proto_depIdxs = []int32{
 	22, // 10: holdfast.v1.Transition.import_balance:type_name -> holdfast.v1.ImportBalance
 	23, // 11: holdfast.v1.Transition.import_order:type_name -> holdfast.v1.ImportOrder
 	24, // 12: holdfast.v1.Transition.end_import:type_name -> holdfast.v1.EndImport
-	0,  // 13: holdfast.v1.Place.side:type_name -> holdfast.v1.Side
-	1,  // 14: holdfast.v1.Place.type:type_name -> holdfast.v1.OrderType
-	2,  // 15: holdfast.v1.Place.time_in_force:type_name -> holdfast.v1.TimeInForce
-	3,  // 16: holdfast.v1.Place.self_trade_prevention:type_name -> holdfast.v1.SelfTradePrevention
-	3,  // 17: holdfast.v1.Amend.self_trade_prevention:type_name -> holdfast.v1.SelfTradePrevention
-	4,  // 18: holdfast.v1.CreateMarket.status:type_name -> holdfast.v1.MarketStatus
-	4,  // 19: holdfast.v1.UpdateMarket.status:type_name -> holdfast.v1.MarketStatus
-	0,  // 20: holdfast.v1.ImportOrder.side:type_name -> holdfast.v1.Side
-	11, // 21: holdfast.v1.Submission.transition:type_name -> holdfast.v1.Transition
-	26, // 22: holdfast.v1.Submission.claim:type_name -> holdfast.v1.Claim
-	27, // 23: holdfast.v1.Claim.checksums:type_name -> holdfast.v1.Checksums
-	0,  // 24: holdfast.v1.Fill.taker_side:type_name -> holdfast.v1.Side
-	0,  // 25: holdfast.v1.Reduction.side:type_name -> holdfast.v1.Side
-	5,  // 26: holdfast.v1.Reduction.cause:type_name -> holdfast.v1.Cause
-	6,  // 27: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
-	29, // 28: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
-	30, // 29: holdfast.v1.Receipt.reductions:type_name -> holdfast.v1.Reduction
-	5,  // 30: holdfast.v1.Receipt.drop_cause:type_name -> holdfast.v1.Cause
-	7,  // 31: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
-	8,  // 32: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
-	9,  // 33: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	25, // 13: holdfast.v1.Transition.transfer:type_name -> holdfast.v1.Transfer
+	26, // 14: holdfast.v1.Transition.open_account:type_name -> holdfast.v1.OpenAccount
+	27, // 15: holdfast.v1.Transition.return_deposit:type_name -> holdfast.v1.ReturnDeposit
+	28, // 16: holdfast.v1.Transition.inbox_exit:type_name -> holdfast.v1.InboxExit
+	0,  // 17: holdfast.v1.Place.side:type_name -> holdfast.v1.Side
+	1,  // 18: holdfast.v1.Place.type:type_name -> holdfast.v1.OrderType
+	2,  // 19: holdfast.v1.Place.time_in_force:type_name -> holdfast.v1.TimeInForce
+	3,  // 20: holdfast.v1.Place.self_trade_prevention:type_name -> holdfast.v1.SelfTradePrevention
+	3,  // 21: holdfast.v1.Amend.self_trade_prevention:type_name -> holdfast.v1.SelfTradePrevention
+	4,  // 22: holdfast.v1.CreateMarket.status:type_name -> holdfast.v1.MarketStatus
+	4,  // 23: holdfast.v1.UpdateMarket.status:type_name -> holdfast.v1.MarketStatus
+	0,  // 24: holdfast.v1.ImportOrder.side:type_name -> holdfast.v1.Side
+	11, // 25: holdfast.v1.Submission.transition:type_name -> holdfast.v1.Transition
+	30, // 26: holdfast.v1.Submission.claim:type_name -> holdfast.v1.Claim
+	31, // 27: holdfast.v1.Claim.checksums:type_name -> holdfast.v1.Checksums
+	0,  // 28: holdfast.v1.Fill.taker_side:type_name -> holdfast.v1.Side
+	0,  // 29: holdfast.v1.Reduction.side:type_name -> holdfast.v1.Side
+	5,  // 30: holdfast.v1.Reduction.cause:type_name -> holdfast.v1.Cause
+	6,  // 31: holdfast.v1.Receipt.status:type_name -> holdfast.v1.ReceiptStatus
+	33, // 32: holdfast.v1.Receipt.fills:type_name -> holdfast.v1.Fill
+	34, // 33: holdfast.v1.Receipt.reductions:type_name -> holdfast.v1.Reduction
+	5,  // 34: holdfast.v1.Receipt.drop_cause:type_name -> holdfast.v1.Cause
+	7,  // 35: holdfast.v1.ReadOptions.consistency:type_name -> holdfast.v1.Consistency
+	8,  // 36: holdfast.v1.ReadOptions.head:type_name -> holdfast.v1.Head
+	9,  // 37: holdfast.v1.Proof.kind:type_name -> holdfast.v1.ProofKind
+	38, // [38:38] is the sub-list for method output_type
+	38, // [38:38] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_types_proto_init() }
@@ -3468,15 +3894,19 @@ func file_holdfast_v1_types_proto_init() {
 		(*Transition_ImportBalance)(nil),
 		(*Transition_ImportOrder)(nil),
 		(*Transition_EndImport)(nil),
+		(*Transition_Transfer)(nil),
+		(*Transition_OpenAccount)(nil),
+		(*Transition_ReturnDeposit)(nil),
+		(*Transition_InboxExit)(nil),
 	}
-	file_holdfast_v1_types_proto_msgTypes[17].OneofWrappers = []any{}
+	file_holdfast_v1_types_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_types_proto_rawDesc), len(file_holdfast_v1_types_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   25,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
