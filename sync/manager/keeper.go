@@ -39,7 +39,7 @@ var ErrNoCheckpoints = errors.New("this replica makes no checkpoints")
 const (
 	markInterval            = time.Second
 	checkpointCheckInterval = 2 * time.Second
-	checkpointGrace         = time.Hour // of chunks that no manifest names: a transfer may be under way
+	checkpointGrace         = time.Hour // of chunks that no manifest names: a transfer may be in flight
 )
 
 // Keeper makes checkpoints and marks, from which a lost cluster can be recovered.
@@ -61,7 +61,7 @@ func newKeeper(r *replica) *Keeper {
 type RecoveryStatus struct {
 	Newest  *recovery.Manifest // checkpoint that this replica made or saw last; nil for none
 	Mark    recovery.Mark      // that this replica wrote last; zero for none
-	Damaged []string           // snapshots that were set aside when it started
+	Damaged []string           // snapshots that were quarantined when it started
 }
 
 // RecoveryStatus returns the state of this replica's checkpoints, marks and snapshots.
@@ -128,7 +128,7 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	select {
-	case k.making <- struct{}{}: // no checkpoint under way may share a chunk that is about to go
+	case k.making <- struct{}{}: // no checkpoint in flight may share a chunk that is about to go
 	case <-ctx.Done():
 		return false, context.Cause(ctx)
 	}
@@ -173,7 +173,7 @@ func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)
 	case k.making <- struct{}{}:
 		defer func() { <-k.making }()
 	case <-ctx.Done():
-		return nil, recovery.Transfer{}, fmt.Errorf("wait for the checkpoint under way: %w", context.Cause(ctx))
+		return nil, recovery.Transfer{}, fmt.Errorf("wait for the checkpoint in flight: %w", context.Cause(ctx))
 	}
 	meta, content, err := k.parts.Snapshots.Checkpoint(ctx)
 	if err != nil {

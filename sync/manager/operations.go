@@ -140,7 +140,7 @@ func blocked(cur *cursor.Cursor, until Head, target uint64) bool {
 	switch {
 	case heads.Sealed < target: // rolled back
 		return true
-	case until == HeadPublished: // goes on while anchoring is halted, unless that is because no majority states one root
+	case until == HeadPublished: // continues while anchoring is halted, unless that is because no majority states one root
 		next, _ := cur.Batch(heads.Published + 1)
 		return cur.Halted(command.ScopeAnchoring) && slices.ContainsFunc(next.Reports, func(r cursor.Report) bool {
 			return r.Root != next.Root && !cur.Quarantined(r.Node)
@@ -162,10 +162,10 @@ type Reconciled struct {
 	Record     cursor.Reconciliation // of a plan that was carried out
 }
 
-// ErrReconcileStopped says that a reconciliation could not go on.
+// ErrReconcileStopped says that a reconciliation could not continue.
 var ErrReconcileStopped = errors.New("the reconciliation stopped")
 
-// Reconcile decides about a divergence from L1 as an operator orders, and has the plan carried out. It returns when the
+// Reconcile decides about a divergence from L1 as an operator commands, and has the plan carried out. It returns when the
 // plan is done or has stopped. With dryRun it only returns the decision, and works on any replica.
 func (m *Manager) Reconcile(ctx context.Context, order reconcile.Order, dryRun bool, progress Progress) (Reconciled, error) {
 	if m.l1 == nil {
