@@ -28,21 +28,22 @@
 // of their numbers. The interceptors in intercept.go run guards 4 to 7. A stream passes 4 and 5 once, before its first message,
 // and then 3, 6 and 7 with each message.
 //
-//	1  guard_connections.go   bounds the connections, after the TLS handshake; guard_connections_http.go does so for HTTP
-//	2  guard_calls.go         counts a call and its bytes, by the frames that guard_frames.go finds; guard_calls_http.go for HTTP
-//	2  guard_budget.go        refuses too many calls, and closes the connection that holds too many bytes
+//	1  guard_meter.go         bounds the connections, after the TLS handshake; guard_connections_http.go does so for HTTP
+//	2  guard_meter.go         bounds the calls and the bytes that they hold; guard_calls_http.go does so for HTTP
 //	3  guard_size.go          measures a request before it is decoded
 //	4  guard_identity.go      names the caller by its certificate, or by the headers of a member that forwards the call
 //	5  guard_roles.go         has the role that each method needs; a method without a row is refused
 //	6  guard_rate.go          limits an identity's messages and bytes: a unary call gets OVERLOADED, a stream is read slowly
 //	7  guard_audit.go         puts a call that changes the cluster into the replicated audit trail before it runs
 //
-// Each caller also has a fair share of the resource that its method uses. Handlers ask for it when they need it:
+// Package rpc/internal/meter implements guards 1 and 2, below gRPC. Package rpc/internal/share has the rate limiters, and the
+// slots and pacers that give each caller a fair share of the resource that its method uses. Handlers ask for their share when
+// they need it:
 //
 //	share_inflight.go      transitions in flight
 //	share_sessions.go      sessions and their receipts
-//	share_slots.go         the few proofs and long reads that run at a time, in threads that give way to submissions
-//	share_pace.go          time for reads, long requests and scrapes; share_watchers.go for watches
+//	share_slots.go         the few proofs and long reads that run at a time, at low priority
+//	share_watchers.go      CPU time for watches
 //
 // Then the handler runs. Each service is in the files of its name: service_admin*.go has AdminService, service_state*.go has
 // StateService, and so on. SequencerService, which carries the orders, has more files:
@@ -84,14 +85,8 @@
 // Submit, SubmitOne and SubmitShared pass gRPC in their encoded form ([wire.Raw]). If they have the usual shape, they are
 // decoded and encoded by hand. A follower passes the requests of a Submit stream on without decoding them.
 //
-// If a stream meets an overload, the server first waits for room, and so slows the caller down by HTTP/2's flow control. The
+// If a stream meets an overload, the server first waits for capacity, and so slows the caller down by HTTP/2's flow control. The
 // overload ends the stream only if it lasts. A stream also takes no more requests while its caller has thousands of receipts
 // to read. Each call in a message of SubmitShared counts as a message of the rate limit; the client repeats those beyond the
 // limit as SubmitOne.
-//
-// # Why not gRPC's own limits
-//
-// gRPC bounds one message, and the streams of one connection, but not their sum. It also keeps an answer in memory until the
-// caller reads it, after the handler has returned. A few careless clients could so fill a replica's memory. That is why guards
-// 1 and 2 count below gRPC, on the connection.
 package server

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
@@ -38,7 +39,7 @@ type Exchange struct {
 	Body []byte
 
 	control *http.ResponseController
-	holder  *holder
+	holder  *meter.Holder
 
 	mu   sync.Mutex // guards over, and the setting of deadlines
 	over bool       // the deadlines are final: the exchange was aborted, or its connection may serve the next request
@@ -48,10 +49,10 @@ type Exchange struct {
 // as their caller's memory. Call End after every Begin that returned no error.
 func (s *Server) Begin(w http.ResponseWriter, r *http.Request) (*Exchange, error) {
 	x := &Exchange{ResponseWriter: w, control: http.NewResponseController(w)}
-	x.holder = s.conns.budget.join(callerByHTTP(r), r.RemoteAddr, x.abort)
-	err := x.holder.roomForCall()
+	x.holder = s.meter.Join(callerByHTTP(r), r.RemoteAddr, x.abort)
+	err := x.holder.CheckCalls()
 	if err == nil {
-		x.holder.count(1, 0)
+		x.holder.Count(1, 0)
 		err = x.readBody(r, s.bodyLimit(r.URL.Path))
 	}
 	if err != nil {
@@ -82,16 +83,14 @@ func (x *Exchange) readBody(r *http.Request, most int) (err error) {
 // heldReader counts a body while it is read.
 type heldReader struct {
 	from   io.Reader
-	holder *holder
+	holder *meter.Holder
 }
 
 func (r heldReader) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p)
-	held := int64(bodyCopies * n)
-	if caller := r.holder.caller; caller.bytes.Load()+held > CallerHeldBytes {
-		return n, &cluster.OverloadError{RetryAfter: time.Second, Reason: "the requests of " + caller.who + " take too much memory"}
+	if refused := r.holder.Reserve(int64(bodyCopies * n)); refused != nil {
+		return n, refused
 	}
-	r.holder.count(0, held)
 	return n, err
 }
 
@@ -106,9 +105,9 @@ func (x *Exchange) WriteHeader(code int) {
 
 // Write implements io.Writer.
 func (x *Exchange) Write(b []byte) (int, error) {
-	held := int64(min(bodyCopies*len(b), largestAnswer))
-	x.holder.count(0, held)
-	defer x.holder.count(0, -held)
+	held := int64(min(bodyCopies*len(b), meter.LargestAnswer))
+	x.holder.Count(0, held)
+	defer x.holder.Count(0, -held)
 	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience))
 	return x.ResponseWriter.Write(b)
 }
@@ -121,7 +120,7 @@ func (x *Exchange) Flush() {
 
 // End stops counting the exchange. The handler must call it before it returns.
 func (x *Exchange) End() {
-	x.holder.leave()
+	x.holder.Leave()
 	x.deadline(x.control.SetWriteDeadline, time.Now().Add(AnswerPatience)) // for the end of the answer
 	x.mu.Lock()
 	defer x.mu.Unlock()

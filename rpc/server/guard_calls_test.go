@@ -17,11 +17,12 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // These tests run gRPC's own client and server, so they fail if a version of gRPC reads, queues or ends calls differently
-// from what guard_calls.go assumes.
+// from what package meter assumes.
 
 // callRig is a server with all its options, over connections in memory. Its service answers a number with that many bytes:
 // once (One), or for each request (Each). Wait takes a request, Deaf takes none, and neither answers.
@@ -42,7 +43,7 @@ func withCallRig(t *testing.T, test func(*callRig)) {
 		g := grpc.NewServer(s.Options()...)
 		registrar{Server: g, to: s}.RegisterService(sizesService(), nil)
 		go func() { _ = g.Serve(r.listener) }()
-		go func() { _ = s.conns.run(t.Context()) }()
+		go func() { _ = s.meter.Run(t.Context()) }()
 		t.Cleanup(g.Stop)
 		test(r)
 	})
@@ -139,8 +140,8 @@ func (r *callRig) ask(conn *grpc.ClientConn) error {
 func (r *callRig) wantUsage(calls, bytes int64) {
 	r.t.Helper()
 	synctest.Wait()
-	if b := r.conns.budget; b.calls.Load() != calls || b.bytes.Load() != bytes {
-		r.t.Errorf("%d calls and %d bytes are counted, want %d and %d", b.calls.Load(), b.bytes.Load(), calls, bytes)
+	if gotCalls, gotBytes := r.meter.Usage(); gotCalls != calls || gotBytes != bytes {
+		r.t.Errorf("%d calls and %d bytes are counted, want %d and %d", gotCalls, gotBytes, calls, bytes)
 	}
 }
 
@@ -183,7 +184,7 @@ func TestCallsAreCountedExactly(t *testing.T) {
 }
 
 // A client that makes bytes pile up loses its connection at once, in each of four ways. Another connection of the same host
-// goes on.
+// continues.
 func TestBytesInFlightAreBounded(t *testing.T) {
 	for name, c := range map[string]struct {
 		method  string
@@ -202,7 +203,7 @@ func TestBytesInFlightAreBounded(t *testing.T) {
 					for range CallerHeldBytes / c.holds * 2 / 3 {
 						r.open(hog, c.method, c.request)
 						if len(c.request) > receiveWindow {
-							time.Sleep(longestPause) // for its turn
+							time.Sleep(share.LongestPause) // for its turn
 						}
 					}
 					if err := r.ask(other); err != nil || wasClosed(hog) != closed {

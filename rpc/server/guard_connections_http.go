@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 )
 
 // A caller over HTTP has the same limits of time and connections as one over gRPC. An Exchange limits the time of the
@@ -36,7 +38,7 @@ const MaxScrapes = 20
 // LimitScrapes makes the hosts that ask for metrics take turns.
 func (s *Server) LimitScrapes(metrics http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if err := s.scrapes.turn(r.Context(), callerByHTTP(r), time.Second/MaxScrapes); err != nil {
+		if err := s.scrapes.Turn(r.Context(), callerByHTTP(r), time.Second/MaxScrapes); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
@@ -66,7 +68,7 @@ func (c *limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if host := hostOf(conn.RemoteAddr()); c.enter(host) {
+		if host := meter.Host(conn.RemoteAddr()); c.enter(host) {
 			return &limitedConn{Conn: conn, leave: sync.OnceFunc(func() { c.leave(host) })}, nil
 		}
 		_ = conn.Close()

@@ -51,7 +51,7 @@ func tryBodies(t *testing.T, s *Server, n int) string {
 // tryHTTPHeaders sends headers of n bytes. It reads the answer while it writes, because the server may close before their end.
 func tryHTTPHeaders(t *testing.T, n int) (answer string) {
 	t.Helper()
-	const rest = 100 // of the request beside its long header
+	const rest = 100 // of the request without its long header
 	synctest.Test(t, func(t *testing.T) {
 		site, l := HTTPServer(http.NotFoundHandler()), make(pipeListener, 1)
 		go func() { _ = site.Serve(l) }()
@@ -158,7 +158,7 @@ func tryHTTPConnections(n, hosts int) string {
 	}
 }
 
-// A connection that ends makes room for another one, once.
+// A connection that ends frees its place for another one, once.
 func TestConnectionsMakeRoom(t *testing.T) {
 	e := &fakeListener{n: CallerConnections + 3, hosts: 1}
 	l := LimitConnections(e)
@@ -183,7 +183,7 @@ func TestConnectionsMakeRoom(t *testing.T) {
 func TestUnreadAnswersOverHTTPAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const kept = CallerHeldBytes / (bodyCopies * answerBytes)
-		s, answer := &Server{conns: newQuietConnections()}, make([]byte, answerBytes)
+		s, answer := &Server{meter: newQuietMeter()}, make([]byte, answerBytes)
 		site := HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if x, err := s.Begin(w, r); err == nil {
 				defer x.End()

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 
 	"google.golang.org/grpc/metadata"
@@ -11,13 +10,14 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // The connection's certificate names the caller. Only a replica of the cluster may forward a call and name another caller, in
 // the headers below. The same headers from any other caller end the call.
 
-// Headers of a call that a replica passes on, beside forwardedKey.
+// Headers of a call that a replica passes on, in addition to forwardedKey.
 const (
 	forwardedIdentityKey = "holdfast-forwarded-identity" // the caller's identity, as its certificate states it
 	forwardedUnitKey     = "holdfast-forwarded-unit"     // the organizational units of the caller's certificate, one value each
@@ -61,13 +61,13 @@ func (a *authenticator) acceptPeer(p mtls.Peer) error {
 	return nil
 }
 
-// identify returns the caller, or an error if its identity is missing or cannot be believed.
+// identify returns the caller, or an error if its identity is missing or cannot be trusted.
 func (a *authenticator) identify(ctx context.Context) (caller, error) {
 	via := metadata.ValueFromIncomingContext(ctx, forwardedKey)
 	if a.credentials == nil {
 		c := caller{who: "plaintext"}
 		if p, ok := peer.FromContext(ctx); ok {
-			c.who += " " + hostOf(p.Addr)
+			c.who += " " + meter.Host(p.Addr)
 		}
 		if len(via) > 0 {
 			c.via = via[0]
@@ -126,14 +126,6 @@ func (a *authenticator) withRoles(id mtls.Identity, units []string) caller {
 func (a *authenticator) isMember(id string) bool {
 	named := func(p cluster.PeerStatus) bool { return p.ID == id }
 	return id == a.nodeID || slices.ContainsFunc(a.cluster.Status().Peers, named)
-}
-
-func hostOf(addr net.Addr) string {
-	host, _, err := net.SplitHostPort(addr.String())
-	if err != nil {
-		return addr.Network()
-	}
-	return host
 }
 
 // httpPeerKey is the context key for the identity of an HTTP caller.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
@@ -38,7 +39,7 @@ func (r registrar) RegisterService(d *grpc.ServiceDesc, impl any) {
 }
 
 // A request longer than receiveWindow is a large proof or a mistake. gRPC has received it before the server can refuse it, so
-// the server delays the answer: such requests get bulkShare of one processor.
+// the server delays the answer: such requests get bulkShare of one CPU.
 const (
 	bulkShare    = 1. / 32
 	bulkByteCost = time.Nanosecond
@@ -56,9 +57,9 @@ func (s *Server) decode(ctx context.Context, method string, req any, receive fun
 	}
 	size := len(*raw)
 	if size > receiveWindow {
-		callOf(ctx).addKept(size) // the copy in raw
-		defer callOf(ctx).addKept(-size)
-		if err := s.longRequests.turn(ctx, turnKey(ctx), time.Duration(size)*bulkByteCost); err != nil {
+		meter.CallOf(ctx).AddKept(size) // the copy in raw
+		defer meter.CallOf(ctx).AddKept(-size)
+		if err := s.longRequests.Turn(ctx, turnKey(ctx), time.Duration(size)*bulkByteCost); err != nil {
 			return err
 		}
 	}

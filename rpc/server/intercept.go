@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -26,8 +28,8 @@ func (s *Server) interceptUnary(
 		err = s.finishCall(ctx, info.FullMethod, start, err, recover())
 		s.trail.conclude(ctx, recorded, err)
 	}()
-	call := callOf(ctx)
-	call.gotRequest(0) // the request stays in memory until the call ends
+	call := meter.CallOf(ctx)
+	call.GotRequest(0) // the request stays in memory until the call ends
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.cfg.CallTimeout)
@@ -37,7 +39,7 @@ func (s *Server) interceptUnary(
 	if err != nil {
 		return nil, err
 	}
-	if recorded, err = e.admitMessage(ctx, req, (*rateLimit).take); err != nil {
+	if recorded, err = e.admitMessage(ctx, req, (*share.Limit).Take); err != nil {
 		return nil, err
 	}
 	ctx = e.context(ctx)
@@ -46,7 +48,7 @@ func (s *Server) interceptUnary(
 		return failed
 	})
 	if err == nil {
-		call.addAnswer(sizeOf(resp))
+		call.AddAnswer(sizeOf(resp))
 	}
 	return resp, err
 }
@@ -92,7 +94,7 @@ type admittedCall struct {
 	method string
 	rule   rule
 	caller caller
-	limit  *rateLimit // nil if no rate limit applies
+	limit  *share.Limit // nil if no rate limit applies
 }
 
 // admit identifies the caller, and checks its role.
@@ -114,7 +116,7 @@ func (s *Server) admit(ctx context.Context, method string) (admittedCall, error)
 	if row.ownRate {
 		payer.who += " " + method
 	}
-	e.limit = s.rates.forCaller(payer)
+	e.limit = s.rateLimitOf(payer)
 	return e, nil
 }
 
@@ -131,7 +133,7 @@ func (e admittedCall) skipsChecks() bool { return e.rule.large && !e.rule.audite
 
 // admitMessage admits one message of a call. It records a call that changes the cluster, and returns the index of its entry.
 func (e admittedCall) admitMessage(
-	ctx context.Context, req any, take func(b *rateLimit, ctx context.Context, who string, bytes int) error,
+	ctx context.Context, req any, take func(b *share.Limit, ctx context.Context, who string, bytes int) error,
 ) (recorded uint64, err error) {
 	if e.skipsChecks() {
 		return 0, nil
@@ -151,7 +153,7 @@ func (e admittedCall) admitMessage(
 // run runs the call's handler. A method that reads L1 or the archive waits for one of its slots first.
 func (e admittedCall) run(ctx context.Context, handler func() error) error {
 	if p := e.server.externalReads[e.method]; p != nil {
-		return p.do(ctx, turnKey(ctx), handler)
+		return p.Do(ctx, turnKey(ctx), handler)
 	}
 	return handler()
 }
@@ -161,7 +163,7 @@ type guardedStream struct {
 	grpc.ServerStream
 	ctx      context.Context //nolint:containedctx // the stream's own, with its caller
 	admitted admittedCall
-	call     *meteredCall
+	call     *meter.Call
 	watcher  *watcher
 	mayIdle  bool // the caller may send any number of requests, or none
 
@@ -170,8 +172,8 @@ type guardedStream struct {
 
 func (e admittedCall) guard(stream grpc.ServerStream, info *grpc.StreamServerInfo) *guardedStream {
 	ctx := e.context(stream.Context())
-	g := &guardedStream{ServerStream: stream, ctx: ctx, admitted: e, call: callOf(ctx), mayIdle: info.IsClientStream}
-	g.call.gotRequest(0) // the handler may wait for other things first
+	g := &guardedStream{ServerStream: stream, ctx: ctx, admitted: e, call: meter.CallOf(ctx), mayIdle: info.IsClientStream}
+	g.call.GotRequest(0) // the handler may wait for other things first
 	if strings.Contains(e.method, "/Watch") || e.method == pb.StreamService_Follow_FullMethodName {
 		// It has had no turn yet, so its first message waits for one.
 		g.watcher = &watcher{pacer: e.server.watchers, who: turnKey(ctx), http: g.call == nil, used: longestTurn}
@@ -186,7 +188,7 @@ func (g *guardedStream) RecvMsg(req any) error {
 	if err := g.admitted.server.decode(g.ctx, g.admitted.method, req, g.receive); err != nil {
 		return err
 	}
-	index, err := g.admitted.admitMessage(g.ctx, req, (*rateLimit).wait)
+	index, err := g.admitted.admitMessage(g.ctx, req, (*share.Limit).Wait)
 	if index != 0 {
 		g.recorded = index
 	}
@@ -195,12 +197,12 @@ func (g *guardedStream) RecvMsg(req any) error {
 
 // receive receives a request in its encoded form.
 func (g *guardedStream) receive(raw any) error {
-	g.call.awaitRequest(g.mayIdle)
+	g.call.AwaitRequest(g.mayIdle)
 	if err := g.ServerStream.RecvMsg(raw); err != nil {
-		g.call.gotRequest(0)
+		g.call.GotRequest(0)
 		return err
 	}
-	g.call.gotRequest(messageHead + sizeOf(raw))
+	g.call.GotRequest(meter.MessageHead + sizeOf(raw))
 	return nil
 }
 
@@ -209,6 +211,6 @@ func (g *guardedStream) SendMsg(answer any) error {
 	if err := g.watcher.send(g.ctx, size); err != nil {
 		return err
 	}
-	g.call.addAnswer(size)
+	g.call.AddAnswer(size)
 	return g.ServerStream.SendMsg(answer)
 }

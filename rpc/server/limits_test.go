@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -127,8 +128,8 @@ func limitsOf(t *testing.T) []limitRow {
 			t.Helper()
 			var err error
 			synctest.Test(t, func(t *testing.T) { // where no time passes
-				b := newRateLimits(Rate{Messages: maxRate}, 0).forIdentity("client/a", time.Now())
-				err = repeatUntilError(n, func() error { return b.take(t.Context(), "client/a", 0) })
+				b := share.NewRates(maxRate, 0, 0).Of("client/a")
+				err = repeatUntilError(n, func() error { return b.Take(t.Context(), "client/a", 0) })
 			})
 			return reason(err)
 		}},
@@ -355,15 +356,15 @@ func tryRange(t *testing.T, n int) string {
 func tryReads(t *testing.T, n int) (answer string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		p := newSlots(0, MaxWaitingReads)
+		p := share.NewSlots(0, MaxWaitingReads)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		for range min(n, MaxWaitingReads) {
-			go func() { _ = p.acquire(ctx, "busy") }()
+			go func() { _ = p.Acquire(ctx, "busy") }()
 		}
 		synctest.Wait()
 		if n > MaxWaitingReads {
-			answer = reason(p.acquire(ctx, "busy"))
+			answer = reason(p.Acquire(ctx, "busy"))
 		}
 	})
 	return answer

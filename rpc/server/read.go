@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
@@ -23,15 +24,15 @@ type stateReader struct {
 	nodeID  string
 	cluster Cluster
 	machine Machine
-	open    *pacer // reads of the open state
-	sealed  *pacer // reads of sealed batches, and other long reads
+	open    *share.Pacer // reads of the open state
+	sealed  *share.Pacer // reads of sealed batches, and other long reads
 }
 
 func newStateReader(cfg *Config) *stateReader {
 	return &stateReader{
 		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine,
 		open:   newPacer(aside.Processors(), readShare),
-		sealed: &pacer{slots: newSlots(aside.Spare(), MaxWaitingReads), share: asideShare * float64(aside.Processors())},
+		sealed: share.NewPacer(share.NewSlots(aside.Spare(), MaxWaitingReads), asideShare*float64(aside.Processors())),
 	}
 }
 
@@ -71,7 +72,7 @@ const readShare = 1. / 8
 
 // readLocked calls fn under the machine's read lock, at the caller's turn.
 func (sr *stateReader) readLocked(ctx context.Context, fn func(r *fsm.Reader) error) (err error) {
-	refused := sr.open.do(ctx, turnKey(ctx), func() (held time.Duration) {
+	refused := sr.open.Do(ctx, turnKey(ctx), func() (held time.Duration) {
 		err = sr.machine.Read(func(r *fsm.Reader) error {
 			defer func(start time.Time) { held = time.Since(start) }(time.Now())
 			return fn(r)
@@ -89,13 +90,13 @@ func (sr *stateReader) awaitFreshOpen(ctx context.Context, o *pb.ReadOptions) er
 	return sr.awaitFresh(ctx, o)
 }
 
-// asideShare is the part of the processors for proofs and other long reads. A low priority is not enough, because sending
+// asideShare is the part of the CPU time for proofs and other long reads. A low priority is not enough, because sending
 // their answers and collecting their garbage take as long again, at the usual priority.
 const asideShare = 1. / 16
 
-// readAside runs work at the caller's turn, in a thread that makes way for submissions.
+// readAside runs work at the caller's turn, at low priority.
 func (sr *stateReader) readAside(ctx context.Context, work func() error) (err error) {
-	refused := sr.sealed.do(ctx, turnKey(ctx), func() (took time.Duration) {
+	refused := sr.sealed.Do(ctx, turnKey(ctx), func() (took time.Duration) {
 		err = aside.Run(func() error {
 			defer func(start time.Time) { took = time.Since(start) }(time.Now())
 			return work()

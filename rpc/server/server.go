@@ -20,6 +20,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
@@ -32,15 +34,15 @@ type Server struct {
 	codec *wire.Codec
 
 	// The guards, in the order in which a call passes them.
-	conns         *connections
-	longRequests  *pacer
+	meter         *meter.Meter
+	longRequests  *share.Pacer
 	auth          *authenticator
 	rules         map[string]rule // by method; never changed
-	rates         *rateLimits
+	rates         *share.Rates
 	trail         *auditTrail
-	externalReads map[string]*slots // reads of L1 and the archive, by method; never changed
-	watchers      *pacer
-	scrapes       *pacer
+	externalReads map[string]*share.Slots // reads of L1 and the archive, by method; never changed
+	watchers      *share.Pacer
+	scrapes       *share.Pacer
 	inFlight      *inFlight
 
 	// Parts that the services share.
@@ -82,11 +84,11 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, log: cfg.Logger, codec: wire.NewCodec(),
 
-		conns:        newConnections(cfg.Logger),
+		meter:        meter.New(cfg.Logger),
 		longRequests: newPacer(1, bulkShare),
 		auth:         &authenticator{nodeID: cfg.NodeID, cluster: cfg.Cluster, credentials: cfg.Credentials, roles: cfg.Roles},
 		rules:        rules(),
-		rates:        newRateLimits(cfg.Rate, cfg.MaxMessageBytes),
+		rates:        share.NewRates(cfg.Rate.Messages, cfg.Rate.Bytes, cfg.MaxMessageBytes),
 		trail: &auditTrail{
 			cluster: cfg.Cluster, machine: cfg.Machine, forwarder: toLeader, callTimeout: cfg.CallTimeout, log: cfg.Logger,
 		},
@@ -132,8 +134,8 @@ func (s *Server) Options() []grpc.ServerOption {
 		transport = s.cfg.Credentials.ServerCredentials(s.auth.acceptPeer, maxHandshakes, handshakeLimit)
 	}
 	return []grpc.ServerOption{
-		grpc.Creds(meteredCredentials{TransportCredentials: transport, conns: s.conns}),
-		grpc.ReadBufferSize(0), grpc.InTapHandle(beginCall), // see meteredConn
+		grpc.Creds(s.meter.Credentials(transport)),
+		grpc.ReadBufferSize(0), grpc.InTapHandle(beginCall), // package meter needs both
 		grpc.ForceServerCodecV2(s.codec),
 		grpc.MaxRecvMsgSize(s.cfg.MaxMessageBytes),
 		grpc.MaxConcurrentStreams(s.cfg.MaxStreams),
@@ -197,7 +199,7 @@ func (s *Server) Run(ctx context.Context) error {
 	g.Go(func() error { return s.heads.run(ctx, s.cfg.Machine) })
 	g.Go(func() error { return s.books.run(ctx, s.cfg.Machine) })
 	g.Go(func() error { return s.readiness.run(ctx) })
-	g.Go(func() error { return s.conns.run(ctx) })
+	g.Go(func() error { return s.meter.Run(ctx) })
 	g.Go(func() error { return s.withdrawals.run(ctx, s.cfg.Machine, s.log) })
 	err := g.Wait()
 	s.readiness.set(false)

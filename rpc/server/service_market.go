@@ -83,10 +83,10 @@ func search[T any](
 	if err = sr.awaitFreshOpen(ctx, o); err != nil {
 		return p, err
 	}
-	if err = sr.sealed.slots.acquire(ctx, turnKey(ctx)); err != nil {
+	if err = sr.sealed.Slots.Acquire(ctx, turnKey(ctx)); err != nil {
 		return p, err
 	}
-	defer sr.sealed.slots.release()
+	defer sr.sealed.Slots.Release()
 	var found iter.Seq[T]
 	if err = sr.machine.Read(func(r *fsm.Reader) (failed error) {
 		found, failed = view(r)

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/feed"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -185,7 +186,7 @@ func TestMarketDataWaitsForAPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newReplicaPair(t.Context(), t)
 		s := &marketService{Server: p.servers[0].Server}
-		s.reader.sealed.slots.free = 0
+		s.reader.sealed.Slots = share.NewSlots(0, MaxWaitingReads)
 		done := make(chan error, 1)
 		go func() {
 			_, err := s.ListTrades(t.Context(), &pb.ListTradesRequest{Read: localRead()})
@@ -195,7 +196,7 @@ func TestMarketDataWaitsForAPlace(t *testing.T) {
 		if p.submit(bidOf(1, 1)); len(done)+len(w.messages) > 0 {
 			t.Error("a read did not wait")
 		}
-		s.reader.sealed.slots.release()
+		s.reader.sealed.Slots.Release()
 		if err := <-done; err != nil {
 			t.Error(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	"github.com/holdfast-rollup/holdfast/rpc/internal/stream"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -30,14 +31,14 @@ type streamService struct {
 	*Server
 
 	source         *stream.Source
-	fetches        *slots
+	fetches        *share.Slots
 	readers        quota
 	sequencers     quota // their readers count apart, because a core that cannot follow cannot lead
 	receiptReaders quota
 }
 
 func newStreamService(s *Server) *streamService {
-	f := &streamService{Server: s, fetches: newSlots(2, MaxWaitingReads)}
+	f := &streamService{Server: s, fetches: share.NewSlots(2, MaxWaitingReads)}
 	f.source = &stream.Source{
 		Machine: s.cfg.Machine, Pace: f, Archive: s.cfg.History, AppendReceipt: appendReceipt, LeaseProto: leaseProto,
 	}
@@ -113,7 +114,7 @@ func (f *streamService) Bulk(ctx context.Context, work func() error) error {
 
 // Fetch implements stream.Pace.
 func (f *streamService) Fetch(ctx context.Context, work func() error) error {
-	return f.fetches.do(ctx, turnKey(ctx), work)
+	return f.fetches.Do(ctx, turnKey(ctx), work)
 }
 
 // quota counts the callers that hold one of a limited number of places.

@@ -3,15 +3,17 @@ package server
 import (
 	"context"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 )
 
 // All watchers of a replica share one pacer. A few watchers never wait. Many watchers wait for their turns, and each then gets
 // all its messages in one write. So more watchers delay each other, and not the orders.
 
-// watchShare is the part of the processors that watchers get.
+// watchShare is the part of the CPU time that watchers get.
 const watchShare = 1. / 8
 
-// Estimates of the processor time. `holdfast bench beside` shows their effect.
+// Estimates of the CPU time. `holdfast bench beside` shows their effect.
 const (
 	wakeCost     = 3 * time.Microsecond  // of looking for news
 	writeCost    = 20 * time.Microsecond // of a write to a connection
@@ -25,7 +27,7 @@ const (
 
 // watcher paces one stream. Only the stream's handler uses it. A nil watcher is not paced.
 type watcher struct {
-	pacer *pacer
+	pacer *share.Pacer
 	who   string
 	http  bool
 	used  time.Duration // by messages in this turn
@@ -47,7 +49,7 @@ func (w *watcher) work(ctx context.Context, cost time.Duration) error {
 		return nil
 	}
 	w.used = 0
-	return w.pacer.turn(ctx, w.who, wakeCost+cost)
+	return w.pacer.Turn(ctx, w.who, wakeCost+cost)
 }
 
 // send waits until the watcher may send a message of so many bytes.
@@ -68,6 +70,6 @@ func (w *watcher) send(ctx context.Context, bytes int) error {
 		cost += writeCost
 	}
 	w.used += cost
-	w.pacer.spend(cost)
+	w.pacer.Spend(cost)
 	return nil
 }

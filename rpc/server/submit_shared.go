@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/share"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -24,8 +25,8 @@ import (
 // sharedStream is the protocol of SubmitShared: each request is one group, of many sessions.
 type sharedStream struct {
 	*sequencerService
-	limit *rateLimit // nil if no rate limit applies
-	calls [][]byte   // working memory of read
+	limit *share.Limit // nil if no rate limit applies
+	calls [][]byte     // working memory of read
 }
 
 func (q *sequencerService) submitShared(stream grpc.ServerStream) error {
@@ -36,7 +37,7 @@ func (q *sequencerService) submitShared(stream grpc.ServerStream) error {
 	if err := stream.SendHeader(nil); err != nil { // the client sends nothing before it has them
 		return err
 	}
-	return q.serveStream(stream, &sharedStream{sequencerService: q, limit: q.rates.forCaller(callerOf(stream.Context()))})
+	return q.serveStream(stream, &sharedStream{sequencerService: q, limit: q.rateLimitOf(callerOf(stream.Context()))})
 }
 
 func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err error) {
@@ -49,7 +50,7 @@ func (s *sharedStream) read(ctx context.Context, raw wire.Raw) (_ *group, err er
 		subs: make([]command.Submission, 0, n), acks: make([]command.Ack, 0, n), sessions: make([]uint64, n),
 		outcome: make(chan cluster.Outcome, 1),
 	}
-	allowed := 1 + s.limit.takeUpTo(n-1) // the message itself has counted for its first call
+	allowed := 1 + s.limit.TakeUpTo(n-1) // the message itself has counted for its first call
 	for i, call := range s.calls[:allowed] {
 		req, err := wire.DecodeSubmitOne(call)
 		if err != nil || req.WaitFor != pb.Head_HEAD_UNSPECIFIED || checkRequest(req) != nil ||

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/rpc/internal/meter"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -18,7 +19,7 @@ import (
 // answers in the same order. The first failure ends the stream. By then, later groups may already be with the cluster.
 // They are committed as gaps of their session, which have no effect. So a later group never runs before an earlier one.
 
-// streamPatience is how long a stream waits for room before its caller gets the overload error. Meanwhile the server reads
+// streamPatience is how long a stream waits for capacity before its caller gets the overload error. Meanwhile the server reads
 // nothing more from the stream, so HTTP/2's flow control slows the caller down.
 const (
 	streamPatience = 2 * time.Second
@@ -120,7 +121,7 @@ func (q *sequencerService) serveStream(stream grpc.ServerStream, p protocol) err
 			return err
 		}
 		room.Release(g.unread())
-		callOf(ctx).addKept(-g.count * receiptBytes)
+		meter.CallOf(ctx).AddKept(-g.count * receiptBytes)
 	}
 	return <-ended
 }
@@ -141,7 +142,7 @@ func (g *group) unread() int64 {
 	return int64(g.count)
 }
 
-// receiveGroups reads requests and hands them to the cluster while the window has room. When the window is full it stops
+// receiveGroups reads requests and hands them to the cluster while the window allows it. When the window is full it stops
 // reading, and HTTP/2's flow control slows the sender down.
 func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, window chan<- *group, room *semaphore.Weighted) error {
 	for {
@@ -160,7 +161,7 @@ func receiveGroups(ctx context.Context, stream grpc.ServerStream, p protocol, wi
 		if room.Acquire(ctx, g.unread()) != nil {
 			return context.Cause(ctx)
 		}
-		callOf(ctx).addKept(g.count * receiptBytes)
+		meter.CallOf(ctx).AddKept(g.count * receiptBytes)
 		g.started = time.Now()
 		select {
 		case window <- g:

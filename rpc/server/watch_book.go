@@ -283,10 +283,10 @@ func (q *sequencerService) joinBook(ctx context.Context, key bookKey) (*marketBo
 	if b := q.books.join(key); b != nil {
 		return b, nil
 	}
-	if err := q.reader.sealed.slots.acquire(ctx, turnKey(ctx)); err != nil {
+	if err := q.reader.sealed.Slots.Acquire(ctx, turnKey(ctx)); err != nil {
 		return nil, err
 	}
-	defer q.reader.sealed.slots.release()
+	defer q.reader.sealed.Slots.Release()
 	if b := q.books.join(key); b != nil {
 		return b, nil
 	}

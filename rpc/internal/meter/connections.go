@@ -1,4 +1,4 @@
-package server
+package meter
 
 import (
 	"bufio"
@@ -18,10 +18,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 )
 
-// gRPC keeps a request in memory until a handler takes it, and an answer until the caller has read it, even after the handler
-// has returned. It does not report these bytes. So the server follows the frames of each connection, and counts their bytes
-// for the calls (guard_calls.go). Closing a connection frees all of them. The client then opens another one.
-
 const (
 	// MaxConnections is how many connections may be open at a time. Further ones are closed at once.
 	MaxConnections = 4096
@@ -33,8 +29,8 @@ const (
 	readBuffer         = 16 << 10
 )
 
-// connections are all open gRPC connections.
-type connections struct {
+// Meter has the usage of all callers, and their open gRPC connections.
+type Meter struct {
 	budget *budget
 
 	mu       sync.Mutex // guards the fields below
@@ -42,45 +38,48 @@ type connections struct {
 	byCaller map[string]int
 }
 
-func newConnections(log *slog.Logger) *connections {
-	return &connections{budget: newBudget(log), open: map[*meteredConn]struct{}{}, byCaller: map[string]int{}}
+// New returns a meter that logs each connection that it closes.
+func New(log *slog.Logger) *Meter {
+	return &Meter{budget: newBudget(log), open: map[*meteredConn]struct{}{}, byCaller: map[string]int{}}
 }
 
+// Usage returns the open calls and the held bytes of all callers.
+func (m *Meter) Usage() (calls, bytes int64) { return m.budget.calls.Load(), m.budget.bytes.Load() }
+
 // add meters conn, which runs over raw. To end it the server closes raw, because TLS would wait to send its close_notify.
-func (c *connections) add(conn, raw net.Conn, who string) (*meteredConn, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.open) >= MaxConnections {
+func (m *Meter) add(conn, raw net.Conn, who string) (*meteredConn, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.open) >= MaxConnections {
 		return nil, fmt.Errorf("accept %s: %d connections are open", conn.RemoteAddr(), MaxConnections)
 	}
-	if c.byCaller[who] >= CallerConnections {
+	if m.byCaller[who] >= CallerConnections {
 		return nil, fmt.Errorf("accept %s: %s has %d connections open", conn.RemoteAddr(), who, CallerConnections)
 	}
 	metered := &meteredConn{
-		Conn: conn, all: c, holder: c.budget.join(who, conn.RemoteAddr().String(), func() { _ = raw.Close() }),
-		reader: bufio.NewReaderSize(conn, readBuffer), in: frameScanner{skip: prefaceBytes}, calls: map[uint32]*meteredCall{},
+		Conn: conn, all: m, holder: m.Join(who, conn.RemoteAddr().String(), func() { _ = raw.Close() }),
+		reader: bufio.NewReaderSize(conn, readBuffer), in: frameScanner{skip: prefaceBytes}, calls: map[uint32]*Call{},
 	}
-	c.open[metered] = struct{}{}
-	c.byCaller[who]++
+	m.open[metered] = struct{}{}
+	m.byCaller[who]++
 	return metered, nil
 }
 
-func (c *connections) remove(conn *meteredConn) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if _, open := c.open[conn]; !open {
+func (m *Meter) remove(conn *meteredConn) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, open := m.open[conn]; !open {
 		return
 	}
-	delete(c.open, conn)
+	delete(m.open, conn)
 	who := conn.holder.caller.who
-	if c.byCaller[who]--; c.byCaller[who] == 0 {
-		delete(c.byCaller, who)
+	if m.byCaller[who]--; m.byCaller[who] == 0 {
+		delete(m.byCaller, who)
 	}
 }
 
-// run closes connections whose callers take too long, and returns their memory to the system, until ctx ends. It measures
-// their time in ticks, not by the clock, so that a pause of the replica does not count against its callers.
-func (c *connections) run(ctx context.Context) error {
+// Run closes connections whose callers take too long, and returns their memory to the system, until ctx ends.
+func (m *Meter) Run(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	var last time.Time
@@ -89,14 +88,14 @@ func (c *connections) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case now := <-tick.C:
-			c.budget.tick()
-			c.mu.Lock()
-			open := slices.Collect(maps.Keys(c.open))
-			c.mu.Unlock()
+			m.budget.tick()
+			m.mu.Lock()
+			open := slices.Collect(maps.Keys(m.open))
+			m.mu.Unlock()
 			for _, conn := range open {
 				conn.tick()
 			}
-			if now.Sub(last) > freeMemoryInterval && c.budget.freed.Swap(false) {
+			if now.Sub(last) > freeMemoryInterval && m.budget.freed.Swap(false) {
 				last = now
 				debug.FreeOSMemory()
 			}
@@ -104,10 +103,14 @@ func (c *connections) run(ctx context.Context) error {
 	}
 }
 
-// meteredCredentials meter every connection after its handshake.
+// Credentials returns transport credentials that meter every connection after its handshake.
+func (m *Meter) Credentials(transport credentials.TransportCredentials) credentials.TransportCredentials {
+	return meteredCredentials{TransportCredentials: transport, conns: m}
+}
+
 type meteredCredentials struct {
 	credentials.TransportCredentials
-	conns *connections
+	conns *Meter
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
@@ -116,7 +119,7 @@ func (m meteredCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials
 	if err != nil {
 		return nil, nil, err
 	}
-	who := hostOf(conn.RemoteAddr())
+	who := Host(conn.RemoteAddr())
 	if p, ok := mtls.PeerOf(peer.NewContext(context.Background(), &peer.Peer{AuthInfo: info})); ok {
 		who = p.String()
 	}
@@ -131,11 +134,20 @@ func (m meteredCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials
 // Clone implements credentials.TransportCredentials.
 func (m meteredCredentials) Clone() credentials.TransportCredentials { return m }
 
+// Host names a caller that has no identity.
+func Host(addr net.Addr) string {
+	host, _, err := net.SplitHostPort(addr.String())
+	if err != nil {
+		return addr.Network()
+	}
+	return host
+}
+
 // meteredConn follows the frames that gRPC reads and writes.
 type meteredConn struct {
 	net.Conn
-	all    *connections
-	holder *holder
+	all    *Meter
+	holder *Holder
 
 	// gRPC's reading goroutine alone uses these. The buffer is here and gRPC has none, so when gRPC begins a call, the last
 	// frame that was scanned is of that call.
@@ -145,8 +157,8 @@ type meteredConn struct {
 
 	out frameScanner // gRPC's writing goroutine alone uses it
 
-	mu    sync.Mutex              // guards calls and the fields of each; never held while the connection is read or written
-	calls map[uint32]*meteredCall // by stream
+	mu    sync.Mutex       // guards calls and the fields of each; never held while the connection is read or written
+	calls map[uint32]*Call // by stream
 }
 
 // Read implements net.Conn.
@@ -164,12 +176,12 @@ func (c *meteredConn) Write(p []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *meteredConn) Close() error {
-	c.holder.leave()
+	c.holder.Leave()
 	c.all.remove(c)
 	return c.Conn.Close()
 }
 
-// LocalAddr implements net.Conn. gRPC puts the address into each call's context, and beginCall finds the connection by it.
+// LocalAddr implements net.Conn. gRPC puts the address into each call's context, and BeginCall finds the connection by it.
 func (c *meteredConn) LocalAddr() net.Addr { return meteredAddr{c.Conn.LocalAddr(), c} }
 
 type meteredAddr struct {

@@ -1,4 +1,4 @@
-package server
+package meter
 
 import (
 	"fmt"
@@ -25,9 +25,9 @@ const (
 	MaxHeldBytes    = 256 << 20
 	CallerHeldBytes = MaxHeldBytes / 2
 
-	// largestAnswer is the most that one call's answers count for. The receipts of a sweep are as large as the book, and
+	// LargestAnswer is the most that one call's answers count for. The receipts of a sweep are as large as the book, and
 	// must reach a caller that reads them.
-	largestAnswer = CallerHeldBytes / 4
+	LargestAnswer = CallerHeldBytes / 4
 	// oldestHolder caps the age, in seconds, by which a holder's bytes are weighted.
 	oldestHolder = 30
 )
@@ -53,11 +53,11 @@ type budget struct {
 type callerUsage struct {
 	usage
 	who     string
-	holders map[*holder]struct{}
+	holders map[*Holder]struct{}
 }
 
-// holder is a connection or request whose memory the server can free by closing it.
-type holder struct {
+// Holder is a connection or request whose memory the server can free by closing it.
+type Holder struct {
 	usage
 	all     *budget
 	caller  *callerUsage
@@ -71,26 +71,27 @@ func newBudget(log *slog.Logger) *budget {
 	return &budget{log: log, callers: map[string]*callerUsage{}}
 }
 
-// join adds a holder, which must leave in the end.
-func (b *budget) join(who, address string, closeIt func()) *holder {
+// Join adds a holder, which must leave in the end. closeIt frees its memory, and must not block.
+func (m *Meter) Join(who, address string, closeIt func()) *Holder {
+	b := m.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	c := b.callers[who]
 	if c == nil {
-		c = &callerUsage{who: who, holders: map[*holder]struct{}{}}
+		c = &callerUsage{who: who, holders: map[*Holder]struct{}{}}
 		b.callers[who] = c
 	}
-	h := &holder{all: b, caller: c, address: address, close: closeIt}
+	h := &Holder{all: b, caller: c, address: address, close: closeIt}
 	c.holders[h] = struct{}{}
 	return h
 }
 
-// leave takes a holder and its usage out of the budget. It returns false if the holder had left already.
-func (h *holder) leave() bool {
+// Leave takes a holder and its usage out of the budget. It returns false if the holder had left already.
+func (h *Holder) Leave() bool {
 	if h.gone.Swap(true) {
 		return false
 	}
-	h.count(0, 0)
+	h.Count(0, 0)
 	h.all.mu.Lock()
 	defer h.all.mu.Unlock()
 	if delete(h.caller.holders, h); len(h.caller.holders) == 0 {
@@ -100,16 +101,16 @@ func (h *holder) leave() bool {
 }
 
 // evict closes a holder, and logs the reason.
-func (h *holder) evict(why string) {
-	if held := h.bytes.Load(); h.leave() {
+func (h *Holder) evict(why string) {
+	if held := h.bytes.Load(); h.Leave() {
 		h.all.log.Warn("connection closed", "client", h.address, "reason", why, "held_bytes", held)
 		h.all.freed.Store(true)
 		h.close()
 	}
 }
 
-// count changes a holder's usage, and closes holders while the bytes exceed a limit. A holder that has left has no usage.
-func (h *holder) count(calls, bytes int64) {
+// Count changes a holder's usage, and closes holders while the bytes exceed a limit. A holder that has left has no usage.
+func (h *Holder) Count(calls, bytes int64) {
 	h.add(calls, bytes)
 	if h.gone.Load() {
 		calls, bytes = calls-h.calls.Swap(0), bytes-h.bytes.Swap(0)
@@ -128,9 +129,18 @@ func (h *holder) count(calls, bytes int64) {
 	}
 }
 
+// Reserve counts bytes that the holder could still do without. It refuses them if they would exceed the caller's limit.
+func (h *Holder) Reserve(bytes int64) error {
+	if h.caller.bytes.Load()+bytes > CallerHeldBytes {
+		return &cluster.OverloadError{RetryAfter: time.Second, Reason: "the requests of " + h.caller.who + " take too much memory"}
+	}
+	h.Count(0, bytes)
+	return nil
+}
+
 // nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and
 // age. It returns nil if the limits hold again.
-func (b *budget) nextToEvict() (worst *holder) {
+func (b *budget) nextToEvict() (worst *Holder) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	largest := &callerUsage{}
@@ -166,8 +176,8 @@ func (b *budget) tick() {
 	}
 }
 
-// roomForCall returns an error if the holder's caller, or the replica, has as many calls as it may have.
-func (h *holder) roomForCall() error {
+// CheckCalls returns an error if the holder's caller, or the replica, has as many calls as it may have.
+func (h *Holder) CheckCalls() error {
 	switch {
 	case h.caller.calls.Load() >= CallerCalls:
 		return &cluster.OverloadError{RetryAfter: time.Second, Reason: fmt.Sprintf("%s has %d calls open", h.caller.who, CallerCalls)}

@@ -1,4 +1,4 @@
-package server
+package share
 
 import (
 	"context"
@@ -9,19 +9,21 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 )
 
+const queueLimit = 16
+
 // Callers take turns for the only slot, even if one of them has many reads waiting.
 func TestReadsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newSlots(1, MaxWaitingReads)
-		if err := p.acquire(t.Context(), "busy"); err != nil {
+		p := NewSlots(1, queueLimit)
+		if err := p.Acquire(t.Context(), "busy"); err != nil {
 			t.Fatal(err)
 		}
 		order := make(chan string, 6)
 		ask := func(ctx context.Context, who string) {
 			go func() {
-				if p.acquire(ctx, who) == nil {
+				if p.Acquire(ctx, who) == nil {
 					order <- who
-					p.release()
+					p.Release()
 				}
 			}()
 			synctest.Wait()
@@ -35,7 +37,7 @@ func TestReadsTakeTurns(t *testing.T) {
 		synctest.Wait()
 		ask(t.Context(), "a")
 		ask(t.Context(), "b")
-		p.release()
+		p.Release()
 		synctest.Wait()
 		close(order)
 		var got []string
@@ -60,16 +62,16 @@ func TestReadsTakeTurns(t *testing.T) {
 // Beyond the limit a read is refused at once, and may be tried again.
 func TestWaitingReadsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newSlots(0, MaxWaitingReads)
+		p := NewSlots(0, queueLimit)
 		ctx, cancel := context.WithCancel(t.Context())
-		for range MaxWaitingReads {
-			go func() { _ = p.acquire(ctx, "busy") }()
+		for range queueLimit {
+			go func() { _ = p.Acquire(ctx, "busy") }()
 		}
 		synctest.Wait()
-		if full, ok := errors.AsType[*cluster.OverloadError](p.acquire(ctx, "busy")); !ok || full.RetryAfter <= 0 {
+		if full, ok := errors.AsType[*cluster.OverloadError](p.Acquire(ctx, "busy")); !ok || full.RetryAfter <= 0 {
 			t.Errorf("beyond the limit: %v", full)
 		}
-		go func() { _ = p.acquire(ctx, "another") }()
+		go func() { _ = p.Acquire(ctx, "another") }()
 		if synctest.Wait(); len(p.waiting["another"]) != 1 {
 			t.Error("one caller keeps another out")
 		}

@@ -1,4 +1,4 @@
-package server
+package meter
 
 import "encoding/binary"
 

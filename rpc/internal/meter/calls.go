@@ -1,31 +1,29 @@
-package server
+package meter
 
 import (
 	"context"
 	"time"
 
 	"google.golang.org/grpc/peer"
-	"google.golang.org/grpc/tap"
 )
 
 // A gRPC call counts from its first frame to its last. The bytes of a request count from their arrival until a stream's
 // handler takes them, or until a unary call ends. The bytes of an answer count until they are written to the connection.
 
 const (
-	// RequestPatience is the longest time that the server waits for the rest of a request.
-	RequestPatience = 30 * time.Second
-	// AnswerPatience is the longest time that an answer may wait while the caller takes none of it.
-	AnswerPatience = 30 * time.Second
+	// RequestTimeout is the longest time that the server waits for the rest of a request.
+	RequestTimeout = 30 * time.Second
+	// AnswerTimeout is the longest time that an answer may wait while the caller takes none of it.
+	AnswerTimeout = 30 * time.Second
 
 	// guaranteedCalls is how many calls a connection may always have, even beyond the limits of the budget.
 	guaranteedCalls = 4
-	// messageHead is the bytes before each message: compressed u8 | length u32. The server knows no compression.
-	messageHead = 5
+	// MessageHead is the bytes before each message: compressed u8 | length u32. The server knows no compression.
+	MessageHead = 5
 )
 
-// meteredCall is one stream of a connection. A call over HTTP has a nil *meteredCall, whose methods do nothing (guard_calls_http.go
-// counts it).
-type meteredCall struct {
+// Call is one stream of a connection. A call over HTTP has a nil *Call, whose methods count nothing.
+type Call struct {
 	conn *meteredConn
 
 	// The connection's mu guards the fields below.
@@ -39,30 +37,34 @@ type meteredCall struct {
 
 type callKey struct{}
 
-func callOf(ctx context.Context) *meteredCall {
-	c, _ := ctx.Value(callKey{}).(*meteredCall)
+// CallOf returns the call of a handler's context; nil if it did not come over a metered connection.
+func CallOf(ctx context.Context) *Call {
+	c, _ := ctx.Value(callKey{}).(*Call)
 	return c
 }
 
-// beginCall admits a call before gRPC reads its request or starts its handler.
-func beginCall(ctx context.Context, _ *tap.Info) (context.Context, error) {
+// BeginCall admits a call before gRPC reads its request or starts its handler.
+func BeginCall(ctx context.Context) (context.Context, error) {
 	p, _ := peer.FromContext(ctx)
 	conn := p.LocalAddr.(meteredAddr).conn
 	conn.mu.Lock()
 	defer conn.mu.Unlock()
 	if len(conn.calls) >= guaranteedCalls {
-		if err := conn.holder.roomForCall(); err != nil {
-			return ctx, statusError(err)
+		if err := conn.holder.CheckCalls(); err != nil {
+			return ctx, err
 		}
 	}
-	c := &meteredCall{conn: conn, receiving: true}
+	c := &Call{conn: conn, receiving: true}
 	conn.calls[conn.newest] = c
-	conn.holder.count(1, 0)
+	conn.holder.Count(1, 0)
 	return context.WithValue(ctx, callKey{}, c), nil
 }
 
+// Address returns the remote address of the call's connection. The call must not be nil.
+func (c *Call) Address() string { return c.conn.holder.address }
+
 // change runs f under the connection's lock, and counts the call anew.
-func (c *meteredCall) change(f func()) {
+func (c *Call) change(f func()) {
 	if c == nil {
 		return
 	}
@@ -73,35 +75,35 @@ func (c *meteredCall) change(f func()) {
 }
 
 // recount brings the holder's usage up to date. The caller holds the connection's mu.
-func (c *meteredCall) recount() {
-	if now := int64(c.requests + c.kept + min(c.answers, largestAnswer)); now != c.counted && !c.ended {
-		c.conn.holder.count(0, now-c.counted)
+func (c *Call) recount() {
+	if now := int64(c.requests + c.kept + min(c.answers, LargestAnswer)); now != c.counted && !c.ended {
+		c.conn.holder.Count(0, now-c.counted)
 		c.counted = now
 	}
 }
 
-// awaitRequest notes that the handler waits for a request.
-func (c *meteredCall) awaitRequest(mayIdle bool) {
+// AwaitRequest notes that the handler waits for a request.
+func (c *Call) AwaitRequest(mayIdle bool) {
 	c.change(func() { c.receiving, c.mayIdle = true, mayIdle })
 }
 
-// gotRequest notes that the handler has taken a request, and stops counting so many of its bytes.
-func (c *meteredCall) gotRequest(bytes int) {
+// GotRequest notes that the handler has taken a request, and stops counting so many of its bytes.
+func (c *Call) GotRequest(bytes int) {
 	c.change(func() { c.receiving, c.requestWait, c.requests = false, 0, c.requests-bytes })
 }
 
-// addKept changes the bytes that the handler keeps for the caller.
-func (c *meteredCall) addKept(bytes int) { c.change(func() { c.kept += bytes }) }
+// AddKept changes the bytes that the handler keeps for the caller.
+func (c *Call) AddKept(bytes int) { c.change(func() { c.kept += bytes }) }
 
-// addAnswer notes a message of so many bytes, before it goes to gRPC.
-func (c *meteredCall) addAnswer(bytes int) { c.change(func() { c.answers += messageHead + bytes }) }
+// AddAnswer notes a message of so many bytes, before it goes to gRPC.
+func (c *Call) AddAnswer(bytes int) { c.change(func() { c.answers += MessageHead + bytes }) }
 
 // received counts a frame from the caller.
 func (c *meteredConn) received(f frameHead) {
 	c.newest = f.stream
 	switch f.kind {
 	case frameData:
-		c.onCall(f.stream, func(call *meteredCall) { call.requests += f.data })
+		c.onCall(f.stream, func(call *Call) { call.requests += f.data })
 	case frameReset:
 		c.endCall(f.stream)
 	}
@@ -111,22 +113,22 @@ func (c *meteredConn) received(f frameHead) {
 func (c *meteredConn) sent(f frameHead) {
 	switch {
 	case f.kind == frameData:
-		c.onCall(f.stream, func(call *meteredCall) { call.answers, call.answerWait = call.answers-f.data, 0 })
+		c.onCall(f.stream, func(call *Call) { call.answers, call.answerWait = call.answers-f.data, 0 })
 	case f.kind == frameReset, f.kind == frameHeaders && f.flags&flagEnd != 0:
 		c.endCall(f.stream)
 	}
 }
 
 func (c *meteredConn) endCall(stream uint32) {
-	c.onCall(stream, func(call *meteredCall) {
+	c.onCall(stream, func(call *Call) {
 		call.ended = true
 		delete(c.calls, stream)
-		c.holder.count(-1, -call.counted)
+		c.holder.Count(-1, -call.counted)
 	})
 }
 
 // onCall changes the call of a stream, if it has one.
-func (c *meteredConn) onCall(stream uint32, change func(*meteredCall)) {
+func (c *meteredConn) onCall(stream uint32, change func(*Call)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if call := c.calls[stream]; call != nil {
@@ -147,9 +149,9 @@ func (c *meteredConn) tick() {
 			call.answerWait += time.Second
 		}
 		switch {
-		case call.requestWait > RequestPatience:
+		case call.requestWait > RequestTimeout:
 			c.holder.evict("a request was not complete in time")
-		case call.answerWait > AnswerPatience:
+		case call.answerWait > AnswerTimeout:
 			c.holder.evict("an answer was not read in time")
 		}
 	}
