@@ -1,13 +1,9 @@
 package book
 
 import (
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
-
-	"golang.org/x/crypto/sha3"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
@@ -104,36 +100,14 @@ func (f *fields) address() command.Address {
 	return a
 }
 
-// parseAddress reads 40 hexadecimal digits, after 0x, a database's \x or nothing. Digits in both letter cases are a
-// checksum (EIP-55), which must match.
-func parseAddress(text string) (a command.Address, err error) {
-	digits := text
+// parseAddress reads an address whose digits follow 0x, a database's \x or nothing.
+func parseAddress(text string) (command.Address, error) {
 	for _, prefix := range []string{"0x", "0X", `\x`} {
-		if rest, ok := strings.CutPrefix(text, prefix); ok {
-			digits = rest
+		if digits, ok := strings.CutPrefix(text, prefix); ok {
+			return ParseAddress("0x" + digits)
 		}
 	}
-	if n, err := hex.Decode(a[:], []byte(digits[:min(len(digits), 2*len(a))])); err != nil || n != len(a) || len(digits) != 2*len(a) {
-		return command.Address{}, errors.New("is not an address: write 0x and 40 hexadecimal digits")
-	}
-	if digits != strings.ToLower(digits) && digits != strings.ToUpper(digits) && digits != checksummed(a) {
-		return command.Address{}, errors.New("has a mistyped digit, its checksum (EIP-55) says: copy the address again, or write it in lower case if it is right")
-	}
-	return a, nil
-}
-
-// checksummed returns an address with the letter cases of EIP-55.
-func checksummed(a command.Address) string {
-	digits := []byte(hex.EncodeToString(a[:]))
-	h := sha3.NewLegacyKeccak256()
-	h.Write(digits)
-	sum := h.Sum(nil)
-	for i, c := range digits {
-		if c >= 'a' && sum[i/2]>>(4*(1-i%2))&0xf >= 8 {
-			digits[i] = c - 'a' + 'A'
-		}
-	}
-	return string(digits)
+	return ParseAddress("0x" + text)
 }
 
 // oneOf reads a name, and returns its index in names.

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/book"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
@@ -100,9 +101,9 @@ func (s *stateService) account(ctx context.Context, req *pb.GetAccountRequest) (
 	if req.GetAccount() != 0 {
 		return 0, &wire.FieldError{Field: "address", Problem: "give account or address, not both"}
 	}
-	address, err := parseAddress(req.GetAddress())
+	address, err := book.ParseAddress(req.GetAddress())
 	if err != nil {
-		return 0, err
+		return 0, &wire.FieldError{Field: "address", Problem: err.Error()}
 	}
 	if err = s.reader.awaitFresh(ctx, req.GetRead()); err != nil {
 		return 0, err

@@ -3,11 +3,8 @@ package server
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
-	"strings"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
@@ -103,14 +100,4 @@ func marketProto(id uint32, m state.Market) *pb.Market {
 		Id: id, Base: m.Base, Quote: m.Quote, Tick: m.Tick, Lot: m.Lot,
 		MakerFee: uint32(m.MakerFee), TakerFee: uint32(m.TakerFee), Status: wire.StatusProto(m.Status),
 	}
-}
-
-// parseAddress reads an L1 address: 0x and 40 hexadecimal digits.
-func parseAddress(text string) (a command.Address, err error) {
-	digits, prefixed := strings.CutPrefix(text, "0x")
-	b, err := hex.DecodeString(digits)
-	if !prefixed || err != nil || len(b) != len(a) {
-		return a, &wire.FieldError{Field: "address", Problem: "must be 0x and 40 hexadecimal digits"}
-	}
-	return command.Address(b), nil
 }

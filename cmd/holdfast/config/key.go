@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/goccy/go-yaml"
+
+	"github.com/holdfast-rollup/holdfast/fsm/book"
 )
 
 // Key names the signer for an L1 account, in one of five ways. It never holds the key itself.
@@ -107,12 +109,5 @@ func (k *Key) masked() Key {
 	return out
 }
 
-// ParseAddress reads 0x and 40 hexadecimal digits. Its error does not repeat the text, which may be a key.
-func ParseAddress(text string) (a [20]byte, err error) {
-	digits, ok := strings.CutPrefix(text, "0x")
-	b, err := hex.DecodeString(digits)
-	if !ok || err != nil || len(b) != len(a) {
-		return a, errors.New("must be an address: 0x and 40 hexadecimal digits")
-	}
-	return [20]byte(b), nil
-}
+// ParseAddress is [book.ParseAddress].
+func ParseAddress(text string) (a [20]byte, err error) { return book.ParseAddress(text) }

@@ -153,7 +153,7 @@ func (c *Config) validateConsistency(v *validator) {
 	v.within("consistency.tolerance_threshold.blocks", int(min(k.ToleranceThreshold.Blocks, 1<<31)), 1, 1<<20)
 	for i, a := range k.AcceptedSubmitters {
 		if _, err := ParseAddress(a); err != nil {
-			v.fault(fmt.Sprintf("consistency.accepted_submitters[%d]", i), "must be an account's address, 0x and 40 hex digits")
+			v.fault(fmt.Sprintf("consistency.accepted_submitters[%d]", i), err.Error())
 		}
 	}
 	v.oneOf("consistency.reconciliation_strategy", k.ReconciliationStrategy,
@@ -182,7 +182,7 @@ func (c *Config) validateL1(v *validator) {
 	v.notZero("l1.max_tip_gwei", c.L1.MaxTipGwei)
 	v.notZero("l1.max_blob_fee_gwei", c.L1.MaxBlobFeeGwei)
 	if _, err := ParseAddress(c.L1.Contract); err != nil {
-		v.fault("l1.contract", "must be the contract's address, 0x and 40 hex digits; `holdfast init` deploys one on a development chain")
+		v.fault("l1.contract", err.Error()+" (`holdfast init` deploys a contract on a development chain)")
 	}
 	if c.L1.SubmitterKey.Given() && c.L1.SubmitterKey == c.L1.ProverKey {
 		v.fault("l1.prover_key", "must be the key of another account than l1.submitter_key")
