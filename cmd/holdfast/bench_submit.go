@@ -21,9 +21,10 @@ and accounts of its own, and all trade on the same markets. In mode stream a cli
 groups, with up to --window of them unanswered. In mode unary it sends one transition per
 call, and waits for the answer.
 
-The cluster must be new, because submit first imports assets, markets and accounts. For a
-cluster that has them use --setup=false. If intake stays halted, submit ends with the reason
-of the halt and how to end it.`,
+The cluster must be empty, because submit first imports assets, markets and accounts. For a
+cluster that an earlier run set up, use --setup=false. Submit checks this before it writes,
+and refuses a cluster that is not on a development chain. If intake stays halted, it exits
+with the reason for the halt and the remedy.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return bench.Submit(cmd.Context(), benchEnv(a), o, func(r *bench.LoadReport) error {
 				err := a.print(r, func(w io.Writer) { loadTable(w, r) })

@@ -28,7 +28,7 @@ drill drains and audits the run like devnet. Drills:
 
 ` + about.String() + `
 With --named it drills the running cluster of --endpoints instead. Only leader-transfer
-is safe there, under submissions that change nothing.
+is safe there, under submissions that change nothing, and only on a development chain.
 
 The exit status is 5 if an invariant broke.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

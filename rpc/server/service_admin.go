@@ -36,7 +36,7 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 			resp.Peers = append(resp.Peers, peerProto(&c.Peers[i]))
 		}
 	}
-	resp.Halts, resp.ConfigDigest = a.halts(), a.cfg.ConfigDigest
+	resp.Halts, resp.ConfigDigest, resp.ChainId = a.halts(), a.cfg.ConfigDigest, m.Genesis.ChainID
 	resp.Disk = diskProto(&c)
 	if m.Lease.Epoch > 0 {
 		resp.Lease = leaseProto(&m.Lease)

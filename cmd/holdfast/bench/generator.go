@@ -61,10 +61,7 @@ func startGenerator(ctx context.Context, env Env, o LoadOptions) (*generator, er
 	if err != nil {
 		return nil, err
 	}
-	if err = g.connect(ctx); err == nil {
-		err = g.submitAll(ctx, setup)
-	}
-	if err != nil {
+	if err = g.prepare(ctx, setup, true); err != nil {
 		return nil, errors.Join(err, g.rig.failure(), g.close())
 	}
 	return g, nil
@@ -79,7 +76,7 @@ func (g *generator) close() error {
 	return errors.Join(append(errs, g.rig.close())...)
 }
 
-// connect finds the leader and opens a session for each client.
+// connect opens the connections, and finds the leader.
 func (g *generator) connect(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, g.env.Timeout)
 	defer cancel()
@@ -97,6 +94,13 @@ func (g *generator) connect(ctx context.Context) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// openSessions opens a session for each client.
+func (g *generator) openSessions(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, g.env.Timeout)
+	defer cancel()
 	g.sessions = make([]*client.Session, g.options.Clients)
 	opening, ctx := errgroup.WithContext(ctx)
 	opening.SetLimit(64)
@@ -129,7 +133,7 @@ func (g *generator) submitAll(ctx context.Context, ts []command.Transition) erro
 		return err
 	}
 	if n := t.rejected.Load(); n > 0 {
-		return fmt.Errorf("%d of %d transitions of the import were rejected: the cluster is not new; use --setup=false with the --accounts, --clients and --markets of the first run", n, len(ts))
+		return fmt.Errorf("%d of %d transitions of the import were rejected: another client writes to the cluster", n, len(ts))
 	}
 	return nil
 }
@@ -285,12 +289,13 @@ func (o *LoadOptions) pace() *rate.Limiter {
 	return rate.NewLimiter(limit, burst)
 }
 
-// watchProgress prints the progress every second until ctx ends. On a terminal it rewrites one line; elsewhere it
-// prints new lines.
+// watchProgress prints the total and the last second's rate until ctx ends. On a terminal it rewrites one line;
+// elsewhere it prints new lines.
 func (g *generator) watchProgress(ctx context.Context, tallies []*tally, start time.Time) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	live := g.env.Terminal != nil
+	before, since := uint64(0), start
 	for {
 		select {
 		case <-ctx.Done():
@@ -300,9 +305,10 @@ func (g *generator) watchProgress(ctx context.Context, tallies []*tally, start t
 			return
 		case <-tick.C:
 		}
-		n := acknowledgedBy(tallies)
-		took := time.Since(start)
-		line := fmt.Sprintf("%4.0fs  %d transitions  %.0f/s", took.Seconds(), n, float64(n)/took.Seconds())
+		n, now := acknowledgedBy(tallies), time.Now()
+		line := fmt.Sprintf("%4.0fs  %d transitions  %7.0f/s",
+			now.Sub(start).Seconds(), n, float64(n-before)/now.Sub(since).Seconds())
+		before, since = n, now
 		if live {
 			_, _ = fmt.Fprintf(g.env.Terminal, "\r%s", line)
 		} else {

@@ -97,14 +97,8 @@ func Submit(ctx context.Context, env Env, o LoadOptions, show func(*LoadReport) 
 		return err
 	}
 	defer func() { err = errors.Join(err, g.close()) }()
-	if err = g.connect(ctx); err != nil {
+	if err = g.prepare(ctx, setup, o.Setup); err != nil {
 		return errors.Join(err, g.rig.failure())
-	}
-	if o.Setup {
-		env.Progress("importing %d markets and at least %d accounts", o.Markets, o.Accounts)
-		if err = g.submitAll(ctx, setup); err != nil {
-			return err
-		}
 	}
 	report, err := g.run(ctx)
 	if err != nil {

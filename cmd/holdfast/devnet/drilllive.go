@@ -52,6 +52,11 @@ func DrillNamed(ctx context.Context, o NamedOptions) (_ *DrillReport, err error)
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	d := &liveDrill{o: o, client: c, began: time.Now(), report: &DrillReport{Drill: SafeDrill, Rounds: o.Rounds, Replicas: len(o.Endpoints), Broken: []string{}}}
+	asking, cancel := context.WithTimeout(ctx, o.Settle)
+	defer cancel()
+	if err = CheckDevelopment(asking, c); err != nil {
+		return nil, fmt.Errorf("%w; `holdfast leader transfer` moves its leadership", err)
+	}
 	if d.session, err = c.OpenSession(ctx, "drill"); err != nil {
 		return nil, fmt.Errorf("open a session: %w", err)
 	}

@@ -115,6 +115,9 @@ func (o *Options) Validate() error {
 	if o.L1 != "" && (o.SubmitterKey == "" || o.ProverKey == "") {
 		bad("your own L1 needs two funded development keys: --submitter-key and --prover-key")
 	}
+	if o.L1 != "" {
+		errs = append(errs, checkDevelopmentChain(o.ChainID))
+	}
 	if o.L1 == "" && o.SubmitterKey+o.ProverKey != "" {
 		bad("--submitter-key and --prover-key are only for --l1")
 	}

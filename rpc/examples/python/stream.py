@@ -6,6 +6,7 @@ After an error it sends the unanswered ones again under the same numbers, so eac
 import os
 
 from api import Message, retry, sequencer, sequencer_pb, types
+from devnet import check_devnet
 from submit import bid, outcome
 
 
@@ -16,6 +17,7 @@ def send(session: Message, pending: list[Message]) -> None:
 
 
 if __name__ == "__main__":
+    check_devnet()
     opened = retry(sequencer.OpenSession, sequencer_pb.OpenSessionRequest(nonce=os.urandom(16), owner="example"))
     retry(send, opened.reference, [types.Submission(sequence=n, transition=bid(n)) for n in range(1, 11)])
     retry(sequencer.CloseSession, sequencer_pb.CloseSessionRequest(session=opened.reference))

@@ -3,6 +3,7 @@
 import uuid
 
 from api import Message, retry, sequencer, sequencer_pb, types
+from devnet import check_devnet
 
 
 def bid(ticks: int) -> Message:
@@ -27,5 +28,6 @@ def outcome(receipt: Message) -> str:
 
 
 if __name__ == "__main__":
+    check_devnet()
     request = sequencer_pb.SubmitOnceRequest(key=str(uuid.uuid4()), transition=bid(1))
     print(outcome(retry(sequencer.SubmitOnce, request).receipt))

@@ -1,6 +1,7 @@
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
 import { createAsyncIterable } from '@connectrpc/connect/protocol'
+import { checkDevnet } from './devnet'
 import { SequencerService } from './gen/holdfast/v1/sequencer_pb'
 import { retry } from './retry'
 import { bid, outcome } from './submit'
@@ -10,6 +11,7 @@ import { bid, outcome } from './submit'
  * placed once. `duplex` sends all without waiting; browsers have no streams in both directions, and send one by one.
  */
 export async function stream(transport: Transport, duplex: boolean, say: (line: string) => void) {
+  await retry(() => checkDevnet(transport))
   const sequencer = createClient(SequencerService, transport)
   const nonce = crypto.getRandomValues(new Uint8Array(16))
   const { reference: session } = await retry(() => sequencer.openSession({ nonce, owner: 'example' }))

@@ -1,5 +1,6 @@
 import type { Transport } from '@connectrpc/connect'
 import { createClient } from '@connectrpc/connect'
+import { checkDevnet } from './devnet'
 import { SequencerService } from './gen/holdfast/v1/sequencer_pb'
 import type { Receipt } from './gen/holdfast/v1/types_pb'
 import { OrderType, ReceiptStatus, Side, TimeInForce } from './gen/holdfast/v1/types_pb'
@@ -21,6 +22,7 @@ export function outcome(receipt?: Receipt): string {
 
 /** Places one order. Under one key it is placed once, however often it is sent. */
 export async function submit(transport: Transport, say: (line: string) => void) {
+  await retry(() => checkDevnet(transport))
   const request = { key: crypto.randomUUID(), transition: bid(1n) }
   const { receipt } = await retry(() => createClient(SequencerService, transport).submitOnce(request))
   say(outcome(receipt))

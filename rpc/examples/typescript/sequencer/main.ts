@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { parseArgs } from 'node:util'
+import { checkChain } from '../devnet'
 import { CoreMode } from '../gen/holdfast/v1/core_pb'
 import { Cluster } from './cluster'
 import { Engine } from './engine'
@@ -25,7 +26,10 @@ function flags() {
 
 async function main() {
   const { port, dump, ...options } = flags()
-  const sequencer = new Sequencer(new Cluster((process.env.HOLDFAST_ENDPOINTS ?? '127.0.0.1:7101').split(',')), {
+  const cluster = new Cluster((process.env.HOLDFAST_ENDPOINTS ?? '127.0.0.1:7101').split(','))
+  const stop = new AbortController()
+  await cluster.call(stop.signal, checkChain) // it would take the lease from a real sequencer
+  const sequencer = new Sequencer(cluster, {
     ...options,
     newCore: () => new Engine(),
     diverged: (core, batch) => {
@@ -34,7 +38,7 @@ async function main() {
       console.error(`${dump} has the core's state after batch ${batch}`)
     },
   })
-  const server = api(sequencer).listen(port, '127.0.0.1'), stop = new AbortController()
+  const server = api(sequencer).listen(port, '127.0.0.1')
   await once(server, 'listening')
   console.log(`listening at http://127.0.0.1:${(server.address() as AddressInfo).port}`)
   for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => { stop.abort(new Error(signal)) })

@@ -365,7 +365,9 @@ type StatusResponse struct {
 	// same version of the program.
 	ConfigDigest []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
 	// The sequencer's lease. Not set if nobody has ever taken it.
-	Lease         *Lease `protobuf:"bytes,23,opt,name=lease,proto3" json:"lease,omitempty"`
+	Lease *Lease `protobuf:"bytes,23,opt,name=lease,proto3" json:"lease,omitempty"`
+	// Id of the L1 chain that the history belongs to; 0 until the history has begun.
+	ChainId       uint64 `protobuf:"varint,30,opt,name=chain_id,json=chainId,proto3" json:"chain_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -559,6 +561,13 @@ func (x *StatusResponse) GetLease() *Lease {
 		return x.Lease
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetChainId() uint64 {
+	if x != nil {
+		return x.ChainId
+	}
+	return 0
 }
 
 // FailingDuty is one loop of the leader that makes no progress.
@@ -2546,7 +2555,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\x93\x06\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xae\x06\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2573,7 +2582,8 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\afailing\x18\x14 \x03(\v2\x18.holdfast.v1.FailingDutyR\afailing\x12\x19\n" +
 	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\x12#\n" +
 	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\x12(\n" +
-	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\"S\n" +
+	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12\x19\n" +
+	"\bchain_id\x18\x1e \x01(\x04R\achainId\"S\n" +
 	"\vFailingDuty\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\x04R\bfailures\x12\x14\n" +
