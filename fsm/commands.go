@@ -221,6 +221,9 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 			r.open.firstTimeMs = r.clockMs
 		}
 		r.addresses.apply(r.open.transitions[before.transitions:])
+		if t := &s.Transition; t.Kind == command.Withdraw {
+			r.cursor.CountOutflow(t.Asset, t.Amount, false, r.clockMs)
+		}
 	} else {
 		a.stats.Rejected.Add(1)
 	}
@@ -241,14 +244,23 @@ func (r *replica) admit(s *command.Submission) state.Code {
 		return state.Malformed
 	case t.Kind.FromInbox() && (t.Kind != command.Deposit || !r.maySubmitDeposit(s)):
 		return state.NotSubmittable
-	case t.Kind == command.Withdraw && t.Address == r.genesis.Contract: // the contract cannot pay itself
+	case t.Kind == command.Withdraw && r.swallowsPayment(t):
 		return state.InvalidAddress
 	case t.Kind == command.OpenAccount && t.Address == r.genesis.Contract:
 		return state.InvalidAddress
+	case t.Kind == command.Withdraw && !r.cursor.MayWithdraw(t.Asset, t.Amount, r.clockMs):
+		return state.WithdrawalLimit
 	case addsRecord(t) && r.leaves >= r.maxRecords():
 		return state.StateFull
 	}
 	return state.Accepted
+}
+
+// swallowsPayment reports whether a withdrawal's destination is known to lose the money: the contract, or the token's
+// own contract. Replicas below minimum version 3 accept the latter.
+func (r *replica) swallowsPayment(t *command.Transition) bool {
+	asset, registered := r.store.Asset(t.Asset)
+	return t.Address == r.genesis.Contract || registered && t.Address == asset.Token && r.minVersion >= Cores
 }
 
 // withFees returns the transition to execute: for an UpdateMarket with command.KeepFees a copy with the market's fees.

@@ -111,12 +111,17 @@ func (l *Lease) excludes(s *command.Submission) bool {
 // needsLease reports whether a kind of transition trades or moves money. It lists the others, so that a new kind needs
 // the lease until somebody decides otherwise. An import is administration: it ends with the first order.
 func needsLease(k command.Kind) bool {
+	return k != command.Cancel && k != command.CancelAll && k != command.OpenAccount && !Administrative(k)
+}
+
+// Administrative reports whether a kind of transition sets the exchange up: assets, markets and the import.
+func Administrative(k command.Kind) bool {
 	switch k {
-	case command.Cancel, command.CancelAll, command.RegisterAsset, command.CreateMarket, command.UpdateMarket,
-		command.ImportAccount, command.ImportBalance, command.ImportOrder, command.EndImport, command.OpenAccount:
-		return false
-	default:
+	case command.RegisterAsset, command.CreateMarket, command.UpdateMarket,
+		command.ImportAccount, command.ImportBalance, command.ImportOrder, command.EndImport:
 		return true
+	default:
+		return false
 	}
 }
 

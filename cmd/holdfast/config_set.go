@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
 func newConfigList(a *app) *cobra.Command {
@@ -38,8 +39,9 @@ func newConfigSet(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "set KEY VALUE", Short: "Change a limit, the log level or a key of the core while the cluster runs",
 		Args: exactArgs("KEY", "VALUE"),
-		Long: "Set gives a key of `config list` a replicated value. It holds at once on every replica, goes over their files, and\n" +
-			"outlasts restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.",
+		Long: "Set gives a key of `config list` a replicated value. It applies at once on every replica, overrides their\n" +
+			"files, and survives restarts until `config unset`. A lower limit ends no session, but a shorter expiry does.\n\n" +
+			"The key " + server.WithdrawalLimitKey + "ASSET limits the withdrawals of an asset within 24 hours, in its smallest units.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkLiveKey(args[0]); err != nil {
 				return err
@@ -70,10 +72,11 @@ func newConfigUnset(a *app) *cobra.Command {
 
 // checkLiveKey refuses a key that cannot be changed while the cluster runs.
 func checkLiveKey(key string) error {
-	if slices.Contains(cursor.SettingKeys(), key) {
+	if slices.Contains(cursor.SettingKeys(), key) || strings.HasPrefix(key, server.WithdrawalLimitKey) {
 		return nil
 	}
-	return usage("%q is not a key that can be changed while the cluster runs; those are %s", key, strings.Join(cursor.SettingKeys(), ", "))
+	return usage("%q is not a key that can be changed while the cluster runs; those are %s, %sASSET",
+		key, strings.Join(cursor.SettingKeys(), ", "), server.WithdrawalLimitKey)
 }
 
 func changeSetting(ctx context.Context, a *app, key, value string) error {

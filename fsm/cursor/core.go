@@ -254,7 +254,7 @@ func (r *coreRecord) empty() bool {
 		len(r.statements) == 0
 }
 
-// coreRecord walks the attested head and the record of cores, which is not empty.
+// coreRecord walks the attested head and the record of cores.
 func (c *codec) coreRecord(x *Cursor) {
 	r := &x.core
 	c.uint(&x.heads.Attested)
@@ -270,7 +270,7 @@ func (c *codec) coreRecord(x *Cursor) {
 		c.flag(&a.Equal)
 		c.ms(&a.TimeMs)
 	})
-	if c.r != nil && (r.empty() || x.heads.Attested > r.agreed || max(r.agreed, r.differs) > x.heads.Sealed) {
+	if c.r != nil && (x.heads.Attested > r.agreed || max(r.agreed, r.differs) > x.heads.Sealed) {
 		c.r.Fail(command.ErrValue)
 	}
 }

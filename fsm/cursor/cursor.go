@@ -67,6 +67,7 @@ type Cursor struct {
 	reconciliation *Reconciliation // the newest one; replaced, never written
 	settings       []Configured    // sorted by setting; replaced, never written
 	core           coreRecord
+	outflows       []outflow // sorted by asset
 
 	shared bool // a clone shares the slices above: copy them before a write
 }
@@ -125,6 +126,7 @@ func (c *Cursor) unshare() {
 	c.rollbacks = slices.Clone(c.rollbacks)
 	c.audit = slices.Clone(c.audit)
 	c.inbox = slices.Clone(c.inbox)
+	c.outflows = slices.Clone(c.outflows)
 	c.shared = false
 }
 

@@ -46,6 +46,7 @@ var eventTypes = []eventType{
 	row[Configured](71, "configured", 2, nil),
 	row[Concluded](72, "concluded", 2, nil),
 	row(73, "attested", 3, func(e Attested) (batch, nonce uint64) { return e.Batch, 0 }),
+	row[WithdrawalLimited](77, "withdrawal_limited", 3, nil),
 }
 
 type eventType struct {

@@ -170,26 +170,33 @@ func (c *codec) cursor(x *Cursor) {
 	c.additions(x)
 }
 
-// additions walks the fields that later minimum versions added: the settings, then the record of cores. Empty ones at
-// the end are left out, so a cursor that does not use them has the bytes that older versions know.
+// additions walks the sections that later minimum versions added. Empty ones at the end are left out, so a cursor that
+// does not use them has the bytes that older versions know.
 func (c *codec) additions(x *Cursor) {
-	if !c.follows(len(x.settings) > 0 || !x.core.empty()) {
+	sections := []struct {
+		empty func() bool
+		walk  func()
+	}{
+		{func() bool { return len(x.settings) == 0 }, func() { c.settings(&x.settings) }},
+		{x.core.empty, func() { c.coreRecord(x) }},
+		{func() bool { return len(x.outflows) == 0 }, func() { c.outflows(&x.outflows) }},
+	}
+	if c.w != nil {
+		for len(sections) > 0 && sections[len(sections)-1].empty() {
+			sections = sections[:len(sections)-1]
+		}
+		for _, s := range sections {
+			s.walk()
+		}
 		return
 	}
-	c.settings(&x.settings)
-	if c.follows(!x.core.empty()) {
-		c.coreRecord(x)
-	} else if c.r != nil && len(x.settings) == 0 {
+	read := 0
+	for ; read < len(sections) && c.r.Err() == nil && c.r.Remaining() > 0; read++ {
+		sections[read].walk()
+	}
+	if read > 0 && sections[read-1].empty() {
 		c.r.Fail(command.ErrValue)
 	}
-}
-
-// follows reports whether an optional last field is there. The encoder is told, and the decoder looks.
-func (c *codec) follows(written bool) bool {
-	if c.w != nil {
-		return written
-	}
-	return c.r.Err() == nil && c.r.Remaining() > 0
 }
 
 // wellFormed checks the order of records and the invariants, which the decoder's walk over the fields does not.

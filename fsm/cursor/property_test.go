@@ -382,6 +382,7 @@ func events() []cursor.Event {
 			Stated: state.Checksums{Orders: 1 << 63, Funds: 2}, TimeMs: 7,
 		},
 		cursor.Configured{Setting: cursor.SettingCoreName, Text: "a"},
+		cursor.WithdrawalLimited{Asset: 2, Daily: 1 << 40},
 	}
 }
 

@@ -362,6 +362,13 @@ func operatorIncidents() []incident {
 			return func() { w.operate("config unset state.max_records") }
 		},
 	}, {
+		name: "withdrawals reach their limit", fires: []string{"HoldfastWithdrawalsHigh"},
+		cause: func(w *watched) func() {
+			w.operate("config set risk.daily_withdrawals.1 10")
+			w.operate("withdraw 9 --account 1 --asset 1")
+			return func() { w.operate("config unset risk.daily_withdrawals.1") }
+		},
+	}, {
 		name: "certificates are neglected", options: options{tls: true, env: []string{"HOLDFAST_TLS_RELOAD_INTERVAL=500ms"}},
 		fires: []string{"HoldfastCertificateExpiring instance=node2", "HoldfastCertificateReloadFailing instance=node3"},
 		cause: func(w *watched) func() {

@@ -47,6 +47,8 @@ type Config struct {
 	Credentials *mtls.Store
 	// Roles gives identities such as "client/alice" their roles, in place of those that their certificates name.
 	Roles map[string][]Role
+	// OperatorAdministers gives administrative transitions (assets, markets, imports) to operators instead of sequencers.
+	OperatorAdministers bool
 	// Rate limits each identity.
 	Rate    Rate
 	Version string

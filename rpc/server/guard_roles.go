@@ -10,6 +10,8 @@ import (
 	reflectionalphapb "google.golang.org/grpc/reflection/grpc_reflection_v1alpha"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -79,19 +81,40 @@ type rule struct {
 	// ownRate gives the method a rate limit of its own, so that it passes when the identity's other calls have used up
 	// theirs.
 	ownRate bool
+	// submits marks the methods by which a transition gets in. With Config.OperatorAdministers operators may call them.
+	submits bool
+}
+
+// has reports whether the caller has the rights of a role.
+func (c caller) has(need Role) bool {
+	return slices.ContainsFunc(c.roles, func(r Role) bool { return r.covers(need) })
 }
 
 // authorize refuses a call for which the caller has no role.
-func authorize(c caller, method string, row rule, known bool) error {
+func (s *Server) authorize(c caller, method string, row rule, known bool) error {
 	switch {
-	case !c.proven:
+	case !c.proven, row.submits && s.cfg.OperatorAdministers && c.has(RoleOperator):
 		return nil
 	case !known:
 		return fail(wire.ReasonDenied, "no role may call %s", method)
-	case row.role == roleAny || row.members && c.node() || slices.ContainsFunc(c.roles, func(r Role) bool { return r.covers(row.role) }):
+	case row.role == roleAny || row.members && c.node() || c.has(row.role):
 		return nil
 	}
 	return fail(wire.ReasonDenied, "%s has %s; %s needs the role %s", c.who, rolesText(c.roles), method, row.role)
+}
+
+// authorizeKind refuses a transition that is not for the caller's role. Without Config.OperatorAdministers, only
+// sequencers get this far, and may submit every kind.
+func (c *Config) authorizeKind(from caller, kind command.Kind) error {
+	need := RoleSequencer
+	if fsm.Administrative(kind) {
+		need = RoleOperator
+	}
+	if !c.OperatorAdministers || !from.proven || from.has(need) {
+		return nil
+	}
+	return fail(wire.ReasonDenied, "%s has %s; with tls.admin_role: operator, %s needs the role %s",
+		from.who, rolesText(from.roles), kind, need)
 }
 
 func rolesText(roles []Role) string {
@@ -103,7 +126,7 @@ func rolesText(roles []Role) string {
 
 // Permits reports whether the holder of a certificate has a role. It serves handlers beside the API.
 func (s *Server) Permits(p mtls.Peer, need Role) bool {
-	return slices.ContainsFunc(s.auth.withRoles(p.Identity, p.Units).roles, func(r Role) bool { return r.covers(need) })
+	return s.auth.withRoles(p.Identity, p.Units).has(need)
 }
 
 // SmallRequest is the largest request of a method that is not large, in bytes.
@@ -113,13 +136,13 @@ const SmallRequest = 64 << 10
 // added.
 func rules() map[string]rule {
 	t := map[string]rule{
-		pb.SequencerService_OpenSession_FullMethodName:         {role: RoleSequencer},
+		pb.SequencerService_OpenSession_FullMethodName:         {role: RoleSequencer, submits: true},
 		pb.SequencerService_ResumeSession_FullMethodName:       {role: RoleSequencer},
-		pb.SequencerService_CloseSession_FullMethodName:        {role: RoleSequencer},
-		pb.SequencerService_Submit_FullMethodName:              {role: RoleSequencer, large: true},
-		pb.SequencerService_SubmitOne_FullMethodName:           {role: RoleSequencer, large: true},
-		pb.SequencerService_SubmitShared_FullMethodName:        {role: RoleSequencer, large: true},
-		pb.SequencerService_SubmitOnce_FullMethodName:          {role: RoleSequencer},
+		pb.SequencerService_CloseSession_FullMethodName:        {role: RoleSequencer, submits: true},
+		pb.SequencerService_Submit_FullMethodName:              {role: RoleSequencer, submits: true, large: true},
+		pb.SequencerService_SubmitOne_FullMethodName:           {role: RoleSequencer, submits: true, large: true},
+		pb.SequencerService_SubmitShared_FullMethodName:        {role: RoleSequencer, submits: true, large: true},
+		pb.SequencerService_SubmitOnce_FullMethodName:          {role: RoleSequencer, submits: true},
 		pb.SequencerService_AcknowledgeReverted_FullMethodName: {role: RoleSequencer},
 
 		pb.CoreService_Lead_FullMethodName:    {role: RoleSequencer},

@@ -108,7 +108,7 @@ func (s *Server) admit(ctx context.Context, method string) (admittedCall, error)
 	if e.caller, err = s.auth.identify(ctx); err != nil {
 		return admittedCall{}, err
 	}
-	if err = authorize(e.caller, method, row, known); err != nil {
+	if err = s.authorize(e.caller, method, row, known); err != nil {
 		s.log.WarnContext(ctx, "call refused", "method", method, "who", e.caller.who, "error", err)
 		return admittedCall{}, err
 	}

@@ -27,11 +27,15 @@ func (a *adminService) ListSettings(ctx context.Context, req *pb.ListSettingsReq
 	for _, s := range cursor.Settings() {
 		resp.Settings = append(resp.Settings, a.setting(s))
 	}
+	resp.Settings = append(resp.Settings, a.withdrawalLimits()...)
 	return resp, nil
 }
 
 // ChangeSetting implements pb.AdminServiceServer.
 func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingRequest) (*pb.ChangeSettingResponse, error) {
+	if strings.HasPrefix(req.GetName(), WithdrawalLimitKey) {
+		return a.changeWithdrawalLimit(ctx, req)
+	}
 	change, err := parseSettingChange(req)
 	if err != nil {
 		return nil, err
@@ -115,7 +119,8 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 	i := slices.Index(cursor.SettingKeys(), req.GetName())
 	if i < 0 {
 		return cursor.Configured{}, &wire.FieldError{
-			Field: "name", Problem: fmt.Sprintf("is %q; must be one of %s", req.GetName(), strings.Join(cursor.SettingKeys(), ", ")),
+			Field: "name", Problem: fmt.Sprintf("is %q; must be one of %s, %sASSET",
+				req.GetName(), strings.Join(cursor.SettingKeys(), ", "), WithdrawalLimitKey),
 		}
 	}
 	s := cursor.Settings()[i]

@@ -27,6 +27,7 @@ func (a *alertService) ListAlerts(ctx context.Context, _ *pb.ListAlertsRequest) 
 		return nil, err
 	}
 	facts := &alert.Facts{Status: status, Layers: layers, Consistency: verdicts, Members: a.members(ctx)}
+	facts.Outflows = a.cfg.Machine.Cursor().Outflows(a.cfg.Cluster.TimeMs())
 	return &pb.ListAlertsResponse{Alerts: alert.Evaluate(facts)}, nil
 }
 

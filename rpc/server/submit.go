@@ -199,6 +199,11 @@ func newGroup(req wire.Request) (*group, error) {
 // an outcome follows on g.outcome.
 func (q *sequencerService) submit(ctx context.Context, g *group) error {
 	from := callerOf(ctx)
+	for i := 0; q.cfg.OperatorAdministers && i < len(g.subs); i++ {
+		if err := q.cfg.authorizeKind(from, g.subs[i].Transition.Kind); err != nil {
+			return err
+		}
+	}
 	if err := q.inFlight.admit(from, g.count); err != nil {
 		return err
 	}

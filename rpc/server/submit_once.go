@@ -36,6 +36,9 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	if !q.cfg.Cluster.IsLeader() {
 		return forward(ctx, q.forwarder, pb.NewSequencerServiceClient, pb.SequencerServiceClient.SubmitOnce, req)
 	}
+	if err = q.cfg.authorizeKind(callerOf(ctx), t.Kind); err != nil { // before it takes a session
+		return nil, err
+	}
 	reference, err := q.openForOne(ctx, req.GetKey())
 	if err != nil {
 		return nil, err

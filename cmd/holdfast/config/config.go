@@ -191,6 +191,8 @@ type TLS struct {
 	// Roles are the roles of single identities. They replace the roles that the organizational units of their certificates
 	// name.
 	Roles []Grant `yaml:"roles"`
+	// AdminRole is the role that may register assets, create and update markets, and import: "sequencer" or "operator".
+	AdminRole string `yaml:"admin_role"`
 }
 
 // Grant gives an identity its roles.
@@ -422,7 +424,7 @@ func Default() Config {
 			FillHistory: 65536, MaxRate: 20_000, MaxByteRate: 64 << 20,
 		},
 		HTTP:     HTTP{Bind: "127.0.0.1:7201"},
-		TLS:      TLS{ReloadInterval: 10 * time.Second},
+		TLS:      TLS{ReloadInterval: 10 * time.Second, AdminRole: "sequencer"},
 		Intake:   Intake{MaxUnexecuted: 200_000, MaxUncommitted: 20_000_000, SlowRate: 1000},
 		Sessions: Sessions{MaxInFlight: 65536, MaxSessions: 65536, Expiry: 24 * time.Hour},
 		Versions: Versions{Recent: 8, MaxBytes: 1 << 30},

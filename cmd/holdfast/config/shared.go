@@ -9,6 +9,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
 // The cluster should behave the same under every leader. So all replicas must have the same values for the keys that
@@ -82,7 +83,7 @@ func (c *Config) Settings() map[cursor.Setting]uint64 {
 
 // PlainValue reads a setting's value in any form that a file may have, and returns it in the form that the API takes.
 func PlainValue(key, text string) (string, error) {
-	if key == cursor.SettingRecords.Key() { // which no file has
+	if key == cursor.SettingRecords.Key() || strings.HasPrefix(key, server.WithdrawalLimitKey) { // which no file has
 		return text, nil
 	}
 	c := Default()

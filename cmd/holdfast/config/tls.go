@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
@@ -32,7 +33,11 @@ func (c *Config) validateTLS(v *validator) {
 		v.fault("http.tls", "needs tls.directory")
 	case !c.TLS.Given() && len(c.TLS.Roles) > 0:
 		v.fault("tls.roles", "needs tls.directory: without TLS callers have no identity")
+	case !c.TLS.Given() && c.TLS.AdminRole == string(server.RoleOperator):
+		v.fault("tls.admin_role", "needs tls.directory: without TLS every caller has every role")
 	}
+	v.oneOf("tls.admin_role", cmp.Or(c.TLS.AdminRole, string(server.RoleSequencer)),
+		string(server.RoleSequencer), string(server.RoleOperator))
 	seen := map[string]bool{}
 	for i, g := range c.TLS.Roles {
 		at := fmt.Sprintf("tls.roles[%d]", i)

@@ -101,6 +101,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,
 		KeepaliveInterval: cfg.RPC.KeepaliveInterval, KeepaliveTimeout: cfg.RPC.KeepaliveTimeout,
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
+		OperatorAdministers: cfg.TLS.AdminRole == string(server.RoleOperator),
 	}
 	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
 	sc.Archive, sc.History = archiveReader{l.da.Archive()}, l.da.Archive()

@@ -146,6 +146,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.raft(status)
 	w.quarantines(s.machine.Cursor(), status.Peers)
 	w.machine(s.machine.Status(), s.machine.Stats())
+	w.outflows(s.machine.Cursor().Outflows(s.cluster.TimeMs()))
 	w.layers(s.machine.Cursor(), s.machine.Status().Heads, time.Now())
 	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, time.Now())
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
@@ -238,6 +239,16 @@ func (w writer) quarantines(c *cursor.Cursor, peers []cluster.PeerStatus) {
 	}
 	w.gauge("quarantined_replicas", "Replicas recorded as wrong. The record stays for ever.", float64(len(c.Quarantines())))
 	w.gauge("quarantined_members", "Members that were recorded as wrong, and do not count for a majority now.", float64(away))
+}
+
+func (w writer) outflows(all []cursor.Outflow) {
+	const help = "Amount of an asset with a withdrawal limit that has left within the last day, in its smallest units."
+	for _, o := range all {
+		asset := strconv.FormatUint(uint64(o.Asset), 10)
+		w.gauge("daily_withdrawal_limit", "Most of an asset that may be withdrawn within a day.", float64(o.Daily), "asset", asset)
+		w.gauge("daily_outflow", help, float64(o.Withdrawn), "asset", asset, "kind", "withdrawal")
+		w.gauge("daily_outflow", help, float64(o.Forced), "asset", asset, "kind", "forced_exit")
+	}
 }
 
 func (w writer) machine(s fsm.Status, t fsm.Stats) {

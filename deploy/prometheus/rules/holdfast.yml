@@ -200,6 +200,16 @@ groups:
             At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals go
             on. Raise `state.max_records` if the replicas have the memory.
           runbook_url: deploy/runbooks/HoldfastStateFilling.md
+      - alert: HoldfastWithdrawalsHigh
+        expr: >-
+          max by (job, asset)
+          (sum without (kind) (holdfast_daily_outflow) / clamp_min(holdfast_daily_withdrawal_limit, 1)) > 0.8
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: asset {{ $labels.asset }} is at {{ $value | humanizePercentage }} of its daily withdrawal limit"
+          description: >-
+            A busy day, or a stolen sequencer certificate. At 100 % withdrawals are rejected; forced exits are not.
+          runbook_url: deploy/runbooks/HoldfastWithdrawalsHigh.md
       - alert: HoldfastIntakeSlowed
         expr: max by (job) (holdfast_intake_slowed) == 1
         for: 2m

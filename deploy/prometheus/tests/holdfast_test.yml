@@ -714,3 +714,22 @@ tests:
       - {series: 'holdfast_raft_accepting{job="holdfast",instance="n1"}', values: '1x9'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HoldfastSealStalled"}', eval_time: 4m, exp_samples: []}
+
+  - name: withdrawals and forced exits together near an asset's daily limit, or any under a limit of 0
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_daily_withdrawal_limit{job="a",instance="n1",asset="1"}', values: '1000x5'}
+      - {series: 'holdfast_daily_outflow{job="a",instance="n1",asset="1",kind="withdrawal"}', values: '500x5'}
+      - {series: 'holdfast_daily_outflow{job="a",instance="n1",asset="1",kind="forced_exit"}', values: '301x5'}
+      - {series: 'holdfast_daily_withdrawal_limit{job="a",instance="n1",asset="2"}', values: '1000x5'}
+      - {series: 'holdfast_daily_outflow{job="a",instance="n1",asset="2",kind="withdrawal"}', values: '800x5'}
+      - {series: 'holdfast_daily_withdrawal_limit{job="a",instance="n1",asset="3"}', values: '0x5'}
+      - {series: 'holdfast_daily_outflow{job="a",instance="n1",asset="3",kind="forced_exit"}', values: '1x5'}
+      - {series: 'holdfast_daily_withdrawal_limit{job="a",instance="n1",asset="4"}', values: '0x5'}
+      - {series: 'holdfast_daily_outflow{job="a",instance="n1",asset="4",kind="forced_exit"}', values: '0x5'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="HoldfastWithdrawalsHigh"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastWithdrawalsHigh",alertstate="firing",job="a",asset="1",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastWithdrawalsHigh",alertstate="firing",job="a",asset="3",severity="critical"}', value: 1}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -14,6 +15,8 @@ type Facts struct {
 	Consistency *pb.ConsistencyResponse
 	// Members is the leader's view. If no leader answers, it is what the replica knows itself, and names no leader.
 	Members *pb.ListMembersResponse
+	// Outflows are those of the assets with a daily withdrawal limit.
+	Outflows []cursor.Outflow
 }
 
 // Evaluate returns the alerts that fire, in the order of the table.

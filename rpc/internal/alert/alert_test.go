@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -44,6 +45,12 @@ func failing(times uint64) fault {
 	return func(f *Facts) { f.Status.Failing = []*pb.FailingDuty{{Name: "publish", Failures: times}} }
 }
 
+func outflow(daily, withdrawn, forced uint64) fault {
+	return func(f *Facts) {
+		f.Outflows = []cursor.Outflow{{Asset: 1, Daily: daily, Withdrawn: withdrawn, Forced: forced}}
+	}
+}
+
 func unheard(ms int64) fault { return func(f *Facts) { f.Members.Members[2].LastContactMs = ms } }
 
 func leaderless(f *Facts)   { f.Status.Leader, f.Members.Leader = "", "" }
@@ -71,6 +78,10 @@ func TestEvaluate(t *testing.T) {
 		{"DiskFull/node2", func(f *Facts) { f.Status.Disk = &pb.Disk{Refuses: "1 GB is left"} }},
 		{"DutyFailing/publish", failing(5)},
 		{"", failing(4)},
+		{"WithdrawalsHigh/asset 1", outflow(1000, 500, 301)},
+		{"", outflow(1000, 500, 300)},
+		{"WithdrawalsHigh/asset 1", outflow(0, 0, 1)},
+		{"", outflow(0, 0, 0)},
 
 		{"QuorumAtRisk/", func(f *Facts) { f.Members.HealthyVoters = 2 }},
 		{"", func(f *Facts) { f.Members.HealthyVoters, f.Members.Voters = 1, 1 }},

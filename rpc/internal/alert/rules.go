@@ -8,6 +8,7 @@ var rules = []rule{
 	{name: "HoldfastDivergence", check: divergence},
 	{name: "HoldfastAuditDisagreement", check: auditDisagreement},
 	{name: "HoldfastDataMissing", check: dataMissing},
+	{name: "HoldfastWithdrawalsHigh", check: withdrawalsHigh, thresholds: []threshold{outflowShare}},
 	{name: "HoldfastLeaseEnded", check: leaseEnded},
 	{name: "HoldfastCoreMissing", check: coreMissing, thresholds: []threshold{requiredCoreLag}},
 	{name: "HoldfastDiskFull", check: diskFull, local: true},
