@@ -148,20 +148,3 @@ func TestOneMemberMoves(t *testing.T) {
 		t.Errorf("%v: %+v", err, l.node.Membership())
 	}
 }
-
-// A replica whose own address is another member's in the stored configuration would be taken for both.
-func TestAnotherMembersAddressIsRefused(t *testing.T) {
-	stored := []Peer{{ID: "a", Addr: "127.0.0.1:1"}, {ID: "b", Addr: "127.0.0.1:2"}, {ID: "c", Addr: "127.0.0.1:3"}}
-	check := func(configured ...Peer) error {
-		book := newAddressBook(Config{NodeID: "a", Peers: configured})
-		book.stored = stored
-		return book.checkOwnAddress()
-	}
-	err := check(Peer{ID: "a", Addr: "127.0.0.1:2"}, Peer{ID: "b", Addr: "127.0.0.1:1"}, stored[2])
-	if err == nil || !strings.Contains(err.Error(), "readdress") {
-		t.Errorf("%v", err)
-	}
-	if err = check(stored...); err != nil {
-		t.Error(err)
-	}
-}

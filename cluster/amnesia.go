@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -83,15 +84,15 @@ func (ac *amnesiaCheck) findClone() string {
 	}
 	ctx, cancel := context.WithTimeout(n.tasks.Context(), limit)
 	defer cancel()
-	self, _ := n.addresses.peer(n.cfg.NodeID)
-	client, err := n.peers.client(n.cfg.NodeID)
+	self, _ := n.peers.Peer(n.cfg.NodeID)
+	client, err := n.peers.Client(n.cfg.NodeID)
 	if err != nil {
 		return ""
 	}
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: n.cfg.NodeID, Process: ac.process}})
 	if err != nil {
-		n.peers.forget(n.cfg.NodeID)
-		if ac.cloneAddr.Load() != nil && (n.mux == nil || !refusesConnections(n.tasks.Context(), self.Addr)) {
+		n.peers.Forget(n.cfg.NodeID)
+		if ac.cloneAddr.Load() != nil && (n.mux == nil || !peers.RefusesConnections(n.tasks.Context(), self.Addr)) {
 			return self.Addr
 		}
 		return ""

@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -189,7 +190,7 @@ func TestTwoOlderCopiesHaltTheGroup(t *testing.T) {
 	t.Parallel()
 	inEveryGroup(t, func(t *testing.T, g *group) {
 		t.Helper()
-		victims, rest := g.replicas[:quorum(len(g.replicas))], g.replicas[quorum(len(g.replicas)):]
+		victims, rest := g.replicas[:peers.Quorum(len(g.replicas))], g.replicas[peers.Quorum(len(g.replicas)):]
 		honest := rest[0]
 		g.submitIn(t, 1)
 		var older, newest []string
@@ -392,9 +393,10 @@ func TestACopyWaitsForASilentOriginal(t *testing.T) {
 	}
 	addr := silent.Addr().String()
 	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
-	n := &Node{cfg: cfg, mux: &mux{}, addresses: newAddressBook(cfg), tasks: task.NewGroup(t.Context()), machine: newLedger()}
+	n := &Node{cfg: cfg, mux: &mux{}, tasks: task.NewGroup(t.Context()), machine: newLedger()}
 	n.amnesia = &amnesiaCheck{node: n}
-	n.peers = newPeerSet(cfg, n.addresses, &identity{node: "a", lineage: (&lineageGuard{node: n}).current})
+	n.peers = peers.NewSet(peers.NewBook("a", cfg.Peers), time.Second, n.dialPeer)
+	n.id = &identity{node: "a", lineage: (&lineageGuard{node: n}).current}
 	if at := n.amnesia.findClone(); at != "" {
 		t.Errorf("a replica that cannot call its own address waits for %s", at)
 	}

@@ -46,12 +46,12 @@ func (n *Node) SetAudit(a *Audit) {
 // longer than auditAge.
 func (n *Node) Audits(term uint64) []Audit {
 	var out []Audit
-	for _, p := range n.addresses.peers() {
-		h, ok := n.peers.lastHeard(p.ID)
-		if !ok || time.Since(h.at) > auditAge {
+	for _, p := range n.peers.Peers() {
+		h, ok := n.peers.Last(p.ID)
+		if !ok || time.Since(h.At) > auditAge {
 			continue
 		}
-		if a := h.status.GetAudit(); a != nil && a.GetTerm() == term {
+		if a := h.Status.GetAudit(); a != nil && a.GetTerm() == term {
 			out = append(out, auditFromProto(p.ID, a))
 		}
 	}

@@ -33,7 +33,7 @@ type Beginning struct {
 	Index   uint64   // that the leader's state machine has applied
 	Empty   []string // voters that answered and hold no history either
 	Holding []string // voters that hold a history, of some lineage
-	Silent  []string // voters that have not answered within maxStatusAge
+	Silent  []string // voters that have not answered within peers.MaxStatusAge
 }
 
 // beginInterval is how often a leader that waits looks at the voters.
@@ -83,7 +83,7 @@ func (ls *leadership) beginning() Beginning {
 		if id == n.cfg.NodeID {
 			continue
 		}
-		heard, ok := n.statuses.recent(id)
+		heard, ok := n.peers.Recent(id)
 		switch {
 		case !ok:
 			b.Silent = append(b.Silent, id)

@@ -47,8 +47,8 @@ func (vc *voterCleanup) deadVoter() (id string, silent time.Duration) {
 	}
 	for _, v := range voters {
 		at := vc.began
-		if h, ok := n.peers.lastHeard(v); ok && h.at.After(at) {
-			at = h.at
+		if h, ok := n.peers.Last(v); ok && h.At.After(at) {
+			at = h.At
 		}
 		if s := time.Since(at); v != n.cfg.NodeID && s > max(silent, n.cfg.CleanUpAfter) {
 			id, silent = v, s

@@ -91,7 +91,7 @@ func (s *shutdown) release() error {
 	n := s.node
 	var errs []error
 	if n.peers != nil {
-		errs = append(errs, n.peers.close())
+		errs = append(errs, n.peers.Close())
 	}
 	if n.network != nil {
 		errs = append(errs, n.network.Close())

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
@@ -90,7 +91,7 @@ func missingVoters(self string, voters []string, leads map[string]bool) (silent 
 			silent = append(silent, id)
 		}
 	}
-	if heard >= quorum(len(voters)) && slices.Contains(slices.Collect(maps.Values(leads)), true) {
+	if heard >= peers.Quorum(len(voters)) && slices.Contains(slices.Collect(maps.Values(leads)), true) {
 		return nil
 	}
 	return silent

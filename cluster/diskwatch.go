@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -165,13 +166,13 @@ func (w *diskWatch) judgeRoom(own string) *DiskError {
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
 			roomy++
-		} else if h, ok := n.statuses.recent(id); ok && h.GetDiskRefuses() == "" {
+		} else if h, ok := n.peers.Recent(id); ok && h.GetDiskRefuses() == "" {
 			roomy++
 		} else if ok {
 			short = fmt.Sprintf("%s has none: %s", id, h.GetDiskRefuses())
 		}
 	}
-	if short == "" || roomy >= quorum(len(voters)) {
+	if short == "" || roomy >= peers.Quorum(len(voters)) {
 		return nil
 	}
 	return &DiskError{
@@ -197,7 +198,7 @@ func (w *diskWatch) bestSuccessor() (best string) {
 	voters := n.raft.Voters()
 	fit, longest := 0, uint64(0)
 	for _, id := range voters {
-		h, ok := n.statuses.recent(id)
+		h, ok := n.peers.Recent(id)
 		if id == n.cfg.NodeID || !ok || h.GetDiskRefuses() != "" {
 			continue
 		}
@@ -207,7 +208,7 @@ func (w *diskWatch) bestSuccessor() (best string) {
 			best, longest = id, h.GetLastIndex()
 		}
 	}
-	if fit < quorum(len(voters)) {
+	if fit < peers.Quorum(len(voters)) {
 		return ""
 	}
 	return best

@@ -67,7 +67,7 @@ func (n *Node) ServeExecutions(execute ExecuteFunc) { n.execute.Store(&execute) 
 // Execute asks another replica to execute a batch, and returns its statement
 // about that batch, which may be wrong. An error says that it got none.
 func (n *Node) Execute(ctx context.Context, node string, batch uint64, sealed [32]byte) (Execution, error) {
-	client, err := n.peers.client(node)
+	client, err := n.peers.Client(node)
 	if err != nil {
 		return Execution{}, err
 	}
@@ -89,7 +89,7 @@ func (n *Node) Execute(ctx context.Context, node string, batch uint64, sealed [3
 func (n *Node) Reachable() []string {
 	var out []string
 	for _, id := range n.raft.Voters() {
-		if h, ok := n.peers.lastHeard(id); ok && time.Since(h.at) < n.statuses.presenceLimit() {
+		if h, ok := n.peers.Last(id); ok && time.Since(h.At) < n.peers.PresenceTimeout() {
 			out = append(out, id)
 		}
 	}

@@ -136,10 +136,9 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	g.openAll()
 	for _, r := range g.replicas { // all were empty, so they begin
 		eventually(tb, r.id+" to take part", func() bool {
-			r.node.links.mu.Lock()
-			defer r.node.links.mu.Unlock()
-			return !r.node.gate.excluded() && len(r.node.links.byID) == n-1
+			return !r.node.gate.excluded()
 		})
+		r.node.links.Refresh()
 	}
 	if n > 1 {
 		g.elect(g.replicas[0])
@@ -539,6 +538,8 @@ const (
 	versionFile    = "VERSION"
 	quarantineFile = "QUARANTINED"
 	refillFile     = "REFILL"
+	membersFile    = "MEMBERS"
+	addressesFile  = "ADDRESSES"
 	stableFile     = "raft.db"
 	walDir         = "wal"
 	snapshotsDir   = "snapshots"

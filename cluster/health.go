@@ -7,9 +7,12 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 )
 
-// A member is healthy if it counts for a majority now. Changes of the membership and transfers of leadership go by this.
+// A member is healthy if it counts for a majority now. Changes of the membership and transfers of leadership go by
+// this.
 
 // Member is one server of the configuration, with its state and health.
 type Member struct {
@@ -45,7 +48,7 @@ func (m *Membership) Voters() (voters, healthy int) {
 // Tolerance returns how many healthy voters may fail before writes stop.
 func (m *Membership) Tolerance() int {
 	voters, healthy := m.Voters()
-	return max(0, healthy-quorum(voters))
+	return max(0, healthy-peers.Quorum(voters))
 }
 
 // Membership reports the members and their health. Only the leader knows whether it replicates to a member: a follower
@@ -67,37 +70,37 @@ type healthCheck struct{ node *Node }
 
 func (hc *healthCheck) member(s raft.Server, leader string) Member {
 	n := hc.node
-	p, _ := n.addresses.peer(string(s.ID))
+	p, _ := n.peers.Peer(string(s.ID))
 	m := Member{PeerStatus: PeerStatus{Peer: p, Voter: s.Suffrage == raft.Voter, Leader: p.ID == leader}}
 	m.Addr = string(s.Address)
 	if p.ID == n.cfg.NodeID {
 		m.Heard, m.Term, m.LastIndex, m.AppliedIndex = true, n.raft.CurrentTerm(), n.raft.LastIndex(), n.machine.AppliedIndex()
 		m.LastWrite = time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond
 		m.Installing, m.Version = n.stores.Config.Installing(), n.cfg.Seams.Version
-	} else if h, ok := n.peers.lastHeard(p.ID); ok {
-		m.Heard, m.SinceContact = true, time.Since(h.at)
-		m.Term, m.LastIndex, m.AppliedIndex = h.status.GetTerm(), h.status.GetLastIndex(), h.status.GetAppliedIndex()
-		m.Lag = h.applied - min(h.applied, m.AppliedIndex)
-		m.LastWrite = time.Duration(h.status.GetLastWriteUs()) * time.Microsecond
-		m.Installing, m.Version = h.status.GetInstalling(), h.status.GetVersion()
+	} else if h, ok := n.peers.Last(p.ID); ok {
+		m.Heard, m.SinceContact = true, time.Since(h.At)
+		m.Term, m.LastIndex, m.AppliedIndex = h.Status.GetTerm(), h.Status.GetLastIndex(), h.Status.GetAppliedIndex()
+		m.Lag = h.Applied - min(h.Applied, m.AppliedIndex)
+		m.LastWrite = time.Duration(h.Status.GetLastWriteUs()) * time.Microsecond
+		m.Installing, m.Version = h.Status.GetInstalling(), h.Status.GetVersion()
 	}
 	m.Problem = hc.problem(p.ID)
 	m.Healthy = m.Problem == ""
 	return m
 }
 
-// problem says why a member does not count for a majority, in words that follow its name; it is empty if the member does.
-// The leader goes by whether it replicates to the member, a follower by the member's status.
+// problem says why a member does not count for a majority, in words that follow its name; it is empty if the member
+// does. The leader goes by whether it replicates to the member, a follower by the member's status.
 func (hc *healthCheck) problem(id string) string {
 	n := hc.node
 	if id == n.cfg.NodeID {
 		return cmp.Or(hc.absence(id), n.amnesia.problem())
 	}
-	h, _ := n.peers.lastHeard(id)
-	if why := cmp.Or(hc.absence(id), h.status.GetMemoryProblem()); why != "" {
+	h, _ := n.peers.Last(id)
+	if why := cmp.Or(hc.absence(id), h.Status.GetMemoryProblem()); why != "" {
 		return why
 	}
-	switch lag := h.applied - min(h.applied, h.status.GetAppliedIndex()); {
+	switch lag := h.Applied - min(h.Applied, h.Status.GetAppliedIndex()); {
 	case lag > maxLag:
 		return fmt.Sprintf("is %d entries behind", lag)
 	case n.raft.State() == raft.Leader && !n.replication.keepsUp(id):
@@ -109,16 +112,16 @@ func (hc *healthCheck) problem(id string) string {
 // absence is problem without the check of how far the member is behind.
 func (hc *healthCheck) absence(id string) string {
 	n := hc.node
-	h, heard := n.peers.lastHeard(id)
+	h, heard := n.peers.Last(id)
 	switch {
 	case id == n.cfg.NodeID:
-		h.status = n.statuses.own()
+		h.Status = n.statuses.own()
 	case !heard:
 		return "was never heard of by " + n.cfg.NodeID
-	case time.Since(h.at) >= n.statuses.presenceLimit():
-		return "was not heard of for " + time.Since(h.at).Round(time.Millisecond).String()
+	case time.Since(h.At) >= n.peers.PresenceTimeout():
+		return "was not heard of for " + time.Since(h.At).Round(time.Millisecond).String()
 	}
-	switch status := h.status; {
+	switch status := h.Status; {
 	case status.GetWaiting():
 		return cmp.Or(status.GetMemoryProblem(), "holds nothing and waits to be filled")
 	case status.GetRefill():

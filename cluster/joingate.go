@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -117,7 +118,7 @@ func (jg *joinGate) askOthers() (heard map[string]*peerv1.NodeStatus, invited st
 	n := jg.node
 	heard = map[string]*peerv1.NodeStatus{}
 	voter := false
-	for id, resp := range n.statuses.askAll(exchangeTimeout) {
+	for id, resp := range n.statuses.askAll(peers.ExchangeTimeout) {
 		heard[id] = resp.GetStatus()
 		voter = voter || resp.GetVoter()
 		if resp.GetInvited() {
@@ -164,7 +165,7 @@ func (g *doubleCollect) add(heard map[string]*peerv1.NodeStatus, now time.Time) 
 		return nil
 	}
 	all := len(empty) == len(g.others)
-	enough := g.skipSilent && len(empty)+len(silent) == len(g.others) && len(empty)+1 >= quorum(len(g.others)+1) && now.Sub(g.since) >= maxStatusAge
+	enough := g.skipSilent && len(empty)+len(silent) == len(g.others) && len(empty)+1 >= peers.Quorum(len(g.others)+1) && now.Sub(g.since) >= peers.MaxStatusAge
 	if !all && !enough {
 		return nil
 	}
@@ -208,7 +209,7 @@ func (jg *joinGate) beginWith(directories []uint64) error {
 	}
 	jg.empty.Store(0)
 	jg.uninvited.Store(false)
-	n.links.refresh()
+	n.links.Refresh()
 	n.logger.Info("every replica is empty: a history may begin", slog.Int("directories", len(directories)))
 	return nil
 }

@@ -147,7 +147,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	cleanup, refills := &voterCleanup{node: n, began: time.Now()}, &refiller{node: n, began: time.Now()}
 	beside.Go(func() { cleanup.run(ctx) })
 	beside.Go(func() { refills.run(ctx) })
-	beside.Go(func() { n.migration.commit(ctx) })
+	beside.Go(func() { n.commitAddresses(ctx) })
 	beside.Go(func() { ls.watchLease(ctx) })
 	defer beside.Wait()
 	var spec dutySpec
@@ -212,7 +212,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	}
 	g := n.cfg.Genesis
 	_, _ = rand.Read(g.Lineage[:]) // never fails
-	n.clock.AwaitVoters(ctx, n.statuses.presenceLimit())
+	n.clock.AwaitVoters(ctx, n.peers.PresenceTimeout())
 	g.TimeMs = n.TimeMs()
 	result, err := n.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))
 	if err != nil {

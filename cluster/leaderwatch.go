@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -22,8 +21,6 @@ import (
 const (
 	livenessRedial = 100 * time.Millisecond
 	livenessDial   = time.Second
-	refusalDial    = 250 * time.Millisecond
-	refusalPause   = 3 * time.Millisecond
 	consultLimit   = 500 * time.Millisecond
 )
 
@@ -43,8 +40,8 @@ func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 		if err == nil {
 			holdOpen(life, conn)
 		}
-		lw.node.links.refusedBy(p.ID, errors.Is(err, errNotMember))
-		if lw.leads(p.ID) && refusesConnections(life, p.Addr) {
+		lw.node.links.ObserveDial(p.ID, errors.Is(err, errNotMember))
+		if lw.leads(p.ID) && peers.RefusesConnections(life, p.Addr) {
 			lw.campaignIfGone(p) // again at each redial until there is another leader: a peer may have noticed too late
 		}
 		if err != nil {
@@ -57,25 +54,6 @@ func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 func (lw *leaderWatch) leads(id string) bool {
 	_, leader := lw.node.raft.LeaderWithID()
 	return string(leader) == id
-}
-
-// refusesConnections reports whether the host at an address refuses connections. The kernel of a dying process may
-// close its connections before its listener, and completes new ones until then. So the function tries again for a while
-// after a connection succeeds.
-func refusesConnections(ctx context.Context, addr string) bool {
-	ctx, cancel := context.WithTimeout(ctx, refusalDial)
-	defer cancel()
-	for ctx.Err() == nil {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			return true
-		}
-		if err == nil {
-			_ = conn.Close()
-		}
-		task.Sleep(ctx, refusalPause)
-	}
-	return false
 }
 
 // campaignIfGone makes this node a candidate if a majority finds the leader gone and
@@ -117,7 +95,7 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 			best = false
 		}
 	}
-	if agree < quorum(len(voters)) || !best || n.raft.CurrentTerm() != term || !lw.leads(gone.ID) {
+	if agree < peers.Quorum(len(voters)) || !best || n.raft.CurrentTerm() != term || !lw.leads(gone.ID) {
 		return
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
@@ -128,7 +106,7 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 }
 
 func (lw *leaderWatch) askGone(ctx context.Context, id, leader string, term uint64) (*peerv1.LeaderGoneResponse, error) {
-	client, err := lw.node.peers.client(id)
+	client, err := lw.node.peers.Client(id)
 	if err != nil {
 		return nil, err
 	}
@@ -148,11 +126,11 @@ func betterCandidate(indexA uint64, idA string, indexB uint64, idB string) bool 
 func (s *peerServer) LeaderGone(ctx context.Context, req *peerv1.LeaderGoneRequest) (*peerv1.LeaderGoneResponse, error) {
 	n := s.node
 	resp := &peerv1.LeaderGoneResponse{LastIndex: n.raft.LastIndex()}
-	peer, member := n.addresses.peer(req.GetLeader())
+	peer, member := n.peers.Peer(req.GetLeader())
 	if !member || n.mux == nil || n.raft.CurrentTerm() != req.GetTerm() || !n.leaderWatch.leads(peer.ID) {
 		return resp, nil
 	}
-	if resp.Gone = refusesConnections(ctx, peer.Addr); resp.Gone {
+	if resp.Gone = peers.RefusesConnections(ctx, peer.Addr); resp.Gone {
 		n.tasks.Go(func() { n.leaderWatch.campaignIfGone(peer) })
 	}
 	return resp, nil

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"net"
 	"slices"
 	"strconv"
 	"sync"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
@@ -48,9 +48,9 @@ func TestVigilOfOneDeposesNobody(t *testing.T) {
 	if err := closed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a closed port to refuse", func() bool { return refusesConnections(t.Context(), addr) })
+	eventually(t, "a closed port to refuse", func() bool { return peers.RefusesConnections(t.Context(), addr) })
 	l := g.leader()
-	if refusesConnections(t.Context(), l.cfg.Bind) {
+	if peers.RefusesConnections(t.Context(), l.cfg.Bind) {
 		t.Fatal("a replica that runs was called gone")
 	}
 	f, term := g.followers(l)[0], l.node.Term()
@@ -113,26 +113,4 @@ func TestStallsStartNoElection(t *testing.T) {
 			t.Errorf("term %d became %d", term, now)
 		}
 	})
-}
-
-// A dying process's kernel completes new connections until it has closed the listener, so one accepted connection proves
-// nothing. A live process never counts as gone.
-func TestRefusedOutlastsADyingListener(t *testing.T) {
-	t.Parallel()
-	for range 8 { // a loaded machine may take longer than refusalDial to close the listener
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		addr := l.Addr().String()
-		if refusesConnections(t.Context(), addr) {
-			t.Fatal("a listener that nobody accepts from was called gone")
-		}
-		closing := time.AfterFunc(refusalDial/10, func() { _ = l.Close() })
-		defer closing.Stop()
-		if refusesConnections(t.Context(), addr) {
-			return
-		}
-	}
-	t.Fatal("a listener that closed late was never called gone")
 }

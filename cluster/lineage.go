@@ -51,7 +51,7 @@ func (lg *lineageGuard) refusedBy(peer string, err *storage.ForeignError) {
 	count := len(lg.foreign)
 	lg.mu.Unlock()
 	n.logger.Error("peer has another lineage", slog.String("peer", peer), slog.Any("error", err))
-	if count > len(n.addresses.peers())/2 {
+	if count > len(n.peers.Peers())/2 {
 		n.fatal(err)
 	}
 }

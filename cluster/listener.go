@@ -48,6 +48,9 @@ const (
 	helloNeedsTLS // sent in plaintext, to a hello in plaintext
 )
 
+// errNotMember says that a member refused a connection because this replica is no member.
+var errNotMember = errors.New("cluster: this replica is no member there")
+
 var errListenerClosed = fmt.Errorf("cluster: listener: %w", net.ErrClosed)
 
 type hello struct {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 )
 
 // A change of the membership names the configuration that its caller saw, and applies to that one or not at all. Unless
@@ -36,7 +38,7 @@ type QuorumError struct {
 
 func (e *QuorumError) Error() string {
 	return fmt.Sprintf("cluster: quorum would be lost: of the voters %s that would remain, %d must answer and %s would not",
-		strings.Join(e.Voters, ", "), quorum(len(e.Voters)), strings.Join(e.Missing, ", "))
+		strings.Join(e.Voters, ", "), peers.Quorum(len(e.Voters)), strings.Join(e.Missing, ", "))
 }
 
 // Is makes a QuorumError match ErrMembership.
@@ -45,8 +47,6 @@ func (e *QuorumError) Is(target error) bool { return target == ErrMembership }
 func noChange(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrMembership, fmt.Errorf(format, args...))
 }
-
-func quorum(voters int) int { return voters/2 + 1 }
 
 // AddNonvoter invites a replica: it gets a copy of everything and does not vote. seen is the index of the configuration
 // that the caller saw, 0 for the newest. AddNonvoter returns the index of the new configuration, as the other changes
@@ -123,7 +123,7 @@ func (n *Node) Remove(ctx context.Context, id string, seen uint64, force bool) (
 	if !ok {
 		return 0, noChange("%s is not a member", id)
 	}
-	if h, ok := n.peers.lastHeard(id); ok && time.Since(h.at) < n.statuses.presenceLimit() && h.status.GetInstalling() {
+	if h, ok := n.peers.Last(id); ok && time.Since(h.At) < n.peers.PresenceTimeout() && h.Status.GetInstalling() {
 		return 0, noChange("%s installs a snapshot: wait until it is done, or stop the replica", id)
 	}
 	if s.Suffrage == raft.Voter {
@@ -157,7 +157,7 @@ func (n *Node) Replace(ctx context.Context, r Replacement, progress func(CatchUp
 	}
 	old, member := n.raft.Servers()[r.ID]
 	if r.NewAddr == "" {
-		switch p, known := n.addresses.peer(r.ID); {
+		switch p, known := n.peers.Peer(r.ID); {
 		case member:
 			r.NewAddr = string(old.Address)
 		case known:
@@ -179,3 +179,10 @@ func (n *Node) Replace(ctx context.Context, r Replacement, progress func(CatchUp
 	}
 	return n.Promote(ctx, r.NewID, 0, r.Force, progress)
 }
+
+// Move is a member's change of address: its ID, and the addresses From and To.
+type Move = peers.Move
+
+// Readdress writes the addresses in to into the data directory of a stopped replica. From its next start on, the
+// replica looks for the members, itself included, at these addresses. Readdress returns the addresses that change.
+func Readdress(dir string, to []Peer) (changed []Move, err error) { return peers.Readdress(dir, to) }

@@ -178,7 +178,7 @@ func TestAddPromoteLeadRemove(t *testing.T) {
 	g.setReplicas(append(slices.Clip(g.replicas), d)...)
 	for _, r := range g.replicas {
 		eventually(t, r.id+" to know d", func() bool {
-			p, ok := r.node.addresses.peer("d")
+			p, ok := r.node.peers.Peer("d")
 			return ok && p.RPCAddr == "rpc-d" && len(r.node.raft.Voters()) == 4
 		})
 	}
@@ -389,21 +389,9 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	}
 	term := l.node.Term()
 	g.restartBusy(gone)
-	calls := func() int {
-		gone.node.links.mu.Lock()
-		defer gone.node.links.mu.Unlock()
-		return len(gone.node.links.byID)
-	}
-	eventually(t, "it to be told, and to end its links", func() bool {
-		return gone.node.links.removedAt.Load() != nil && calls() == 0
-	})
+	eventually(t, "it to be told", gone.node.links.Removed)
 	if _, err := gone.node.ReadBarrier(ctx); !errors.As(err, new(*NotLeaderError)) {
 		t.Errorf("a linearizable read there: %v", err)
-	}
-	gone.node.addresses.configure(nil) // refresh then finds a change, as if the news had come before the entry
-	gone.node.links.refresh()
-	if links := calls(); links != 0 || gone.node.raft.ReloadableConfig().HeartbeatTimeout != removedTimeout {
-		t.Errorf("it still calls %d members", links)
 	}
 	if _, err := l.node.AddNonvoter(ctx, gone.id, gone.cfg.Bind, 0); err != nil {
 		t.Fatal(err)
@@ -411,7 +399,7 @@ func TestARemovedReplicaIsTold(t *testing.T) {
 	if _, err := l.node.Promote(ctx, gone.id, 0, false, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := poll(t, func() bool { return gone.node.links.removedAt.Load() == nil }); err != nil {
+	if err := poll(t, func() bool { return !gone.node.links.Removed() }); err != nil {
 		t.Error("it does not take itself for a member again")
 	}
 	if now := l.node.Term(); now != term {

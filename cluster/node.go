@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -45,13 +46,12 @@ type Node struct {
 	dir         *storage.Directory // nil without a data directory
 	stores      *storage.Stores
 	raft        *consensus
-	addresses   *addressBook
 	id          *identity
 	mux         *mux // nil with a transport of the caller's
 	grpc        *grpc.Server
 	network     *transport
 	replication *replication // network, as Raft uses it
-	peers       *peerSet
+	peers       *peers.Set
 	promises    *promiseRecord
 	disk        *storage.DiskGuard // nil in memory
 
@@ -69,12 +69,11 @@ type Node struct {
 	diskWatch   *diskWatch
 
 	// The other members.
-	links     *linkSet
-	statuses  *statusExchange
-	health    *healthCheck
-	reconfig  *reconfigurer
-	migration *addressMigration
-	roots     *rootExchange
+	links    *peers.Links
+	statuses *statusExchange
+	health   *healthCheck
+	reconfig *reconfigurer
+	roots    *rootExchange
 
 	// Whether this replica may take part.
 	gate    *joinGate
@@ -95,7 +94,6 @@ type Node struct {
 func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger) *Node {
 	n := &Node{
 		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
-		addresses: newAddressBook(cfg),
 	}
 	n.tasks = task.NewGroup(context.WithoutCancel(ctx))
 	n.shutdown = &shutdown{node: n}
@@ -105,10 +103,10 @@ func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logg
 	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
 	n.gate = &joinGate{node: n, statusChanged: make(chan struct{}, 1)}
 	n.amnesia, n.leaderWatch = &amnesiaCheck{node: n}, &leaderWatch{node: n}
-	n.links = &linkSet{node: n, refusals: map[string]bool{}}
+	n.peers = peers.NewSet(peers.NewBook(cfg.NodeID, cfg.Peers), cfg.ExchangeInterval, n.dialPeer)
 	n.diskWatch, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
 	n.proposer, n.reconfig, n.health = &proposer{node: n}, &reconfigurer{node: n}, &healthCheck{node: n}
-	n.statuses, n.migration = &statusExchange{node: n}, &addressMigration{node: n, book: n.addresses}
+	n.statuses = &statusExchange{node: n}
 	n.lineage = &lineageGuard{node: n, foreign: map[string]bool{}}
 	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
@@ -145,7 +143,7 @@ func (n *Node) refusal() error {
 // Leader returns the leader's id and public address, empty if none is known.
 func (n *Node) Leader() (id, rpcAddr string) {
 	_, server := n.raft.LeaderWithID()
-	peer, _ := n.addresses.peer(string(server))
+	peer, _ := n.peers.Peer(string(server))
 	return string(server), peer.RPCAddr
 }
 

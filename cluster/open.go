@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -39,6 +40,7 @@ func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger)
 		return nil, err
 	}
 	n.clock = logclock.New(n.cfg.NodeID, n.cfg.Seams.Clock, n.raft.Voters, func() int64 { return n.machine.Status().ClockMs })
+	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
 	o.start()
 	return n, nil
 }
@@ -66,22 +68,18 @@ func (o *opener) open(ctx context.Context) (err error) {
 			return rerr
 		}
 		n.gate.refill.Store(r)
-		if err = n.addresses.load(n.dir); err != nil {
-			return err
-		}
-		if err = n.addresses.checkOwnAddress(); err != nil {
+		if err = n.peers.Load(n.dir.Path); err != nil {
 			return err
 		}
 	}
 	n.id = &identity{
 		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.current, foreign: n.lineage.refusedBy,
-		member: func(id string) bool { _, ok := n.addresses.peer(id); return ok },
-		at:     n.addresses.idAt, tls: cfg.TLS, uninvited: n.gate.excluded,
+		member: func(id string) bool { _, ok := n.peers.Peer(id); return ok },
+		at:     n.peers.IDAt, tls: cfg.TLS, uninvited: n.gate.excluded,
 	}
 	n.gate.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
 	n.amnesia.pending.Store(true)
 	n.amnesia.process = randomID()
-	n.peers = newPeerSet(cfg, n.addresses, n.id)
 	if err = o.openNetwork(ctx); err != nil {
 		return err
 	}
@@ -157,7 +155,7 @@ func (o *opener) openRaft() (err error) {
 		return err
 	}
 	n.network.attach(r, n.stores.Config)
-	n.addresses.configure(n.raft.GetConfiguration().Configuration().Servers)
+	n.peers.Configure(n.raft.Servers())
 	n.gate.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
@@ -234,7 +232,7 @@ func (o *opener) refillable(err error) bool {
 			return false
 		}
 	}
-	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.addresses.others()) > 0 && n.machine.AppliedIndex() == 0
+	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 && n.machine.AppliedIndex() == 0
 }
 
 // startOver sets the stores aside because of cause, and opens Raft with empty ones.
@@ -278,17 +276,17 @@ func (o *opener) start() {
 	n.tasks.Go(func() { n.stores.Writes.Run(n.tasks.Context(), n.cfg.DiskHangLimit, n.leadership.diskHung) })
 	n.tasks.Go(n.diskWatch.run)
 	n.tasks.Go(func() { n.clock.WatchSkew(n.tasks.Context(), n.logger) })
-	n.tasks.Go(n.migration.reportMismatch)
+	n.tasks.Go(func() { n.peers.ReportMismatch(n.tasks.Context(), n.logger, n.raft.LeaderID) })
 	n.tasks.Go(func() {
 		if err := n.stores.MarkLog(n.tasks.Context(), n.raft.CommitIndex); err != nil {
 			n.fatal(err)
 		}
 	})
-	n.links.refresh() // first, because a root is offered once, to the links that exist
+	n.links.Refresh() // first, because a root is offered once, to the links that exist
 	if n.cfg.Seals != nil {
 		n.tasks.Go(n.roots.run)
 	}
-	n.tasks.Go(n.links.followMembers)
+	n.tasks.Go(n.followMembers)
 	if n.gate.uninvited.Load() {
 		n.tasks.Go(n.gate.awaitInvitation)
 	}
@@ -300,6 +298,6 @@ func (o *opener) start() {
 		}
 	})
 	if n.mux != nil {
-		n.tasks.Go(n.links.probeLineage)
+		n.tasks.Go(n.probeLineage)
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
@@ -127,27 +125,4 @@ func TestReadsSurviveAForgetfulNetwork(t *testing.T) {
 		}
 	}
 	c.commit(t)
-}
-
-// A removed replica is still called at its configured address. If it becomes a member again elsewhere, calls go there.
-func TestAPeerIsCalledAtItsPresentAddress(t *testing.T) {
-	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: "a:1"}, {ID: "b", Addr: "b:1"}}}
-	book := newAddressBook(cfg)
-	peers := newPeerSet(cfg, book, nil)
-	peers.dial = func(_, addr string) (*peerClient, error) { return &peerClient{addr: addr}, nil }
-	called := func() *peerClient {
-		c, err := peers.client("b")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return c
-	}
-	book.configure([]raft.Server{{ID: "a", Address: "a:1"}})
-	if first := called(); first.addr != "b:1" || called() != first {
-		t.Fatalf("b is called at %s, or over a new connection each time", first.addr)
-	}
-	book.configure([]raft.Server{{ID: "a", Address: "a:1"}, {ID: "b", Address: "b:2"}})
-	if at := called().addr; at != "b:2" {
-		t.Errorf("b is a member at b:2, and is called at %s", at)
-	}
 }

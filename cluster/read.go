@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -51,7 +52,7 @@ func (n *Node) ConfirmLeadership(ctx context.Context) (term uint64, err error) {
 func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	backoff := readBackoffMin
 	for {
-		if n.links.removedAt.Load() != nil {
+		if n.links.Removed() {
 			return 0, n.notLeader()
 		}
 		r, err := n.reads.askIndex(ctx)
@@ -93,7 +94,7 @@ func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
 	if id == "" || string(id) == n.cfg.NodeID {
 		return readIndex{}, n.notLeader()
 	}
-	client, err := n.peers.client(string(id))
+	client, err := n.peers.Client(string(id))
 	if err != nil {
 		return readIndex{}, err
 	}
@@ -115,7 +116,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	// committed, and could be seen, before this round began.
 	r := readIndex{index: n.raft.CommitIndex(), term: term}
 	voters := n.raft.Voters()
-	need, left := quorum(len(voters)), len(voters)
+	need, left := peers.Quorum(len(voters)), len(voters)
 	answers := make(chan error, len(voters))
 	for _, id := range voters {
 		if id == n.cfg.NodeID {
@@ -149,7 +150,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 
 // askTerm asks a voter for its term, and returns nil if that is at most term.
 func (rb *readBarriers) askTerm(ctx context.Context, id string, term uint64) error {
-	client, err := rb.node.peers.client(id)
+	client, err := rb.node.peers.Client(id)
 	if err != nil {
 		return err
 	}

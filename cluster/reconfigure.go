@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
@@ -58,7 +59,7 @@ func (rc *reconfigurer) checkQuorum(voters []string, sure ...string) error {
 			missing = append(missing, id)
 		}
 	}
-	if len(voters)-len(missing) >= quorum(len(voters)) {
+	if len(voters)-len(missing) >= peers.Quorum(len(voters)) {
 		return nil
 	}
 	slices.Sort(voters)
@@ -84,10 +85,10 @@ func (rc *reconfigurer) awaitCaughtUp(ctx context.Context, id string, progress f
 				return noChange("%s at %s has not answered for %s: start it and run this again, which goes on where it stopped; "+
 					"a new replica starts with an empty data directory and raft.join: true", id, n.raft.Servers()[id].Address, silenceLimit)
 			}
-			if h, ok := n.peers.lastHeard(id); ok && h.at.After(began) {
-				heard = h.at
-				c.Heard, c.Applied, c.Installing = true, h.status.GetAppliedIndex(), h.status.GetInstalling()
-				if err := checkVersion(id, n.cfg.Seams.Version, h.status.GetVersion()); err != nil {
+			if h, ok := n.peers.Last(id); ok && h.At.After(began) {
+				heard = h.At
+				c.Heard, c.Applied, c.Installing = true, h.Status.GetAppliedIndex(), h.Status.GetInstalling()
+				if err := checkVersion(id, n.cfg.Seams.Version, h.Status.GetVersion()); err != nil {
 					return err
 				}
 			}
@@ -115,7 +116,7 @@ func (rc *reconfigurer) commit(ctx context.Context, seen uint64, begin func(prev
 	select {
 	case err := <-task.Await(future):
 		if err == nil {
-			n.links.refresh()
+			n.links.Refresh()
 			return future.Index(), nil
 		}
 		if newest := n.stores.Config.Index(); newest != prev && n.IsLeader() {

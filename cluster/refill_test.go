@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -191,8 +192,8 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	}
 	waits := func(r, of *replica) func() bool {
 		return func() bool {
-			h, ok := r.node.peers.lastHeard(of.id)
-			return ok && h.status.GetWaiting() && h.status.GetLastIndex() == 0
+			h, ok := r.node.peers.Last(of.id)
+			return ok && h.Status.GetWaiting() && h.Status.GetLastIndex() == 0
 		}
 	}
 	nobody := func() {
@@ -209,7 +210,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	before := holder.ledger.count()
 	g.open(holder)
 	eventually(t, "the holder to hear of both", func() bool { return waits(holder, wiped)() && waits(holder, damaged)() })
-	eventually(t, "the wiped one to hear of the holder", func() bool { h, ok := wiped.node.peers.lastHeard(holder.id); return ok && h.status.GetLastIndex() > 0 })
+	eventually(t, "the wiped one to hear of the holder", func() bool { h, ok := wiped.node.peers.Last(holder.id); return ok && h.Status.GetLastIndex() > 0 })
 	nobody()
 	if _, err := wiped.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: holder.id, Term: 9}); status.Code(err) != codes.FailedPrecondition {
 		t.Errorf("a replica that may have forgotten a vote confirms a term: %v", err)
@@ -440,23 +441,23 @@ func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 // The stores stay in place if the disk is full or forbidden, if no other replica could fill this one, or if the caller
 // supplied them.
 func TestWhatIsNotDamage(t *testing.T) {
-	peers := []Peer{{ID: "a", Addr: "a"}, {ID: "b", Addr: "b"}}
+	two := []Peer{{ID: "a", Addr: "a"}, {ID: "b", Addr: "b"}}
 	for i, c := range []struct {
 		err   error
 		peers []Peer
 		seams Seams
 		want  bool
 	}{
-		{errors.Join(storage.ErrDamagedLog, raft.ErrLogNotFound), peers, Seams{}, true},
-		{storage.ErrDamagedSnapshot, peers, Seams{}, true},
-		{errors.Join(storage.ErrDamagedLog, os.ErrPermission), peers, Seams{}, false},
-		{errors.Join(storage.ErrDamagedLog, syscall.ENOSPC), peers, Seams{}, false},
-		{errors.New("in use"), peers, Seams{}, false},
-		{storage.ErrDamagedLog, peers[:1], Seams{}, false}, // no other replica could fill it
-		{storage.ErrDamagedLog, peers, Seams{LogStore: raft.NewInmemStore()}, false},
+		{errors.Join(storage.ErrDamagedLog, raft.ErrLogNotFound), two, Seams{}, true},
+		{storage.ErrDamagedSnapshot, two, Seams{}, true},
+		{errors.Join(storage.ErrDamagedLog, os.ErrPermission), two, Seams{}, false},
+		{errors.Join(storage.ErrDamagedLog, syscall.ENOSPC), two, Seams{}, false},
+		{errors.New("in use"), two, Seams{}, false},
+		{storage.ErrDamagedLog, two[:1], Seams{}, false}, // no other replica could fill it
+		{storage.ErrDamagedLog, two, Seams{LogStore: raft.NewInmemStore()}, false},
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
-		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, addresses: newAddressBook(cfg), machine: newLedger()}
+		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, peers: peers.NewSet(peers.NewBook("a", cfg.Peers), 0, nil), machine: newLedger()}
 		if got := (&opener{node: n}).refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}

@@ -45,12 +45,12 @@ func (rf *refiller) run(ctx context.Context) {
 // status from before this node led, which may be out of date.
 func (rf *refiller) step(ctx context.Context, id string, suffrage raft.ServerSuffrage) error {
 	n := rf.node
-	h, ok := n.peers.lastHeard(id)
-	if !ok || !h.at.After(rf.began) || time.Since(h.at) > n.statuses.presenceLimit() || !h.status.GetRefill() {
+	h, ok := n.peers.Last(id)
+	if !ok || !h.At.After(rf.began) || time.Since(h.At) > n.peers.PresenceTimeout() || !h.Status.GetRefill() {
 		return nil
 	}
 	switch {
-	case suffrage == raft.Voter && h.status.GetWaiting():
+	case suffrage == raft.Voter && h.Status.GetWaiting():
 		if err := n.reconfig.checkWithout(id, false); err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func (rf *refiller) step(ctx context.Context, id string, suffrage raft.ServerSuf
 			return err
 		}
 		n.logger.WarnContext(ctx, "a member lost its stores: its vote is taken until it is filled", slog.String("member", id))
-	case suffrage != raft.Voter && !h.status.GetWaiting():
+	case suffrage != raft.Voter && !h.Status.GetWaiting():
 		limited, cancel := context.WithTimeout(ctx, refillWait)
 		defer cancel()
 		if _, err := n.Promote(limited, id, 0, false, nil); err != nil {

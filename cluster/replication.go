@@ -11,15 +11,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A member's status does not show whether this leader reaches the member: the status also arrives while the leader's own
-// calls go to a wrong address or end at a firewall. So a member counts for a majority only if it answers AppendEntries and
-// its log keeps up. Both are observed here.
+// A member's status does not show whether this leader reaches the member: the status also arrives while the leader's
+// own calls go to a wrong address or end at a firewall. So a member counts for a majority only if it answers
+// AppendEntries and its log keeps up. Both are observed here.
 
 // replication is Raft's transport, and remembers how each member answers this replica's AppendEntries.
 type replication struct {
 	Wire
-	last        func() uint64                  // newest index in this replica's log
-	currentAddr func(id, stored string) string // a member's present address, given the one in Raft's configuration
+	last        func() uint64                                              // newest index in this replica's log
+	currentAddr func(raft.ServerID, raft.ServerAddress) raft.ServerAddress // a member's present address, given the one in Raft's configuration
 
 	// limit is how long a member may be silent or behind. It spans several heartbeats, because only their answers count
 	// while entries go through a pipeline.
@@ -44,8 +44,8 @@ var errMuted = errors.New("cluster: this replica's disk does not answer, so it n
 
 func newReplication(n *Node) *replication {
 	return &replication{
-		Wire: n.network, last: n.stores.LastIndex, currentAddr: n.addresses.current,
-		limit:   max(n.statuses.presenceLimit(), n.cfg.HeartbeatTimeout),
+		Wire: n.network, last: n.stores.LastIndex, currentAddr: n.peers.Resolve,
+		limit:   max(n.peers.PresenceTimeout(), n.cfg.HeartbeatTimeout),
 		members: map[raft.ServerID]*progress{},
 	}
 }
@@ -147,5 +147,5 @@ func (r *replication) TimeoutNow(id raft.ServerID, target raft.ServerAddress, ar
 }
 
 func (r *replication) addressOf(id raft.ServerID, target raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(r.currentAddr(string(id), string(target)))
+	return r.currentAddr(id, target)
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 )
 
 // verdict is the result of comparing the claims about one seal.
@@ -94,7 +96,7 @@ func (b *claimTable) judge(k sealKey, voters []string) (v verdict, majority clai
 			largest, majority = c, r.claim()
 		}
 	}
-	need := quorum(len(voters))
+	need := peers.Quorum(len(voters))
 	if len(voters) > 0 && largest+len(voters)-reported < need {
 		return noMajority, claim{}, nil
 	}

@@ -85,6 +85,7 @@ func (f *SealFeed) Add(s fsm.SealInfo) { task.Offer(f.ch, s) }
 type rootExchange struct {
 	node   *Node
 	claims *claimTable
+	queues sync.Map // *chan Root, one for each link
 	acted  sync.Map // actions that evaluate has started, by name
 }
 
@@ -134,7 +135,9 @@ func (rx *rootExchange) announce(s fsm.SealInfo) {
 	}
 	rx.claims.add(r)
 	rx.evaluate(sealKey{r.Batch, r.Index})
-	n.links.offerRoot(r)
+	for q := range rx.queues.Range {
+		task.Offer(*q.(*chan Root), r)
+	}
 }
 
 // pushRoots sends claims to one peer. It repeats a claim until the peer takes it, or until the queue is full of newer
@@ -154,7 +157,7 @@ func (rx *rootExchange) pushRoots(ctx context.Context, id string, q chan Root) {
 }
 
 func (rx *rootExchange) pushRoot(ctx context.Context, id string, r Root) error {
-	client, err := rx.node.peers.client(id)
+	client, err := rx.node.peers.Client(id)
 	if err != nil {
 		return err
 	}
@@ -177,7 +180,7 @@ func (rx *rootExchange) takeRoot(p *peerv1.Root, from string) error {
 	if err != nil {
 		return err
 	}
-	if _, member := n.addresses.peer(r.Node); !member || r.Node == n.cfg.NodeID || (from != "" && from != r.Node) {
+	if _, member := n.peers.Peer(r.Node); !member || r.Node == n.cfg.NodeID || (from != "" && from != r.Node) {
 		return fmt.Errorf("cluster: %q may not state a root for %q", from, r.Node)
 	}
 	if ours := n.machine.Position().Lineage; ours != ([16]byte{}) && ours != r.Lineage {

@@ -80,16 +80,16 @@ func (n *Node) Status() Status {
 		s.SinceLeader = time.Since(at)
 	}
 	voters := n.raft.Voters()
-	for _, p := range n.addresses.peers() {
+	for _, p := range n.peers.Peers() {
 		if p.ID == n.cfg.NodeID {
 			continue
 		}
 		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.health.problem(p.ID)}
-		if h, ok := n.peers.lastHeard(p.ID); ok {
-			ps.Heard, ps.SinceContact = true, time.Since(h.at)
-			ps.Term, ps.LastIndex, ps.AppliedIndex = h.status.GetTerm(), h.status.GetLastIndex(), h.status.GetAppliedIndex()
+		if h, ok := n.peers.Last(p.ID); ok {
+			ps.Heard, ps.SinceContact = true, time.Since(h.At)
+			ps.Term, ps.LastIndex, ps.AppliedIndex = h.Status.GetTerm(), h.Status.GetLastIndex(), h.Status.GetAppliedIndex()
 			ps.Lag = s.CommitIndex - min(s.CommitIndex, ps.AppliedIndex)
-			ps.LastWrite = time.Duration(h.status.GetLastWriteUs()) * time.Microsecond
+			ps.LastWrite = time.Duration(h.Status.GetLastWriteUs()) * time.Microsecond
 		}
 		s.Peers = append(s.Peers, ps)
 	}

@@ -7,16 +7,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // Replicas tell each other their status at a fixed interval (links.go), and whenever one needs a fresh answer. These
 // exchanges also carry the promises that the two have recorded of each other (promises.go).
-
-// maxStatusAge is how old a replica's newest status may be. A replica whose status is
-// older counts as silent.
-const maxStatusAge = 5 * time.Second
 
 // statusExchange makes this replica's status, and passes the statuses of the others to the parts that act on them.
 type statusExchange struct {
@@ -65,15 +62,14 @@ func (sx *statusExchange) receive(s *peerv1.NodeStatus) {
 	}
 	n.promises.noteRuns(s.GetNode(), s.GetBiography())
 	n.amnesia.compareHistory(s.GetNode(), s.GetHistory())
-	n.peers.setStatus(s, n.machine.AppliedIndex())
-	n.addresses.setRPCAddr(s.GetNode(), s.GetRpcAddress())
+	n.peers.Record(s, n.machine.AppliedIndex())
 	if err := checkVersion(s.GetNode(), n.cfg.Seams.Version, s.GetVersion()); err != nil && s.GetLeader() {
 		n.fatal(err)
 	}
 }
 
 // exchange exchanges statuses with another replica, and the promises that each has recorded of the other.
-func (sx *statusExchange) exchange(ctx context.Context, id string, client *peerClient) (*peerv1.ExchangeResponse, error) {
+func (sx *statusExchange) exchange(ctx context.Context, id string, client *peers.Conn) (*peerv1.ExchangeResponse, error) {
 	n := sx.node
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: sx.own(), Remembered: n.promises.promise(id)})
 	if err != nil {
@@ -89,13 +85,13 @@ func (sx *statusExchange) ask(id string, limit time.Duration) *peerv1.ExchangeRe
 	n := sx.node
 	ctx, cancel := context.WithTimeout(n.tasks.Context(), limit)
 	defer cancel()
-	client, err := n.peers.client(id)
+	client, err := n.peers.Client(id)
 	if err != nil {
 		return nil
 	}
 	resp, err := sx.exchange(ctx, id, client)
 	if err != nil {
-		n.peers.forget(id) // otherwise the client would go on dialling a peer that does not know this node yet
+		n.peers.Forget(id) // otherwise the client would go on dialling a peer that does not know this node yet
 		return nil
 	}
 	return resp
@@ -107,7 +103,7 @@ func (sx *statusExchange) askAll(limit time.Duration) map[string]*peerv1.Exchang
 	answers := map[string]*peerv1.ExchangeResponse{}
 	var mu sync.Mutex // guards answers
 	var asked sync.WaitGroup
-	for _, id := range n.addresses.others() {
+	for _, id := range n.peers.Others() {
 		asked.Go(func() {
 			if resp := sx.ask(id, limit); resp != nil {
 				mu.Lock()
@@ -120,21 +116,6 @@ func (sx *statusExchange) askAll(limit time.Duration) map[string]*peerv1.Exchang
 	return answers
 }
 
-// recent returns a peer's newest status, unless it is older than maxStatusAge.
-func (sx *statusExchange) recent(id string) (*peerv1.NodeStatus, bool) {
-	n := sx.node
-	h, ok := n.peers.lastHeard(id)
-	if !ok || time.Since(h.at) > maxStatusAge {
-		return nil, false
-	}
-	return h.status, true
-}
-
-// presenceLimit returns how old a replica's newest status may be while the replica counts as present.
-func (sx *statusExchange) presenceLimit() time.Duration {
-	return 2*sx.node.cfg.ExchangeInterval + exchangeTimeout
-}
-
 // Exchange serves the peer service.
 func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) (*peerv1.ExchangeResponse, error) {
 	n, said := s.node, req.GetStatus()
@@ -142,8 +123,8 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 		return n.amnesia.answerClone(said), nil
 	}
 	n.amnesia.comparePromises(said.GetNode(), req.GetRemembered())
-	before, known := n.peers.lastHeard(said.GetNode())
-	if n.statuses.receive(said); !known || statusDiffers(before.status, said) {
+	before, known := n.peers.Last(said.GetNode())
+	if n.statuses.receive(said); !known || statusDiffers(before.Status, said) {
 		// Only after a change: otherwise two waiting replicas would ask each other in turns without a pause.
 		task.Signal(n.gate.statusChanged)
 	}

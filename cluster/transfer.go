@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -95,8 +96,8 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 	n := ho.node
 	unable = map[string]string{}
 	last := map[string]uint64{}
-	limit := min(max(probeLimit, n.cfg.ElectionTimeout), exchangeTimeout) // slow hosts are given long election timeouts
-	var mu sync.Mutex                                                     // guards both maps
+	limit := min(max(probeLimit, n.cfg.ElectionTimeout), peers.ExchangeTimeout) // slow hosts are given long election timeouts
+	var mu sync.Mutex                                                           // guards both maps
 	var asked sync.WaitGroup
 	for _, id := range n.raft.Voters() {
 		if id == n.cfg.NodeID {
@@ -193,7 +194,7 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 
 // askNow asks a member for its status.
 func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) (*peerv1.NodeStatus, error) {
-	client, err := ho.node.peers.client(id)
+	client, err := ho.node.peers.Client(id)
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func TestHealthIsWhatTheLeaderReplicatesTo(t *testing.T) {
 		healthy(3, 1)
 		g.net.setDeaf(deaf.id)
 		healthy(2, 0)
-		if h, ok := l.node.statuses.recent(deaf.id); !ok || h.GetNode() != deaf.id {
+		if h, ok := l.node.peers.Recent(deaf.id); !ok || h.GetNode() != deaf.id {
 			t.Error("the test shows nothing: the leader does not hear of the member at all")
 		}
 		g.net.setDeaf("")

@@ -56,7 +56,7 @@ var mutants = []mutant{
 	{"a write that fails after it took effect does not end the process", "storage/failstop.go", map[string]string{
 		"NoRoom(err) && l.transactional && !l.cut.Load() &&": "!l.endsBefore(entries[0].Index) || NoRoom(err) && l.transactional && !l.cut.Load() &&",
 	}},
-	{"a silent connection is not replaced", "links.go", map[string]string{
+	{"a silent connection is not replaced", "internal/peers/set.go", map[string]string{
 		"if silent {": "if silent && false {",
 	}},
 	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
@@ -87,7 +87,7 @@ var mutants = []mutant{
 		"return n.replication.silence(id)": "",
 		"!n.replication.keepsUp(id)":       "false",
 	}},
-	{"new addresses are ignored", "addresses.go", map[string]string{
+	{"new addresses are ignored", "internal/peers/moves.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",
 	}},
 	{"a process does not look for another of its name", "amnesia.go", map[string]string{
