@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"time"
@@ -8,58 +9,107 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
+// deployFlags are the flags of `contract deploy`.
+type deployFlags struct {
+	chain    chainFlags
+	sign     signerFlags
+	terms    termsFlags
+	roles    [4]string // owner, submitter, prover, guardian
+	program  string
+	verifier string
+	spare    string
+	root     string
+	delay    time.Duration
+}
+
 func newContractDeploy(a *app) *cobra.Command {
-	var chain chainFlags
-	var sign signerFlags
-	var roles [4]string // owner, submitter, prover, guardian
-	var verifier, root string
-	var delay time.Duration
-	var dry bool
+	var f deployFlags
 	c := &cobra.Command{
 		Use: "deploy", Short: "Deploy the contract", Args: noArgs,
 		Long: `Deploy creates the contract. On a development chain without --verifier it also creates
 the execution-only adapter. Submitter and prover must be two accounts, because each
-needs nonces of its own. Owner and guardian default to the account that deploys.`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			signer, err := sign.open()
-			if err != nil {
-				return err
-			}
-			p := layer1.DeployParams{
-				Owner: signer.Address(), Guardian: signer.Address(), ProgramVersion: zkvm.ProgramVersion, ProgramDelay: delay,
-			}
-			for i, into := range []*[20]byte{&p.Owner, &p.Submitter, &p.Prover, &p.Guardian} {
-				if err := addressFlag([]string{"--owner", "--submitter", "--prover", "--guardian"}[i], roles[i], into); err != nil {
-					return err
-				}
-			}
-			if err := addressFlag("--verifier", verifier, &p.Verifier); err != nil {
-				return err
-			}
-			if err := rootFlag(root, &p.GenesisRoot); err != nil {
-				return err
-			}
-			if err := p.Validate(); err != nil {
-				return usage("%v", err)
-			}
-			return chain.withChain(cmd.Context(), a, false, func(ctx context.Context, client *layer1.Client, _ *layer1.Contract) error {
-				return deployContract(ctx, a.output, client, signer, p, dry)
-			})
-		},
+needs nonces of its own. Owner and guardian default to the account that deploys.
+
+With program version 2 it creates version 2 of the contract, from which users can get
+their money out without the operator.`,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd.Context(), a) },
 	}
-	chain.add(c, false)
-	sign.add(c)
+	f.chain.add(c, false)
+	f.sign.add(c)
+	f.terms.add(c)
 	for i, role := range []string{"owner", "submitter", "prover", "guardian"} {
-		c.Flags().StringVar(&roles[i], role, "", "address of the "+role)
+		c.Flags().StringVar(&f.roles[i], role, "", "address of the "+role)
 	}
-	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter; without one, development chains get the execution-only adapter")
-	c.Flags().StringVar(&root, "genesis-root", "", "root of the book that the cluster begins with, from holdfast book check; without it the cluster begins empty")
-	c.Flags().DurationVar(&delay, "program-delay", 0, "delay between scheduling a program version and its use; it cannot be changed later (default: none on development chains, elsewhere seven days)")
-	c.Flags().BoolVar(&dry, "dry-run", false, "print call data and estimate, and send nothing")
+	c.Flags().StringVar(&f.program, "program", "", "first program version (default: the one whose key --verifier has, or else 1)")
+	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the verifier's adapter; without one, development chains get the execution-only adapter")
+	c.Flags().StringVar(&f.spare, "spare-verifier", "", "with --program 2: address of a second adapter, which takes over if the first one's verifier is withdrawn")
+	c.Flags().StringVar(&f.root, "genesis-root", "", "root of the book that the cluster begins with, from holdfast book check; without it the cluster begins empty")
+	c.Flags().DurationVar(&f.delay, "program-delay", 0, "delay between scheduling a program version and its use; it cannot be changed later "+
+		"(default: none on development chains, elsewhere seven days, or 30 with --program 2)")
+	c.Flags().BoolVar(&f.sign.dry, "dry-run", false, "print call data and estimate, and send nothing; --account is then enough")
 	return c
+}
+
+func (f *deployFlags) run(ctx context.Context, a *app) error {
+	signer, err := f.sign.open()
+	if err != nil {
+		return err
+	}
+	p := layer1.DeployParams{Owner: signer.Address(), Guardian: signer.Address(), ProgramDelay: f.delay}
+	for i, into := range []*[20]byte{&p.Owner, &p.Submitter, &p.Prover, &p.Guardian} {
+		if err = addressFlag([]string{"--owner", "--submitter", "--prover", "--guardian"}[i], f.roles[i], into); err != nil {
+			return err
+		}
+	}
+	if err = cmp.Or(addressFlag("--verifier", f.verifier, &p.Verifier), rootFlag(f.root, &p.GenesisRoot)); err != nil {
+		return err
+	}
+	if err = p.Validate(); err != nil { // what can be checked before L1 is asked
+		return usage("%v", err)
+	}
+	if p.ProgramVersion, err = parseProgramVersion(f.program); err != nil {
+		return err
+	}
+	if err = addressFlag("--spare-verifier", f.spare, &p.Spare); err != nil {
+		return err
+	}
+	return f.chain.withChain(ctx, a, false, func(ctx context.Context, client *layer1.Client, _ *layer1.Contract) error {
+		if err := f.checkAdapters(ctx, client, &p); err != nil {
+			return err
+		}
+		warnOfDeployment(a.output, p, client.ChainID())
+		return deployContract(ctx, a.output, client, signer, p, f.sign.dry)
+	})
+}
+
+// checkAdapters settles the program version by the adapters' keys, and the terms by that version.
+func (f *deployFlags) checkAdapters(ctx context.Context, client *layer1.Client, p *layer1.DeployParams) (err error) {
+	reader := layer1.NewContract(client, [20]byte{}) // Adapter asks the adapter alone
+	var first layer1.Program
+	if p.Verifier != ([20]byte{}) {
+		if first, err = reader.Adapter(ctx, p.Verifier); err != nil {
+			return err
+		}
+	}
+	if p.ProgramVersion, err = programVersionFor(p.ProgramVersion, first.Key); err != nil {
+		return err
+	}
+	if err = f.terms.apply(p); err != nil || p.ContractVersion == layer1.ContractVersion1 {
+		return err
+	}
+	if p.Verifier != ([20]byte{}) {
+		err = checkAdapter("--verifier", first, p.ProgramVersion, client.ChainID())
+	}
+	if err != nil || p.Spare == ([20]byte{}) {
+		return err
+	}
+	spare, err := reader.Adapter(ctx, p.Spare)
+	if err != nil {
+		return err
+	}
+	return checkAdapter("--spare-verifier", spare, p.ProgramVersion, client.ChainID())
 }
 
 // rootFlag reads --genesis-root. Without it the history begins empty.

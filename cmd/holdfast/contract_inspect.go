@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -29,8 +30,54 @@ type contractDocument struct {
 	Submitter     string `json:"submitter"`
 	Prover        string `json:"prover"`
 	Guardian      string `json:"guardian"`
+	termsDocument
 
 	Assets []holdingDocument `json:"assets"`
+}
+
+// termsDocument is the contract's version, and what version 2 adds.
+type termsDocument struct {
+	Version      uint32 `json:"version"`
+	Rollup       bool   `json:"rollup"`
+	Frozen       bool   `json:"frozen"`
+	FrozenRoot   string `json:"frozen_root,omitempty"`
+	ExitDeadline int64  `json:"exit_deadline_seconds,omitempty"`
+	ProgramDelay int64  `json:"program_delay_seconds,omitempty"`
+	Treasury     string `json:"treasury,omitempty"`
+}
+
+func termsDocumentOf(t layer1.Terms) termsDocument {
+	doc := termsDocument{
+		Version: t.Version, Rollup: t.Rollup, Frozen: t.Frozen,
+		ExitDeadline: int64(t.ExitDeadline / time.Second), ProgramDelay: int64(t.ProgramDelay / time.Second),
+	}
+	if t.Version >= layer1.ContractVersion2 {
+		doc.Treasury = addressText(t.Treasury)
+	}
+	if t.Frozen {
+		doc.FrozenRoot = hex.EncodeToString(t.FrozenRoot[:])
+	}
+	return doc
+}
+
+func (d *termsDocument) write(w io.Writer) {
+	if d.Version == layer1.ContractVersion1 {
+		row(w, "version", "1: money leaves it only through the operator")
+	} else {
+		row(w, "version", fmt.Sprintf("%d: exit deadline %s, program delay %s",
+			d.Version, time.Duration(d.ExitDeadline)*time.Second, time.Duration(d.ProgramDelay)*time.Second))
+		row(w, "treasury", d.Treasury)
+	}
+	mode := "data may stay off chain"
+	if d.Rollup {
+		mode = "rollup: every batch's data is on L1"
+	}
+	row(w, "mode", mode)
+	frozen := "no"
+	if d.Frozen {
+		frozen = "for good, at root " + d.FrozenRoot + ": only claims, exits and refunds are paid"
+	}
+	row(w, "frozen", frozen)
 }
 
 func newContractInspect(a *app) *cobra.Command {
@@ -67,7 +114,11 @@ root.`,
 				if err != nil {
 					return err
 				}
-				return printContract(a.output, c, seen, book, assets)
+				terms, err := c.Terms(ctx, layer1.AtNumber(seen.Block.Number))
+				if err != nil {
+					return err
+				}
+				return printContract(a.output, c, seen, terms, book, assets)
 			})
 		},
 	}
@@ -77,18 +128,20 @@ root.`,
 	return c
 }
 
-func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, book *genesisBook, assets []holdingDocument) error {
+func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, terms layer1.Terms, book *genesisBook, assets []holdingDocument) error {
 	s := seen.State
 	doc := contractDocument{
 		Contract: addressText(c.Address()), Block: seen.Block.Number, GenesisRoot: hex.EncodeToString(book.root[:]), Lineage: hex.EncodeToString(s.Lineage[:]), Epoch: s.Epoch,
 		LastCommitted: s.LastCommitted, LastVerified: s.LastVerified, LastHash: hex.EncodeToString(s.LastHash[:]),
 		LastRoot: hex.EncodeToString(s.LastRoot[:]), InboxConsumed: s.InboxConsumed, InboxLength: s.InboxLength, PausedSince: s.PausedSince,
 		Owner: addressText(s.Owner), Submitter: addressText(s.Submitter), Prover: addressText(s.Prover), Guardian: addressText(s.Guardian),
-		Assets: assets,
+		termsDocument: termsDocumentOf(terms),
+		Assets:        assets,
 	}
 	return out.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
 		row(w, "L1 block", doc.Block)
+		doc.termsDocument.write(w)
 		if book.root != ([32]byte{}) {
 			row(w, "genesis root", doc.GenesisRoot)
 		}

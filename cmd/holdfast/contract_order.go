@@ -25,11 +25,12 @@ type orderFlags struct {
 func (f *orderFlags) add(c *cobra.Command) {
 	f.chain.add(c, true)
 	f.sign.add(c)
-	c.Flags().BoolVar(&f.dry, "dry-run", false, "print call data and estimate, and send nothing")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "print call data and estimate, and send nothing; --account is then enough")
 }
 
 // start opens the signer and the chain. It warns of an account that the cluster sends from too.
 func (f *orderFlags) start(ctx context.Context, a *app, fn func(ctx context.Context, x *wallet) error) error {
+	f.sign.dry = f.dry
 	return f.chain.withWallet(ctx, a, &f.sign, func(ctx context.Context, x *wallet) error {
 		if role := x.role(); role != "" && !f.dry {
 			a.progress("warning: the cluster also sends from this account, as the %s, and this order may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -15,9 +16,14 @@ func newContractProgram(a *app) *cobra.Command {
 	return group("program", "Show program versions; schedule or retire one (the owner)", newProgramShow(a), newProgramSchedule(a), newProgramRetire(a))
 }
 
-// scheduledDocument is a program version of this build, with the contract's adapter for it.
+// scheduledDocument is a program version of this build, with the contract's adapters for it.
 type scheduledDocument struct {
 	programDocument
+	adapterDocument
+	Spares []adapterDocument `json:"spares,omitempty"`
+}
+
+type adapterDocument struct {
 	Verifies   layer1.AdapterKind `json:"verifies"`
 	Adapter    string             `json:"adapter,omitempty"`
 	ActiveFrom uint64             `json:"active_from,omitempty"` // seconds since the Unix epoch
@@ -57,16 +63,21 @@ func scheduledPrograms(ctx context.Context, c *layer1.Contract) ([]scheduledDocu
 	}
 	var docs []scheduledDocument
 	for _, built := range programs {
-		var p layer1.Program
-		if p, err = c.Program(ctx, built.Version); err != nil {
+		all, _, err := adaptersOf(ctx, c, built.Version)
+		if err != nil {
 			return nil, err
 		}
-		doc := scheduledDocument{programDocument: built, Verifies: p.Kind}
-		if p.Kind != layer1.AdapterNone {
-			doc.Adapter, doc.ActiveFrom = addressText(p.Adapter), p.ActiveFrom
-		}
-		if p.Key != ([32]byte{}) {
-			doc.Key, doc.Selector = fmt.Sprintf("%#x", p.Key), fmt.Sprintf("%#x", p.Selector)
+		doc := scheduledDocument{programDocument: built, adapterDocument: adapterDocument{Verifies: layer1.AdapterNone}}
+		for i, p := range all {
+			adapter := adapterDocument{Verifies: p.Kind, Adapter: addressText(p.Adapter), ActiveFrom: p.ActiveFrom}
+			if p.Key != ([32]byte{}) {
+				adapter.Key, adapter.Selector = fmt.Sprintf("%#x", p.Key), fmt.Sprintf("%#x", p.Selector)
+			}
+			if i == 0 {
+				doc.adapterDocument = adapter
+			} else {
+				doc.Spares = append(doc.Spares, adapter)
+			}
 		}
 		docs = append(docs, doc)
 	}
@@ -80,10 +91,17 @@ func (d *scheduledDocument) write(w io.Writer) {
 		row(w, "adapter", "none: the version is not scheduled, or retired")
 		return
 	}
-	row(w, "adapter", fmt.Sprintf("%s at %s, from %s", d.Verifies, d.Adapter, timeText(int64(d.ActiveFrom)*1000)))
+	d.adapterDocument.write(w, "adapter", d.SP1Key)
+	for i := range d.Spares {
+		d.Spares[i].write(w, "spare adapter", d.SP1Key)
+	}
+}
+
+func (d *adapterDocument) write(w io.Writer, name, sp1Key string) {
+	row(w, name, fmt.Sprintf("%s at %s, from %s", d.Verifies, d.Adapter, timeText(int64(d.ActiveFrom)*1000)))
 	switch d.Key {
 	case "":
-	case d.SP1Key:
+	case sp1Key:
 		row(w, "takes proofs of", "the key for SP1, with selector "+d.Selector)
 	default:
 		row(w, "takes proofs of", fmt.Sprintf("another key, %s, with selector %s", d.Key, d.Selector))
@@ -93,33 +111,108 @@ func (d *scheduledDocument) write(w io.Writer) {
 func newProgramSchedule(a *app) *cobra.Command {
 	var verifier string
 	var version uint32
-	c := newVersionOrder(a, &version, "schedule", "Schedule the verifier of a new program version (the owner)",
-		"Schedule names the verifier's adapter of a new program version. The version is in use once the contract's program\ndelay is over. The adapter of a version is never replaced: a new key needs a new version.",
+	c := newVersionOrder(a, &version, "schedule", "Schedule the verifier of a new program version, or a spare one (the owner)",
+		`Schedule names the verifier's adapter of a new program version. The version is in use once
+the contract's program delay is over. A new key needs a new version.
+
+On contract version 2, a version that is scheduled already gets the adapter as a spare, after
+the same delay. A proof is then valid if any of the version's adapters accepts it. Schedule
+a spare in advance: the delay is longer than the exit deadline.`,
 		func(ctx context.Context, x *wallet) (layer1.Order, error) {
-			adapter, err := config.ParseAddress(verifier)
+			address, err := config.ParseAddress(verifier)
 			if err != nil {
 				return layer1.Order{}, usage("--verifier must be the address of the verifier's adapter: %v", err)
 			}
-			found, err := x.contract.Adapter(ctx, adapter)
-			if err == nil && found.Kind == layer1.AdapterExecution && !layer1.IsDevelopmentChain(x.client.ChainID()) {
-				err = usage("--verifier is %s, which is no adapter for proofs, and version %d could never get another one: give the adapter that `holdfast contract verifier` printed",
-					addressText(adapter), version)
-			}
-			return x.contract.ScheduleProgramOrder(version, adapter), err
+			return scheduleOrder(ctx, a.output, x, version, address)
 		})
 	c.Flags().StringVar(&verifier, "verifier", "", "address of the verifier's adapter")
 	return c
 }
 
+func scheduleOrder(ctx context.Context, out *output, x *wallet, version uint32, address [20]byte) (layer1.Order, error) {
+	adapter, err := x.contract.Adapter(ctx, address)
+	if err != nil {
+		return layer1.Order{}, err
+	}
+	if err = checkAdapter("--verifier", adapter, version, x.client.ChainID()); err != nil {
+		return layer1.Order{}, err
+	}
+	all, spares, err := adaptersOf(ctx, x.contract, version)
+	if err != nil || !spares || len(all) == 0 {
+		return x.contract.ScheduleProgramOrder(version, address), err
+	}
+	if first := all[0]; first.Kind != adapter.Kind || first.Key != adapter.Key {
+		out.progress("warning: the spare takes %s proofs of key %#x, the first adapter %s proofs of key %#x: "+
+			"make sure that both are of the same program", adapter.Kind, adapter.Key, first.Kind, first.Key)
+	}
+	return x.contract.ScheduleVerifierOrder(version, address), nil
+}
+
+// checkAdapter refuses an address that takes no proofs, unless the chain is for development.
+func checkAdapter(flag string, adapter layer1.Program, version uint32, chainID uint64) error {
+	if adapter.Kind != layer1.AdapterExecution || layer1.IsDevelopmentChain(chainID) {
+		return nil
+	}
+	return usage("%s is %s, which is no adapter for proofs, and version %d would depend on it: "+
+		"give the adapter that `holdfast contract verifier` printed", flag, addressText(adapter.Adapter), version)
+}
+
+// adaptersOf returns the adapters of a program version, the first one first; none if it is not scheduled, or retired.
+// spares says whether the contract can have more than one.
+func adaptersOf(ctx context.Context, c *layer1.Contract, version uint32) (all []layer1.Program, spares bool, err error) {
+	terms, err := c.Terms(ctx, layer1.Latest)
+	if err != nil {
+		return nil, false, err
+	}
+	spares = terms.Version >= layer1.ContractVersion2
+	first, err := c.Program(ctx, version)
+	if err != nil || first.Kind == layer1.AdapterNone {
+		return nil, spares, err
+	}
+	if spares {
+		all, err = c.Spares(ctx, version)
+	}
+	return slices.Insert(all, 0, first), spares, err
+}
+
 func newProgramRetire(a *app) *cobra.Command {
+	var verifier string
 	var version uint32
-	return newVersionOrder(a, &version, "retire", "End a program version, at once and for good (the owner)",
-		"Retire ends a version whose verifier or key turned out to be wrong. Its unverified batches can only be\n"+
+	c := newVersionOrder(a, &version, "retire", "End a program version or one of its verifiers, at once (the owner)",
+		"Retire ends a version whose verifier or key turned out to be wrong, for good. Its unverified batches can only be\n"+
 			"reverted. Halt intake (`holdfast halt`). Then run `holdfast contract revert`, `holdfast reconcile --to`, and\n"+
-			"`holdfast upgrade activate --program` with the version for later batches. End with `holdfast resume`.",
-		func(_ context.Context, x *wallet) (layer1.Order, error) {
-			return x.contract.RetireProgramOrder(version), nil
+			"`holdfast upgrade activate --program` with the version for later batches. End with `holdfast resume`.\n\n"+
+			"On contract version 2, --verifier ends only that adapter, and the version continues with its others.",
+		func(ctx context.Context, x *wallet) (layer1.Order, error) {
+			if verifier == "" {
+				return x.contract.RetireProgramOrder(version), nil
+			}
+			var address [20]byte
+			if err := addressFlag("--verifier", verifier, &address); err != nil {
+				return layer1.Order{}, err
+			}
+			return retireVerifierOrder(ctx, a.output, x, version, address)
 		})
+	c.Flags().StringVar(&verifier, "verifier", "", "address of the one adapter to retire (default: the whole version)")
+	return c
+}
+
+func retireVerifierOrder(ctx context.Context, out *output, x *wallet, version uint32, address [20]byte) (layer1.Order, error) {
+	all, spares, err := adaptersOf(ctx, x.contract, version)
+	switch {
+	case err != nil:
+		return layer1.Order{}, err
+	case !spares:
+		return layer1.Order{}, usage("--verifier needs contract version 2; this contract can only retire a whole program version")
+	case len(all) == 0 || all[0].Adapter != address: // a spare, or something that the contract refuses
+	case len(all) == 1:
+		return layer1.Order{}, usage("%s is the only adapter of version %d, which would end for good: "+
+			"schedule a spare first, or leave out --verifier", addressText(address), version)
+	case int64(all[1].ActiveFrom)*1000 > x.now.Block.TimeMs:
+		out.progress("warning: no batch of version %d can be committed or verified until its spare is active, at %s",
+			version, timeText(int64(all[1].ActiveFrom)*1000))
+	}
+	return x.contract.RetireVerifierOrder(version, address), nil
 }
 
 // newVersionOrder is a command for an order about a program version.

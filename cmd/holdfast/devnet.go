@@ -26,7 +26,7 @@ const defaultSpeed = 2000
 
 func newDevnet(a *app) *cobra.Command {
 	var o devnet.Options
-	var speed, logLevel, book string
+	var speed, logLevel, book, program string
 	c := &cobra.Command{
 		Use: "devnet", Short: "Run a whole cluster with an L1 and an order flow, and audit it", Args: noArgs,
 		Long: `Devnet starts an L1 in this process, or uses your own development chain (--l1 URL).
@@ -54,9 +54,27 @@ says where.`,
 				return err
 			}
 			o.Speed = perSecond
+			if o.Program, err = parseProgramVersion(program); err != nil {
+				return err
+			}
+			if o.Rollup && !cmd.Flags().Changed("da") {
+				o.DA = "calldata"
+			}
 			return runDevnet(cmd.Context(), a.output, o, book, logLevel)
 		},
 	}
+	addDevnetFlags(c, &o)
+	f := c.Flags()
+	f.StringVar(&program, "program", "", "program version: 1 (the default), or 2 on version 2 of the contract, which has exits")
+	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
+	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
+	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
+	return c
+}
+
+// addDevnetFlags adds the flags that are options as they stand.
+func addDevnetFlags(c *cobra.Command, o *devnet.Options) {
+	addRollupFlags(c, &o.Rollup, &o.ExitDeadline)
 	f := c.Flags()
 	f.IntVar(&o.Replicas, "replicas", 3, "number of replicas: 1, 3 or 5")
 	f.StringVar(&o.Dir, "dir", "", "empty directory for all files of the run; kept afterwards (default: a temporary one, removed unless the run fails)")
@@ -65,7 +83,7 @@ says where.`,
 	f.Uint64Var(&o.ChainID, "chain-id", 1337, "chain id of --l1")
 	f.StringVar(&o.SubmitterKey, "submitter-key", "", "with --l1: file with a funded development key that deploys and commits")
 	f.StringVar(&o.ProverKey, "prover-key", "", "with --l1: file with another funded development key, which verifies")
-	f.StringVar(&o.DA, "da", "archive", "DA provider beside the archive: blob, calldata or altda; archive for none")
+	f.StringVar(&o.DA, "da", "archive", "DA provider beside the archive: blob, calldata or altda; archive for none; calldata by default with --rollup")
 	f.StringVar(&o.Proofs, "proofs", config.ProofsExecution, "proofs that finality needs: execution for none, or development for development proofs, which prove nothing, by a prover in this process")
 	f.StringVar(&o.Beacon, "beacon", "", "with --l1 and --da blob: URL of the Beacon API (default: the URL of --l1)")
 	f.StringVar(&o.AltDA, "altda", "", "with --da altda: URL of an alt-DA server (default: a server in this process)")
@@ -74,8 +92,6 @@ says where.`,
 	f.Uint64Var(&o.Seed, "seed", 1, "seed of the generator")
 	f.IntVar(&o.Accounts, "accounts", 1000, "accounts of the generator")
 	f.IntVar(&o.Markets, "markets", 4, "markets of the generator")
-	f.StringVar(&book, "book", "", "file with the order book to begin with, whose markets and accounts the flow trades on")
-	f.StringVar(&speed, "speed", "", "transitions per second, or max (default: "+strconv.Itoa(defaultSpeed)+" for the generator, max for a recording)")
 	f.DurationVar(&o.Duration, "duration", 0, "how long the flow runs (default: until it ends or is interrupted)")
 	f.BoolVar(&o.Stay, "stay", false, "after the flow, keep L1 and replicas running until interrupted")
 	f.StringSliceVar(&o.Origins, "allow-origin", nil, "origins of your own web pages that may call the replicas, such as http://127.0.0.1:8000")
@@ -83,8 +99,6 @@ says where.`,
 	f.StringVar(&o.BookOut, "book-out", "", "with a recorded flow: CSV file for the final book, proved against L1's root")
 	f.BoolVar(&o.Processes, "processes", false, "run the replicas as processes")
 	f.DurationVar(&o.KillLeaderEvery, "kill-leader-every", 0, "with --processes: kill the leader (SIGKILL) at this interval")
-	f.StringVar(&logLevel, "log-level", "", "show the replicas' log lines from this level on: debug, info, warn or error (default: none)")
-	return c
 }
 
 // parseSpeed reads --speed. It returns 0 for max.

@@ -33,10 +33,12 @@ type initFlags struct {
 	chainID  uint64
 	contract string
 	owner    string    // address; by default the submitter's
+	guardian string    // address; by default the owner's
 	keys     [2]string // existing key files: submitter, prover
 	book     string    // file
 	tls      bool
 	proofs   policyFlags
+	terms    termsFlags
 }
 
 func newInit(a *app) *cobra.Command {
@@ -62,6 +64,10 @@ verifying key and deploys the system's verifier (or uses the one at --verifier) 
 adapter for --program. It creates the contract with this adapter. The replicas check each
 proof with the same key and program before they send it.
 
+--program 2 begins with program version 2, on version 2 of the contract: users can then get
+their money out without the operator. With --rollup that contract refuses batches whose
+data is not on L1, and the replicas publish in call data; da.primary: blob is cheaper.
+
 With --book the cluster begins with an existing order book, in the form that
 ` + "`holdfast book check --help`" + ` describes. Init writes the book to each replica's data directory
 and creates the contract with its root. The archive keeps the book as the checkpoint of
@@ -80,8 +86,10 @@ batch 0. Without this checkpoint a cluster cannot be recovered from L1.`,
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "chain id of the L1; 1337 and 31337 are development chains")
 	c.Flags().StringVar(&f.contract, "contract", "", "address of an existing contract")
 	f.proofs.add(c)
+	f.terms.add(c)
 	c.Flags().StringVar(&f.book, "book", "", "file with the order book to begin with (default: none, the cluster begins empty)")
-	c.Flags().StringVar(&f.owner, "owner", "", "owner and guardian of the new contract (default: the submitter, whose account the cluster sends from too)")
+	c.Flags().StringVar(&f.owner, "owner", "", "owner of the new contract (default: the submitter, whose account the cluster sends from too)")
+	c.Flags().StringVar(&f.guardian, "guardian", "", "guardian of the new contract (default: the owner)")
 	c.Flags().StringVar(&f.keys[0], "submitter-key", "", "file with the development key that signs commits, or env:NAME for a variable that every replica has too (default: a new key)")
 	c.Flags().StringVar(&f.keys[1], "prover-key", "", "the same for the key that signs verifications")
 	return c
@@ -120,10 +128,15 @@ func (f *initFlags) validate() error {
 	if f.owner != "" && (f.l1 == "" || f.contract != "") {
 		return usage("--owner is for a contract that init deploys: use it with --l1 and without --contract")
 	}
-	if err := addressFlag("--owner", f.owner, new([20]byte)); err != nil {
+	if (f.guardian != "" || f.terms != termsFlags{}) && (f.l1 == "" || f.contract != "") {
+		return usage("--guardian, --rollup, --exit-deadline and --treasury are for a contract that init deploys: " +
+			"use them with --l1 and without --contract")
+	}
+	if err := f.proofs.validate(f.l1, f.contract, f.chainID); err != nil {
 		return err
 	}
-	return f.proofs.validate(f.l1, f.contract, f.chainID)
+	_, err := f.deployParams([20]byte{1}, [20]byte{2}) // any two accounts: the keys are not read yet
+	return err
 }
 
 func runInit(ctx context.Context, a *app, f initFlags) error {
@@ -210,6 +223,9 @@ func printInit(out *output, f initFlags, dir string, report *initReport) error {
 		}
 		if v := report.Verifier; v != nil {
 			row(w, "verifier", fmt.Sprintf("%s of %s at %s, adapter %s", v.Version, v.Program, v.Verifier, v.Adapter))
+			if v.Spare != "" {
+				row(w, "spare adapter", v.Spare)
+			}
 		}
 		if report.Book != nil {
 			report.Book.rows(w)

@@ -12,8 +12,9 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // initTimeout bounds the deployment: a few blocks of a slow development chain.
@@ -58,8 +59,17 @@ func initL1(
 		base.L1.Contract = f.contract
 		err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address())
 	}
+	if err != nil {
+		return err
+	}
 	report.Contract = base.L1.Contract
-	return err
+	if f.contract != "" {
+		return followTerms(ctx, layer1.NewContract(client, base.ContractAddress()), &f.proofs, base)
+	}
+	if f.terms.rollup {
+		base.DA.Primary = da.ProviderCalldata.String()
+	}
+	return nil
 }
 
 // awaitChain repeats the request until the L1 answers, for at most limit.
@@ -94,25 +104,67 @@ func checkFunded(ctx context.Context, client *layer1.Client, accounts ...[20]byt
 	return nil
 }
 
+// deployParams returns the roles and the terms of the contract that init deploys.
+func (f *initFlags) deployParams(submitter, prover [20]byte) (layer1.DeployParams, error) {
+	p := layer1.DeployParams{Owner: submitter, Submitter: submitter, Prover: prover, ProgramVersion: f.proofs.programVersion}
+	if err := addressFlag("--owner", f.owner, &p.Owner); err != nil {
+		return p, err
+	}
+	p.Guardian = p.Owner
+	if err := addressFlag("--guardian", f.guardian, &p.Guardian); err != nil {
+		return p, err
+	}
+	err := f.terms.apply(&p)
+	return p, err
+}
+
 // initContract deploys the contract.
 func initContract(ctx context.Context, out *output, f *initFlags, client *layer1.Client, begin *initialBook, base *config.Config,
 	submitter layer1.Signer, prover [20]byte, report *initReport,
 ) error {
-	out.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
-	owner := submitter.Address()
-	err := addressFlag("--owner", f.owner, &owner)
+	p, err := f.deployParams(submitter.Address(), prover)
 	if err != nil {
 		return err
 	}
-	var adapter [20]byte
-	if report.Verifier, adapter, err = f.proofs.deploy(ctx, out, client, submitter); err != nil {
+	warnOfDeployment(out, p, f.chainID)
+	out.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
+	if report.Verifier, p.Verifier, err = f.proofs.deploy(ctx, out, client, submitter); err != nil {
 		return err
 	}
-	d, err := layer1.Deploy(ctx, client, submitter, layer1.DeployParams{
-		Verifier: adapter, Owner: owner, Submitter: submitter.Address(), Prover: prover, Guardian: owner,
-		ProgramVersion: zkvm.ProgramVersion, GenesisRoot: begin.root(),
-	})
+	if p.Spare, err = f.proofs.deploySpare(ctx, out, client, submitter, report.Verifier); err != nil {
+		return err
+	}
+	p.GenesisRoot = begin.root()
+	d, err := layer1.Deploy(ctx, client, submitter, p)
 	base.L1.Contract = addressText(d.Contract)
+	return err
+}
+
+// followTerms makes the configuration fit the contract: its program version, and its rollup mode.
+func followTerms(ctx context.Context, contract *layer1.Contract, policy *policyFlags, base *config.Config) error {
+	terms, err := contract.Terms(ctx, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	if terms.Frozen {
+		return usage("--contract is frozen for good: no cluster can anchor on it")
+	}
+	if terms.Rollup {
+		base.DA.Primary = da.ProviderCalldata.String()
+	}
+	if !policy.versionNamed {
+		if terms.Version > layer1.ContractVersionFor(policy.programVersion) {
+			base.ZKVM.GenesisVersion = uint32(state.Version2)
+			for i := range base.ZKVM.Program {
+				base.ZKVM.Program[i].Version = base.ZKVM.GenesisVersion
+			}
+		}
+		return nil
+	}
+	scheduled, err := contract.Program(ctx, policy.programVersion)
+	if err == nil && scheduled.Kind == layer1.AdapterNone {
+		err = usage("the contract has no verifier for program version %d: name another with --program", policy.programVersion)
+	}
 	return err
 }
 

@@ -25,15 +25,21 @@ type policyFlags struct {
 	system   string
 	keys     []string // files
 	version  string   // of the proof system
-	program  string
-	verifier string // address; if empty, init deploys a verifier
+	program  string   // a version, a key, or both as VERSION:KEY
+	verifier string   // address; if empty, init deploys a verifier
+
+	// validate sets these from program.
+	programVersion uint32
+	programKey     string // empty unless the proofs are real
+	versionNamed   bool
 }
 
 func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.system, "proofs", config.ProofsExecution, "proofs that finality needs: execution (none) or development, on development chains, or proofs by sp1, risc0 or ziren")
 	c.Flags().StringSliceVar(&f.keys, "proof-key", nil, "files with the proof system's published verifying keys; the contract verifies by the first")
 	c.Flags().StringVar(&f.version, "proof-version", "", "version of the proof system, if the first key belongs to several (default: the newest released one)")
-	c.Flags().StringVar(&f.program, "program", "", "the guest program that proofs are about, 0x and 64 hexadecimal digits: the hash of its verifying key (sp1, ziren) or its image id (risc0)")
+	c.Flags().StringVar(&f.program, "program", "", "the guest program: its version (default 1; with 2 a new contract is of version 2), or its key, or VERSION:KEY. "+
+		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0)")
 	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the proof system's own verifier or gateway on that L1 (default: deploy one with the published key)")
 }
 
@@ -46,9 +52,12 @@ func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	if _, err := proof.ParseSystem(f.system); err != nil && f.system != config.ProofsExecution {
 		return usage("--proofs is %q; must be execution, development, sp1, risc0 or ziren", f.system)
 	}
+	if err := f.parseProgram(); err != nil {
+		return err
+	}
 	if !f.real() {
-		if len(f.keys) > 0 || f.version != "" || f.program != "" || f.verifier != "" {
-			return usage("--proof-key, --proof-version, --program and --verifier need --proofs sp1, risc0 or ziren")
+		if len(f.keys) > 0 || f.version != "" || f.programKey != "" || f.verifier != "" {
+			return usage("--proof-key, --proof-version, a key in --program and --verifier need --proofs sp1, risc0 or ziren")
 		}
 		if l1 != "" && !layer1.IsDevelopmentChain(chainID) {
 			return usage("chain %d is not a development chain: --proofs %s is for 1337 and 31337 only; name a proof system", chainID, f.system)
@@ -63,16 +72,45 @@ func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	case contract != "" && (f.version != "" || f.verifier != ""):
 		return usage("--proof-version and --verifier are for a contract that init deploys: use them with --l1 and without --contract")
 	}
-	if _, err := (config.Program{Key: f.program}).Hash(); err != nil {
-		return usage("--program %v", err)
-	}
 	return addressFlag("--verifier", f.verifier, new([20]byte))
+}
+
+// parseProgram reads --program. This build knows each released version's key for SP1, and no other keys.
+func (f *policyFlags) parseProgram() error {
+	number, key, both := strings.Cut(f.program, ":")
+	if !both && strings.Trim(number, "0123456789") != "" {
+		number, key = "", number
+	}
+	named, err := parseProgramVersion(number)
+	if err != nil {
+		return err
+	}
+	if key == "" && named != 0 && f.real() {
+		if f.system != string(proof.SP1) {
+			return usage("--proofs %s needs the program's key too: --program %d:KEY", f.system, named)
+		}
+		if key, err = zkvm.SP1Key(named); err != nil {
+			return usage("--program: %v", err)
+		}
+	}
+	var hash [32]byte
+	if key != "" {
+		if hash, err = (config.Program{Key: key}).Hash(); err != nil {
+			return usage("--program %v", err)
+		}
+	}
+	f.programKey, f.versionNamed = key, named != 0
+	f.programVersion, err = programVersionFor(named, hash)
+	return err
 }
 
 // configure writes the keys and the program into the section zkvm of a configuration. It refuses keys that the replicas
 // would refuse.
 func (f *policyFlags) configure(z *config.ZKVM, chainID uint64) error {
 	z.Proofs = f.system
+	if f.programVersion != zkvm.ProgramVersion {
+		z.GenesisVersion = f.programVersion
+	}
 	if !f.real() {
 		return nil
 	}
@@ -90,7 +128,7 @@ func (f *policyFlags) configure(z *config.ZKVM, chainID uint64) error {
 	if _, err := proof.NewRegistry(chainID, keys...); err != nil {
 		return usage("--proof-key: %v", err)
 	}
-	z.Program = []config.Program{{Version: zkvm.ProgramVersion, Key: f.program}}
+	z.Program = []config.Program{{Version: f.programVersion, Key: f.programKey}}
 	_, _, _, err := f.choose(chainID)
 	return err
 }
@@ -102,12 +140,12 @@ func (f *policyFlags) choose(chainID uint64) (v proof.OnChain, program [32]byte,
 	case config.ProofsExecution:
 		return v, program, false, nil
 	case config.ProofsDevelopment:
-		id, unknown := zkvm.ID(zkvm.ProgramVersion)
+		id, unknown := zkvm.ID(f.programVersion)
 		key, program, err = develop.Key(), develop.Program(id), unknown
 	default:
 		key.System = proof.System(f.system)
 		if key.File, err = os.ReadFile(f.keys[0]); err == nil {
-			program, err = (config.Program{Key: f.program}).Hash()
+			program, err = (config.Program{Key: f.programKey}).Hash()
 		}
 	}
 	if err != nil {
@@ -141,6 +179,7 @@ type verifierDocument struct {
 	Program  string `json:"program"`
 	Verifier string `json:"verifier"`
 	Adapter  string `json:"adapter"` // the address that the contract calls
+	Spare    string `json:"spare_adapter,omitempty"`
 }
 
 // deploy deploys the adapter that the contract is created with. It returns nil under the execution policy, for which
@@ -162,4 +201,19 @@ func (f *policyFlags) deploy(
 		Version: v.String(), Selector: "0x" + hex.EncodeToString(v.Selector[:]), Program: "0x" + hex.EncodeToString(program[:]),
 		Verifier: addressText(d.Verifier), Adapter: addressText(d.Adapter),
 	}, d.Adapter, err
+}
+
+// deploySpare deploys Holdfast's own verifier, with its adapter, if the first adapter calls somebody else's. The makers
+// of a gateway can withdraw a route, and a spare that is scheduled only then comes after the exit deadline.
+func (f *policyFlags) deploySpare(
+	ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer, first *verifierDocument,
+) ([20]byte, error) {
+	if f.verifier == "" || layer1.ContractVersionFor(f.programVersion) == layer1.ContractVersion1 {
+		return [20]byte{}, nil
+	}
+	own := *f
+	own.verifier = ""
+	_, adapter, err := own.deploy(ctx, out, client, signer)
+	first.Spare = addressText(adapter)
+	return adapter, err
 }

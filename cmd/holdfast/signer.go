@@ -3,6 +3,10 @@ package main
 // No flag takes a key itself: these flags name the place of a key.
 
 import (
+	"context"
+	"fmt"
+
+	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
@@ -11,7 +15,19 @@ import (
 )
 
 // signerFlags name the signer of a transaction.
-type signerFlags struct{ key config.Key }
+type signerFlags struct {
+	key config.Key
+	dry bool // nothing will be signed, so an account without a key will do
+}
+
+// keyless is the account of a dry run. Its key is elsewhere: in a multisig or a hardware wallet.
+type keyless [20]byte
+
+func (k keyless) Address() [20]byte { return k }
+
+func (k keyless) Sign(context.Context, *types.Transaction, uint64) (*types.Transaction, error) {
+	return nil, fmt.Errorf("no signer was named for %s", addressText(k))
+}
 
 func (f *signerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key.File, "key-file", "", "development key: a file of 64 hexadecimal digits that only you can read")
@@ -31,6 +47,11 @@ func checkNotAKey(flag, value string) error {
 }
 
 func (f *signerFlags) open() (layer1.Signer, error) {
+	if f.dry && f.key.Account != "" && f.key == (config.Key{Account: f.key.Account}) {
+		var account [20]byte
+		err := addressFlag("--account", f.key.Account, &account)
+		return keyless(account), err
+	}
 	if !f.key.Given() {
 		return nil, usage("name the signer: --key-file, --keystore with --passphrase-file, or --web3signer or --clef with --account")
 	}

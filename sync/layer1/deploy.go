@@ -98,7 +98,7 @@ func (p *DeployParams) validateVersion() error {
 		if p.ExitDeadline != 0 || p.Treasury != ([20]byte{}) || p.Rollup || p.Spare != ([20]byte{}) {
 			return errors.New("an exit deadline, a treasury, rollup mode and a spare verifier need contract version 2")
 		}
-	case p.ProgramVersion < 2:
+	case ContractVersionFor(p.ProgramVersion) < ContractVersion2:
 		return fmt.Errorf("contract version 2 refuses program version %d, which cannot consume exit requests", p.ProgramVersion)
 	case p.ExitDeadline < 0 || p.ExitDeadline%time.Second != 0 || p.ExitDeadline > math.MaxUint32*time.Second:
 		return fmt.Errorf("exit deadline %s is not a number of whole seconds, up to 136 years", p.ExitDeadline)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
@@ -18,6 +19,14 @@ const (
 	ContractVersion1 = 1
 	ContractVersion2 = 2 // adds exits, rollup mode and spare verifiers; needs program version 2 or later
 )
+
+// ContractVersionFor returns the newest version of the contract that can begin with a program version.
+func ContractVersionFor(program uint32) uint32 {
+	if state.Rules(program) < state.Version2 {
+		return ContractVersion1
+	}
+	return ContractVersion2
+}
 
 // ClaimsHold is the longest time for which a pause holds claims back.
 const ClaimsHold = 7 * 24 * time.Hour

@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da/altserver"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // The embedded chain's tags follow its head closely, so that a run sees finality soon. All values are in blocks.
@@ -99,11 +98,12 @@ func startL1(ctx context.Context, o Options, dir string, log *slog.Logger) (_ *l
 	defer cancel()
 	params := layer1.DeployParams{
 		Owner: submitter.Address(), Guardian: submitter.Address(),
-		Submitter: submitter.Address(), Prover: prover.Address(), ProgramVersion: zkvm.ProgramVersion,
+		Submitter: submitter.Address(), Prover: prover.Address(), ProgramVersion: o.program(),
+		ContractVersion: layer1.ContractVersionFor(o.program()), Rollup: o.Rollup, ExitDeadline: o.ExitDeadline,
 		GenesisRoot: o.Beginning.root(),
 	}
 	if o.Proofs == config.ProofsDevelopment {
-		if params.Verifier, err = developmentVerifier(ctx, x.client, submitter); err != nil {
+		if params.Verifier, err = developmentVerifier(ctx, x.client, submitter, o.program()); err != nil {
 			return nil, err
 		}
 	}

@@ -1,16 +1,20 @@
 package devnet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // Options of a run.
@@ -34,6 +38,11 @@ type Options struct {
 	// Proofs names the proofs that finality needs: "execution" (or empty) for none, or "development", with a prover beside
 	// the replicas.
 	Proofs string
+
+	// Program is the program version to begin with; 0 for the default. From version 2 on the contract is of version 2.
+	Program      uint32
+	Rollup       bool          // with Program 2: the contract refuses data that is not on L1, so DA must be blob or calldata
+	ExitDeadline time.Duration // with Program 2; 0 for layer1.DevelopmentExitDeadline
 
 	AltDA string // with altda: URL of a server; empty for one in this process
 
@@ -130,5 +139,21 @@ func (o *Options) Validate() error {
 	if o.BookOut != "" && o.Flow == workload.FlowMarket {
 		bad("--book-out is only for a recorded flow (--flow bitstamp:FILE)")
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, o.validateTerms())...)
+}
+
+func (o *Options) program() uint32 { return cmp.Or(o.Program, zkvm.ProgramVersion) }
+
+func (o *Options) validateTerms() error {
+	switch {
+	case !slices.Contains(zkvm.Versions(), o.program()):
+		return fmt.Errorf("program version %d: want one of %d", o.Program, zkvm.Versions())
+	case (o.Rollup || o.ExitDeadline != 0) && layer1.ContractVersionFor(o.program()) == layer1.ContractVersion1:
+		return errors.New("--rollup and --exit-deadline need --program 2")
+	case o.Rollup && o.DA != da.ProviderBlob.String() && o.DA != da.ProviderCalldata.String():
+		return errors.New("--rollup needs --da blob or --da calldata")
+	case o.ExitDeadline < 0 || o.ExitDeadline%time.Second != 0:
+		return errors.New("--exit-deadline must be a positive number of whole seconds")
+	}
+	return nil
 }

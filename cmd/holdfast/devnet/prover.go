@@ -37,8 +37,8 @@ func startProver(ctx context.Context, c *client.Client, log *slog.Logger) (stop 
 }
 
 // developmentVerifier deploys the L1 verifier of development proofs for the guest, and returns its address.
-func developmentVerifier(ctx context.Context, c *layer1.Client, signer layer1.Signer) ([20]byte, error) {
-	id, err := zkvm.ID(zkvm.ProgramVersion)
+func developmentVerifier(ctx context.Context, c *layer1.Client, signer layer1.Signer, version uint32) ([20]byte, error) {
+	id, err := zkvm.ID(version)
 	if err != nil {
 		return [20]byte{}, err
 	}

@@ -107,6 +107,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 			c.ZKVM.CacheDir = zkvm.SharedCache(ctx)
 		}
 		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
+		c.ZKVM.GenesisVersion = o.Program
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}
