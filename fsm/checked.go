@@ -15,7 +15,8 @@ import (
 //
 // The core's later claims assume that nobody else writes. So a transition of another session stands, and ends the
 // lease. For the same reason the holder submits the deposits, and chooses the ids of their accounts; the leader's
-// Credit is refused. If the holder ignores a deposit for too long, one command credits it and ends the lease.
+// Credit is refused. If the holder ignores a deposit for too long, one command credits it and ends the lease. Exits
+// and returns must not depend on the holder at all: the leader applies them at once, which ends the lease too.
 
 // ErrHolderCredits refuses a Credit while the lease is held in checked mode.
 var ErrHolderCredits = fmt.Errorf("%w: the holder of the lease submits the deposits", ErrStaleCredit)
@@ -113,7 +114,22 @@ func (r *replica) maySubmitDeposit(s *command.Submission) bool {
 		return false
 	}
 	next, refusal := r.mayCredit(command.Credit{From: t.Inbox, To: t.Inbox + 1})
-	return refusal == nil && next[0].Address == t.Address && next[0].Asset == t.Asset && next[0].Amount == t.Amount
+	return refusal == nil && next[0].Kind == command.Deposit &&
+		next[0].Address == t.Address && next[0].Asset == t.Asset && next[0].Amount == t.Amount
+}
+
+// creditForced applies a Credit in checked mode, which must begin with an entry that the holder cannot submit. Even one
+// without effect takes a sequence number, from which the holder's core derives order ids. So the lease always ends.
+func (a *applier) creditForced(c command.Credit, result *Result) error {
+	if !a.r.creditable().Forced {
+		result.Err = ErrHolderCredits
+		return nil
+	}
+	if err := a.creditAll(c, result); err != nil || result.Err != nil {
+		return err
+	}
+	a.r.endLease(EndInboxEntry, fmt.Sprintf("entry %d of the L1 queue was an exit request or was returned", c.From))
+	return nil
 }
 
 // creditIgnored credits the deposits that the holder has ignored, and ends the lease. If these were two commands, a

@@ -186,7 +186,7 @@ func (a *applier) applySubmission(s *command.Submission, halted bool, receipt *s
 	room := false
 	if !halted && len(r.open.transitions) < MaxOpenTransitions {
 		var err error
-		if room, err = a.makeRoom(maxTransitionCost); err != nil {
+		if room, err = a.makeRoom(maxTransitionCost, r.submissionBytes(&s.Transition)); err != nil {
 			return err
 		}
 	}

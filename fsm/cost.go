@@ -1,6 +1,14 @@
 package fsm
 
-import "github.com/holdfast-rollup/holdfast/fsm/state"
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+)
 
 // The zkVM layer executes every batch again, in an executor with little memory. So the machine counts the cost of that while
 // it applies transitions, and no batch costs more than MaxBatchCost. The leader cuts a batch at half of that, between two log
@@ -30,9 +38,13 @@ const recordCost = 4
 // maxTransitionCost is the most that one submission adds to the cost.
 const maxTransitionCost = recordCost*state.MaxRecords + state.MaxTouched
 
-// depositCost is the most that a deposit adds: it touches the records of an
-// asset, an account and a balance.
+// depositCost is the most that an entry of the L1 queue adds. A deposit touches the records of an asset, an account and
+// a balance. An exit touches a withdrawal in place of the account.
 const depositCost = recordCost*3 + 1
+
+// cancelCost is the most that a cancel or a market update adds: a cancel touches a balance, and an order that may count
+// twice.
+const cancelCost = recordCost*3 + 1
 
 // One submission always fits into an empty batch.
 var _ [MaxBatchCost - maxTransitionCost]struct{}
@@ -43,11 +55,11 @@ func (r *replica) cost() int { return recordCost*r.store.Touched() + len(r.open.
 // maxCuts is how many batches may wait for their seal. Each takes up to 10 MB.
 const maxCuts = 32
 
-// makeRoom makes sure that the open batch can take a further cost, and cuts it if it
-// cannot. It returns false, with nothing changed, if no further batch can be cut.
-func (a *applier) makeRoom(more int) (ok bool, err error) {
+// makeRoom makes sure that the open batch can take a further cost and further bytes of payload (payloadsize.go), and
+// cuts it if it cannot. It returns false, with nothing changed, if no further batch can be cut.
+func (a *applier) makeRoom(cost, bytes int) (ok bool, err error) {
 	r := a.r
-	if r.minVersion < BoundedBatches || r.cost()+more <= MaxBatchCost {
+	if r.minVersion < BoundedBatches || r.cost()+cost <= MaxBatchCost && r.payloadFits(bytes) {
 		return true, nil
 	}
 	if r.cursor.Full(len(r.cuts)) {
@@ -69,9 +81,45 @@ func (a *applier) reserve(n, cost int) (refusal, err error) {
 	if len(a.r.open.transitions)+n > MaxOpenTransitions {
 		return ErrBatchFull, nil
 	}
-	room, err := a.makeRoom(n * cost)
+	room, err := a.makeRoom(n*cost, 0)
 	if err == nil && !room {
 		return ErrBatchFull, nil
 	}
 	return nil, err
+}
+
+var errOwnRefused = errors.New("the state refuses a transition that the machine has checked")
+
+// execute applies transitions of the machine's own, in one batch. They were checked, so a rejection is a defect. cost
+// is the most that each adds. The caller has called reserve and beginRecording, and calls endOwn afterwards.
+func (a *applier) execute(cost int, ts ...command.Transition) error {
+	r, bytes := a.r, 0
+	for i := range ts {
+		if ts[i].Kind == command.Cancel {
+			bytes += shapeNumber + binary.MaxVarintLen64
+		} else {
+			bytes += maxRowBytes
+		}
+	}
+	if _, err := a.makeRoom(len(ts)*cost, bytes); err != nil { // a command cannot stop halfway
+		return err
+	}
+	if len(r.open.transitions) == 0 {
+		r.open.firstTimeMs = r.clockMs
+	}
+	for i := range ts {
+		var receipt state.Receipt
+		r.open.transitions = r.openRules().Apply(&r.recorder, &ts[i], &receipt, r.open.transitions)
+		if receipt.Code != state.Accepted {
+			return fmt.Errorf("assert that the %s is accepted: %s: %w", ts[i].Kind, receipt.Code,
+				cmp.Or(r.store.Err(), errOwnRefused))
+		}
+	}
+	return nil
+}
+
+// endOwn ends a command that has called execute.
+func (a *applier) endOwn() {
+	a.r.cursor.SetApplied(a.r.store.Counters().Sequence)
+	a.keepOrderChanges()
 }

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -29,12 +27,6 @@ const (
 // switchStep is the most transitions of one step.
 const switchStep = 1024
 
-// switchCost is the most that one of them adds to a batch's cost: a cancel touches a balance, and an order that may
-// count twice.
-const switchCost = recordCost*3 + 1
-
-var errSwitchRefused = errors.New("the state refuses a transition of the dead man's switch")
-
 // SwitchPending reports whether the dead man's switch will run unless a successor comes.
 func (l *Lease) SwitchPending() bool {
 	return l.State == LeaseEnded && l.Switch != command.SwitchOff && l.SwitchPhase != SwitchDone
@@ -52,7 +44,7 @@ func (a *applier) stepSwitch(c command.LeaseChange, result *Result) error {
 		return nil
 	}
 	var err error
-	if result.Err, err = a.reserve(switchStep, switchCost); err != nil || result.Err != nil {
+	if result.Err, err = a.reserve(switchStep, cancelCost); err != nil || result.Err != nil {
 		return err
 	}
 	r.clamp(c.TimeMs)
@@ -66,18 +58,11 @@ func (a *applier) stepSwitch(c command.LeaseChange, result *Result) error {
 	}
 	r.beginRecording()
 	for i := range step {
-		if len(r.open.transitions) == 0 {
-			r.open.firstTimeMs = r.clockMs
-		}
-		var receipt state.Receipt
-		r.open.transitions = r.openRules().Apply(&r.recorder, &step[i], &receipt, r.open.transitions)
-		if receipt.Code != state.Accepted {
-			return fmt.Errorf("assert that the %s is accepted: %s: %w", step[i].Kind, receipt.Code,
-				cmp.Or(r.store.Err(), errSwitchRefused))
+		if err = a.execute(cancelCost, step[i]); err != nil {
+			return fmt.Errorf("dead man's switch: %w", err)
 		}
 	}
-	r.cursor.SetApplied(r.store.Counters().Sequence)
-	a.keepOrderChanges()
+	a.endOwn()
 	if len(step) < switchStep {
 		l.SwitchPhase = SwitchDone
 		r.auditLease("has no successor: the dead man's switch is done")

@@ -1,23 +1,22 @@
 package fsm
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
-// A deposit is credited once (invariant 10).
+// Each entry of the L1 queue is consumed once (invariant 10).
 //
 // Clients cannot submit deposits; checked.go has the one exception. The cursor records the L1 queue as the chain shows
-// it, and a Credit names entries of that record by their positions. Each replica takes the deposits from its own
-// record. It checks their depth on L1 (finalized, or the genesis's DepositDepth), their asset and the queue's rolling
-// hash, and credits all or none. The position is the queue's own, so an entry is credited once, even if several Credits
-// name it. An entry goes to the lowest account that has its address. If there is none, the machine makes an account,
-// numbered by the entry.
+// it, and a Credit names entries of that record by their positions. Each replica takes the entries from its own record.
+// It checks their depth on L1 (finalized, or risk.deposit_depth) and the queue's rolling hash, and consumes all or
+// none. The position is the queue's own, so an entry is consumed once, even if several Credits name it.
+//
+// A deposit goes to the lowest account that has its address. If there is none, the machine makes an account, numbered
+// by the entry. uncreditable.go deals with deposits that the state cannot take, and exits.go with exit requests.
 //
 // If a reorganization takes entries out of the record, the same command rolls the state back to the newest batch that consumed
 // none of them. If that rollback is refused, the command halts intake and anchoring. Neither can happen if deposits are
@@ -44,9 +43,12 @@ type Creditable struct {
 	// Blocked says why the entry at To is not among them, although it is deep
 	// enough on L1; nil if there is no such entry.
 	Blocked error
+	// Forced says that the entry at From is an exit request, or a deposit that will be returned. The holder of a lease
+	// never submits these, so the leader proposes the Credit even in checked mode.
+	Forced bool
 }
 
-// Creditable returns the deposits that may be credited now.
+// Creditable returns the entries that may be consumed now.
 func (m *Machine) Creditable() Creditable {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -54,83 +56,105 @@ func (m *Machine) Creditable() Creditable {
 }
 
 func (r *replica) creditable() Creditable {
-	c := Creditable{From: r.store.Inbox().Next}
-	c.To = c.From
-	deep := min(r.cursor.Creditable(r.genesis.DepositDepth), c.From+command.MaxCredit)
-	if deep <= c.From {
-		return c
+	from := r.store.Inbox().Next
+	ts, blocked := r.due()
+	return Creditable{
+		From: from, To: from + uint64(len(ts)), Blocked: blocked, Forced: len(ts) > 0 && ts[0].Kind != command.Deposit,
 	}
-	_, c.Blocked = r.checkedDeposits(c.From, deep)
-	c.To = deep
-	if blocked, ok := errors.AsType[*DepositError](c.Blocked); ok {
-		c.To = blocked.Index
-	}
-	return c
 }
 
-// checkedDeposits returns the recorded deposits From to To, half-open, if all of them
-// can be credited.
-func (r *replica) checkedDeposits(from, to uint64) ([]cursor.Deposit, error) {
-	inbox := r.store.Inbox()
-	hash, supply := inbox.Hash, map[uint32]uint64{}
-	deposits := make([]cursor.Deposit, 0, to-from)
+// due returns the transitions for the entries that one command may consume now, and why the next one is not among them.
+func (r *replica) due() ([]command.Transition, error) {
+	from := r.store.Inbox().Next
+	return r.plan(from, min(r.cursor.Creditable(r.genesis.DepositDepth), from+command.MaxCredit))
+}
+
+// plan returns the transitions that consume the recorded entries from to to, half-open, which begin at the state's next
+// one. It may stop early, with a *DepositError if an entry cannot be consumed. The deposits have no account yet.
+func (r *replica) plan(from, to uint64) (ts []command.Transition, err error) {
+	hash, credited, exits := r.store.Inbox().Hash, map[uint32]uint64{}, false
 	for i := from; i < to; i++ {
 		d, ok := r.cursor.Deposit(i)
 		if !ok {
-			return nil, &DepositError{i, ErrDepositUnknown}
+			return ts, &DepositError{i, ErrDepositUnknown}
 		}
-		asset, ok := r.store.Asset(d.Asset)
-		if !ok || asset.Token != d.Token {
-			return nil, &DepositError{i, fmt.Errorf("asset %d, token %x: %w", d.Asset, d.Token, ErrDepositAsset)}
+		t, err := r.transitionFor(&d, credited)
+		if exits = exits || d.IsExit(); exits && t.Kind == command.Return {
+			// An exit may lower the supply, and the program returns no deposit that it can credit. So this one waits
+			// for the next command.
+			return ts, nil
 		}
-		if _, seen := supply[d.Asset]; !seen {
-			supply[d.Asset] = asset.Supply
+		if err != nil {
+			return ts, &DepositError{i, err}
 		}
-		if d.Amount > math.MaxUint64-supply[d.Asset] {
-			return nil, &DepositError{i, fmt.Errorf("asset %d: %w", d.Asset, ErrDepositSupply)}
+		if hash = d.Extend(hash); hash != d.Hash {
+			return ts, &DepositError{i, ErrDepositFork}
 		}
-		supply[d.Asset] += d.Amount
-		if hash = state.InboxHash(hash, i, d.Token, d.Address, d.Amount); hash != d.Hash {
-			return nil, &DepositError{i, ErrDepositFork}
+		if t.Kind == command.Deposit {
+			credited[t.Asset] += t.Amount
 		}
-		deposits = append(deposits, d)
+		ts = append(ts, t)
 	}
-	return deposits, nil
+	return ts, nil
+}
+
+// transitionFor returns the transition that consumes an entry. credited has the amounts that entries before it will add
+// to the supplies.
+func (r *replica) transitionFor(d *cursor.Deposit, credited map[uint32]uint64) (command.Transition, error) {
+	t := command.Transition{Kind: command.Deposit, Asset: d.Asset, Amount: d.Amount, Inbox: d.Index, Address: d.Address}
+	if d.IsExit() {
+		if t.Kind, t.Account = command.InboxExit, d.Account; !r.openRules().Allows(t.Kind) {
+			return t, fmt.Errorf("an exit request needs program version 2: %w", ErrProgramVersion)
+		}
+		return t, nil
+	}
+	if refusal := r.takes(d.Asset, d, credited); refusal != nil {
+		return r.uncreditable(t, d, refusal, credited)
+	}
+	return t, nil
+}
+
+// takes returns nil if a deposit can be credited to an asset.
+func (r *replica) takes(id uint32, d *cursor.Deposit, credited map[uint32]uint64) error {
+	switch asset, ok := r.store.Asset(id); {
+	case !ok || asset.Token != d.Token:
+		return fmt.Errorf("asset %d, token %x: %w", id, d.Token, ErrDepositAsset)
+	case d.Amount > math.MaxUint64-asset.Supply-credited[id]:
+		return fmt.Errorf("asset %d: %w", id, ErrDepositSupply)
+	}
+	return nil
 }
 
 func (a *applier) applyCredit(c command.Credit, result *Result) error {
 	if a.r.lease.Checked() {
-		result.Err = ErrHolderCredits
-		return nil
+		return a.creditForced(c, result)
 	}
 	return a.creditAll(c, result)
 }
 
-// creditAll credits all deposits that the command names, or none.
+// creditAll consumes all entries that the command names, or none.
 func (a *applier) creditAll(c command.Credit, result *Result) (err error) {
 	r := a.r
-	deposits, refusal := r.mayCredit(c)
+	ts, refusal := r.mayCredit(c)
 	if refusal != nil {
 		result.Err = refusal
 		return nil //nolint:nilerr // the refusal stands in the result
 	}
-	if result.Err, err = a.reserve(len(deposits), depositCost); err != nil || result.Err != nil {
+	if result.Err, err = a.reserve(len(ts), depositCost); err != nil || result.Err != nil {
 		return err
 	}
 	r.clamp(c.TimeMs)
-	if len(r.open.transitions) == 0 {
-		r.open.firstTimeMs = r.clockMs
-	}
-	for i := range deposits {
-		if err = r.credit(&deposits[i]); err != nil {
-			return fmt.Errorf("credit deposit %d: %w", deposits[i].Index, err)
+	r.beginRecording()
+	for _, t := range ts {
+		if err = a.consume(t); err != nil {
+			return fmt.Errorf("consume entry %d of the L1 queue: %w", t.Inbox, err)
 		}
 	}
-	r.cursor.SetApplied(r.store.Counters().Sequence)
+	a.endOwn()
 	return nil
 }
 
-func (r *replica) mayCredit(c command.Credit) ([]cursor.Deposit, error) {
+func (r *replica) mayCredit(c command.Credit) ([]command.Transition, error) {
 	next := r.store.Inbox().Next
 	switch {
 	case !r.hasGenesis():
@@ -146,38 +170,43 @@ func (r *replica) mayCredit(c command.Credit) ([]cursor.Deposit, error) {
 	if deep := r.cursor.Creditable(r.genesis.DepositDepth); c.To > deep {
 		return nil, &DepositError{deep, ErrDepositShallow}
 	}
-	return r.checkedDeposits(c.From, c.To)
+	ts, err := r.plan(c.From, c.To)
+	if planned := c.From + uint64(len(ts)); err == nil && planned < c.To {
+		err = fmt.Errorf("entry %d needs a command of its own: %w", planned, ErrStaleCredit)
+	}
+	return ts, err
 }
 
-// credit executes one deposit that checkedDeposits returned.
-func (r *replica) credit(d *cursor.Deposit) error {
-	account, known := r.addresses.find(r.store, d.Address)
-	if !known {
-		// After a rollback an id is not used again. Otherwise a request about the
-		// account that was removed would reach another one.
-		account = firstQueueAccount + d.Index + uint64(len(r.cursor.Rollbacks()))<<32
-		_, taken := r.store.Account(account)
-		for step := uint64(1); taken; step *= 2 { // an imported book may have taken a long row of ids
-			account += step
-			_, taken = r.store.Account(account)
+// consume executes one transition of a plan.
+func (a *applier) consume(t command.Transition) error {
+	switch t.Kind { //nolint:exhaustive // a return needs no preparation, and a plan has no other kinds
+	case command.Deposit:
+		t.Account = a.r.depositAccount(&t)
+	case command.InboxExit:
+		if err := a.cancelLocking(&t); err != nil {
+			return err
 		}
-		r.addresses.add(d.Address, account)
 	}
-	t := command.Transition{
-		Kind: command.Deposit, Account: account, Asset: d.Asset, Amount: d.Amount, Inbox: d.Index, Address: d.Address,
-	}
-	var receipt state.Receipt
-	r.open.transitions = r.openRules().Apply(r.store, &t, &receipt, r.open.transitions)
-	if err := r.store.Err(); err != nil {
-		return err
-	}
-	if receipt.Code != state.Accepted || r.store.Inbox().Hash != d.Hash {
-		return fmt.Errorf("assert that it is accepted: %s: %w", receipt.Code, errDepositRefused)
-	}
-	return nil
+	return a.execute(depositCost, t)
 }
 
-var errDepositRefused = errors.New("the state refuses a deposit that was checked")
+// depositAccount returns the account that a deposit goes to, which may be a new one.
+func (r *replica) depositAccount(t *command.Transition) uint64 {
+	account, known := r.addresses.find(r.store, t.Address)
+	if known {
+		return account
+	}
+	// After a rollback an id is not used again. Otherwise a request about the
+	// account that was removed would reach another one.
+	account = firstQueueAccount + t.Inbox + uint64(len(r.cursor.Rollbacks()))<<32
+	_, taken := r.store.Account(account)
+	for step := uint64(1); taken; step *= 2 { // an imported book may have taken a long row of ids
+		account += step
+		_, taken = r.store.Account(account)
+	}
+	r.addresses.add(t.Address, account)
+	return account
+}
 
 // orphanExit tells operators how to end a halt after orphaned deposits that no
 // rollback can take back.

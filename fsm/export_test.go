@@ -7,7 +7,7 @@ const MaxCuts = maxCuts
 func (m *Machine) MakeRoom() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, err := m.makeRoom(MaxBatchCost)
+	_, err := m.makeRoom(MaxBatchCost, 0)
 	m.publish()
 	return err
 }

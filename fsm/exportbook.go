@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/book"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 )
@@ -32,6 +33,9 @@ func ExportBook(config Config, snapshot io.Reader, heir uint64, out io.Writer) (
 		return Position{}, err
 	}
 	at := r.position()
+	if r.cursor.Contract().Frozen {
+		return at, fmt.Errorf("%w: it pays out this book, which another contract would pay again", cursor.ErrFrozen)
+	}
 	if n := len(r.open.transitions); n > 0 || len(r.cuts) > 0 {
 		return at, fmt.Errorf("behind batch %d: %w", r.newestBatch(), ErrUnsealed)
 	}

@@ -44,3 +44,16 @@ func (r *Reader) History() History {
 
 // Creditable is [Machine.Creditable] for the state that is read.
 func (r *Reader) Creditable() Creditable { return r.r.creditable() }
+
+// CreditableDeposits returns the deposits that the holder of a lease in checked mode may submit now, in order. The
+// account is 0 if the address has none yet.
+func (r *Reader) CreditableDeposits() []command.Transition {
+	ts, _ := r.r.due()
+	for i := range ts {
+		if ts[i].Kind != command.Deposit {
+			return ts[:i]
+		}
+		ts[i].Account, _ = r.AccountOf(ts[i].Address)
+	}
+	return ts
+}

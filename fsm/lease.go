@@ -59,6 +59,7 @@ const (
 	EndAttestationDiffers EndCause = "attestation_differs"
 	EndOtherSession       EndCause = "other_session"
 	EndDepositIgnored     EndCause = "deposit_ignored"
+	EndInboxEntry         EndCause = "inbox_entry"
 )
 
 // Lease is the right to trade. All fields but Confirmed describe the newest lease, even after its end.

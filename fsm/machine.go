@@ -168,7 +168,7 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 		return nil, &PoisonError{Index: log.Index, Cause: fmt.Errorf("raft gave index %d after %d", log.Index, m.r.index)}
 	}
 	m.r.index = log.Index
-	before := m.r.cursor.Heads()
+	before := m.r.cursor.ValidHeads()
 	result = &Result{}
 	if log.Type == raft.LogCommand {
 		if err := m.applyFrame(log.Data, result); err != nil {
@@ -188,7 +188,7 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 	if len(m.effects.orders) > 0 {
 		m.journal.Add(BookChanges{Position: result.Position, Orders: m.effects.orders})
 	}
-	if after := m.r.cursor.Heads(); headsMoved(before, after) || m.journal.RolledBack == log.Index {
+	if after := m.r.cursor.ValidHeads(); headsMoved(before, after) || m.journal.RolledBack == log.Index {
 		m.effects.events = append(m.effects.events, HeadsMoved{Heads: after})
 	}
 	for i := range m.effects.events {

@@ -23,6 +23,7 @@ type openBatch struct {
 	transitions []command.Transition // append only: captures share its prefix
 	origins     []Origin             // in the order of the log, runs joined
 	firstTimeMs int64
+	size        payloadSize // see payloadFits
 }
 
 // digest covers the open batch.

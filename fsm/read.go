@@ -20,7 +20,7 @@ type Status struct {
 	Position
 	Genesis        command.Genesis // zero before genesis
 	Limits         command.Limits  // in force: those of the genesis, with the values that operators gave
-	Heads          cursor.Heads
+	Heads          cursor.Heads    // see cursor.Cursor.ValidHeads
 	Open           OpenBatch
 	Cut            CutBatch
 	MinVersion     uint32
@@ -75,7 +75,7 @@ func (r *replica) status() Status {
 		Position: r.position(),
 		Genesis:  r.genesis,
 		Limits:   r.limits(),
-		Heads:    r.cursor.Heads(),
+		Heads:    r.cursor.ValidHeads(),
 		Open: OpenBatch{
 			Number: r.openNumber(), Transitions: len(r.open.transitions), FirstTimeMs: r.open.firstTimeMs,
 			EstimateBytes: len(r.open.transitions) * estimateBytes, Records: r.store.Touched(), Cost: r.cost(),

@@ -26,6 +26,10 @@ const Cores uint32 = 3
 // its client ids and its times.
 const ProvenBatches uint32 = 3
 
+// ParkedDeposits is the minimum version from which program 1 can pass a deposit whose asset id belongs to another token
+// (uncreditable.go).
+const ParkedDeposits uint32 = 3
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

@@ -68,6 +68,8 @@ type Cursor struct {
 	settings       []Configured    // sorted by setting; replaced, never written
 	core           coreRecord
 	outflows       []outflow // sorted by asset
+	contract       Contract
+	payloadLimit   PayloadLimit
 
 	shared bool // a clone shares the slices above: copy them before a write
 }

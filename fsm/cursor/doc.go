@@ -55,6 +55,7 @@
 //     covers all entries ever made;
 //   - the newest [Reconciliation]: its plan and its last step;
 //   - the newest statement of each trading core, and which core counts (core.go);
+//   - the terms of the [Contract] and whether it is frozen, and the [PayloadLimit];
 //   - the values that operators gave to a [Setting].
 //
 // # Why not ask the layers

@@ -32,6 +32,7 @@ var (
 	ErrContradiction     = errors.New("contradicts what the same source stated before")
 	ErrFinalized         = errors.New("reaches below the finalized head")
 	ErrNothingHalted     = errors.New("nothing of this scope is halted")
+	ErrFrozen            = errors.New("the contract is frozen, and a freeze is permanent")
 	ErrInboxGap          = errors.New("not the next entry of the L1 queue")
 	ErrInboxHash         = errors.New("the rolling hash of the L1 queue differs")
 	ErrInboxFull         = errors.New("too many deposits that no finalized batch has consumed")

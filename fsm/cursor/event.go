@@ -47,6 +47,9 @@ var eventTypes = []eventType{
 	row[Concluded](72, "concluded", 2, nil),
 	row(73, "attested", 3, func(e Attested) (batch, nonce uint64) { return e.Batch, 0 }),
 	row[WithdrawalLimited](77, "withdrawal_limited", 3, nil),
+	row[Queued](74, "queued", 3, nil),
+	row[Contract](75, "contract", 3, nil),
+	row[PayloadLimit](80, "payload_limit", 3, nil),
 }
 
 type eventType struct {

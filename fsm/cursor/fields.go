@@ -180,6 +180,8 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return len(x.settings) == 0 }, func() { c.settings(&x.settings) }},
 		{x.core.empty, func() { c.coreRecord(x) }},
 		{func() bool { return len(x.outflows) == 0 }, func() { c.outflows(&x.outflows) }},
+		{func() bool { return x.payloadLimit == PayloadLimit{} }, func() { x.payloadLimit.fields(c) }},
+		{func() bool { return x.contract == Contract{} }, func() { x.contract.fields(c) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {

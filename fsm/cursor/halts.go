@@ -90,8 +90,12 @@ func (c *Cursor) halt(scope command.Scope, reason, exit string, at Context) {
 	}
 }
 
-// Resume ends the halts of the scopes, and with the halt of anchoring a dispute with a required core.
+// Resume ends the halts of the scopes, and with the halt of anchoring a dispute with a required core. It
+// refuses while the contract is frozen.
 func (c *Cursor) Resume(scope command.Scope, reason string, at Context) error {
+	if c.contract.Frozen {
+		return c.refuse("resume", 0, ErrFrozen)
+	}
 	dispute, _ := c.Dispute()
 	disputed := c.HaltsOn(dispute)
 	if disputed && causeOf(reason) == L1Differs { // the reconciliation decided to resume before the dispute began

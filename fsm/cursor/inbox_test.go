@@ -18,6 +18,12 @@ func deposit(index uint64, previous cursor.Hash, at cursor.BlockRef) cursor.Depo
 	return d
 }
 
+func exitRequest(index uint64, previous cursor.Hash, at cursor.BlockRef) cursor.Deposit {
+	d := cursor.Deposit{Index: index, Asset: 1, Address: command.Address{2}, Account: 7, DeadlineMs: at.TimeMs + 1000, Block: at}
+	d.Hash = state.ExitHash(previous, index, d.Address, d.Account, d.Asset)
+	return d
+}
+
 // queue makes deposits that continue the record, one for each block.
 func (w *world) queue(blocks ...cursor.BlockRef) cursor.Deposited {
 	in := w.c.Inbox()

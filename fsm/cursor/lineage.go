@@ -60,8 +60,9 @@ type Standing struct {
 }
 
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
-// rollbacks, settings, withdrawal limits and the record of cores stay. Anchors,
-// verdicts, the follow point, recorded deposits and the reconciliation are removed; a dispute with
+// rollbacks, settings, withdrawal limits and the records of cores and of the
+// contract stay. Anchors, verdicts, the follow point, recorded deposits, the
+// payload limit and the reconciliation are removed; a dispute with
 // the trading core is the one verdict that stays.
 func (c *Cursor) Renew(s Standing, at Context) error {
 	if s.Lineage == ([16]byte{}) || s.Lineage == c.epoch.Lineage {
@@ -71,6 +72,7 @@ func (c *Cursor) Renew(s Standing, at Context) error {
 		epoch: Epoch{Lineage: s.Lineage}, halts: c.halts, quarantines: c.quarantines, rollbacks: c.rollbacks,
 		auditTrail: c.auditTrail, illegal: c.illegal, revertedAck: c.revertedAck, settings: c.settings, core: c.core,
 		outflows:     c.outflows,
+		contract:     c.contract,
 		depositQueue: depositQueue{inboxFrom: s.InboxNext, inboxHash: s.InboxHash},
 		heads: Heads{
 			Applied: s.Applied, Executed: s.Committed, Published: s.Committed, Committed: s.Committed,

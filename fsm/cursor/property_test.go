@@ -383,6 +383,9 @@ func events() []cursor.Event {
 		},
 		cursor.Configured{Setting: cursor.SettingCoreName, Text: "a"},
 		cursor.WithdrawalLimited{Asset: 2, Daily: 1 << 40},
+		cursor.Queued{Entries: []cursor.Deposit{deposit(7, hash(1), block(3, 0)), exitRequest(8, hash(2), block(4, 0))}},
+		cursor.Contract{Version: 2, Rollup: true, ExitDelayMs: 9, Frozen: true, Verified: 3},
+		cursor.PayloadLimit{Bytes: 1 << 16},
 	}
 }
 

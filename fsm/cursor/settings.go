@@ -28,6 +28,7 @@ const (
 	SettingRecords      // no file has this key
 	SettingCoreRequired // 0 or 1
 	SettingCoreName     // a text
+	SettingDepositDepth // blocks; 0 for finality
 )
 
 // MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
@@ -50,6 +51,7 @@ var settingRules = [...]struct {
 	SettingRecords:         {"state.max_records", 2, 1, MaxRecords},
 	SettingCoreRequired:    {"core.required", 3, 0, 1},
 	SettingCoreName:        {"core.name", 3, 1, MaxCoreName},
+	SettingDepositDepth:    {"risk.deposit_depth", 3, 0, math.MaxUint32},
 }
 
 const lastSetting = Setting(len(settingRules) - 1)

@@ -30,6 +30,11 @@ import (
 //	lease [holder= ended confirmed=]   the sequencer's lease; free without a holder
 //	halt, resume [reconciled]          of anchoring, by an operator or by a reconciliation
 //	core                               the attested head, the core that counts, the verdict, and each core's statement
+//	request block= [forged=1]          an exit request with a second to its deadline
+//	exits block= ms=                   the pending requests, so long after a block's time
+//	contract [frozen=]                 the record of contract 2, perhaps frozen at a batch
+//	verdict [reverted=]                of local_l1: consistent, or reverted from a batch on
+//	valid                              the heads that answers use
 //	show                               the anchors in flight, the next one, halts
 //	audit                              the newest entry of the audit trail
 //	digest                             pins the cursor's bytes, which replicas of different releases compare
@@ -105,8 +110,35 @@ func (w *world) step(d *datadriven.TestData) (said string, err error) {
 		said = fmt.Sprintf("%s: %s", entries[len(entries)-1].Kind, entries[len(entries)-1].Detail)
 	case "digest":
 		said = fmt.Sprintf("%x", w.c.Digest())
+	case "request", "exits", "contract", "verdict", "valid":
+		return w.contractStep(d)
 	default:
 		return w.coreStep(d)
+	}
+	return said, err
+}
+
+func (w *world) contractStep(d *datadriven.TestData) (said string, err error) {
+	arg := func(name string) (n uint64) { d.MaybeScanArgs(w.t, name, &n); return n }
+	switch in := w.c.Inbox(); d.Cmd {
+	case "request":
+		request := exitRequest(in.To, in.ToHash, block(arg("block"), 0))
+		request.Account += arg("forged")
+		err = w.apply(cursor.InboxEvent([]cursor.Deposit{request}))
+	case "exits":
+		p := w.c.PendingExits(block(arg("block"), 0).TimeMs + int64(arg("ms")))
+		said = fmt.Sprintf("%d pending; entry %d has used %d%%", p.Count, p.Urgent.Index, p.ElapsedPercent)
+	case "contract":
+		err = w.apply(cursor.Contract{Version: 2, Frozen: d.HasArg("frozen"), Verified: arg("frozen")})
+	case "verdict":
+		finding := cursor.Consistent
+		if d.HasArg("reverted") {
+			finding = cursor.Reverted
+		}
+		err = w.apply(verdict(cursor.LocalL1, arg("reverted"), finding, "why"))
+	case "valid":
+		h := w.c.ValidHeads()
+		said = fmt.Sprintf("committed %d, proven %d, finalized %d", h.Committed, h.Proven, h.Finalized)
 	}
 	return said, err
 }

@@ -37,7 +37,7 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 		}
 	}
 	resp.Halts, resp.ConfigDigest, resp.ChainId = a.halts(), a.cfg.ConfigDigest, m.Genesis.ChainID
-	resp.Disk = diskProto(&c)
+	resp.Disk, resp.Contract = diskProto(&c), contractProto(a.cfg.Machine.Cursor(), resp.GetClockMs())
 	if m.Lease.Epoch > 0 {
 		resp.Lease = leaseProto(&m.Lease)
 	}
@@ -45,6 +45,19 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 		resp.Failing = failingProto(a.cfg.Operations.Status())
 	}
 	return resp, nil
+}
+
+// contractProto describes the contract; nil if L1 was never followed.
+func contractProto(c *cursor.Cursor, nowMs int64) *pb.ContractStatus {
+	contract, exits := c.Contract(), c.PendingExits(nowMs)
+	if contract.Version == 0 && c.Follow().Latest == (cursor.BlockRef{}) {
+		return nil
+	}
+	return &pb.ContractStatus{
+		Version: max(contract.Version, 1), Rollup: contract.Rollup, Frozen: contract.Frozen, FrozenBatch: contract.Verified,
+		ExitDelayMs: contract.ExitDelayMs, PendingExits: uint64(exits.Count), UrgentExit: exits.Urgent.Index,
+		UrgentExitDeadlineMs: exits.Urgent.DeadlineMs, UrgentExitElapsedPercent: exits.ElapsedPercent,
+	}
 }
 
 // diskProto describes a replica's disk. On a leader, Refuses is also set when other replicas have no room.

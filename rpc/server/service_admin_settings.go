@@ -58,6 +58,8 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	switch {
 	case s == cursor.SettingRecords:
 		value, source = cursor.MaxRecords, "default"
+	case s == cursor.SettingDepositDepth:
+		value = uint64(genesis.DepositDepth)
 	case s == cursor.SettingCoreRequired && genesis.CoreRequired:
 		value = 1
 	case s == cursor.SettingCoreRequired, s == cursor.SettingCoreName:

@@ -162,7 +162,7 @@ func finalityOf(r *fsm.Reader, what *subject, head pb.Head, first bool) *pb.Fina
 	if rec, ok := c.Batch(f.GetBatch()); ok {
 		f.HeaderHash = hashBytes(rec.HeaderHash)
 	}
-	if reached(c.Heads(), head, f) {
+	if reached(c.ValidHeads(), head, f) {
 		f.Outcome = pb.FinalityOutcome_FINALITY_OUTCOME_REACHED
 	}
 	return f
@@ -186,7 +186,8 @@ func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 			return finalityInBatch(r, n, 0)
 		}
 		if receipt.Status == session.Acknowledged { // it took effect, and no batch that is not final holds it
-			return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: pb.Head_HEAD_FINALIZED}
+			head := furthestHead(r.Status().Heads, r.Cursor().Heads().Finalized) // unless L1 has contradicted that
+			return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: head}
 		}
 	case session.UnknownSession, session.Gap, session.Halted, session.WindowFull, session.Fenced, session.Conflict: // it had no effect
 	}
@@ -195,7 +196,7 @@ func submissionFinality(r *fsm.Reader, what *subject) *pb.Finality {
 
 // finalityInBatch describes batch n, or a transition in it. The batch is part of the history, sealed or not.
 func finalityInBatch(r *fsm.Reader, n, accepted uint64) *pb.Finality {
-	head := cmp.Or(furthestHead(r.Cursor().Heads(), n), pb.Head_HEAD_APPLIED)
+	head := cmp.Or(furthestHead(r.Status().Heads, n), pb.Head_HEAD_APPLIED)
 	return &pb.Finality{Outcome: pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, Head: head, Batch: n, AcceptedSequence: accepted}
 }
 

@@ -245,8 +245,12 @@ func (s *stateService) batch(n uint64) (*pb.Batch, error) {
 	}
 	b := wire.BatchProto(&sealed.Header, sealed.Hash)
 	c := s.cfg.Machine.Cursor()
-	b.Head = furthestHead(c.Heads(), n)
+	valid := c.ValidHeads()
+	b.Head = furthestHead(valid, n)
 	if rec, ok := c.Batch(n); ok {
+		if valid.Committed < min(n, c.Heads().Committed) { // L1 no longer holds what these transactions brought
+			rec.Commit, rec.Verify = nil, nil
+		}
 		for _, r := range rec.Refs {
 			b.Da = append(b.Da, &pb.DaReference{
 				Provider: uint32(r.Provider), Codec: uint32(r.Codec), Commitment: hashBytes(r.Commitment), Length: uint64(r.Bytes), Extra: r.Extra,

@@ -84,10 +84,10 @@ func severity(f cursor.Finding) int {
 // Checker compares the layers. One goroutine uses it.
 type Checker struct {
 	config Config
-	read   map[place]bool          // payloads that were read back, with where
-	named  map[cursor.Hash]place   // payloads that L1 names, by header hash, with the block that names them
-	moved  map[cursor.Pair]headRun // since when each head has not moved
-	blocks uint64                  // L1 blocks so far, the measure of time for moved
+	read   map[place]bool        // payloads that were read back, with where
+	named  map[cursor.Hash]place // payloads that L1 names, by header hash, with the block that names them
+	moved  map[string]headRun    // since when each head has not moved, by its name
+	blocks uint64                // L1 blocks so far, the measure of time for moved
 	began  time.Time
 	old    sample
 }
@@ -103,7 +103,7 @@ func New(config Config) *Checker {
 		config.Tolerance = defaultTolerance
 	}
 	return &Checker{
-		config: config, read: map[place]bool{}, named: map[cursor.Hash]place{}, moved: map[cursor.Pair]headRun{},
+		config: config, read: map[place]bool{}, named: map[cursor.Hash]place{}, moved: map[string]headRun{},
 		began: time.Now(), old: sample{state: config.Seed},
 	}
 }
@@ -131,7 +131,7 @@ func (c *Checker) Check(ctx context.Context) Report {
 	if cur.UsesCore() {
 		report.Verdicts = append(report.Verdicts, c.checkCore(cur))
 	} else {
-		delete(c.moved, cursor.LocalCore)
+		delete(c.moved, "attested")
 	}
 	slices.SortFunc(report.Verdicts, func(a, b cursor.Verdict) int { return cmp.Compare(a.Pair, b.Pair) })
 	report.Took = time.Since(start)
@@ -211,15 +211,15 @@ func (c *Checker) count(cur *cursor.Cursor, now time.Time) uint64 {
 	return uint64(now.Sub(c.began) / blockTime)
 }
 
-// lag judges a head that is behind the sealed one.
-func (c *Checker) lag(pair cursor.Pair, name string, head, sealed uint64) cursor.Verdict {
-	run, ok := c.moved[pair]
-	if !ok || run.head != head || sealed == head || c.blocks < run.since {
+// lag judges a head that is behind the head that it follows.
+func (c *Checker) lag(pair cursor.Pair, name string, head, ahead uint64) cursor.Verdict {
+	run, ok := c.moved[name]
+	if !ok || run.head != head || ahead == head || c.blocks < run.since {
 		run = headRun{head: head, since: c.blocks}
-		c.moved[pair] = run
+		c.moved[name] = run
 	}
 	verdict := consistent(pair, head)
-	behind := sealed - head
+	behind := ahead - head
 	still := c.blocks - run.since
 	switch {
 	case behind > 0 && still >= c.config.Tolerance.Blocks:

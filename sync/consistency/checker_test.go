@@ -375,6 +375,22 @@ func TestStalled(t *testing.T) {
 	says("level for long", cursor.Consistent)
 }
 
+// The tolerance applies to the proven head too.
+func TestProvenHeadStalls(t *testing.T) {
+	w := newWorld(1)
+	committed(t, w)
+	w.anchor(1)
+	checker := w.checker()
+	for i, want := range []cursor.Finding{cursor.Consistent, cursor.Stalled} {
+		w.observe(t, 11+5*uint64(i))
+		for _, v := range checker.Check(t.Context()).Verdicts {
+			if v.Pair == cursor.LocalL1 && v.Finding != want {
+				t.Errorf("%+v, want %s", v, want)
+			}
+		}
+	}
+}
+
 // Without an L1, a slot of 12 s counts as a block for tolerance_threshold.
 func TestStalledWithoutL1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -3,6 +3,7 @@ package consistency
 // What must hold here: data of another chain than the cursor's say nothing about the cursor's batches.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,12 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 	if err != nil {
 		return unknown(cursor.LocalL1, 0, cursor.CauseUnreachable, err)
 	}
+	if contract := cur.Contract(); contract.Frozen { // later batches can never be verified, whoever committed them
+		last = min(last, contract.Verified)
+	}
+	if verdict, contradicted := c.checkFinality(ctx, cur, last, block); contradicted {
+		return verdict
+	}
 	if last > cur.Heads().Sealed {
 		if err = c.config.Barrier(ctx); err != nil {
 			err = fmt.Errorf("L1 holds batch %d, beyond this replica, which may be behind: %w", last, err)
@@ -73,6 +80,26 @@ func (c *Checker) checkL1(ctx context.Context, cur *cursor.Cursor) cursor.Verdic
 		}
 	}
 	return verdict
+}
+
+// checkFinality looks for a reorg below the finalized block, which the follower never follows. The follower halts
+// anchoring when it finds one, so a cluster that anchors needs no further call.
+func (c *Checker) checkFinality(ctx context.Context, cur *cursor.Cursor, last, block uint64) (cursor.Verdict, bool) {
+	final := cur.Follow().Finalized
+	if !cur.Halted(cursor.ScopeAnchoring) || final == (cursor.BlockRef{}) || block < final.Number {
+		return cursor.Verdict{}, false
+	}
+	hash, err := c.config.L1.BlockHash(ctx, final.Number)
+	if err != nil || hash == final.Hash { // an endpoint may have pruned the block
+		return cursor.Verdict{}, false
+	}
+	common := min(last, cur.Heads().Sealed)
+	first, _, _ := c.firstDifference(ctx, cur, common) // the finding stands even if the contract cannot be read now
+	return cursor.Verdict{
+		Pair: cursor.LocalL1, Batch: cmp.Or(first, common+1), Finding: cursor.Divergent, Cause: cursor.CauseContradiction,
+		Detail: fmt.Sprintf("L1 contradicts what it had finalized: block %d is %x, was finalized as %x",
+			final.Number, hash, final.Hash),
+	}, true
 }
 
 // causeOf tells a chain that moves from one that does not answer.
@@ -123,13 +150,23 @@ func (c *Checker) compareHeads(cur *cursor.Cursor, last, block uint64) cursor.Ve
 			Pair: cursor.LocalL1, Batch: heads.Sealed + 1, Finding: cursor.Foreign, Cause: cursor.CauseContradiction,
 			Detail: fmt.Sprintf("L1 holds batch %d, the newest sealed here is %d", last, heads.Sealed),
 		}
-	case last < landed:
+	case last < landed && !cur.Contract().Frozen:
 		return cursor.Verdict{
 			Pair: cursor.LocalL1, Batch: last + 1, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn,
 			Detail: fmt.Sprintf("batch %d had landed, L1 now holds %d", landed, last),
 		}
 	}
-	return c.lag(cursor.LocalL1, "committed", heads.Committed, heads.Sealed)
+	if cur.Contract().Frozen { // no head will move again
+		frozen := consistent(cursor.LocalL1, last)
+		frozen.Detail = "the contract is frozen at this batch"
+		return frozen
+	}
+	committed := c.lag(cursor.LocalL1, "committed", heads.Committed, heads.Sealed)
+	proven := c.lag(cursor.LocalL1, "proven", heads.Proven, heads.Committed)
+	if severity(proven.Finding) > severity(committed.Finding) {
+		return proven
+	}
+	return committed
 }
 
 // firstDifference returns the first batch up to newest whose header hash or root in the contract is not the local one,

@@ -82,6 +82,26 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
+// cargoLimit returns how many bytes of envelopes one commit transaction carries, if the primary is stored on L1.
+func (c *Config) cargoLimit() int {
+	if c.Primary == ProviderCalldata {
+		return cmp.Or(c.MaxCalldataBytes, defaultCalldataBytes)
+	}
+	return cmp.Or(c.MaxBlobs, MaxBlobs) * BlobCapacity
+}
+
+// maxExpansion is more than any codec adds to a payload that fills a transaction and cannot be compressed.
+const maxExpansion = 64
+
+// PayloadLimit returns the size up to which every payload fits into one commit transaction; 0 if the primary is not
+// stored on L1.
+func (c *Config) PayloadLimit() int {
+	if !c.Primary.Carried() {
+		return 0
+	}
+	return max(c.cargoLimit()-EnvelopeHeaderSize-maxExpansion, 1)
+}
+
 // Set is all providers of a configuration. It may be used concurrently.
 type Set struct {
 	// Reader asks the archive first, because it is near. Then it asks for the blobs and the call data on L1, and last the
@@ -153,6 +173,14 @@ func (s *Set) Close() error { return s.archive.Close() }
 // PrimaryID returns the configured primary.
 func (s *Set) PrimaryID() ProviderID { return s.config.Primary }
 
+// PayloadLimit is [Config.PayloadLimit]. A nil Set has no limit.
+func (s *Set) PayloadLimit() int {
+	if s == nil {
+		return 0
+	}
+	return s.config.PayloadLimit()
+}
+
 // AltDA returns the alt-DA server; nil without one.
 func (s *Set) AltDA() *AltDA { return s.altda }
 
@@ -187,7 +215,7 @@ type Parcel struct {
 
 // Load makes the cargo of a commit transaction for consecutive batches: for as many of the parcels, from the first, as fit. It
 // has a reference for each of them. A batch whose envelope is too large for any transaction is committed alone, by its archive
-// reference, so that it does not block later ones.
+// reference, so that it does not block later ones. Batches within PayloadLimit are never too large.
 func (s *Set) Load(parcels []Parcel) (Cargo, error) {
 	if !s.config.Primary.Carried() {
 		var c Cargo
@@ -230,10 +258,7 @@ func (p Parcel) ref(of ProviderID) (cursor.Ref, error) {
 // pack packs parcels until their envelopes exceed the limit of one transaction.
 func (s *Set) pack(parcels []Parcel) ([]Envelope, error) {
 	var envelopes []Envelope
-	limit, total := s.config.MaxBlobs*BlobCapacity, 0
-	if s.config.Primary == ProviderCalldata {
-		limit = s.config.MaxCalldataBytes
-	}
+	limit, total := s.config.cargoLimit(), 0
 	for _, p := range parcels {
 		e, err := Pack(s.config.Codec, p.Payload)
 		if err != nil {

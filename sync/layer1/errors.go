@@ -37,7 +37,8 @@ var (
 
 // ReorgExit tells an operator how to end a halt for [ErrFinalityReorg] or [ErrDeepReorg].
 const ReorgExit = "compare the finalized block with sources that you trust; if an endpoint lies, take it out of l1.endpoints " +
-	"and `holdfast resume --scope anchoring --reason WHY`; if the chain itself went back, recover from L1 as a new lineage"
+	"and `holdfast resume --scope all --reason WHY`; if the chain itself went back, stop the cluster " +
+	"and recover it from L1 as a new lineage (`holdfast recover l1`)"
 
 // AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
 const AnotherChainExit = "if the endpoint is the wrong one, correct l1.endpoints and restart the replicas: anchoring goes on by itself; " +

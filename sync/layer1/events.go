@@ -114,9 +114,9 @@ func (c *Contract) GenesisRoot(ctx context.Context, at Block) ([32]byte, error) 
 }
 
 // ofBatch returns the topics that select the events of one batch.
-func ofBatch(number uint64) []*common.Hash {
+func ofBatch(number uint64) []any {
 	topic := common.BigToHash(new(big.Int).SetUint64(number))
-	return []*common.Hash{nil, &topic}
+	return []any{nil, topic}
 }
 
 // commitsIn returns the BatchCommitted events among logs.

@@ -105,7 +105,9 @@ type Follower struct {
 	record   Record
 	log      *slog.Logger
 
-	// Poll alone uses these three.
+	// Poll alone uses these.
+	termsRead  cursor.BlockRef // block at which the cursor has the contract's terms
+	version1   bool            // the contract has no terms
 	inboxRead  cursor.BlockRef // block up to which the cursor has the whole L1 queue
 	unreadable uint64          // lowest batch whose commit this poll could not read back; 0 for none
 	rotated    bool            // this poll left an endpoint because of its nonces
@@ -170,7 +172,7 @@ func (f *Follower) Poll(ctx context.Context) error {
 	if err := f.checkBuried(ctx, f.cursors().Buried()); err != nil {
 		return err
 	}
-	return f.asAnotherChain(ctx, head, errors.Join(f.recordDeposits(ctx), f.trackAnchors(ctx)))
+	return f.asAnotherChain(ctx, head, errors.Join(f.recordContract(ctx), f.recordDeposits(ctx), f.trackAnchors(ctx)))
 }
 
 // waitError ends a poll early without a failure: the next poll goes on.

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
 	"github.com/ethereum/go-ethereum/common"
@@ -83,18 +84,17 @@ func (c *Contract) AssetOf(ctx context.Context, token [20]byte, at Tag) (uint32,
 	return asset, nil
 }
 
-// Deposits returns the queue's entries from first up to, but not including, end. Their
-// events must lie in blocks floor to head. The result lacks the assets and the blocks'
+// Deposits returns the queue's entries from first up to, but not including, end, with its exit requests. Their
+// events must lie in blocks floor to head. The result lacks the deposits' assets and the blocks'
 // times. Deposits searches backwards, because callers want the newest entries. The error
 // is ErrInboxLogs if some are missing.
 func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64) ([]cursor.Deposit, error) {
 	found := make([]cursor.Deposit, end-first)
 	missing := end - first
-	topic := depositTopic()
 	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(max(state.State.InboxLength, first), end)}
 	}}
-	q := query{from: floor, to: head, newestFirst: true, topics: []*common.Hash{&topic}}
+	q := query{from: floor, to: head, newestFirst: true, topics: []any{inboxTopics()}}
 	err := c.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		deposits, err := c.depositsIn(logs)
 		for _, d := range deposits {
@@ -115,34 +115,56 @@ func (c *Contract) Deposits(ctx context.Context, first, end, floor, head uint64)
 	return found, nil
 }
 
-// depositTopic is the first topic of a Deposited event.
-func depositTopic() common.Hash {
-	return crypto.Keccak256Hash([]byte("Deposited(uint64,address,address,uint64,bytes32)"))
+// inboxTopics returns the first topics of the events that extend the queue.
+func inboxTopics() []common.Hash {
+	return []common.Hash{
+		crypto.Keccak256Hash([]byte("Deposited(uint64,address,address,uint64,bytes32)")),
+		crypto.Keccak256Hash([]byte("ExitRequested(uint64,address,uint64,uint32,uint64,bytes32)")),
+	}
 }
 
-// depositLog is a Deposited event.
+// depositLog is an event that extends the queue.
 type depositLog struct {
 	cursor.Deposit
 	tx common.Hash
 }
 
-// depositsIn returns the Deposited events among logs.
+// depositsIn returns the Deposited and ExitRequested events among logs.
 func (c *Contract) depositsIn(logs []types.Log) ([]depositLog, error) {
 	var out []depositLog
 	for i := range logs {
-		e, err := c.binding.UnpackDepositedEvent(&logs[i])
+		d, err := c.entryOf(&logs[i])
 		if errors.Is(err, bind.ErrEventSignatureMismatch) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read deposits of block %d: %w", logs[i].BlockNumber, err)
 		}
-		out = append(out, depositLog{cursor.Deposit{
-			Index: e.Index, Token: command.Address(e.Token), Address: command.Address(e.Account), Amount: e.Amount,
-			Hash: e.InboxHash, Block: cursor.BlockRef{Number: logs[i].BlockNumber, Hash: logs[i].BlockHash},
-		}, logs[i].TxHash})
+		d.Block = cursor.BlockRef{Number: logs[i].BlockNumber, Hash: logs[i].BlockHash}
+		out = append(out, depositLog{d, logs[i].TxHash})
 	}
 	return out, nil
+}
+
+func (c *Contract) entryOf(log *types.Log) (cursor.Deposit, error) {
+	d, err := c.binding.UnpackDepositedEvent(log)
+	if err == nil {
+		return cursor.Deposit{
+			Index: d.Index, Token: command.Address(d.Token), Address: command.Address(d.Account), Amount: d.Amount,
+			Hash: d.InboxHash,
+		}, nil
+	}
+	if !errors.Is(err, bind.ErrEventSignatureMismatch) {
+		return cursor.Deposit{}, err
+	}
+	e, err := binding2().UnpackExitRequestedEvent(log)
+	if err != nil {
+		return cursor.Deposit{}, err
+	}
+	return cursor.Deposit{
+		Index: e.Index, Asset: e.Asset, Address: command.Address(e.Sender), Account: e.Account, Hash: e.InboxHash,
+		DeadlineMs: int64(min(e.Deadline, math.MaxInt64/1000)) * 1000,
+	}, nil
 }
 
 // recordDeposits records the deposits that the contract has queued up to the follow point.
@@ -183,7 +205,7 @@ func (f *Follower) recordDeposits(ctx context.Context) error {
 	}
 	for len(deposits) > 0 {
 		n := min(len(deposits), cursor.MaxDeposits)
-		if err := f.record(ctx, cursor.Deposited{Deposits: deposits[:n]}); err != nil {
+		if err := f.record(ctx, cursor.InboxEvent(deposits[:n])); err != nil {
 			return fmt.Errorf("record deposits from %d: %w", deposits[0].Index, err)
 		}
 		deposits = deposits[n:]
@@ -222,7 +244,9 @@ func (f *Follower) newDeposits(ctx context.Context, cur *cursor.Cursor, first, e
 		if block.Hash != d.Block.Hash {
 			return nil, fmt.Errorf("deposit %d: block %d: %w", d.Index, block.Number, errReorged)
 		}
-		d.Block = block
+		if d.Block = block; d.IsExit() {
+			continue
+		}
 		asset, known := assets[d.Token]
 		if !known {
 			if asset, err = f.contract.AssetOf(ctx, d.Token, AtNumber(head.Number)); err != nil {

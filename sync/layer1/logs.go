@@ -100,8 +100,8 @@ func (r *router) logsOf(ctx context.Context, e *endpoint, address common.Address
 			Address   common.Address `json:"address"`
 			FromBlock hexutil.Uint64 `json:"fromBlock"`
 			ToBlock   hexutil.Uint64 `json:"toBlock"`
-			Topics    []*common.Hash `json:"topics"` // ethrex before August 2026 requires it, even if it is empty
-		}{address, hexutil.Uint64(q.from), hexutil.Uint64(q.from + width - 1), append([]*common.Hash{}, q.topics...)}
+			Topics    []any          `json:"topics"` // ethrex before August 2026 requires it, even if it is empty
+		}{address, hexutil.Uint64(q.from), hexutil.Uint64(q.from + width - 1), append([]any{}, q.topics...)}
 		if q.newestFirst {
 			filter.FromBlock, filter.ToBlock = hexutil.Uint64(q.to-width+1), hexutil.Uint64(q.to)
 		}

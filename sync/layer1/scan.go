@@ -9,18 +9,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 )
 
 // maxLanes is how many queries of one scan run at once, at most. Together they cover no more than widestSpan blocks.
 const maxLanes = 32
 
-// query asks for the contract's logs in the blocks from to to, inclusive, that match topics. A nil topic matches any.
+// query asks for the contract's logs in the blocks from to to, inclusive, that match topics. A topic is a
+// hash, a list of alternatives, or nil for any.
 type query struct {
 	from, to    uint64
 	newestFirst bool
-	topics      []*common.Hash
+	topics      []any
 }
 
 func (q query) empty() bool { return q.from > q.to }

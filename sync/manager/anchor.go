@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/big"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
@@ -65,6 +65,7 @@ type Anchorer struct {
 	maintained time.Time              // when the duty last looked after the anchors in flight
 	cancelled  time.Time              // when the duty last cancelled rolled-back anchors while anchoring was halted
 	waiting    time.Time              // until when a commit waits for cheaper blobs; the market is not asked before
+	offChain   uint64                 // the last batch that was reported as too large for L1
 
 	mailbox mailbox // of the anchor duty
 	costs   costs
@@ -123,7 +124,7 @@ func (a *Anchorer) L1Counters() *layer1.Counters {
 	return &a.counters
 }
 
-// followStep looks at the chain once. Errors that a retry cannot fix halt anchoring.
+// followStep looks at the chain once. Errors that a retry cannot fix cause a halt.
 func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	err := a.follower.Poll(ctx)
 	another, is := errors.AsType[*layer1.AnotherChainError](err)
@@ -133,7 +134,11 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	}
 	_, fork := errors.AsType[*layer1.InboxForkError](err)
 	if fork || errors.Is(err, layer1.ErrFinalityReorg) || errors.Is(err, layer1.ErrDeepReorg) {
-		return false, errors.Join(err, a.halt(ctx, command.ScopeAnchoring, err.Error(), layer1.ReorgExit))
+		scopes := command.ScopeAnchoring
+		if a.config.Strategy != consistency.AlertOnly { // further transitions might spend deposits that L1 no longer has
+			scopes |= command.ScopeIntake
+		}
+		return false, errors.Join(err, a.halt(ctx, scopes, err.Error(), layer1.ReorgExit))
 	}
 	if err != nil {
 		return false, err
@@ -143,14 +148,14 @@ func (a *Anchorer) followStep(ctx context.Context) (bool, error) {
 	return false, a.measure(ctx)
 }
 
-// creditStep credits the deposits that are deep enough on L1. A deposit that cannot be credited blocks those behind it, because
-// the queue has one order.
+// creditStep consumes the entries of the L1 queue that are deep enough. A deposit that waits for its asset blocks those
+// behind it, because the queue has one order; the step's error then names the remedy.
 func (a *Anchorer) creditStep(ctx context.Context) (bool, error) {
 	if a.parts.Machine.Cursor().Halted(command.ScopeIntake) {
 		return false, nil
 	}
 	c := a.parts.Machine.Creditable()
-	if lease := a.parts.Machine.Status().Lease; c.To == c.From || lease.Checked() { // the holder submits the deposits
+	if lease := a.parts.Machine.Status().Lease; c.To == c.From || lease.Checked() && !c.Forced { // the holder submits the deposits
 		return false, c.Blocked
 	}
 	credit := command.Credit{From: c.From, To: c.To, TimeMs: a.parts.Cluster.TimeMs()}
@@ -171,20 +176,19 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 			return false, nil
 		}
 		a.cancelled = time.Now()
-		if err := a.checkLineage(ctx); err != nil {
+		if _, err := a.checkLineage(ctx); err != nil {
 			return false, err
 		}
 		// Content that a rollback removed must not land while an operator looks for the cause of the halt.
 		return false, errors.Join(a.commits.CancelStale(ctx), a.verifies.CancelStale(ctx))
 	}
-	if term := a.term.Load(); a.claimed != term {
-		if err := a.claimEpoch(ctx); err != nil {
-			return false, err
+	if a.claimed != a.term.Load() || time.Since(a.maintained) >= a.l1.config.PollInterval {
+		seen, err := a.checkLineage(ctx)
+		if err == nil {
+			a.maintained = time.Time{}
+			err = a.claimEpoch(ctx, seen)
 		}
-		a.claimed, a.maintained = term, time.Time{}
-	}
-	if time.Since(a.maintained) >= a.l1.config.PollInterval {
-		if err := a.checkLineage(ctx); err != nil {
+		if err != nil {
 			return false, err
 		}
 		if err := errors.Join(a.commits.Maintain(ctx), a.verifies.Maintain(ctx)); err != nil {
@@ -204,28 +208,6 @@ func (a *Anchorer) anchorStep(ctx context.Context) (bool, error) {
 		err = errors.Join(err, fmt.Errorf("verify: %w", verr))
 	}
 	return committed || verified, err
-}
-
-// claimEpoch records the next epoch counter, above the contract's and this cluster's, in the Raft log. It sends nothing to L1:
-// the contract learns the counter with the next new commit.
-func (a *Anchorer) claimEpoch(ctx context.Context) error {
-	seen, err := a.l1.contract.Inspect(ctx, 0, layer1.Latest)
-	if err != nil {
-		return fmt.Errorf("claim epoch: %w", err)
-	}
-	if err := a.haltIfSuperseded(ctx, seen); err != nil {
-		return err
-	}
-	claim := command.Epoch{
-		Counter:         max(a.parts.Machine.Cursor().Epoch().Counter, seen.State.Epoch) + 1,
-		ContractCounter: seen.State.Epoch, L1Block: seen.Block.Number, L1Hash: seen.Block.Hash,
-		TimeMs: a.parts.Cluster.TimeMs(),
-	}
-	if err := a.propose(ctx, command.TypeEpoch, claim.Append(nil)); err != nil {
-		return fmt.Errorf("claim epoch: %w", err)
-	}
-	a.log.InfoContext(ctx, "anchor epoch claimed", slog.Uint64("counter", claim.Counter), slog.Uint64("l1_block", claim.L1Block))
-	return nil
 }
 
 // sender returns the transaction manager of a kind of anchors.
@@ -250,13 +232,13 @@ func (a *Anchorer) checkCanAnchor(ctx context.Context, kind cursor.Kind) error {
 	return nil
 }
 
-// checkLineage checks that the contract belongs to this lineage.
-func (a *Anchorer) checkLineage(ctx context.Context) error {
+// checkLineage reads the contract, and checks that it belongs to this lineage.
+func (a *Anchorer) checkLineage(ctx context.Context) (layer1.Inspection, error) {
 	seen, err := a.l1.contract.Inspect(ctx, 0, layer1.Latest)
 	if err != nil {
-		return fmt.Errorf("read the lineage of the contract: %w", err)
+		return seen, fmt.Errorf("read the lineage of the contract: %w", err)
 	}
-	return a.haltIfSuperseded(ctx, seen)
+	return seen, a.haltIfSuperseded(ctx, seen)
 }
 
 // haltIfSuperseded halts intake and anchoring while the contract belongs to another lineage, because accepted transitions could
@@ -313,6 +295,9 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	headers = headers[:len(cargo.Refs)]
+	if err = a.checkOnL1(ctx, cur, headers[0], cargo); err != nil {
+		return false, err
+	}
 	send, err := a.sendsNow(ctx, cur, headers, cargo)
 	if err != nil || !send {
 		return false, err

@@ -57,11 +57,18 @@ func newBridgeOn(r *rig) *bridge {
 		{Kind: command.RegisterAsset, Asset: coin, Decimals: 6, Address: b.token},
 		{Kind: command.CreateMarket, Market: 1, Asset: ether, Quote: coin, Tick: 1_000, Lot: 1_000_000, MakerFee: 100, TakerFee: 200},
 	})
-	mint := append([]byte{0x40, 0xc1, 0x0f, 0x19}, word(embedded.DevAddress(bobKey))...) // mint(address,uint256)
-	_, err := layer1.Transact(ctx, b.client, b.signer(ownerKey), &b.token, nil, append(mint, big.NewInt(1e15).FillBytes(make([]byte, 32))...))
-	b.check(err)
-	b.check(b.bank.Approve(ctx, b.signer(bobKey), b.token, big.NewInt(1e15)))
+	b.mintForBob(b.token)
 	return b
+}
+
+// mintForBob gives bob a token, and lets the contract take it.
+func (b *bridge) mintForBob(token [20]byte) {
+	b.t.Helper()
+	ctx := b.t.Context()
+	mint := append([]byte{0x40, 0xc1, 0x0f, 0x19}, word(embedded.DevAddress(bobKey))...) // mint(address,uint256)
+	_, err := layer1.Transact(ctx, b.client, b.signer(ownerKey), &token, nil, append(mint, big.NewInt(1e15).FillBytes(make([]byte, 32))...))
+	b.check(err)
+	b.check(b.bank.Approve(ctx, b.signer(bobKey), token, big.NewInt(1e15)))
 }
 
 func word(a [20]byte) []byte { return append(make([]byte, 12), a[:]...) }

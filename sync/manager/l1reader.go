@@ -84,6 +84,13 @@ func (x *l1Reader) Tip(ctx context.Context) (latest, finalized cursor.BlockRef, 
 	return l.Ref(), f.Ref(), err
 }
 
+// contradictsFinality reports whether L1 has another block in the place of the one that the cursor holds as finalized.
+func (x *l1Reader) contradictsFinality(ctx context.Context, cur *cursor.Cursor) bool {
+	final := cur.Follow().Finalized
+	hash, err := x.BlockHash(ctx, final.Number)
+	return err == nil && final != cursor.BlockRef{} && hash != final.Hash
+}
+
 // deep returns the newest followed block that is at depth.
 func (x *l1Reader) deep(cur *cursor.Cursor) layer1.Tag {
 	latest := cur.Follow().Latest.Number

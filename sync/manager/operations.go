@@ -102,7 +102,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 	var told cursor.Heads
 	for {
 		cur := m.parts.Machine.Cursor()
-		heads := cur.Heads()
+		heads := cur.ValidHeads()
 		at, _ := until.of(heads)
 		if at >= target {
 			progress.tell(string(until), target, target, "every layer up to %s has batch %d", until, target)
@@ -122,7 +122,7 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 }
 
 func describeHeads(cur *cursor.Cursor) string {
-	h := cur.Heads()
+	h := cur.ValidHeads()
 	text := fmt.Sprintf("sealed %d, executed %d, published %d, committed %d, proven %d, finalized %d",
 		h.Sealed, h.Executed, h.Published, h.Committed, h.Proven, h.Finalized)
 	if cur.UsesCore() {

@@ -100,6 +100,12 @@ func (r *rig) guardianReverts(from uint64, parent *batch.Header) {
 // foreignCommit commits one more batch on L1 that this cluster knows nothing of, with the submitter's key.
 func (r *rig) foreignCommit() {
 	r.t.Helper()
+	r.foreignCommitAt(r.cursor().Epoch().Counter)
+}
+
+// foreignCommitAt is foreignCommit under an epoch.
+func (r *rig) foreignCommitAt(epoch uint64) {
+	r.t.Helper()
 	leader := r.leader()
 	heads := leader.machine.Cursor().Heads()
 	last, err := leader.machine.Sealed(heads.Sealed)
@@ -108,7 +114,7 @@ func (r *rig) foreignCommit() {
 	h.Number, h.ParentHash, h.PreRoot = h.Number+1, last.Hash, h.PostRoot
 	h.PostRoot[31] ^= 1
 	h.FirstSequence, h.LastSequence = h.LastSequence+1, h.LastSequence+uint64(h.Transitions)
-	r.check(r.sender(cursor.Commit, submitterKey).Commit(r.t.Context(), leader.machine.Cursor().Epoch().Counter,
+	r.check(r.sender(cursor.Commit, submitterKey).Commit(r.t.Context(), epoch,
 		[]batch.Header{h}, da.Cargo{Refs: []cursor.Ref{{Provider: uint8(da.ProviderArchive), Commitment: h.PayloadHash}}}))
 }
 

@@ -111,8 +111,10 @@ type rig struct {
 	// replicasClient is the L1 client that all replicas share, unless clientOf gives each its own.
 	replicasClient *layer1.Client
 	clientOf       func(id string) *layer1.Client
-	depth          uint32 // at which deposits are credited; 0: at finality
-	anchorDepth    uint64 // depth at which an anchor counts; 0: 1
+	depth          uint32        // at which deposits are credited; 0: at finality
+	anchorDepth    uint64        // depth at which an anchor counts; 0: 1
+	exitDeadline   time.Duration // of contract 2, which runs program 2; 0: contract 1
+	rollup         bool
 	archiveDir     string
 	prover         *kzg.Prover
 	alt            *flakyAltDA // the alt-DA server, if that is the primary
@@ -173,6 +175,10 @@ func startRig(r *rig) *rig {
 	params := layer1.DeployParams{
 		Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
 		Guardian: embedded.DevAddress(guardianKey), ProgramVersion: 1,
+	}
+	if r.exitDeadline > 0 {
+		params.ContractVersion, params.ProgramVersion = layer1.ContractVersion2, 2
+		params.ExitDeadline, params.Rollup = r.exitDeadline, r.rollup
 	}
 	if r.proofs {
 		params.Verifier, err = layer1.DeployDevelopmentVerifier(ctx, r.client, r.signer(ownerKey), developmentProgram)
@@ -320,6 +326,9 @@ func (r *rig) open(x *replica, listener net.Listener) {
 			ChainID: r.chain.ChainID(), Contract: r.contract, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
 			DepositDepth: r.depth,
 		},
+	}
+	if r.exitDeadline > 0 {
+		config.Genesis.ProgramVersion, config.Genesis.MinVersion = 2, fsm.Version
 	}
 	if r.tune != nil {
 		r.tune(&config)

@@ -37,9 +37,16 @@ type sealer struct {
 }
 
 // sealStep cuts the open batch when it reaches a limit, and seals it once that needs no wait. It first seals a batch that an
-// earlier leader cut.
+// earlier leader cut. Before anything else it tells the machine how large a payload may be.
 func (s *sealer) sealStep(ctx context.Context) (bool, error) {
-	status := s.parts.Machine.Status()
+	status, p := s.parts.Machine.Status(), s.config.Seal
+	limit := cursor.PayloadLimit{Bytes: uint32(s.parts.DA.PayloadLimit())}
+	switch {
+	case !status.Allows(limit) && limit.Bytes > 0: // the machine cannot enforce it, so the estimate has to do
+		p.MaxBytes = min(p.MaxBytes, int(limit.Bytes))
+	case status.Allows(limit) && limit != s.parts.Machine.Cursor().PayloadLimit():
+		return true, s.record(ctx, limit)
+	}
 	if status.Cut.Number != 0 {
 		return s.seal(ctx, status.Cut.Number, status.Cut.ProgramVersion)
 	}
@@ -47,7 +54,6 @@ func (s *sealer) sealStep(ctx context.Context) (bool, error) {
 	if open.Transitions == 0 {
 		return false, nil
 	}
-	p := s.config.Seal
 	if open.Transitions < p.MaxTransitions && open.EstimateBytes < p.MaxBytes && open.Cost < fsm.MaxBatchCost/2 &&
 		s.openAge(open) < p.age(status.Heads) {
 		return false, nil

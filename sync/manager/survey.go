@@ -57,12 +57,22 @@ var errNotFollowed = errors.New("the L1 chain is not followed yet, or the endpoi
 // decide reads L1, executes the batches that it would adopt, and decides.
 func (s *survey) decide(ctx context.Context, order *reconcile.Order) (reconcile.Decision, error) {
 	cur := s.parts.Machine.Cursor()
+	if cur.Contract().Frozen {
+		return reconcile.Decision{
+			Verb: reconcile.Stop, Finding: cursor.Consistent, Reason: cursor.ErrFrozen.Error(), Exit: cur.Halts()[0].Exit,
+		}, nil
+	}
 	in := reconcile.Input{
 		Cursor: cur, Kind: batch.PayloadKind(s.parts.Machine.Status().Genesis.PayloadKind), Strategy: s.config.Strategy,
 		Allowed: s.config.Submitters, Order: order,
 	}
 	var err error
 	in.L1, err = s.readL1(ctx, cur)
+	if errors.Is(err, errNotFollowed) && s.l1.contradictsFinality(ctx, cur) { // the follower has made the halts
+		return reconcile.Decision{
+			Verb: reconcile.Stop, Finding: cursor.Divergent, Reason: layer1.ErrFinalityReorg.Error(), Exit: layer1.ReorgExit,
+		}, nil
+	}
 	if errors.Is(err, errNotFollowed) {
 		return reconcile.Decision{Verb: reconcile.Wait, Finding: cursor.Unknown, Reason: err.Error(), Exit: "it ends by itself with L1's next blocks", Unsettled: true}, nil
 	}

@@ -74,6 +74,9 @@ func (d *verdicts) recordVerdict(ctx context.Context, cur *cursor.Cursor, v curs
 		delete(d.since, v.Pair)
 		return nil
 	}
+	if v.Pair == cursor.LocalL1 && v.Finding == cursor.Unknown && last.Finding.Stops() {
+		return nil // batches that L1 has lost must not count as committed again because L1 does not answer
+	}
 	if !d.shouldRecord(v) {
 		return nil
 	}

@@ -77,6 +77,7 @@ func (c *Config) Settings() map[cursor.Setting]uint64 {
 		cursor.SettingMaxTip:          c.L1.MaxTipGwei,
 		cursor.SettingMaxBlobFee:      c.L1.MaxBlobFeeGwei,
 		cursor.SettingDailyBudget:     c.L1.DailyBudgetGwei,
+		cursor.SettingDepositDepth:    uint64(c.Risk.DepositDepth),
 		cursor.SettingLogLevel:        uint64(max(slices.Index(cursor.LogLevels(), strings.ToLower(c.Log.Level)), 0)),
 	}
 }

@@ -110,6 +110,9 @@ func describe(s layer1.Survey) string {
 	return strings.Join(words, ", ")
 }
 
+const lastEpochRemedy = "another program has used the submitter's key: replace it (`holdfast contract roles`); " +
+	"`holdfast recover quorum` with the guardian's key begins a new lineage, whose epochs start at 0"
+
 // contract checks the contract. there is false if the contract cannot be read.
 func (x *examination) contract(ctx context.Context) (there bool, _ []Finding) {
 	address := fmt.Sprintf("0x%x", x.cfg.ContractAddress())
@@ -130,6 +133,11 @@ func (x *examination) contract(ctx context.Context) (there bool, _ []Finding) {
 	if own := x.directory.Lineage; own != ([16]byte{}) && state.Lineage != ([16]byte{}) && own != state.Lineage {
 		out = append(out, wrong(contractKey, "after a recovery the contract's guardian must hand it over: `holdfast contract take-over`; otherwise correct l1.contract or node.data_dir",
 			"%s holds the batches of lineage %x, and node.data_dir those of %x", address, state.Lineage, own))
+	}
+	if state.Epoch == math.MaxUint64 {
+		out = append(out, wrong(contractKey, lastEpochRemedy,
+			"the epoch of %s is at its highest value: anchoring continues, but the contract no longer fences old leaders",
+			address))
 	}
 	if len(out) == 0 {
 		out = append(out, good(contractKey, "%s holds %d batches, %d of them verified", address, state.LastCommitted, state.LastVerified))

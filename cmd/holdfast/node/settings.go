@@ -54,7 +54,10 @@ func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 	genesis, standard := m.Status().Genesis, config.Default()
 	differs("versions.recent", uint32(cfg.Versions.Recent), genesis.Limits.RecentVersions)
 	differs("versions.max_bytes", cfg.Versions.MaxBytes, genesis.Limits.RetainedBytes)
-	differs("risk.deposit_depth", cfg.Risk.DepositDepth, genesis.DepositDepth)
+	depth, changed := m.Cursor().Setting(cursor.SettingDepositDepth, uint64(genesis.DepositDepth))
+	if !changed {
+		differs("risk.deposit_depth", uint64(cfg.Risk.DepositDepth), depth)
+	}
 	if _, given := m.Cursor().Setting(cursor.SettingCoreRequired, 0); !given || cfg.Core.Required {
 		differs("core.required", cfg.Core.Required, m.Cursor().CoreRequired())
 	}

@@ -37,15 +37,7 @@ func (n *news) readDeposits(state *fsm.Reader, h *fsm.History) {
 	if inbox == n.inbox && time.Now().Before(n.due) {
 		return
 	}
-	n.inbox, n.deposits = inbox, nil
-	creditable := state.Creditable()
-	for i := creditable.From; i < creditable.To; i++ {
-		d, _ := c.Deposit(i)
-		account, _ := state.AccountOf(d.Address)
-		n.deposits = append(n.deposits, command.Transition{
-			Account: account, Address: d.Address, Asset: d.Asset, Amount: d.Amount, Inbox: i,
-		})
-	}
+	n.inbox, n.deposits = inbox, state.CreditableDeposits()
 }
 
 // sendNews sends Creditable if the list has changed, and CaughtUp if it is due or the lease has changed. The reader is

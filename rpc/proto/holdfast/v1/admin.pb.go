@@ -366,6 +366,8 @@ type StatusResponse struct {
 	ConfigDigest []byte `protobuf:"bytes,22,opt,name=config_digest,json=configDigest,proto3" json:"config_digest,omitempty"`
 	// The sequencer's lease. Not set if nobody has ever taken it.
 	Lease *Lease `protobuf:"bytes,23,opt,name=lease,proto3" json:"lease,omitempty"`
+	// The contract on L1. Not set before the cluster has followed L1, or without an L1.
+	Contract *ContractStatus `protobuf:"bytes,24,opt,name=contract,proto3" json:"contract,omitempty"`
 	// Id of the L1 chain that the history belongs to; 0 until the history has begun.
 	ChainId       uint64 `protobuf:"varint,30,opt,name=chain_id,json=chainId,proto3" json:"chain_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -563,9 +565,134 @@ func (x *StatusResponse) GetLease() *Lease {
 	return nil
 }
 
+func (x *StatusResponse) GetContract() *ContractStatus {
+	if x != nil {
+		return x.Contract
+	}
+	return nil
+}
+
 func (x *StatusResponse) GetChainId() uint64 {
 	if x != nil {
 		return x.ChainId
+	}
+	return 0
+}
+
+// ContractStatus describes the contract as the leader has read it. Version 1 has no other field.
+type ContractStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Version of the contract: 1 or 2.
+	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	// Whether it accepts only batches whose data is on L1. Otherwise the data may be off chain.
+	Rollup bool `protobuf:"varint,2,opt,name=rollup,proto3" json:"rollup,omitempty"`
+	// Whether it is frozen. A freeze is permanent: users then take their money from the contract.
+	Frozen bool `protobuf:"varint,3,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	// The last batch that was verified before the freeze.
+	FrozenBatch uint64 `protobuf:"varint,4,opt,name=frozen_batch,json=frozenBatch,proto3" json:"frozen_batch,omitempty"`
+	// The least time from an exit request to its deadline.
+	ExitDelayMs int64 `protobuf:"varint,5,opt,name=exit_delay_ms,json=exitDelayMs,proto3" json:"exit_delay_ms,omitempty"`
+	// Exit requests that no verified batch has consumed.
+	PendingExits uint64 `protobuf:"varint,6,opt,name=pending_exits,json=pendingExits,proto3" json:"pending_exits,omitempty"`
+	// Index in the L1 queue of the pending request that has used the largest share of the time to its deadline.
+	UrgentExit uint64 `protobuf:"varint,7,opt,name=urgent_exit,json=urgentExit,proto3" json:"urgent_exit,omitempty"`
+	// Deadline of that request, in Unix milliseconds.
+	UrgentExitDeadlineMs int64 `protobuf:"varint,8,opt,name=urgent_exit_deadline_ms,json=urgentExitDeadlineMs,proto3" json:"urgent_exit_deadline_ms,omitempty"`
+	// That share. Above 100 anybody can freeze the contract.
+	UrgentExitElapsedPercent int64 `protobuf:"varint,9,opt,name=urgent_exit_elapsed_percent,json=urgentExitElapsedPercent,proto3" json:"urgent_exit_elapsed_percent,omitempty"`
+	unknownFields            protoimpl.UnknownFields
+	sizeCache                protoimpl.SizeCache
+}
+
+func (x *ContractStatus) Reset() {
+	*x = ContractStatus{}
+	mi := &file_holdfast_v1_admin_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ContractStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ContractStatus) ProtoMessage() {}
+
+func (x *ContractStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_admin_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
+func (*ContractStatus) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ContractStatus) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetRollup() bool {
+	if x != nil {
+		return x.Rollup
+	}
+	return false
+}
+
+func (x *ContractStatus) GetFrozen() bool {
+	if x != nil {
+		return x.Frozen
+	}
+	return false
+}
+
+func (x *ContractStatus) GetFrozenBatch() uint64 {
+	if x != nil {
+		return x.FrozenBatch
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetExitDelayMs() int64 {
+	if x != nil {
+		return x.ExitDelayMs
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetPendingExits() uint64 {
+	if x != nil {
+		return x.PendingExits
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetUrgentExit() uint64 {
+	if x != nil {
+		return x.UrgentExit
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetUrgentExitDeadlineMs() int64 {
+	if x != nil {
+		return x.UrgentExitDeadlineMs
+	}
+	return 0
+}
+
+func (x *ContractStatus) GetUrgentExitElapsedPercent() int64 {
+	if x != nil {
+		return x.UrgentExitElapsedPercent
 	}
 	return 0
 }
@@ -585,7 +712,7 @@ type FailingDuty struct {
 
 func (x *FailingDuty) Reset() {
 	*x = FailingDuty{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[3]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -597,7 +724,7 @@ func (x *FailingDuty) String() string {
 func (*FailingDuty) ProtoMessage() {}
 
 func (x *FailingDuty) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[3]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -610,7 +737,7 @@ func (x *FailingDuty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailingDuty.ProtoReflect.Descriptor instead.
 func (*FailingDuty) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{3}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FailingDuty) GetName() string {
@@ -649,7 +776,7 @@ type OpenBatch struct {
 
 func (x *OpenBatch) Reset() {
 	*x = OpenBatch{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[4]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +788,7 @@ func (x *OpenBatch) String() string {
 func (*OpenBatch) ProtoMessage() {}
 
 func (x *OpenBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[4]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +801,7 @@ func (x *OpenBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenBatch.ProtoReflect.Descriptor instead.
 func (*OpenBatch) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{4}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenBatch) GetNumber() uint64 {
@@ -709,7 +836,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[5]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -721,7 +848,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[5]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -734,7 +861,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{5}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TransferLeadershipRequest) GetTo() string {
@@ -755,7 +882,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[6]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +894,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[6]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +907,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{6}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TransferLeadershipResponse) GetFrom() string {
@@ -803,7 +930,7 @@ type HaltRequest struct {
 
 func (x *HaltRequest) Reset() {
 	*x = HaltRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[7]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -815,7 +942,7 @@ func (x *HaltRequest) String() string {
 func (*HaltRequest) ProtoMessage() {}
 
 func (x *HaltRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[7]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -828,7 +955,7 @@ func (x *HaltRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HaltRequest.ProtoReflect.Descriptor instead.
 func (*HaltRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{7}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HaltRequest) GetScope() HaltScope {
@@ -861,7 +988,7 @@ type HaltResponse struct {
 
 func (x *HaltResponse) Reset() {
 	*x = HaltResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +1000,7 @@ func (x *HaltResponse) String() string {
 func (*HaltResponse) ProtoMessage() {}
 
 func (x *HaltResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[8]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +1013,7 @@ func (x *HaltResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HaltResponse.ProtoReflect.Descriptor instead.
 func (*HaltResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{8}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HaltResponse) GetHalted() bool {
@@ -923,7 +1050,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +1062,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[9]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +1075,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{9}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ResumeRequest) GetScope() HaltScope {
@@ -980,7 +1107,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1119,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[10]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1132,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ResumeResponse) GetResumed() bool {
@@ -1046,7 +1173,7 @@ type AnchorAttempt struct {
 
 func (x *AnchorAttempt) Reset() {
 	*x = AnchorAttempt{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1185,7 @@ func (x *AnchorAttempt) String() string {
 func (*AnchorAttempt) ProtoMessage() {}
 
 func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[11]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1198,7 @@ func (x *AnchorAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnchorAttempt.ProtoReflect.Descriptor instead.
 func (*AnchorAttempt) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AnchorAttempt) GetTxHash() []byte {
@@ -1139,7 +1266,7 @@ type InFlightAnchor struct {
 
 func (x *InFlightAnchor) Reset() {
 	*x = InFlightAnchor{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1278,7 @@ func (x *InFlightAnchor) String() string {
 func (*InFlightAnchor) ProtoMessage() {}
 
 func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[12]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1291,7 @@ func (x *InFlightAnchor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InFlightAnchor.ProtoReflect.Descriptor instead.
 func (*InFlightAnchor) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *InFlightAnchor) GetKind() AnchorKind {
@@ -1274,7 +1401,7 @@ type ListAnchorsRequest struct {
 
 func (x *ListAnchorsRequest) Reset() {
 	*x = ListAnchorsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1413,7 @@ func (x *ListAnchorsRequest) String() string {
 func (*ListAnchorsRequest) ProtoMessage() {}
 
 func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[13]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1426,7 @@ func (x *ListAnchorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsRequest.ProtoReflect.Descriptor instead.
 func (*ListAnchorsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
 }
 
 // ListAnchorsResponse is the anchors, as this replica has them.
@@ -1315,7 +1442,7 @@ type ListAnchorsResponse struct {
 
 func (x *ListAnchorsResponse) Reset() {
 	*x = ListAnchorsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1454,7 @@ func (x *ListAnchorsResponse) String() string {
 func (*ListAnchorsResponse) ProtoMessage() {}
 
 func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[14]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1467,7 @@ func (x *ListAnchorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAnchorsResponse.ProtoReflect.Descriptor instead.
 func (*ListAnchorsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListAnchorsResponse) GetAnchors() []*InFlightAnchor {
@@ -1372,7 +1499,7 @@ type RetryAnchorRequest struct {
 
 func (x *RetryAnchorRequest) Reset() {
 	*x = RetryAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1511,7 @@ func (x *RetryAnchorRequest) String() string {
 func (*RetryAnchorRequest) ProtoMessage() {}
 
 func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[15]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1524,7 @@ func (x *RetryAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorRequest.ProtoReflect.Descriptor instead.
 func (*RetryAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RetryAnchorRequest) GetKind() AnchorKind {
@@ -1432,7 +1559,7 @@ type RetryAnchorResponse struct {
 
 func (x *RetryAnchorResponse) Reset() {
 	*x = RetryAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1444,7 +1571,7 @@ func (x *RetryAnchorResponse) String() string {
 func (*RetryAnchorResponse) ProtoMessage() {}
 
 func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[16]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1457,7 +1584,7 @@ func (x *RetryAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryAnchorResponse.ProtoReflect.Descriptor instead.
 func (*RetryAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RetryAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1482,7 +1609,7 @@ type CancelAnchorRequest struct {
 
 func (x *CancelAnchorRequest) Reset() {
 	*x = CancelAnchorRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1621,7 @@ func (x *CancelAnchorRequest) String() string {
 func (*CancelAnchorRequest) ProtoMessage() {}
 
 func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[17]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1634,7 @@ func (x *CancelAnchorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorRequest.ProtoReflect.Descriptor instead.
 func (*CancelAnchorRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CancelAnchorRequest) GetKind() AnchorKind {
@@ -1542,7 +1669,7 @@ type CancelAnchorResponse struct {
 
 func (x *CancelAnchorResponse) Reset() {
 	*x = CancelAnchorResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1681,7 @@ func (x *CancelAnchorResponse) String() string {
 func (*CancelAnchorResponse) ProtoMessage() {}
 
 func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[18]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1694,7 @@ func (x *CancelAnchorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelAnchorResponse.ProtoReflect.Descriptor instead.
 func (*CancelAnchorResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CancelAnchorResponse) GetAnchor() *InFlightAnchor {
@@ -1586,7 +1713,7 @@ type ConfigRequest struct {
 
 func (x *ConfigRequest) Reset() {
 	*x = ConfigRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1725,7 @@ func (x *ConfigRequest) String() string {
 func (*ConfigRequest) ProtoMessage() {}
 
 func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[19]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1738,7 @@ func (x *ConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigRequest.ProtoReflect.Descriptor instead.
 func (*ConfigRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
 }
 
 // ConfigResponse is the configuration in force.
@@ -1625,7 +1752,7 @@ type ConfigResponse struct {
 
 func (x *ConfigResponse) Reset() {
 	*x = ConfigResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1764,7 @@ func (x *ConfigResponse) String() string {
 func (*ConfigResponse) ProtoMessage() {}
 
 func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[20]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1777,7 @@ func (x *ConfigResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigResponse.ProtoReflect.Descriptor instead.
 func (*ConfigResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ConfigResponse) GetYaml() string {
@@ -1675,7 +1802,7 @@ type SessionFilter struct {
 
 func (x *SessionFilter) Reset() {
 	*x = SessionFilter{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1814,7 @@ func (x *SessionFilter) String() string {
 func (*SessionFilter) ProtoMessage() {}
 
 func (x *SessionFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[21]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1827,7 @@ func (x *SessionFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionFilter.ProtoReflect.Descriptor instead.
 func (*SessionFilter) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SessionFilter) GetSession() uint64 {
@@ -1743,7 +1870,7 @@ type OpenSession struct {
 
 func (x *OpenSession) Reset() {
 	*x = OpenSession{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1755,7 +1882,7 @@ func (x *OpenSession) String() string {
 func (*OpenSession) ProtoMessage() {}
 
 func (x *OpenSession) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[22]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1768,7 +1895,7 @@ func (x *OpenSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSession.ProtoReflect.Descriptor instead.
 func (*OpenSession) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{22}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OpenSession) GetSession() uint64 {
@@ -1821,7 +1948,7 @@ type ListSessionsRequest struct {
 
 func (x *ListSessionsRequest) Reset() {
 	*x = ListSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +1960,7 @@ func (x *ListSessionsRequest) String() string {
 func (*ListSessionsRequest) ProtoMessage() {}
 
 func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[23]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +1973,7 @@ func (x *ListSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{23}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListSessionsRequest) GetFilter() *SessionFilter {
@@ -1885,7 +2012,7 @@ type ListSessionsResponse struct {
 
 func (x *ListSessionsResponse) Reset() {
 	*x = ListSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +2024,7 @@ func (x *ListSessionsResponse) String() string {
 func (*ListSessionsResponse) ProtoMessage() {}
 
 func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[24]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +2037,7 @@ func (x *ListSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSessionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{24}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListSessionsResponse) GetSessions() []*OpenSession {
@@ -1945,7 +2072,7 @@ type EndSessionsRequest struct {
 
 func (x *EndSessionsRequest) Reset() {
 	*x = EndSessionsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2084,7 @@ func (x *EndSessionsRequest) String() string {
 func (*EndSessionsRequest) ProtoMessage() {}
 
 func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[25]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2097,7 @@ func (x *EndSessionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{25}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *EndSessionsRequest) GetFilter() *SessionFilter {
@@ -1993,7 +2120,7 @@ type EndSessionsResponse struct {
 
 func (x *EndSessionsResponse) Reset() {
 	*x = EndSessionsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2132,7 @@ func (x *EndSessionsResponse) String() string {
 func (*EndSessionsResponse) ProtoMessage() {}
 
 func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[26]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2145,7 @@ func (x *EndSessionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionsResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{26}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EndSessionsResponse) GetEnded() uint64 {
@@ -2046,7 +2173,7 @@ type SetLogLevelRequest struct {
 
 func (x *SetLogLevelRequest) Reset() {
 	*x = SetLogLevelRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2058,7 +2185,7 @@ func (x *SetLogLevelRequest) String() string {
 func (*SetLogLevelRequest) ProtoMessage() {}
 
 func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[27]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2071,7 +2198,7 @@ func (x *SetLogLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelRequest.ProtoReflect.Descriptor instead.
 func (*SetLogLevelRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{27}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetLogLevelRequest) GetLevel() string {
@@ -2092,7 +2219,7 @@ type SetLogLevelResponse struct {
 
 func (x *SetLogLevelResponse) Reset() {
 	*x = SetLogLevelResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2104,7 +2231,7 @@ func (x *SetLogLevelResponse) String() string {
 func (*SetLogLevelResponse) ProtoMessage() {}
 
 func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[28]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2117,7 +2244,7 @@ func (x *SetLogLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLogLevelResponse.ProtoReflect.Descriptor instead.
 func (*SetLogLevelResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{28}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetLogLevelResponse) GetBefore() string {
@@ -2142,7 +2269,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +2281,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[29]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +2294,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{29}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Setting) GetName() string {
@@ -2200,7 +2327,7 @@ type ListSettingsRequest struct {
 
 func (x *ListSettingsRequest) Reset() {
 	*x = ListSettingsRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2339,7 @@ func (x *ListSettingsRequest) String() string {
 func (*ListSettingsRequest) ProtoMessage() {}
 
 func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[30]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2352,7 @@ func (x *ListSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsRequest.ProtoReflect.Descriptor instead.
 func (*ListSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{30}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
 }
 
 // ListSettingsResponse has every setting.
@@ -2239,7 +2366,7 @@ type ListSettingsResponse struct {
 
 func (x *ListSettingsResponse) Reset() {
 	*x = ListSettingsResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2251,7 +2378,7 @@ func (x *ListSettingsResponse) String() string {
 func (*ListSettingsResponse) ProtoMessage() {}
 
 func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[31]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2264,7 +2391,7 @@ func (x *ListSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSettingsResponse.ProtoReflect.Descriptor instead.
 func (*ListSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{31}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListSettingsResponse) GetSettings() []*Setting {
@@ -2287,7 +2414,7 @@ type ChangeSettingRequest struct {
 
 func (x *ChangeSettingRequest) Reset() {
 	*x = ChangeSettingRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2426,7 @@ func (x *ChangeSettingRequest) String() string {
 func (*ChangeSettingRequest) ProtoMessage() {}
 
 func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[32]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2439,7 @@ func (x *ChangeSettingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingRequest.ProtoReflect.Descriptor instead.
 func (*ChangeSettingRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{32}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ChangeSettingRequest) GetName() string {
@@ -2342,7 +2469,7 @@ type ChangeSettingResponse struct {
 
 func (x *ChangeSettingResponse) Reset() {
 	*x = ChangeSettingResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2481,7 @@ func (x *ChangeSettingResponse) String() string {
 func (*ChangeSettingResponse) ProtoMessage() {}
 
 func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[33]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2494,7 @@ func (x *ChangeSettingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSettingResponse.ProtoReflect.Descriptor instead.
 func (*ChangeSettingResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{33}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ChangeSettingResponse) GetBefore() *Setting {
@@ -2393,7 +2520,7 @@ type SubmitLatencyRequest struct {
 
 func (x *SubmitLatencyRequest) Reset() {
 	*x = SubmitLatencyRequest{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2532,7 @@ func (x *SubmitLatencyRequest) String() string {
 func (*SubmitLatencyRequest) ProtoMessage() {}
 
 func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[34]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2545,7 @@ func (x *SubmitLatencyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyRequest.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{34}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
 }
 
 // SubmitLatencyResponse is a histogram of the time from a group of submissions to its receipts, since the leader's
@@ -2437,7 +2564,7 @@ type SubmitLatencyResponse struct {
 
 func (x *SubmitLatencyResponse) Reset() {
 	*x = SubmitLatencyResponse{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2576,7 @@ func (x *SubmitLatencyResponse) String() string {
 func (*SubmitLatencyResponse) ProtoMessage() {}
 
 func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[35]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2589,7 @@ func (x *SubmitLatencyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitLatencyResponse.ProtoReflect.Descriptor instead.
 func (*SubmitLatencyResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{35}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SubmitLatencyResponse) GetLeader() string {
@@ -2499,7 +2626,7 @@ type LatencyBucket struct {
 
 func (x *LatencyBucket) Reset() {
 	*x = LatencyBucket{}
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2511,7 +2638,7 @@ func (x *LatencyBucket) String() string {
 func (*LatencyBucket) ProtoMessage() {}
 
 func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_admin_proto_msgTypes[36]
+	mi := &file_holdfast_v1_admin_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2524,7 +2651,7 @@ func (x *LatencyBucket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LatencyBucket.ProtoReflect.Descriptor instead.
 func (*LatencyBucket) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{36}
+	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LatencyBucket) GetWithinUs() uint32 {
@@ -2555,7 +2682,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xae\x06\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe7\x06\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2582,8 +2709,20 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\afailing\x18\x14 \x03(\v2\x18.holdfast.v1.FailingDutyR\afailing\x12\x19\n" +
 	"\bclock_ms\x18\x15 \x01(\x03R\aclockMs\x12#\n" +
 	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\x12(\n" +
-	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x12\x19\n" +
-	"\bchain_id\x18\x1e \x01(\x04R\achainId\"S\n" +
+	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x127\n" +
+	"\bcontract\x18\x18 \x01(\v2\x1b.holdfast.v1.ContractStatusR\bcontract\x12\x19\n" +
+	"\bchain_id\x18\x1e \x01(\x04R\achainId\"\xdd\x02\n" +
+	"\x0eContractStatus\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
+	"\x06rollup\x18\x02 \x01(\bR\x06rollup\x12\x16\n" +
+	"\x06frozen\x18\x03 \x01(\bR\x06frozen\x12!\n" +
+	"\ffrozen_batch\x18\x04 \x01(\x04R\vfrozenBatch\x12\"\n" +
+	"\rexit_delay_ms\x18\x05 \x01(\x03R\vexitDelayMs\x12#\n" +
+	"\rpending_exits\x18\x06 \x01(\x04R\fpendingExits\x12\x1f\n" +
+	"\vurgent_exit\x18\a \x01(\x04R\n" +
+	"urgentExit\x125\n" +
+	"\x17urgent_exit_deadline_ms\x18\b \x01(\x03R\x14urgentExitDeadlineMs\x12=\n" +
+	"\x1burgent_exit_elapsed_percent\x18\t \x01(\x03R\x18urgentExitElapsedPercent\"S\n" +
 	"\vFailingDuty\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bfailures\x18\x02 \x01(\x04R\bfailures\x12\x14\n" +
@@ -2745,7 +2884,7 @@ func file_holdfast_v1_admin_proto_rawDescGZIP() []byte {
 }
 
 var file_holdfast_v1_admin_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_holdfast_v1_admin_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_holdfast_v1_admin_proto_goTypes = []any{
 	(HaltScope)(0),                     // 0: holdfast.v1.HaltScope
 	(AnchorKind)(0),                    // 1: holdfast.v1.AnchorKind
@@ -2753,107 +2892,109 @@ var file_holdfast_v1_admin_proto_goTypes = []any{
 	(*StatusRequest)(nil),              // 3: holdfast.v1.StatusRequest
 	(*Peer)(nil),                       // 4: holdfast.v1.Peer
 	(*StatusResponse)(nil),             // 5: holdfast.v1.StatusResponse
-	(*FailingDuty)(nil),                // 6: holdfast.v1.FailingDuty
-	(*OpenBatch)(nil),                  // 7: holdfast.v1.OpenBatch
-	(*TransferLeadershipRequest)(nil),  // 8: holdfast.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 9: holdfast.v1.TransferLeadershipResponse
-	(*HaltRequest)(nil),                // 10: holdfast.v1.HaltRequest
-	(*HaltResponse)(nil),               // 11: holdfast.v1.HaltResponse
-	(*ResumeRequest)(nil),              // 12: holdfast.v1.ResumeRequest
-	(*ResumeResponse)(nil),             // 13: holdfast.v1.ResumeResponse
-	(*AnchorAttempt)(nil),              // 14: holdfast.v1.AnchorAttempt
-	(*InFlightAnchor)(nil),             // 15: holdfast.v1.InFlightAnchor
-	(*ListAnchorsRequest)(nil),         // 16: holdfast.v1.ListAnchorsRequest
-	(*ListAnchorsResponse)(nil),        // 17: holdfast.v1.ListAnchorsResponse
-	(*RetryAnchorRequest)(nil),         // 18: holdfast.v1.RetryAnchorRequest
-	(*RetryAnchorResponse)(nil),        // 19: holdfast.v1.RetryAnchorResponse
-	(*CancelAnchorRequest)(nil),        // 20: holdfast.v1.CancelAnchorRequest
-	(*CancelAnchorResponse)(nil),       // 21: holdfast.v1.CancelAnchorResponse
-	(*ConfigRequest)(nil),              // 22: holdfast.v1.ConfigRequest
-	(*ConfigResponse)(nil),             // 23: holdfast.v1.ConfigResponse
-	(*SessionFilter)(nil),              // 24: holdfast.v1.SessionFilter
-	(*OpenSession)(nil),                // 25: holdfast.v1.OpenSession
-	(*ListSessionsRequest)(nil),        // 26: holdfast.v1.ListSessionsRequest
-	(*ListSessionsResponse)(nil),       // 27: holdfast.v1.ListSessionsResponse
-	(*EndSessionsRequest)(nil),         // 28: holdfast.v1.EndSessionsRequest
-	(*EndSessionsResponse)(nil),        // 29: holdfast.v1.EndSessionsResponse
-	(*SetLogLevelRequest)(nil),         // 30: holdfast.v1.SetLogLevelRequest
-	(*SetLogLevelResponse)(nil),        // 31: holdfast.v1.SetLogLevelResponse
-	(*Setting)(nil),                    // 32: holdfast.v1.Setting
-	(*ListSettingsRequest)(nil),        // 33: holdfast.v1.ListSettingsRequest
-	(*ListSettingsResponse)(nil),       // 34: holdfast.v1.ListSettingsResponse
-	(*ChangeSettingRequest)(nil),       // 35: holdfast.v1.ChangeSettingRequest
-	(*ChangeSettingResponse)(nil),      // 36: holdfast.v1.ChangeSettingResponse
-	(*SubmitLatencyRequest)(nil),       // 37: holdfast.v1.SubmitLatencyRequest
-	(*SubmitLatencyResponse)(nil),      // 38: holdfast.v1.SubmitLatencyResponse
-	(*LatencyBucket)(nil),              // 39: holdfast.v1.LatencyBucket
-	(*Heads)(nil),                      // 40: holdfast.v1.Heads
-	(*Position)(nil),                   // 41: holdfast.v1.Position
-	(*Disk)(nil),                       // 42: holdfast.v1.Disk
-	(*Lease)(nil),                      // 43: holdfast.v1.Lease
+	(*ContractStatus)(nil),             // 6: holdfast.v1.ContractStatus
+	(*FailingDuty)(nil),                // 7: holdfast.v1.FailingDuty
+	(*OpenBatch)(nil),                  // 8: holdfast.v1.OpenBatch
+	(*TransferLeadershipRequest)(nil),  // 9: holdfast.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 10: holdfast.v1.TransferLeadershipResponse
+	(*HaltRequest)(nil),                // 11: holdfast.v1.HaltRequest
+	(*HaltResponse)(nil),               // 12: holdfast.v1.HaltResponse
+	(*ResumeRequest)(nil),              // 13: holdfast.v1.ResumeRequest
+	(*ResumeResponse)(nil),             // 14: holdfast.v1.ResumeResponse
+	(*AnchorAttempt)(nil),              // 15: holdfast.v1.AnchorAttempt
+	(*InFlightAnchor)(nil),             // 16: holdfast.v1.InFlightAnchor
+	(*ListAnchorsRequest)(nil),         // 17: holdfast.v1.ListAnchorsRequest
+	(*ListAnchorsResponse)(nil),        // 18: holdfast.v1.ListAnchorsResponse
+	(*RetryAnchorRequest)(nil),         // 19: holdfast.v1.RetryAnchorRequest
+	(*RetryAnchorResponse)(nil),        // 20: holdfast.v1.RetryAnchorResponse
+	(*CancelAnchorRequest)(nil),        // 21: holdfast.v1.CancelAnchorRequest
+	(*CancelAnchorResponse)(nil),       // 22: holdfast.v1.CancelAnchorResponse
+	(*ConfigRequest)(nil),              // 23: holdfast.v1.ConfigRequest
+	(*ConfigResponse)(nil),             // 24: holdfast.v1.ConfigResponse
+	(*SessionFilter)(nil),              // 25: holdfast.v1.SessionFilter
+	(*OpenSession)(nil),                // 26: holdfast.v1.OpenSession
+	(*ListSessionsRequest)(nil),        // 27: holdfast.v1.ListSessionsRequest
+	(*ListSessionsResponse)(nil),       // 28: holdfast.v1.ListSessionsResponse
+	(*EndSessionsRequest)(nil),         // 29: holdfast.v1.EndSessionsRequest
+	(*EndSessionsResponse)(nil),        // 30: holdfast.v1.EndSessionsResponse
+	(*SetLogLevelRequest)(nil),         // 31: holdfast.v1.SetLogLevelRequest
+	(*SetLogLevelResponse)(nil),        // 32: holdfast.v1.SetLogLevelResponse
+	(*Setting)(nil),                    // 33: holdfast.v1.Setting
+	(*ListSettingsRequest)(nil),        // 34: holdfast.v1.ListSettingsRequest
+	(*ListSettingsResponse)(nil),       // 35: holdfast.v1.ListSettingsResponse
+	(*ChangeSettingRequest)(nil),       // 36: holdfast.v1.ChangeSettingRequest
+	(*ChangeSettingResponse)(nil),      // 37: holdfast.v1.ChangeSettingResponse
+	(*SubmitLatencyRequest)(nil),       // 38: holdfast.v1.SubmitLatencyRequest
+	(*SubmitLatencyResponse)(nil),      // 39: holdfast.v1.SubmitLatencyResponse
+	(*LatencyBucket)(nil),              // 40: holdfast.v1.LatencyBucket
+	(*Heads)(nil),                      // 41: holdfast.v1.Heads
+	(*Position)(nil),                   // 42: holdfast.v1.Position
+	(*Disk)(nil),                       // 43: holdfast.v1.Disk
+	(*Lease)(nil),                      // 44: holdfast.v1.Lease
 }
 var file_holdfast_v1_admin_proto_depIdxs = []int32{
-	40, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
-	41, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
+	41, // 0: holdfast.v1.StatusResponse.heads:type_name -> holdfast.v1.Heads
+	42, // 1: holdfast.v1.StatusResponse.position:type_name -> holdfast.v1.Position
 	4,  // 2: holdfast.v1.StatusResponse.peers:type_name -> holdfast.v1.Peer
-	7,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
-	42, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
-	6,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
-	43, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
-	0,  // 7: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
-	41, // 8: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
-	0,  // 9: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
-	41, // 10: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
-	1,  // 11: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
-	2,  // 12: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
-	14, // 13: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
-	15, // 14: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
-	41, // 15: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
-	1,  // 16: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	15, // 17: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	1,  // 18: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
-	15, // 19: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
-	24, // 20: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	25, // 21: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
-	24, // 22: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
-	41, // 23: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
-	32, // 24: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
-	32, // 25: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
-	32, // 26: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
-	39, // 27: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
-	3,  // 28: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
-	8,  // 29: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
-	10, // 30: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
-	12, // 31: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
-	16, // 32: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
-	18, // 33: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
-	20, // 34: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
-	22, // 35: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
-	26, // 36: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
-	28, // 37: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
-	30, // 38: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
-	33, // 39: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
-	35, // 40: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
-	37, // 41: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
-	5,  // 42: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
-	9,  // 43: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
-	11, // 44: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
-	13, // 45: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
-	17, // 46: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
-	19, // 47: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
-	21, // 48: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
-	23, // 49: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
-	27, // 50: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
-	29, // 51: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
-	31, // 52: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
-	34, // 53: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
-	36, // 54: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
-	38, // 55: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
-	42, // [42:56] is the sub-list for method output_type
-	28, // [28:42] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	8,  // 3: holdfast.v1.StatusResponse.open_batch:type_name -> holdfast.v1.OpenBatch
+	43, // 4: holdfast.v1.StatusResponse.disk:type_name -> holdfast.v1.Disk
+	7,  // 5: holdfast.v1.StatusResponse.failing:type_name -> holdfast.v1.FailingDuty
+	44, // 6: holdfast.v1.StatusResponse.lease:type_name -> holdfast.v1.Lease
+	6,  // 7: holdfast.v1.StatusResponse.contract:type_name -> holdfast.v1.ContractStatus
+	0,  // 8: holdfast.v1.HaltRequest.scope:type_name -> holdfast.v1.HaltScope
+	42, // 9: holdfast.v1.HaltResponse.position:type_name -> holdfast.v1.Position
+	0,  // 10: holdfast.v1.ResumeRequest.scope:type_name -> holdfast.v1.HaltScope
+	42, // 11: holdfast.v1.ResumeResponse.position:type_name -> holdfast.v1.Position
+	1,  // 12: holdfast.v1.InFlightAnchor.kind:type_name -> holdfast.v1.AnchorKind
+	2,  // 13: holdfast.v1.InFlightAnchor.status:type_name -> holdfast.v1.AnchorStatus
+	15, // 14: holdfast.v1.InFlightAnchor.attempts:type_name -> holdfast.v1.AnchorAttempt
+	16, // 15: holdfast.v1.ListAnchorsResponse.anchors:type_name -> holdfast.v1.InFlightAnchor
+	42, // 16: holdfast.v1.ListAnchorsResponse.position:type_name -> holdfast.v1.Position
+	1,  // 17: holdfast.v1.RetryAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	16, // 18: holdfast.v1.RetryAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	1,  // 19: holdfast.v1.CancelAnchorRequest.kind:type_name -> holdfast.v1.AnchorKind
+	16, // 20: holdfast.v1.CancelAnchorResponse.anchor:type_name -> holdfast.v1.InFlightAnchor
+	25, // 21: holdfast.v1.ListSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	26, // 22: holdfast.v1.ListSessionsResponse.sessions:type_name -> holdfast.v1.OpenSession
+	25, // 23: holdfast.v1.EndSessionsRequest.filter:type_name -> holdfast.v1.SessionFilter
+	42, // 24: holdfast.v1.EndSessionsResponse.position:type_name -> holdfast.v1.Position
+	33, // 25: holdfast.v1.ListSettingsResponse.settings:type_name -> holdfast.v1.Setting
+	33, // 26: holdfast.v1.ChangeSettingResponse.before:type_name -> holdfast.v1.Setting
+	33, // 27: holdfast.v1.ChangeSettingResponse.after:type_name -> holdfast.v1.Setting
+	40, // 28: holdfast.v1.SubmitLatencyResponse.buckets:type_name -> holdfast.v1.LatencyBucket
+	3,  // 29: holdfast.v1.AdminService.Status:input_type -> holdfast.v1.StatusRequest
+	9,  // 30: holdfast.v1.AdminService.TransferLeadership:input_type -> holdfast.v1.TransferLeadershipRequest
+	11, // 31: holdfast.v1.AdminService.Halt:input_type -> holdfast.v1.HaltRequest
+	13, // 32: holdfast.v1.AdminService.Resume:input_type -> holdfast.v1.ResumeRequest
+	17, // 33: holdfast.v1.AdminService.ListAnchors:input_type -> holdfast.v1.ListAnchorsRequest
+	19, // 34: holdfast.v1.AdminService.RetryAnchor:input_type -> holdfast.v1.RetryAnchorRequest
+	21, // 35: holdfast.v1.AdminService.CancelAnchor:input_type -> holdfast.v1.CancelAnchorRequest
+	23, // 36: holdfast.v1.AdminService.Config:input_type -> holdfast.v1.ConfigRequest
+	27, // 37: holdfast.v1.AdminService.ListSessions:input_type -> holdfast.v1.ListSessionsRequest
+	29, // 38: holdfast.v1.AdminService.EndSessions:input_type -> holdfast.v1.EndSessionsRequest
+	31, // 39: holdfast.v1.AdminService.SetLogLevel:input_type -> holdfast.v1.SetLogLevelRequest
+	34, // 40: holdfast.v1.AdminService.ListSettings:input_type -> holdfast.v1.ListSettingsRequest
+	36, // 41: holdfast.v1.AdminService.ChangeSetting:input_type -> holdfast.v1.ChangeSettingRequest
+	38, // 42: holdfast.v1.AdminService.SubmitLatency:input_type -> holdfast.v1.SubmitLatencyRequest
+	5,  // 43: holdfast.v1.AdminService.Status:output_type -> holdfast.v1.StatusResponse
+	10, // 44: holdfast.v1.AdminService.TransferLeadership:output_type -> holdfast.v1.TransferLeadershipResponse
+	12, // 45: holdfast.v1.AdminService.Halt:output_type -> holdfast.v1.HaltResponse
+	14, // 46: holdfast.v1.AdminService.Resume:output_type -> holdfast.v1.ResumeResponse
+	18, // 47: holdfast.v1.AdminService.ListAnchors:output_type -> holdfast.v1.ListAnchorsResponse
+	20, // 48: holdfast.v1.AdminService.RetryAnchor:output_type -> holdfast.v1.RetryAnchorResponse
+	22, // 49: holdfast.v1.AdminService.CancelAnchor:output_type -> holdfast.v1.CancelAnchorResponse
+	24, // 50: holdfast.v1.AdminService.Config:output_type -> holdfast.v1.ConfigResponse
+	28, // 51: holdfast.v1.AdminService.ListSessions:output_type -> holdfast.v1.ListSessionsResponse
+	30, // 52: holdfast.v1.AdminService.EndSessions:output_type -> holdfast.v1.EndSessionsResponse
+	32, // 53: holdfast.v1.AdminService.SetLogLevel:output_type -> holdfast.v1.SetLogLevelResponse
+	35, // 54: holdfast.v1.AdminService.ListSettings:output_type -> holdfast.v1.ListSettingsResponse
+	37, // 55: holdfast.v1.AdminService.ChangeSetting:output_type -> holdfast.v1.ChangeSettingResponse
+	39, // 56: holdfast.v1.AdminService.SubmitLatency:output_type -> holdfast.v1.SubmitLatencyResponse
+	43, // [43:57] is the sub-list for method output_type
+	29, // [29:43] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_admin_proto_init() }
@@ -2870,7 +3011,7 @@ func file_holdfast_v1_admin_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_admin_proto_rawDesc), len(file_holdfast_v1_admin_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -202,7 +202,7 @@ type Lease struct {
 	// How long after the lease's end a successor may take.
 	GraceMs int64 `protobuf:"varint,7,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
 	// Why it ended, for programs: "expired", "resigned", "released", "rollback", "adoption", "recovery", "claim_differs",
-	// "attestation_differs", "other_session" or "deposit_ignored". Empty while it is held.
+	// "attestation_differs", "other_session", "deposit_ignored" or "inbox_entry". Empty while it is held.
 	EndCause string `protobuf:"bytes,8,opt,name=end_cause,json=endCause,proto3" json:"end_cause,omitempty"`
 	// Why it ended, for people.
 	EndDetail string `protobuf:"bytes,9,opt,name=end_detail,json=endDetail,proto3" json:"end_detail,omitempty"`

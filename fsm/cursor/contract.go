@@ -1,0 +1,84 @@
+package cursor
+
+import "fmt"
+
+// Contract is what the follower has read of a contract from version 2 on. It is zero for contract 1, which has no such
+// terms. As an event it replaces the record.
+//
+// A freeze halts intake and anchoring, and nobody can end these halts while the record says frozen. On L1 a freeze is
+// permanent. The record can still change back, because a reorg may remove the freeze, or an endpoint may have lied. The
+// halts then stay until an operator ends them.
+type Contract struct {
+	Version     uint32
+	Rollup      bool  // the contract accepts only batches whose data is on L1
+	ExitDelayMs int64 // the least time from an exit request to its deadline
+	Frozen      bool
+	Verified    uint64 // the last batch that was verified before the freeze; 0 unless Frozen
+}
+
+// Contract returns the record of the contract.
+func (c *Cursor) Contract() Contract { return c.contract }
+
+func (e *Contract) fields(c *codec) {
+	c.u32(&e.Version)
+	c.flag(&e.Rollup)
+	c.ms(&e.ExitDelayMs)
+	c.flag(&e.Frozen)
+	c.uint(&e.Verified)
+}
+
+const frozenExit = "it cannot be ended: users take their money from the contract with `holdfast exit`"
+
+func (e Contract) apply(c *Cursor, at Context) error {
+	switch {
+	case e.Version < 2 || e.ExitDelayMs < 0 || !e.Frozen && e.Verified != 0:
+		return ErrMalformed
+	case e == c.contract:
+		return errRepeat
+	}
+	if e.Frozen != c.contract.Frozen {
+		reason, exit := "L1 no longer shows the contract as frozen", thawedExit
+		if e.Frozen {
+			reason, exit = fmt.Sprintf("the contract is frozen at batch %d", e.Verified), frozenExit
+		}
+		c.halts = nil // an earlier halt names an exit that no longer applies; the audit trail keeps its reason
+		c.halt(ScopeIntake|ScopeAnchoring, reason, exit, at)
+	}
+	c.contract = e
+	return nil
+}
+
+const thawedExit = "find out whether a reorg removed the freeze or an endpoint lied, " +
+	"then `holdfast resume --scope all --reason WHY`"
+
+// ValidHeads returns the heads without the batches that L1 is known not to hold, or can never verify. Every answer to a
+// client uses these. [Cursor.Heads] keeps such batches until a reconciliation has decided what becomes of them.
+func (c *Cursor) ValidHeads() Heads {
+	h := c.heads
+	last := h.Committed
+	if v, ok := c.LastVerdict(LocalL1); ok && v.Finding.Stops() && v.Batch > 0 {
+		last = min(last, v.Batch-1)
+	}
+	if c.contract.Frozen {
+		last = min(last, c.contract.Verified)
+	}
+	h.Committed, h.Proven, h.Finalized = last, min(h.Proven, last), min(h.Finalized, last)
+	return h
+}
+
+// PayloadLimit states how many bytes of payload one L1 transaction can carry under the leader's configuration, or 0 if
+// payloads are not stored on L1. Package fsm cuts batches so that they fit.
+type PayloadLimit struct{ Bytes uint32 }
+
+// PayloadLimit returns the limit that a leader recorded last.
+func (c *Cursor) PayloadLimit() PayloadLimit { return c.payloadLimit }
+
+func (e *PayloadLimit) fields(c *codec) { c.u32(&e.Bytes) }
+
+func (e PayloadLimit) apply(c *Cursor, _ Context) error {
+	if e == c.payloadLimit {
+		return errRepeat
+	}
+	c.payloadLimit = e
+	return nil
+}

@@ -1,0 +1,57 @@
+package layer1
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// Record reads the contract at a block as the cursor records it: zero for version 1.
+func (c *Contract) Record(ctx context.Context, at Tag) (cursor.Contract, error) {
+	terms, err := c.Terms(ctx, at)
+	if err != nil || terms.Version == ContractVersion1 {
+		return cursor.Contract{}, err
+	}
+	record := cursor.Contract{
+		Version: terms.Version, Rollup: terms.Rollup, ExitDelayMs: terms.ExitDeadline.Milliseconds(), Frozen: terms.Frozen,
+	}
+	if terms.Frozen {
+		var seen Inspection
+		seen, err = c.Inspect(ctx, 0, at)
+		record.Verified = seen.State.LastVerified
+	}
+	return record, err
+}
+
+// recordContract records the contract's terms at the follow point, and with them a freeze.
+func (f *Follower) recordContract(ctx context.Context) error {
+	cur := f.cursors()
+	head := cur.Follow().Latest
+	if f.version1 || f.termsRead == head {
+		return nil
+	}
+	now, err := f.contract.Record(ctx, AtNumber(head.Number))
+	switch {
+	case errors.Is(err, ErrNoContract): // recordDeposits decides whether that is a fault
+		return nil
+	case err != nil:
+		return err
+	case now == cur.Contract():
+		f.version1, f.termsRead = now.Version == 0, head
+		return nil
+	case now.Version == 0:
+		return fmt.Errorf("the endpoint does not answer for the terms of contract version %d", cur.Contract().Version)
+	}
+	if err = f.checkCanonical(ctx, head); err != nil {
+		return err
+	}
+	if err = f.record(ctx, now); err != nil {
+		return fmt.Errorf("record the contract's terms: %w", err)
+	}
+	if f.termsRead = head; now.Frozen {
+		f.alarm(cursor.ErrFrozen)
+	}
+	return nil
+}
