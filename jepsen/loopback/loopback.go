@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
+	"sync/atomic"
 	"time"
 )
 
@@ -54,6 +56,21 @@ func Block() (base int, release func() error, err error) {
 		_ = reserved.Close()
 	}
 	return 0, nil, fmt.Errorf("reserve ports for a cluster: other programs listen in each of the %d blocks from %d on", blocks, firstBlock)
+}
+
+var hosts atomic.Uint32 // that OwnHost has given out
+
+// OwnHost returns a loopback address that no other caller has, if the system has several, and otherwise 127.0.0.1. Outgoing
+// connections do not come from it, so any of its ports stays free for as long as its server is down.
+func OwnHost() string {
+	pid, n := os.Getpid(), hosts.Add(1)
+	host := net.IPv4(127, byte(1+pid>>8%128), byte(pid), byte(1+n%254)).String()
+	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+	if err != nil {
+		return "127.0.0.1"
+	}
+	_ = l.Close() // it only showed that the address exists
+	return host
 }
 
 func blockIsFree(base int) bool {

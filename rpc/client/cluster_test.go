@@ -3,8 +3,9 @@ package client_test
 import (
 	"context"
 	"flag"
-	"log/slog"
+	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -13,8 +14,8 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
@@ -39,13 +40,14 @@ type replica struct {
 	rpc     string
 	api     *server.Server
 	grpc    *grpc.Server
-	stop    func()
+	stop    func() error
 }
 
 // group is a real cluster with real TCP and real disks.
 type group struct {
 	t        testing.TB
-	replicas []*replica
+	nodes    *inprocess.Cluster
+	replicas []*replica // in the order of nodes; nil once killed
 }
 
 type options struct {
@@ -77,18 +79,28 @@ func startGroup(tb testing.TB, o options) *group {
 	if o.limits == (command.Limits{}) {
 		o.limits = limits(4096, 64, 3_600_000)
 	}
-	var rafts, rpcs []net.Listener
-	var peers []cluster.Peer
+	var ids, addrs []string
+	listeners := map[string]net.Listener{}
 	for i := range o.replicas {
-		rafts, rpcs = append(rafts, listener(tb)), append(rpcs, listener(tb))
-		peers = append(peers, cluster.Peer{
-			ID: "n" + string(rune('1'+i)), Addr: rafts[i].Addr().String(), RPCAddr: rpcs[i].Addr().String(),
-		})
+		id := fmt.Sprint("n", i+1)
+		listeners[id] = listener(tb)
+		ids, addrs = append(ids, id), append(addrs, listeners[id].Addr().String())
 	}
 	g := &group{t: tb}
-	for i := range o.replicas {
-		g.replicas = append(g.replicas, startReplica(tb, o, peers, i, rafts[i], rpcs[i]))
+	var err error
+	g.nodes, err = inprocess.Start(inprocess.Options{
+		IDs: ids, RPCAddrs: addrs, Genesis: command.Genesis{Limits: o.limits, MinVersion: o.minVersion}, Configure: o.cluster,
+		OnFatal: func(id string, err error) { tb.Errorf("replica %s: %v", id, err) },
+		Attach:  func(on *inprocess.Replica) (func(), error) { return g.serve(on, listeners[on.ID], o.server) },
+	})
+	if err != nil {
+		tb.Fatal(err)
 	}
+	tb.Cleanup(func() {
+		if err := g.nodes.Close(); err != nil {
+			tb.Error(err)
+		}
+	})
 	g.leader()
 	g.catchUp()
 	return g
@@ -105,57 +117,30 @@ func (g *group) catchUp() {
 	}
 }
 
-func startReplica(tb testing.TB, o options, peers []cluster.Peer, i int, raft, rpc net.Listener) *replica {
-	tb.Helper()
-	fatal := func(err error) { tb.Errorf("replica %s: %v", peers[i].ID, err) }
-	feed := cluster.NewSealFeed()
-	r := &replica{id: peers[i].ID, rpc: peers[i].RPCAddr}
-	r.machine = fsm.New(fsm.Config{
-		NodeID: r.id, OnSeal: feed.Add, OnFatal: fatal,
-	})
-	cc := cluster.Config{
-		NodeID: r.id, DataDir: tb.TempDir(), Peers: peers, Listener: raft, Seals: feed, OnFatal: fatal,
-		HeartbeatTimeout: time.Second, ElectionTimeout: time.Second, DiskHangLimit: time.Minute, // two busy cores
-		Genesis: command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions), Limits: o.limits, MinVersion: o.minVersion},
+// serve puts the API on a replica.
+func (g *group) serve(on *inprocess.Replica, l net.Listener, tune func(*server.Config)) (stop func(), err error) {
+	r := &replica{id: on.ID, rpc: on.RPCAddr, machine: on.Machine, node: on.Node, stop: on.Stop}
+	config := server.Config{
+		NodeID: r.id, Cluster: r.node, Machine: r.machine, ProofPolicy: "execution", ConfigYAML: "node: {}\n", Version: "test",
 	}
-	if o.replicas == 1 {
-		cc.HeartbeatTimeout = 50 * time.Millisecond // the first election waits for this timer, and no peer can depose the leader
+	if tune != nil {
+		tune(&config)
 	}
-	if o.cluster != nil {
-		o.cluster(&cc)
+	if r.api, err = server.New(config); err != nil {
+		return nil, err
 	}
-	node, err := cluster.Open(tb.Context(), cc, r.machine, slog.New(slog.DiscardHandler))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	r.node = node
-	sc := server.Config{NodeID: r.id, Cluster: node, Machine: r.machine, ProofPolicy: "execution", ConfigYAML: "node: {}\n", Version: "test"}
-	if o.server != nil {
-		o.server(&sc)
-	}
-	srv, err := server.New(sc)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	r.api = srv
-	r.grpc = grpc.NewServer(srv.Options()...)
-	srv.Register(r.grpc)
+	r.grpc = grpc.NewServer(r.api.Options()...)
+	r.api.Register(r.grpc)
+	g.replicas = append(g.replicas, r)
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
-	wg.Go(func() { _ = srv.Run(ctx) })
-	wg.Go(func() { _ = r.grpc.Serve(rpc) })
-	r.stop = sync.OnceFunc(func() {
+	wg.Go(func() { _ = r.api.Run(ctx) })
+	wg.Go(func() { _ = r.grpc.Serve(l) })
+	return func() {
 		r.grpc.Stop()
 		cancel()
 		wg.Wait()
-		closing, done := context.WithTimeout(context.Background(), time.Minute)
-		defer done()
-		if err := node.Close(closing); err != nil {
-			tb.Errorf("close %s: %v", r.id, err)
-		}
-	})
-	tb.Cleanup(r.stop)
-	return r
+	}, nil
 }
 
 // retryWithoutLeader repeats a call while no leader is known: on a busy machine an election may come at any time.
@@ -170,17 +155,11 @@ func retryWithoutLeader(call func() error) error {
 // leader waits for a leader that takes writes.
 func (g *group) leader() *replica {
 	g.t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	for time.Now().Before(deadline) {
-		for _, r := range g.replicas {
-			if r != nil && r.node.IsLeader() {
-				return r
-			}
-		}
-		time.Sleep(5 * time.Millisecond) // elections run on the real clock
+	l, err := g.nodes.Leader(context.Background())
+	if err != nil {
+		g.t.Fatal(err)
 	}
-	g.t.Fatal("no leader")
-	return nil
+	return g.replicas[slices.Index(g.nodes.Replicas, l)]
 }
 
 func (g *group) follower() *replica {
@@ -202,7 +181,9 @@ func (g *group) kill(r *replica) {
 			g.replicas[i] = nil
 		}
 	}
-	r.stop()
+	if err := r.stop(); err != nil {
+		g.t.Error(err)
+	}
 }
 
 func (g *group) endpoints() []string {

@@ -3,15 +3,11 @@ package manager_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"os"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
@@ -28,17 +24,10 @@ func Example() {
 	dir, err := os.MkdirTemp("", "holdfast-example")
 	check(err)
 	defer func() { check(os.RemoveAll(dir)) }()
-	listener, err := loopback.Listen()
+	replicas, err := inprocess.Start(inprocess.Options{})
 	check(err)
-	logger, seals := slog.New(slog.DiscardHandler), cluster.NewSealFeed()
-	machine := fsm.New(fsm.Config{OnSeal: seals.Add, OnFatal: check})
-	node, err := cluster.Open(ctx, cluster.Config{
-		NodeID: "node1", DataDir: dir, Listener: listener, Seals: seals, OnFatal: check,
-		Peers:   []cluster.Peer{{ID: "node1", Addr: listener.Addr().String()}},
-		Genesis: command.Genesis{ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions)},
-	}, machine, logger)
-	check(err)
-	defer func() { check(node.Close(ctx)) }()
+	defer func() { check(replicas.Close()) }()
+	machine, node, logger := replicas.Replicas[0].Machine, replicas.Replicas[0].Node, replicas.Replicas[0].Logger
 
 	archive, err := da.Open(ctx, da.Config{Primary: da.ProviderArchive, Codec: da.CodecRange, ArchiveURL: "file://" + dir}, nil, nil)
 	check(err)

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -32,6 +31,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
@@ -169,21 +169,10 @@ func (w *world) survivor(tail int) string {
 		return dir
 	}
 	// A node runs alone for a moment to write the log after the snapshot, with its checksums.
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	alone, err := startOn(dir)
 	w.check(err)
-	m := fsm.New(fsm.Config{NodeID: "a"})
-	node, err := cluster.Open(w.t.Context(), cluster.Config{
-		NodeID: "a", DataDir: dir, Bind: l.Addr().String(), Listener: l, OnFatal: func(err error) { w.t.Error(err) },
-		Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}},
-	}, m, discard())
+	leader, err := alone.Leader(w.t.Context())
 	w.check(err)
-	deadline := time.Now().Add(time.Minute)
-	for !node.IsLeader() {
-		if time.Now().After(deadline) {
-			w.t.Fatal("the survivor does not lead itself")
-		}
-		<-time.After(10 * time.Millisecond)
-	}
 	var subs []command.Submission
 	for range tail {
 		w.sequence++
@@ -191,10 +180,17 @@ func (w *world) survivor(tail int) string {
 			Kind: command.Place, Market: 1, Account: 1, Side: command.Bid, TIF: command.GTC, Price: 1000, Size: 10,
 		}})
 	}
-	_, _, err = node.Submit(w.t.Context(), subs, nil)
+	_, _, err = leader.Node.Submit(w.t.Context(), subs, nil)
 	w.check(err)
-	w.check(node.Close(w.t.Context()))
+	w.check(alone.Close())
 	return dir
+}
+
+// startOn starts the only member of a survivor's directory.
+func startOn(dir string) (*inprocess.Cluster, error) {
+	return inprocess.Start(inprocess.Options{IDs: []string{"a"}, Configure: func(c *cluster.Config) {
+		c.DataDir, c.Peers = dir, []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}}
+	}})
 }
 
 // The majority is lost. The recovered state has everything from the survivor's log. Batches that L1 lacks go out under the new
@@ -366,11 +362,7 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 	if _, err = recovery.ReadEvidence(t.Context(), dir, fsm.Config{}); !errors.As(err, &bad) {
 		t.Errorf("evidence: %v", err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	w.check(err)
-	_, err = cluster.Open(t.Context(), cluster.Config{
-		NodeID: "a", DataDir: dir, Bind: l.Addr().String(), Listener: l, OnFatal: func(error) {}, Peers: []cluster.Peer{{ID: "a", Addr: "127.0.0.1:1"}},
-	}, fsm.New(fsm.Config{}), discard())
+	_, err = startOn(dir)
 	if !errors.As(err, &bad) || bad.Index != target {
 		t.Errorf("a node with a damaged record starts: %v", err)
 	}

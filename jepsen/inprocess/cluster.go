@@ -1,0 +1,183 @@
+package inprocess
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
+)
+
+// timeout is much longer than anything takes on a busy machine.
+const timeout = 4 * time.Minute
+
+// Options describe a cluster. The zero value is one replica, "node1", of a development chain.
+type Options struct {
+	IDs []string
+	// RPCAddrs are the addresses that the replicas advertise for their API, by position; nil for none that can be dialled.
+	RPCAddrs []string
+	// Genesis begins the history. A chain id, program version or payload kind of 0 gets the usual value.
+	Genesis command.Genesis
+	// Configure changes a node's configuration each time that it opens.
+	Configure func(*cluster.Config)
+	// Attach starts what runs on a replica, each time that it has opened. Stop calls detach before it closes the node.
+	Attach func(*Replica) (detach func(), err error)
+	// OnFatal hears of a replica that would have exited. If it is nil, Close returns those errors.
+	OnFatal func(id string, err error)
+	Logger  *slog.Logger
+}
+
+// Cluster is a group of replicas. Only one goroutine may stop and open them.
+type Cluster struct {
+	Replicas []*Replica
+	Peers    []cluster.Peer
+
+	options Options
+	dir     string
+
+	mu     sync.Mutex // guards fatals
+	fatals []error
+}
+
+// Replica is one member. Node is nil while it is stopped, and each Open makes a new Machine.
+type Replica struct {
+	cluster.Peer
+	Dir     string
+	Machine *fsm.Machine
+	Node    *cluster.Node
+	Logger  *slog.Logger
+
+	of       *Cluster
+	listener net.Listener // holds the address until the first Open
+	detach   func()
+}
+
+// Start opens all replicas in a new temporary directory. It does not wait for a leader.
+func Start(o Options) (_ *Cluster, err error) {
+	if o.IDs == nil {
+		o.IDs = []string{"node1"}
+	}
+	g := &o.Genesis
+	g.ChainID, g.ProgramVersion = cmp.Or(g.ChainID, 1337), cmp.Or(g.ProgramVersion, 1)
+	g.PayloadKind = cmp.Or(g.PayloadKind, uint8(batch.PayloadTransitions))
+	c := &Cluster{options: o}
+	if c.dir, err = os.MkdirTemp("", "holdfast-cluster"); err != nil {
+		return nil, fmt.Errorf("make the cluster's directory: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, c.Close())
+		}
+	}()
+	host, logger := loopback.OwnHost(), cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	for i, id := range o.IDs {
+		r := &Replica{Dir: filepath.Join(c.dir, id), Logger: logger.With("node", id), of: c}
+		if r.listener, err = net.Listen("tcp", net.JoinHostPort(host, "0")); err != nil {
+			return nil, fmt.Errorf("take a free port: %w", err)
+		}
+		r.Peer = cluster.Peer{ID: id, Addr: r.listener.Addr().String(), RPCAddr: "rpc-" + id}
+		if o.RPCAddrs != nil {
+			r.RPCAddr = o.RPCAddrs[i]
+		}
+		c.Replicas, c.Peers = append(c.Replicas, r), append(c.Peers, r.Peer)
+	}
+	for _, r := range c.Replicas {
+		if err = r.Open(); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// Open starts a stopped replica on what its directory holds.
+func (r *Replica) Open() (err error) {
+	o := &r.of.options
+	fatal := func(err error) { r.of.fatal(r.ID, err) }
+	config := cluster.Config{
+		NodeID: r.ID, DataDir: r.Dir, Bind: r.Addr, Listener: r.listener, Peers: r.of.Peers, Genesis: o.Genesis,
+		Seals: cluster.NewSealFeed(), OnFatal: fatal,
+		HeartbeatTimeout: time.Second, DiskHangLimit: timeout, DiskSlowLimit: timeout, StallLimit: timeout,
+	}
+	if len(o.IDs) == 1 {
+		config.HeartbeatTimeout = 50 * time.Millisecond // the first election waits for this timer, and there is no rival
+	}
+	if o.Configure != nil {
+		o.Configure(&config)
+	}
+	r.listener = nil
+	r.Machine = fsm.New(fsm.Config{NodeID: r.ID, Logger: r.Logger, OnSeal: config.Seals.Add, OnFatal: fatal})
+	if r.Node, err = cluster.Open(context.Background(), config, r.Machine, r.Logger); err == nil && o.Attach != nil {
+		r.detach, err = o.Attach(r)
+	}
+	if err != nil {
+		return fmt.Errorf("open %s: %w", r.ID, err)
+	}
+	return nil
+}
+
+// Stop closes a replica, unless it is stopped. A leader hands over first.
+func (r *Replica) Stop() error {
+	if r.listener != nil {
+		_ = r.listener.Close() // it never opened
+	}
+	if r.Node == nil {
+		return nil
+	}
+	if r.detach != nil {
+		r.detach()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	err := r.Node.Close(ctx)
+	r.Node, r.detach = nil, nil
+	if err != nil {
+		return fmt.Errorf("close %s: %w", r.ID, err)
+	}
+	return nil
+}
+
+// Leader waits for a replica that takes writes.
+func (c *Cluster) Leader(ctx context.Context) (*Replica, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for ; ctx.Err() == nil; time.Sleep(2 * time.Millisecond) {
+		for _, r := range c.Replicas {
+			if r.Node != nil && r.Node.IsLeader() {
+				return r, nil
+			}
+		}
+	}
+	return nil, fmt.Errorf("wait for a leader: %w", ctx.Err())
+}
+
+func (c *Cluster) fatal(id string, err error) {
+	if c.options.OnFatal != nil {
+		c.options.OnFatal(id, err)
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.fatals = append(c.fatals, fmt.Errorf("%s would have exited: %w", id, err))
+}
+
+// Close stops all replicas and removes their directories.
+func (c *Cluster) Close() error {
+	var errs []error
+	for _, r := range c.Replicas {
+		errs = append(errs, r.Stop())
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return errors.Join(errors.Join(errs...), errors.Join(c.fatals...), os.RemoveAll(c.dir))
+}
