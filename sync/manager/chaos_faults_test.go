@@ -196,7 +196,7 @@ func (c *chaos) stop(x *replica) (func(), string) {
 		}
 	}
 	c.close(x)
-	return func() { c.open(x, nil) }, x.id
+	return func() { c.open(x) }, x.id
 }
 
 func (c *chaos) stopLeader() (func(), string) {

@@ -3,7 +3,6 @@ package manager_test
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -171,9 +170,7 @@ func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1
 	r.check(err)
 	for _, x := range r.replicas {
 		r.check(os.CopyFS(x.dir, os.DirFS(seed)))
-		listener, lerr := net.Listen("tcp", r.peer(x.id).Addr)
-		r.check(lerr)
-		r.open(x, listener)
+		r.open(x)
 	}
 	r.session, r.sequence, r.accepted = 0, 0, 0
 	return report

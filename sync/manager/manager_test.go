@@ -40,7 +40,7 @@ func TestAnchoringGoesOnUnderTheNextLeader(t *testing.T) {
 	r.close(old)
 	r.chain.Stall(false)
 	r.submit(600)
-	r.open(old, nil)
+	r.open(old)
 	r.awaitFinalAndConsistent()
 	if now := r.cursor().Epoch().Counter; now <= epoch {
 		t.Errorf("epoch %d after the failover, %d before", now, epoch)

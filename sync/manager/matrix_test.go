@@ -273,7 +273,7 @@ var rows = []row{
 			w.close(x)
 		}
 		for _, x := range w.replicas {
-			w.open(x, nil)
+			w.open(x)
 		}
 		w.chain.SetFault(embedded.FaultNone)
 	}},
@@ -446,7 +446,7 @@ func (w *world) replace(x *replica) {
 	w.expectEnd(x)
 	w.check(os.RemoveAll(x.dir))
 	w.check(os.MkdirAll(x.dir, 0o750))
-	w.open(x, nil)
+	w.open(x)
 	w.votes(x)
 }
 
@@ -454,7 +454,7 @@ func (w *world) replace(x *replica) {
 // the other replicas then fill it.
 func (w *world) refills(x *replica) {
 	w.t.Helper()
-	w.open(x, nil)
+	w.open(x)
 	if len(x.node.Damaged()) == 0 {
 		w.t.Errorf("%s found no damage", x.id)
 	}

@@ -296,7 +296,7 @@ func TestProofsSurviveTheirLeader(t *testing.T) {
 	if h := r.heads(); h.Proven >= second.Job.Batch {
 		t.Errorf("proven %d without a proof of batch %d", h.Proven, second.Job.Batch)
 	}
-	r.open(x, nil)
+	r.open(x)
 	r.proveAll()
 	r.awaitFinalAndConsistent()
 	if cur := r.cursor(); cur.Illegal() != 0 {

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -23,10 +21,10 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/fsm"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/jepsen/inprocess"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
@@ -95,8 +93,7 @@ type replica struct {
 	machine *fsm.Machine
 	node    *cluster.Node
 	manager *manager.Manager
-	stop    context.CancelFunc
-	watched chan struct{}
+	on      *inprocess.Replica
 }
 
 // rig is three replicas on real disks and TCP, an archive, an executor, and a chain with real RPC.
@@ -203,23 +200,7 @@ func startRig(r *rig) *rig {
 		r.executor = r.wrapExecutor(executor)
 	}
 
-	var listeners []net.Listener
-	host := ownHost()
-	for _, id := range []string{"a", "b", "c"} {
-		l, failed := net.Listen("tcp", net.JoinHostPort(host, "0"))
-		r.check(failed)
-		listeners = append(listeners, l)
-		r.peers = append(r.peers, cluster.Peer{ID: id, Addr: l.Addr().String(), RPCAddr: "rpc-" + id})
-		r.replicas = append(r.replicas, &replica{id: id, dir: t.TempDir()})
-	}
-	t.Cleanup(func() {
-		for _, x := range r.replicas {
-			r.close(x)
-		}
-	})
-	for i, x := range r.replicas {
-		r.open(x, listeners[i])
-	}
+	r.startReplicas()
 	r.flow, err = workload.Generator(1, workload.Options{Accounts: 50, Markets: 2, Live: 400})
 	r.check(err)
 	return r
@@ -231,22 +212,6 @@ var compiled = sync.OnceValues(func() (*zkvm.Executor, error) { //nolint:gocheck
 	ctx := context.Background()
 	return zkvm.Open(ctx, zkvm.Config{Concurrency: parallelRigs, CacheDir: zkvm.SharedCache(ctx)})
 })
-
-// rigs counts those of this process.
-var rigs atomic.Uint32 //nolint:gochecknoglobals // a counter
-
-// ownHost returns a loopback address that no other rig has, if the system has several. So no other test takes the port of a
-// stopped replica.
-func ownHost() string {
-	id, n := os.Getpid(), rigs.Add(1)
-	host := net.IPv4(127, byte(1+id>>8%128), byte(id), byte(1+n%254)).String()
-	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		return "127.0.0.1"
-	}
-	_ = l.Close() // it was made to see whether it can be
-	return host
-}
 
 func (r *rig) check(err error) {
 	r.t.Helper()
@@ -298,47 +263,41 @@ func (r *rig) signer(key int) layer1.Signer {
 	return s
 }
 
-// open starts a replica. Without a listener it binds its address itself.
-func (r *rig) open(x *replica, listener net.Listener) {
-	r.t.Helper()
-	out := io.Discard
-	if os.Getenv("MANAGER_TEST_LOG") != "" {
-		out = r.t.Output()
-	}
-	logger := slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", x.id)
-	fatal := func(err error) {
-		if r.fatal != nil {
-			r.fatal(x.id, err)
-			return
-		}
-		r.t.Errorf("%s: %v", x.id, err)
-	}
-	seals := cluster.NewSealFeed()
-	x.machine = fsm.New(fsm.Config{NodeID: x.id, Logger: logger, OnSeal: seals.Add, OnFatal: fatal})
-	ctx, stop := context.WithCancel(context.Background())
-	x.stop = stop
-	config := cluster.Config{
-		NodeID: x.id, DataDir: x.dir, Bind: r.peer(x.id).Addr, Peers: r.peers, Seals: seals, OnFatal: fatal, Listener: listener,
-		HeartbeatTimeout: slow * 2 * time.Second, // no elections because a machine is busy; a replica that is closed hands over
-		// Nor does a leader end, or hand over, because the disk is busy.
-		DiskHangLimit: patience, DiskSlowLimit: patience, StallLimit: patience,
-		Genesis: command.Genesis{
-			ChainID: r.chain.ChainID(), Contract: r.contract, ProgramVersion: 1, PayloadKind: uint8(batch.PayloadTransitions),
-			DepositDepth: r.depth,
+// startReplicas starts three replicas with a manager each.
+func (r *rig) startReplicas() {
+	o := inprocess.Options{
+		IDs:     []string{"a", "b", "c"},
+		Genesis: command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, DepositDepth: r.depth},
+		Attach:  r.attach, OnFatal: r.fatal,
+		Configure: func(c *cluster.Config) {
+			c.HeartbeatTimeout = slow * 2 * time.Second // no elections because a machine is busy
+			if r.tune != nil {
+				r.tune(c)
+			}
 		},
 	}
 	if r.exitDeadline > 0 {
-		config.Genesis.ProgramVersion, config.Genesis.MinVersion = 2, fsm.Version
+		o.Genesis.ProgramVersion, o.Genesis.MinVersion = 2, fsm.Version
 	}
-	if r.tune != nil {
-		r.tune(&config)
+	if r.fatal == nil {
+		o.OnFatal = func(id string, err error) { r.t.Errorf("%s: %v", id, err) }
 	}
-	node, err := cluster.Open(ctx, config, x.machine, logger)
-	if err != nil {
-		stop()
-		r.t.Fatal(err)
+	if os.Getenv("MANAGER_TEST_LOG") != "" {
+		o.Logger = slog.New(slog.NewTextHandler(r.t.Output(), nil))
 	}
-	x.node = node
+	for _, id := range o.IDs {
+		r.replicas = append(r.replicas, &replica{id: id})
+	}
+	nodes, err := inprocess.Start(o)
+	r.check(err)
+	r.t.Cleanup(func() { r.check(nodes.Close()) })
+	r.peers = nodes.Peers
+}
+
+// attach puts a manager on a replica that has just opened.
+func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
+	x := r.replicas[slices.IndexFunc(r.replicas, func(x *replica) bool { return x.id == on.ID })]
+	x.on, x.dir, x.machine, x.node = on, on.Dir, on.Machine, on.Node
 	client := r.replicasClient
 	if r.clientOf != nil {
 		client = r.clientOf(x.id)
@@ -357,16 +316,17 @@ func (r *rig) open(x *replica, listener net.Listener) {
 	}, manager.Parts{
 		Machine: x.machine, Cluster: deafNode{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),
 		Evidence: evidence.NewStore(filepath.Join(x.dir, "evidence"), evidence.Limits{}),
-		DA:       r.da, Logger: logger, Failpoint: r.failpoint,
+		DA:       r.da, Logger: on.Logger, Failpoint: r.failpoint,
 	})
-	r.check(err)
+	if err != nil {
+		return nil, err
+	}
 	x.node.RunDuties(x.manager.Duties, patience)
 	x.node.ServeExecutions(x.manager.Executions.Execute)
-	x.watched = make(chan struct{})
-	go func() {
-		defer close(x.watched)
-		x.manager.Watch(ctx)
-	}()
+	ctx, stop := context.WithCancel(context.Background())
+	var watching sync.WaitGroup
+	watching.Go(func() { x.manager.Watch(ctx) })
+	return func() { stop(); watching.Wait() }, nil
 }
 
 // deafNode is a node that has no reported roots up to a batch, as if the others had received those batches in a snapshot.
@@ -400,25 +360,14 @@ func (r *rig) failpoint(ctx context.Context, place string) error {
 	return nil
 }
 
-func (r *rig) peer(id string) cluster.Peer {
-	for _, p := range r.peers {
-		if p.ID == id {
-			return p
-		}
-	}
-	panic("no peer " + id)
+func (r *rig) open(x *replica) {
+	r.t.Helper()
+	r.check(x.on.Open())
 }
 
 func (r *rig) close(x *replica) {
-	if x.node == nil {
-		return
-	}
-	x.stop()
-	<-x.watched
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	if err := x.node.Close(ctx); err != nil {
-		r.t.Errorf("close %s: %v", x.id, err)
+	if err := x.on.Stop(); err != nil {
+		r.t.Error(err)
 	}
 	x.node = nil
 }
@@ -434,7 +383,7 @@ func (r *rig) restart(x *replica) {
 	r.t.Helper()
 	r.close(x)
 	r.leader()
-	r.open(x, nil)
+	r.open(x)
 }
 
 // restartWith gives a replica an executor of its own.
@@ -445,7 +394,7 @@ func (r *rig) restartWith(x *replica, executor manager.Executor) {
 		r.executors = map[string]manager.Executor{}
 	}
 	r.executors[x.id] = executor
-	r.open(x, nil)
+	r.open(x)
 }
 
 func (r *rig) leader() *replica {
