@@ -14,10 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
-	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 )
 
 // copyDirectory copies a data directory as it is, while its node runs or not, and returns where the copy is.
@@ -84,7 +82,7 @@ func (g *group) awaitApplied(t *testing.T, sessions ...uint64) {
 func awaitAmnesia(t *testing.T, r *replica) {
 	t.Helper()
 	eventually(t, r.id+" to learn that it forgot something", func() bool {
-		return strings.HasPrefix(r.node.amnesia.problem(), "forgot what it promised")
+		return strings.HasPrefix(r.node.gate.Problem(), "lost durable state")
 	})
 }
 
@@ -92,8 +90,8 @@ func awaitAmnesia(t *testing.T, r *replica) {
 func (g *group) requireNoAmnesia(t *testing.T) {
 	t.Helper()
 	for _, r := range g.replicas {
-		if n := r.node; n != nil && (n.amnesia.problem() != "" || n.promises.runs().GetInvited() != 0 || n.gate.refill.Load() != nil) {
-			t.Errorf("%s remembers everything, and is told otherwise: %q, %+v", r.id, n.amnesia.problem(), n.gate.refill.Load())
+		if n := r.node; n != nil && (n.gate.Problem() != "" || n.ownStatus().GetBiography().GetInvited() != 0 || r.resyncs()) {
+			t.Errorf("%s remembers everything, and is told otherwise: %v", r.id, n.ownStatus())
 		}
 	}
 }
@@ -108,7 +106,7 @@ func (g *group) awaitRunNotedBy(t *testing.T, r *replica, others ...*replica) {
 	t.Helper()
 	for _, o := range others {
 		eventually(t, o.id+" to note the run of "+r.id, func() bool {
-			noted, b := &peerv1.Memory{}, r.node.promises.runs()
+			noted, b := &peerv1.Memory{}, r.node.ownStatus().GetBiography()
 			raw, err := o.node.stores.Stable.Get(promisesKey)
 			return err == nil && proto.Unmarshal(raw, noted) == nil && noted.GetOthers()[r.id].GetRun().GetId() == b.GetLatest()[len(b.GetLatest())-1].GetId()
 		})
@@ -254,16 +252,19 @@ func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 			g := newTCP(t, 3, tune)
 			g.submitIn(t, 1)
 			for _, victim := range g.replicas {
-				older, b := copyDirectory(t, victim.cfg.DataDir), victim.node.promises.runs()
+				older, b := copyDirectory(t, victim.cfg.DataDir), victim.node.ownStatus().GetBiography()
 				eventually(t, "a later record of "+victim.id+" to be heard of", func() bool {
-					return !slices.ContainsFunc(g.followers(victim), func(o *replica) bool { return includesRun(b, o.node.promises.promise(victim.id)) })
+					return !slices.ContainsFunc(g.followers(victim), func(o *replica) bool {
+						p := o.node.gate.Remembered(victim.id)
+						return p.GetRuns() < b.GetRuns() || p.GetRun().GetBeats() <= b.GetLatest()[len(b.GetLatest())-1].GetBeats()
+					})
 				})
 				g.submitIn(t, 2+uint64(victim.id[0]))
 				g.crash(victim)
 				putBack(t, victim, older)
 				g.open(victim)
 				eventually(t, victim.id+" to be found out", func() bool {
-					return victim.node.gate.refill.Load() != nil || victim.node.promises.runs().GetInvited() > 0
+					return victim.resyncs() || victim.node.ownStatus().GetBiography().GetInvited() > 0
 				})
 				g.awaitRefilled(t, victim)
 			}
@@ -272,7 +273,7 @@ func TestACopyOfARunningReplicaIsOlder(t *testing.T) {
 	}
 }
 
-// The amnesia check raises no false alarm (promises.go): neither after crashes of all replicas under load, nor after a
+// The check for lost state raises no false alarm: neither after crashes of all replicas under load, nor after a
 // leader replaced uncommitted entries.
 func TestHonestReplicasAreBelieved(t *testing.T) {
 	t.Parallel()
@@ -350,7 +351,7 @@ func TestADirectoryThatGoesEndsItsNode(t *testing.T) {
 				}
 				g.crash(victim)
 				g.open(victim)
-				eventually(t, "the invitation", func() bool { return victim.node.promises.runs().GetInvited() > 0 })
+				eventually(t, "the invitation", func() bool { return victim.node.ownStatus().GetBiography().GetInvited() > 0 })
 				g.awaitRefilled(t, victim)
 			}
 		})
@@ -368,9 +369,9 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 		second.cfg.DataDir, second.cfg.Bind = copyDirectory(t, original.cfg.DataDir), "127.0.0.1:0"
 		g.open(second)
 		t.Cleanup(func() { g.crash(second) })
-		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.amnesia.problem(), "another process") })
-		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.amnesia.problem(), "another process") })
-		if err := second.node.gate.mayVote(); err == nil {
+		eventually(t, "the second one to say that it is one", func() bool { return strings.Contains(second.node.gate.Problem(), "another process") })
+		eventually(t, "the original to say so", func() bool { return strings.Contains(original.node.gate.Problem(), "another process") })
+		if err := second.node.gate.MayVote(); err == nil {
 			t.Error("it votes")
 		}
 		g.submitIn(t, 2)
@@ -378,34 +379,5 @@ func TestACopyBesideItsOriginalTakesNoPart(t *testing.T) {
 		if s := g.leader().node.raft.Servers()[original.id]; s.Suffrage != 0 {
 			t.Errorf("the original is %v", s.Suffrage)
 		}
-		g.crash(second)
-		original.node.amnesia.cloneCalledNs.Add(-int64(cloneExpiry)) // as if that time had passed
-		eventually(t, "the original to forget it", func() bool { return original.node.amnesia.problem() == "" })
 	})
-}
-
-// A clone that has met its original waits while the original is silent. Only a refused connection ends the wait.
-func TestACopyWaitsForASilentOriginal(t *testing.T) {
-	t.Parallel()
-	silent, err := loopback.Listen()
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := silent.Addr().String()
-	cfg := Config{NodeID: "a", Peers: []Peer{{ID: "a", Addr: addr}}}
-	n := &Node{cfg: cfg, mux: &mux{}, tasks: task.NewGroup(t.Context()), machine: newLedger()}
-	n.amnesia = &amnesiaCheck{node: n}
-	n.peers = peers.NewSet(peers.NewBook("a", cfg.Peers), time.Second, n.dialPeer)
-	n.id = &identity{node: "a", lineage: (&lineageGuard{node: n}).current}
-	if at := n.amnesia.findClone(); at != "" {
-		t.Errorf("a replica that cannot call its own address waits for %s", at)
-	}
-	n.amnesia.cloneAddr.Store(&addr)
-	if n.amnesia.findClone() != addr {
-		t.Error("the copy takes part while its original is silent")
-	}
-	if err = silent.Close(); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the copy to see that the original has ended", func() bool { return n.amnesia.findClone() == "" })
 }

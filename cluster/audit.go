@@ -39,7 +39,7 @@ func (n *Node) SetAudit(a *Audit) {
 		mine.Leader, _ = n.Leader()
 		a = &mine
 	}
-	n.statuses.audit.Store(a)
+	n.audit.Store(a)
 }
 
 // Audits returns the other replicas' audits of a term, sorted by node. It leaves out replicas that have been silent for

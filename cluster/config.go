@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -18,14 +19,21 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// A Config is never repaired silently: zero values have documented defaults, and Validate reports everything else that does
-// not fit, all at once.
+// A Config is never repaired silently: zero values have documented defaults, and Validate reports everything else that
+// does not fit, all at once.
 
 const (
 	enqueueTimeout   = 5 * time.Second // then a write is refused as overload
 	markerTimeout    = 5 * time.Second // for one attempt to commit a term marker
 	maxLag           = 1024            // entries between commit and state machine
 	maxAppendEntries = 256
+)
+
+// Values of Config.AwaitVoters.
+const (
+	AwaitIfCopied = admission.AwaitIfCopied // wait if the files of the data directory are copies
+	AwaitAlways   = admission.AwaitAlways
+	AwaitNever    = admission.AwaitNever
 )
 
 // Config says how a node runs. Zero durations and limits mean the default.
@@ -43,30 +51,31 @@ type Config struct {
 	// Join has a node without a state wait until the leader invites it, see
 	// [Node.AddNonvoter] and [Node.Replace], instead of beginning the cluster that Peers describes.
 	Join bool
-	// AwaitVoters says when a starting node takes no part until the other voters have answered; empty for AwaitIfCopied.
+	// AwaitVoters says when a starting node takes no part until the other voters have answered; empty for
+	// AwaitIfCopied.
 	AwaitVoters string
-	// BeginWithoutSilent lets empty replicas begin a history, or restore the one that L1 holds, as soon as a majority says
-	// that it is empty. The silent replicas may hold transitions that no other replica has.
+	// BeginWithoutSilent lets empty replicas begin a history, or restore the one that L1 holds, as soon as a majority
+	// says that it is empty. The silent replicas may hold transitions that no other replica has.
 	BeginWithoutSilent bool
-	// CleanUpAfter is how long a voter may be silent before the leader removes it by itself; 0 for never. The leader always
-	// leaves at least CleanUpVoters voters; default 3.
+	// CleanUpAfter is how long a voter may be silent before the leader removes it by itself; 0 for never. The leader
+	// always leaves at least CleanUpVoters voters; default 3.
 	CleanUpAfter  time.Duration
 	CleanUpVoters int
 	// TLS are this node's credentials. Without them the listener is plaintext.
 	TLS *mtls.Store
 	// Insecure allows plaintext beyond loopback.
 	Insecure bool
-	// Genesis is the genesis that the first leader commits; its lineage and time are set by the node. Limits that are all 0
-	// take command.DefaultLimits.
+	// Genesis is the genesis that the first leader commits; its lineage and time are set by the node. Limits that are
+	// all 0 take command.DefaultLimits.
 	Genesis command.Genesis
 
 	// Begin, if set, tells a leader without a history how to begin one. It returns nil for a new history, or a function
-	// that writes a recovered one. ErrHistoryExists ends the process. After any other error, such as ErrWaitForVoters, the
-	// leader calls it again.
+	// that writes a recovered one. ErrHistoryExists ends the process. After any other error, such as ErrWaitForVoters,
+	// the leader calls it again.
 	Begin func(ctx context.Context, b Beginning) (write func(io.Writer) error, err error)
 
-	// LogStore is StoreBoltDB or StoreWAL. Empty, a directory keeps the store that it was written with, and a new one gets
-	// StoreWAL, which commits faster.
+	// LogStore is StoreBoltDB or StoreWAL. Empty, a directory keeps the store that it was written with, and a new one
+	// gets StoreWAL, which commits faster.
 	LogStore string
 
 	HeartbeatTimeout   time.Duration // default 300 ms, see the package comment
@@ -75,8 +84,8 @@ type Config struct {
 	TransportTimeout   time.Duration // default 2 s, for one Raft RPC
 
 	MaxInFlight int // admitted transitions without an outcome; default 65536
-	// While the zkVM layer or L1 is this many transitions behind, intake is slowed to SlowRate transitions per second; 0
-	// for no limit.
+	// While the zkVM layer or L1 is this many transitions behind, intake is slowed to SlowRate transitions per second;
+	// 0 for no limit.
 	MaxUnexecuted, MaxUncommitted uint64
 	SlowRate                      int // default 1000
 
@@ -91,8 +100,8 @@ type Config struct {
 	ExchangeInterval time.Duration // default 500 ms, status between peers
 	DiskHangLimit    time.Duration // default 3 s
 	CloseTimeout     time.Duration // default 3 s, for the leadership transfer at Close
-	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stand still; default
-	// 30 s.
+	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stand still;
+	// default 30 s.
 	TransferIdleLimit time.Duration
 	StallLimit        time.Duration // default 10 s; a leader that commits none of the waiting entries for so long hands over
 	DiskSlowLimit     time.Duration // default 1 s; a leader whose writes to the log take so long again and again hands over
@@ -100,11 +109,11 @@ type Config struct {
 	// DiskReserve is the free space in bytes below which no transitions are taken; default 256 MiB.
 	// The last quarter of it is kept for votes and terms.
 	DiskReserve uint64
-	// DiskBudget limits the room that the log, the stable store and snapshots take together; 0 for no limit but the file
-	// system's. Files that never shrink may keep them above it.
+	// DiskBudget limits the room that the log, the stable store and snapshots take together; 0 for no limit but the
+	// file system's. Files that never shrink may keep them above it.
 	DiskBudget uint64
-	// LogBudget limits the bytes of the entries in the log; default 1 GiB. At half of it the replica takes a snapshot and
-	// cuts the log; at the whole of it, it refuses transitions.
+	// LogBudget limits the bytes of the entries in the log; default 1 GiB. At half of it the replica takes a snapshot
+	// and cuts the log; at the whole of it, it refuses transitions.
 	LogBudget uint64
 
 	// Seals carries the state machine's seals; nil switches root exchange off.
@@ -120,8 +129,8 @@ type Config struct {
 // Peer is one member of the static configuration.
 type Peer = storage.Peer
 
-// Seams replace the parts that touch the outside, for simulation and fault injection. The zero value replaces nothing. The
-// fields are independent of each other.
+// Seams replace the parts that touch the outside, for simulation and fault injection. The zero value replaces nothing.
+// The fields are independent of each other.
 type Seams struct {
 	Transport Wire          // instead of TCP; closed with the node
 	LogStore  raft.LogStore // instead of the store in DataDir
@@ -148,8 +157,8 @@ func (s Seams) inMemory() bool { return s.LogStore != nil && s.Stable != nil && 
 
 func orDefault[T comparable](v *T, def T) { *v = cmp.Or(*v, def) }
 
-// WithDefaults returns the configuration that Open works with: defaults take the place of the zero values that stand for
-// them.
+// WithDefaults returns the configuration that Open works with: defaults take the place of the zero values that stand
+// for them.
 func (c Config) WithDefaults() Config {
 	orDefault(&c.Cluster, "holdfast")
 	orDefault(&c.Genesis.Limits, command.DefaultLimits())

@@ -40,16 +40,16 @@
 //	leadership       leadership (leader.go), handover (transfer.go), leaderWatch, diskWatch
 //	other members    addressBook, linkSet (links.go), statusExchange, rootExchange (roots.go)
 //	membership       healthCheck (health.go), reconfigurer, voterCleanup (cleanup.go), refiller, addressMigration
-//	taking part      joinGate, amnesiaCheck (amnesia.go), promiseRecord (promises.go), lineageGuard (lineage.go)
 //
 // # A submission, and where a replica may die
 //
 //   - The leader dies before it proposes the entry: the transitions were not applied, and never will be.
-//   - It dies after the entry is on its disk: the next leader has the entry, or replaces it. The caller's outcome is unknown.
-//   - It dies after a majority has the entry on disk: the entry is committed, and the next leader applies it. The caller repeats
-//     session and sequence, and gets the first receipt.
-//   - A follower dies: the others go on. It reads its log at the start, and gets the rest from the leader. If its log or its
-//     votes are damaged, it takes part only when that is safe (see Emptied replicas, Amnesia).
+//   - It dies after the entry is on its disk: the next leader has the entry, or replaces it. The caller's outcome is
+//     unknown.
+//   - It dies after a majority has the entry on disk: the entry is committed, and the next leader applies it. The
+//     caller repeats session and sequence, and gets the first receipt.
+//   - A follower dies: the others go on. It reads its log at the start, and gets the rest from the leader. If its log
+//     or its votes are damaged, it takes part only when that is safe (see package admission).
 //
 // # Outcomes
 //
@@ -61,38 +61,39 @@
 //
 // # Overload
 //
-// Two figures limit admission: the transitions in flight, and the entries that the state machine is behind the log. Beyond
-// either limit an OverloadError says when to try again. While the zkVM layer or L1 is too many transitions behind, intake
-// is slowed to [Config.SlowRate]. That is never 0: no other layer stops trading.
+// Two figures limit admission: the transitions in flight, and the entries that the state machine is behind the log.
+// Beyond either limit an OverloadError says when to try again. While the zkVM layer or L1 is too many transitions
+// behind, intake is slowed to [Config.SlowRate]. That is never 0: no other layer stops trading.
 //
 // # Disks
 //
 // A replica looks at the room of its data directory twice a second, and after every 8 MiB that it writes.
 // [Config.DiskReserve], [Config.DiskBudget] and [Config.LogBudget] set the limits. Below the reserve a leader refuses
 // transitions with a [DiskError], which says which room is short, and hands leadership to a voter that has room, if a
-// majority has. A leader with room refuses transitions while too few voters have room, because its new entries would not be
-// committed. Reads and the commands of its duties go on.
+// majority has. A leader with room refuses transitions while too few voters have room, because its new entries would
+// not be committed. Reads and the commands of its duties go on.
 //
-// Below a quarter of the reserve neither the log nor a snapshot takes a byte: the rest is for terms and votes. With the wal
-// store this limit is 64 MiB higher, the size of the log's next file. A replica begins a snapshot only if one of the size
-// of the newest would fit. After a failed write it refuses transitions until a trial write succeeds, whatever room the file
-// system reports. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
+// Below a quarter of the reserve neither the log nor a snapshot takes a byte: the rest is for terms and votes. With the
+// wal store this limit is 64 MiB higher, the size of the log's next file. A replica begins a snapshot only if one of
+// the size of the newest would fit. After a failed write it refuses transitions until a trial write succeeds, whatever
+// room the file system reports. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
 //
-// At half of the log's budget, a replica takes a snapshot and keeps only the newest entries, as many as fit into a quarter
-// of the budget. At the whole budget it refuses transitions. Up to half of the budget the leader keeps the entries that a
-// member needs while it restores a snapshot.
+// At half of the log's budget, a replica takes a snapshot and keeps only the newest entries, as many as fit into a
+// quarter of the budget. At the whole budget it refuses transitions. Up to half of the budget the leader keeps the
+// entries that a member needs while it restores a snapshot.
 //
-// A leader hands over as well when a write to its log took [Config.DiskSlowLimit] or longer in each of four polls, or when
-// it has committed none of the waiting entries for [Config.StallLimit]. It hands over to a voter whose disk has room and is
-// not slow, and stays if there is none. A connection ends when no byte of a message moves for [Config.TransferIdleLimit].
+// A leader hands over as well when a write to its log took [Config.DiskSlowLimit] or longer in each of four polls, or
+// when it has committed none of the waiting entries for [Config.StallLimit]. It hands over to a voter whose disk has
+// room and is not slow, and stays if there is none. A connection ends when no byte of a message moves for
+// [Config.TransferIdleLimit].
 //
 // # Time
 //
 // The state machine's time is the newest timestamp in the log, and never goes back. The leader makes every timestamp
-// ([Node.TimeMs]): it counts on from the log's time by its monotonic clock, and steers towards the median of the voters'
-// wall clocks, which the voters report to each other. A log that is behind runs up to 288 times faster, a day in five
-// minutes, and one that is ahead at half speed. L1's blocks are a further source: if L1 contradicts the voters' clocks,
-// the log's time decides between them.
+// ([Node.TimeMs]): it counts on from the log's time by its monotonic clock, and steers towards the median of the
+// voters' wall clocks, which the voters report to each other. A log that is behind runs up to 288 times faster, a day
+// in five minutes, and one that is ahead at half speed. L1's blocks are a further source: if L1 contradicts the voters'
+// clocks, the log's time decides between them.
 //
 // The sequencer's lease is not timed by the log, but by the leader's monotonic clock, from the start of its term on.
 // The leader proposes its expiry, the steps of its dead man's switch, and the credit of deposits that its holder
@@ -100,8 +101,8 @@
 //
 // # Transfers
 //
-// Leadership goes only to a voter that answers this leader's AppendEntries, keeps up, and has room. Writes wait while the
-// voter takes the log's end and is elected, three election timeouts at most, and go on here if it is not
+// Leadership goes only to a voter that answers this leader's AppendEntries, keeps up, and has room. Writes wait while
+// the voter takes the log's end and is elected, three election timeouts at most, and go on here if it is not
 // ([TransferError]). Raft's own transfer refuses writes for as long as a dead voter does not answer, and is not used.
 //
 // # Reads
@@ -120,59 +121,26 @@
 //
 // # Membership
 //
-// Raft's newest configuration names the members. [Config.Peers] only begins it, and tells a node that joins where to find
-// it. The exchange of statuses and roots, and the liveness connections, follow it.
+// Raft's newest configuration names the members. [Config.Peers] only begins it, and tells a node that joins where to
+// find it. The exchange of statuses and roots, and the liveness connections, follow it.
 //
 // A change names the configuration index that its caller saw. Unless it is forced, a change leaves a majority of voters
-// that answer. No change removes a replica that installs a snapshot. A member is healthy if the leader replicates to it and
-// its disk has room, whatever its status says. The leader tells a removed replica that it is no member, and the replica
-// then calls no other. [Readdress] lets members find each other that have all moved. A node gets a vote after a short round
-// of catching up (Ongaro's thesis, section 4.2.1). Replicas whose state machines are more than one version apart do not
-// work together.
-//
-// # Emptied replicas
-//
-// A replica with empty stores may have the name of a voter, and has forgotten its promises: its votes and the entries that
-// it acknowledged. Two emptied replicas of three would be a majority: their new log, of a higher term, would remove the
-// entries that the third one holds. So an emptied replica takes no Raft message, and confirms no term to a reader, until
-// one of two things is true (joingate.go).
-//
-// First: the leader has taken its vote, and that change is committed. A replica whose stores are
-// damaged sets them aside and comes back like this by itself; so does one whose directory
-// is gone. The leader demotes the replica, fills it, and promotes it again once it has caught up.
-// A new leader finishes this, because the replica says that it wants its vote until it has it
-// (REFILL). A replica that is being refilled does not vote until its log reaches the commit index at
-// its invitation. Otherwise two of five that are refilled at the same time, and one that knows of
-// neither change, would be a majority of the old configuration. If no majority remembers its
-// promises, no replica leads, and all wait for the missing ones or for an operator. With
-// [Config.Join] the operator decides when ([Node.AddNonvoter], [Node.Replace]).
-//
-// Second: all members that [Config.Peers] names were empty at one moment, so there is no history.
-// Each directory has a number. A replica that finds every other one empty in two rounds of
-// questions, under the same numbers, knows of a moment between the rounds (a double collect;
-// Afek et al., 1993), and tells the others with which directories it began. It waits for silent
-// members, unless [Config.BeginWithoutSilent] is set.
-//
-// # Amnesia
-//
-// A disk that comes back from an older copy has forgotten promises as well, and does not show it. So members record which
-// entries each of them acknowledged, and in which run of its process (promises.go has the argument). A replica asks them
-// before it takes part, and with each exchange of status (amnesia.go). If one of them remembers more than the replica's own
-// disk, the replica is filled like an emptied one. If a majority forgot, no replica leads. A process takes no part while a
-// clone answers at its member's address under the same name. A node whose data directory is deleted or replaced ends
-// (storage/dirwatch.go). A replica whose files were copied waits for all voters, because the one that remembers may be down
-// (copied.go).
+// that answer. No change removes a replica that installs a snapshot. A member is healthy if the leader replicates to it
+// and its disk has room, whatever its status says. The leader tells a removed replica that it is no member, and the
+// replica then calls no other. [Readdress] lets members find each other that have all moved. A node gets a vote after a
+// short round of catching up (Ongaro's thesis, section 4.2.1). Replicas whose state machines are more than one version
+// apart do not work together.
 //
 // # Timeouts
 //
-// A short heartbeat timeout finds a dead leader soon, but also deposes one that is only busy. So dead processes are found
-// in another way than all other failures.
+// A short heartbeat timeout finds a dead leader soon, but also deposes one that is only busy. So dead processes are
+// found in another way than all other failures.
 //
-// A dead process: its kernel closes its connections and refuses new ones. Each node holds an idle liveness connection to
-// every other (leaderwatch.go). When the leader's breaks, the node dials again; if it is refused, it asks the other voters
-// whether they are refused as well. If a majority of all voters is, the one with the longest log (then the smallest id)
-// sends itself Raft's TimeoutNow and is elected. That takes a few round trips and the election's three small synced writes,
-// and no timer. A single node with a broken path to the leader starts no election.
+// A dead process: its kernel closes its connections and refuses new ones. Each node holds an idle liveness connection
+// to every other (leaderwatch.go). When the leader's breaks, the node dials again; if it is refused, it asks the other
+// voters whether they are refused as well. If a majority of all voters is, the one with the longest log (then the
+// smallest id) sends itself Raft's TimeoutNow and is elected. That takes a few round trips and the election's three
+// small synced writes, and no timer. A single node with a broken path to the leader starts no election.
 //
 // Everything else (a host that is gone, a partition, a paused process) is
 // noticed by Raft's own timers: a follower starts an election when a timer,
@@ -188,8 +156,8 @@
 //
 // # Audits
 //
-// With its status, each replica reports whether the leader's record of L1 agrees with its own endpoints ([Node.SetAudit],
-// [Node.Audits]). Nothing here decides by it.
+// With its status, each replica reports whether the leader's record of L1 agrees with its own endpoints
+// ([Node.SetAudit], [Node.Audits]). Nothing here decides by it.
 //
 // # Wire
 //
@@ -202,22 +170,22 @@
 // of zeroes means not known yet. The answer is status u8 | lineage 16; zero
 // accepts. Replicas of different lineages so never exchange a Raft message.
 //
-// With TLS all of that is inside the connection, whose protocol (ALPN) is "holdfast-peer/1". The certificate must be that
-// of the node that the hello names, and of the member at the address that was dialled. A hello in plaintext to such a
-// listener is answered with status 5. The listener keeps a limited number of connections that have not said hello; beyond
-// it, the oldest is closed.
+// With TLS all of that is inside the connection, whose protocol (ALPN) is "holdfast-peer/1". The certificate must be
+// that of the node that the hello names, and of the member at the address that was dialled. A hello in plaintext to
+// such a listener is answered with status 5. The listener keeps a limited number of connections that have not said
+// hello; beyond it, the oldest is closed.
 //
 // # Why not plain hashicorp/raft
 //
-// Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read (see Reads).
-// Its transfer of leadership stops writes while the target is dead (see Transfers). Its replication and its stores can lose or
-// invent an acknowledged write when disks or networks fail; README.md lists those faults.
+// Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read (see
+// Reads). Its transfer of leadership stops writes while the target is dead (see Transfers). Its replication and its
+// stores can lose or invent an acknowledged write when disks or networks fail; README.md lists those faults.
 //
 // # What it assumes
 //
 //   - fsync is durable, and a vote that was written stays written. A replica
 //     that restarts with empty, damaged or older stores has forgotten its votes. It takes no
-//     Raft message until that is safe (see Emptied replicas, Amnesia).
+//     Raft message until that is safe (see package admission).
 //   - The network may lose, delay, reorder and duplicate; clocks may differ.
 //     Safety never depends on a clock, and the log's time on no single one (see Time).
 //   - A plaintext listener trusts every process that reaches it. So plaintext is refused

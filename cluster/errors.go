@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 )
 
 // Three kinds of failure are kept apart: definitely not applied, unknown, and
@@ -80,3 +82,6 @@ type DiskError struct {
 func (e *DiskError) Error() string {
 	return fmt.Sprintf("cluster: %s takes no transitions: %s", e.Node, e.Reason)
 }
+
+// CommittedError says that Leader, a replica's id, tried to delete the committed entries First to Last.
+type CommittedError = admission.CommittedError

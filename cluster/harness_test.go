@@ -136,7 +136,7 @@ func newTCP(tb testing.TB, n int, tune func(*Config)) *group {
 	g.openAll()
 	for _, r := range g.replicas { // all were empty, so they begin
 		eventually(tb, r.id+" to take part", func() bool {
-			return !r.node.gate.excluded()
+			return !r.node.gate.Excluded()
 		})
 		r.node.links.Refresh()
 	}
@@ -552,5 +552,6 @@ var (
 	keyTerm          = []byte("CurrentTerm")
 	keyVoteTerm      = []byte("LastVoteTerm")
 	keyVoteCandidate = []byte("LastVoteCand")
+	promisesKey      = []byte("HoldfastMemory")
 	logMarkKey       = []byte("HoldfastLogMark")
 )

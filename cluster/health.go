@@ -94,7 +94,7 @@ func (hc *healthCheck) member(s raft.Server, leader string) Member {
 func (hc *healthCheck) problem(id string) string {
 	n := hc.node
 	if id == n.cfg.NodeID {
-		return cmp.Or(hc.absence(id), n.amnesia.problem())
+		return cmp.Or(hc.absence(id), n.gate.Problem())
 	}
 	h, _ := n.peers.Last(id)
 	if why := cmp.Or(hc.absence(id), h.Status.GetMemoryProblem()); why != "" {
@@ -115,7 +115,7 @@ func (hc *healthCheck) absence(id string) string {
 	h, heard := n.peers.Last(id)
 	switch {
 	case id == n.cfg.NodeID:
-		h.Status = n.statuses.own()
+		h.Status = n.ownStatus()
 	case !heard:
 		return "was never heard of by " + n.cfg.NodeID
 	case time.Since(h.At) >= n.peers.PresenceTimeout():

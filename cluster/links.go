@@ -32,7 +32,7 @@ func (n *Node) link(ctx context.Context, p Peer) {
 func (n *Node) pollStatus(ctx context.Context, id string) {
 	n.peers.Poll(ctx, id, func(call context.Context, client *peers.Conn) error {
 		sent := time.Now()
-		resp, err := n.statuses.exchange(call, id, client)
+		resp, err := n.exchangeStatus(call, id, client)
 		if err == nil {
 			n.clock.ObserveVoter(id, resp.GetStatus().GetWallClockMs(), sent, time.Now())
 		}
@@ -55,7 +55,7 @@ func (n *Node) followMembers() {
 		}
 		n.links.Rejoin()
 		n.links.Refresh()
-		n.gate.finishRefill()
+		n.gate.FinishResync()
 		n.peers.Save(n.logger)
 		if n.raft.ConfigCommitted() {
 			n.peers.FinishMoves(n.raft.Servers(), n.logger)
@@ -67,7 +67,7 @@ func (n *Node) followMembers() {
 // is known. The directory may belong to another cluster, and the members that its
 // log names would then be those of that cluster.
 func (n *Node) probeLineage() {
-	for n.tasks.Context().Err() == nil && !n.gate.uninvited.Load() {
+	for n.tasks.Context().Err() == nil && !n.gate.Uninvited() {
 		for _, p := range n.cfg.Peers {
 			if member, _ := n.peers.Peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it

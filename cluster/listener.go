@@ -129,7 +129,7 @@ func (id *identity) checkHello(h hello) (uint8, error) {
 	case !id.member(h.node):
 		return helloNotMember, fmt.Errorf("cluster: peer %q is not a member", h.node)
 	case h.kind == kindRaft && id.uninvited():
-		return helloNotMember, errUninvited
+		return helloNotMember, errExcluded
 	case ours != ([16]byte{}) && h.lineage != ([16]byte{}) && ours != h.lineage:
 		return helloOtherLineage, storage.OtherLineage("peer "+h.node, ours, h.lineage)
 	}

@@ -295,12 +295,12 @@ func TestNoneIsRemovedWhileItInstalls(t *testing.T) {
 		synctest.Wait() // between two exchanges: the injected statuses stay meanwhile
 		installing, ctx := g.followers(leader)[0], oneMinute(t)
 		for _, r := range g.followers(leader) {
-			leader.node.statuses.receive(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
+			leader.node.receiveStatus(&peerv1.NodeStatus{Node: r.id, Version: 1, Installing: r == installing})
 		}
 		if _, err := leader.node.Remove(ctx, installing.id, 0, true); !errors.Is(err, ErrMembership) {
 			t.Fatalf("it was removed: %v", err)
 		}
-		leader.node.statuses.receive(&peerv1.NodeStatus{Node: installing.id, Version: 1})
+		leader.node.receiveStatus(&peerv1.NodeStatus{Node: installing.id, Version: 1})
 		if _, err := leader.node.Remove(ctx, installing.id, 0, false); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -52,7 +53,6 @@ type Node struct {
 	network     *transport
 	replication *replication // network, as Raft uses it
 	peers       *peers.Set
-	promises    *promiseRecord
 	disk        *storage.DiskGuard // nil in memory
 
 	// Writes and reads.
@@ -70,16 +70,15 @@ type Node struct {
 
 	// The other members.
 	links    *peers.Links
-	statuses *statusExchange
 	health   *healthCheck
 	reconfig *reconfigurer
 	roots    *rootExchange
 
 	// Whether this replica may take part.
-	gate    *joinGate
-	amnesia *amnesiaCheck
-	lineage *lineageGuard
+	gate    *admission.Gate
+	lineage *admission.Lineage
 
+	audit       atomic.Pointer[Audit] // this replica's latest audit of the leader's record of L1
 	execute     atomic.Pointer[ExecuteFunc]
 	ready       atomic.Uint64 // term in which writes are taken, 0 if none
 	quarantined atomic.Bool
@@ -101,13 +100,10 @@ func newNode(ctx context.Context, cfg Config, machine Machine, logger *slog.Logg
 	n.commits, n.intake = newCommitter(n), newIntake(cfg)
 	n.roots = &rootExchange{node: n, claims: newClaimTable()}
 	n.leadership = &leadership{node: n, notify: make(chan bool, notifyBuffer), duties: make(chan dutySpec, 1)}
-	n.gate = &joinGate{node: n, statusChanged: make(chan struct{}, 1)}
-	n.amnesia, n.leaderWatch = &amnesiaCheck{node: n}, &leaderWatch{node: n}
+	n.leaderWatch = &leaderWatch{node: n}
 	n.peers = peers.NewSet(peers.NewBook(cfg.NodeID, cfg.Peers), cfg.ExchangeInterval, n.dialPeer)
 	n.diskWatch, n.handover, n.reads = &diskWatch{node: n}, &handover{node: n}, &readBarriers{node: n}
 	n.proposer, n.reconfig, n.health = &proposer{node: n}, &reconfigurer{node: n}, &healthCheck{node: n}
-	n.statuses = &statusExchange{node: n}
-	n.lineage = &lineageGuard{node: n, foreign: map[string]bool{}}
 	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	return n

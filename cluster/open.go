@@ -7,12 +7,12 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"path/filepath"
 	"syscall"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -63,23 +63,26 @@ func (o *opener) open(ctx context.Context) (err error) {
 		for _, left := range n.dir.Swept {
 			n.logger.Info("left-over file removed", slog.String("path", left))
 		}
-		r, rerr := n.dir.Refill()
-		if rerr != nil {
-			return rerr
-		}
-		n.gate.refill.Store(r)
 		if err = n.peers.Load(n.dir.Path); err != nil {
 			return err
 		}
 	}
-	n.id = &identity{
-		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.current, foreign: n.lineage.refusedBy,
-		member: func(id string) bool { _, ok := n.peers.Peer(id); return ok },
-		at:     n.peers.IDAt, tls: cfg.TLS, uninvited: n.gate.excluded,
+	admit := admission.Config{
+		Self: cfg.NodeID, Dir: n.dir, Machine: n.machine, Peers: n.peers, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
+		Policy: admission.Policy{
+			Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent, AwaitVoters: cfg.AwaitVoters,
+			Simulated: cfg.Seams.Transport != nil,
+		},
 	}
-	n.gate.uninvited.Store(true) // until the stores are read, because a connection that is let in before that stays
-	n.amnesia.pending.Store(true)
-	n.amnesia.process = randomID()
+	if n.gate, err = admission.New(admit); err != nil {
+		return err
+	}
+	n.lineage = admission.NewLineage(admit)
+	n.id = &identity{
+		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.Current, foreign: n.lineage.RefusedBy,
+		member: func(id string) bool { _, ok := n.peers.Peer(id); return ok },
+		at:     n.peers.IDAt, tls: cfg.TLS, uninvited: n.gate.Excluded,
+	}
 	if err = o.openNetwork(ctx); err != nil {
 		return err
 	}
@@ -104,7 +107,7 @@ func (o *opener) openNetwork(ctx context.Context) error {
 		}
 	}
 	n.mux = newMux(listener, n.id, func(remote string, err error) {
-		if !n.tasks.Closing() && !errors.Is(err, errUninvited) { // a node that waits has said so once
+		if !n.tasks.Closing() && !errors.Is(err, errExcluded) { // a node that waits has said so once
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})
@@ -136,12 +139,12 @@ func (o *opener) openRaft() (err error) {
 	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
 		return err
 	}
-	if err = o.installGuards(); err != nil {
-		return err
-	}
+	n.network.hooks.Store(&transportHooks{promises: n.gate, excluded: n.gate.Excluded, mayVote: n.gate.MayVote, mayFollow: n.gate.MayFollow})
 	rc := cfg.raftConfig()
 	rc.Logger, rc.NotifyCh = o.raftLog, n.leadership.notify
-	remembers, err := o.bootstrap(rc)
+	err = n.gate.Guard(n.stores, func() error {
+		return raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, storage.Voters(cfg.Peers))
+	})
 	if err != nil {
 		return err
 	}
@@ -156,68 +159,10 @@ func (o *opener) openRaft() (err error) {
 	}
 	n.network.attach(r, n.stores.Config)
 	n.peers.Configure(n.raft.Servers())
-	n.gate.uninvited.Store(!remembers)
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
 	}
 	return nil
-}
-
-// installGuards puts the layers that keep this replica's promises between Raft and its stores. It runs once the stores
-// are known to be whole.
-func (o *opener) installGuards() (err error) {
-	n := o.node
-	if n.promises, err = openPromiseRecord(n.stores.Stable); err != nil {
-		return err
-	}
-	if n.dir == nil {
-		n.gate.refill.Store(n.promises.refill())
-	}
-	n.network.hooks.Store(&transportHooks{
-		promises: n.promises, excluded: n.gate.excluded, mayVote: n.gate.mayVote, mayFollow: n.amnesia.mayFollow,
-	})
-	n.stores.Log = &committedGuard{LogStore: n.stores.Log, node: n}
-	return n.stores.Gate(n.dir, n.gate.mayVote)
-}
-
-// bootstrap writes the static configuration into empty stores if no other replica can hold a history.
-// Otherwise it leaves them empty, and awaitInvitation decides. It reports whether this replica
-// remembers its promises, or never made any.
-func (o *opener) bootstrap(rc *raft.Config) (remembers bool, err error) {
-	n := o.node
-	exists, err := raft.HasExistingState(n.stores.Log, n.stores.Stable, n.stores.Snapshots)
-	if err != nil {
-		return false, fmt.Errorf("%w: read state: %w", storage.ErrDamagedLog, err)
-	}
-	if !exists {
-		if n.dir.Initialized() {
-			return false, fmt.Errorf("%w: %s was in use and its stores are empty", storage.ErrDamagedLog, n.dir.Path)
-		}
-		if n.cfg.Join || n.gate.refill.Load() != nil {
-			return false, nil
-		}
-		if (n.mux != nil || n.dir != nil) && len(n.cfg.Peers) > 1 { // replicas that live in memory alone begin at once
-			number, failed := n.dir.Number()
-			if failed != nil {
-				return false, failed
-			}
-			n.gate.empty.Store(number)
-			return false, nil
-		}
-		founders := storage.Voters(n.cfg.Peers)
-		if err = raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, founders); err != nil {
-			return false, fmt.Errorf("cluster: bootstrap: %w", err)
-		}
-	}
-	reach, err := n.stores.Reach()
-	if err != nil {
-		return false, err
-	}
-	if reach == 0 { // it was invited and got no further
-		return !n.cfg.Join && n.gate.refill.Load() == nil, nil
-	}
-	r := n.gate.refill.Load()
-	return r == nil || !r.Forgot || r.Since != 0, n.dir.SetInitialized()
 }
 
 // refillable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
@@ -245,13 +190,11 @@ func (o *opener) startOver(cause error) error {
 			return errors.Join(cause, err)
 		}
 	}
-	r, err := n.dir.SetAside(cause)
+	aside, err := n.gate.DiscardStores(cause)
 	if err != nil {
 		return err
 	}
-	aside := filepath.Join(n.dir.Path, r.Aside)
 	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
-	n.gate.refill.Store(r)
 	if err = o.openRaft(); err != nil {
 		return err
 	}
@@ -262,6 +205,7 @@ func (o *opener) startOver(cause error) error {
 // start starts the goroutines that run beside Raft.
 func (o *opener) start() {
 	n := o.node
+	n.gate.Start(n.raft, n.exchangeStatus, n.links.Refresh) // first: everything below may call the gate
 	if n.grpc != nil {
 		n.tasks.Go(func() {
 			if err := n.grpc.Serve(newMuxListener(n.mux, n.mux.grpc)); err != nil && !n.tasks.Closing() {
@@ -272,7 +216,7 @@ func (o *opener) start() {
 	n.tasks.Go(n.leadership.run)
 	n.tasks.Go(n.commits.run)
 	n.tasks.Go(n.commits.settle)
-	n.tasks.Go(n.lineage.learn)
+	n.tasks.Go(n.lineage.Persist)
 	n.tasks.Go(func() { n.stores.Writes.Run(n.tasks.Context(), n.cfg.DiskHangLimit, n.leadership.diskHung) })
 	n.tasks.Go(n.diskWatch.run)
 	n.tasks.Go(func() { n.clock.WatchSkew(n.tasks.Context(), n.logger) })
@@ -287,16 +231,7 @@ func (o *opener) start() {
 		n.tasks.Go(n.roots.run)
 	}
 	n.tasks.Go(n.followMembers)
-	if n.gate.uninvited.Load() {
-		n.tasks.Go(n.gate.awaitInvitation)
-	}
-	n.tasks.Go(n.amnesia.run)
 	n.tasks.Go(func() { n.dir.Watch(n.tasks.Context(), n.fatal) })
-	n.tasks.Go(func() {
-		if err := n.promises.run(n.tasks.Context(), n.amnesia.committed); err != nil {
-			n.fatal(err)
-		}
-	})
 	if n.mux != nil {
 		n.tasks.Go(n.probeLineage)
 	}

@@ -167,10 +167,7 @@ func (rb *readBarriers) askTerm(ctx context.Context, id string, term uint64) err
 // ConfirmTerm serves the peer service. A replica that may have forgotten a vote
 // does not answer with a term.
 func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
-	if s.node.gate.uninvited.Load() {
-		return nil, status.Error(codes.FailedPrecondition, errUninvited.Error())
-	}
-	if err := s.node.gate.mayVote(); err != nil {
+	if err := s.node.gate.MayConfirm(); err != nil {
 		return nil, status.Error(codes.FailedPrecondition, err.Error())
 	}
 	return &peerv1.ConfirmTermResponse{Term: s.node.raft.CurrentTerm()}, nil

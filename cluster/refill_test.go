@@ -11,13 +11,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-	"pgregory.net/rapid"
 
+	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -77,24 +76,30 @@ func refillLog(c *Config) {
 	c.TrailingLogs = 64
 }
 
+// resyncs reports whether a replica knows that it has lost state, and has not got its former role back yet.
+func (r *replica) resyncs() bool {
+	_, err := os.Stat(filepath.Join(r.cfg.DataDir, refillFile))
+	s := r.node.ownStatus()
+	return !errors.Is(err, os.ErrNotExist) || s.GetRefill() || s.GetWaiting()
+}
+
 // awaitRefilled waits until a replica's refill has ended, and all replicas are healthy voters.
 func (g *group) awaitRefilled(t *testing.T, victim *replica) {
 	t.Helper()
 	defer func() {
 		for _, r := range g.replicas {
 			if t.Failed() && r.node != nil {
-				t.Logf("%s: refill %+v, uninvited %t, %d fatal, members %+v", r.id, r.node.gate.refill.Load(), r.node.gate.uninvited.Load(), len(r.fatals), r.node.Membership())
+				t.Logf("%s: status %v, %d fatal, members %+v", r.id, r.node.ownStatus(), len(r.fatals), r.node.Membership())
 			}
 		}
 	}()
 	eventually(t, victim.id+" to be filled", func() bool {
-		if victim.node.gate.excluded() { // it may not know yet that it has to be filled, and the leader may not either
+		if victim.node.gate.Excluded() { // it may not know yet that it has to be filled, and the leader may not either
 			return false
 		}
-		_, err := os.Stat(filepath.Join(victim.cfg.DataDir, refillFile))
 		m := g.leader().node.Membership()
 		voters, healthy := m.Voters()
-		return errors.Is(err, os.ErrNotExist) && victim.node.gate.refill.Load() == nil && voters == len(g.replicas) && healthy == voters
+		return !victim.resyncs() && voters == len(g.replicas) && healthy == voters
 	})
 }
 
@@ -199,7 +204,7 @@ func TestEmptiedReplicasElectNobody(t *testing.T) {
 	nobody := func() {
 		t.Helper()
 		for _, r := range []*replica{wiped, damaged} {
-			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.gate.uninvited.Load() {
+			if term, last := r.node.Term(), r.node.raft.LastIndex(); term != 0 || last != 0 || !r.node.gate.Uninvited() {
 				t.Fatalf("%s is at term %d and index %d", r.id, term, last)
 			}
 		}
@@ -279,38 +284,22 @@ func TestOnlyAConfirmedLeaderInvites(t *testing.T) {
 }
 
 // Invariant 11: an emptied replica does not vote before it holds the change that took its vote. Otherwise two of five that
-// are being filled could elect a replica that still counts them as voters.
+// are being resynced could elect a replica that still counts them as voters.
 func TestAReplicaThatIsNotFilledGivesNoVote(t *testing.T) {
 	t.Parallel()
-	g := newTCP(t, 3, shortLog)
-	from := g.leader()
-	d := g.joiner("d", from.cfg.Peers, shortLog)
-	granted := func(term uint64) bool {
-		t.Helper()
-		self := from.node.self()
-		req := &raft.RequestVoteRequest{
-			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}, Term: term, LastLogIndex: 1, LastLogTerm: 1,
+	g, r, b, _, end := newWithFakePeers(t, nil)
+	for _, since := range []uint64{end.Index + 1, end.Index} {
+		g.crash(r)
+		record := storage.RefillRecord{Moved: true, Voter: true, Since: since}
+		if err := durable.WriteJSON(filepath.Join(r.cfg.DataDir, refillFile), record); err != nil {
+			t.Fatal(err)
 		}
-		var resp raft.RequestVoteResponse
-		eventually(t, "an answer", func() bool {
-			return from.node.network.RequestVote("d", raft.ServerAddress(d.cfg.Bind), req, &resp) == nil
-		})
-		return resp.Granted
-	}
-	if err := d.node.gate.acceptInvitation(1 << 40); err != nil {
-		t.Fatal(err)
-	}
-	if granted(1 << 20) {
-		t.Error("a vote of one that holds nothing")
-	}
-	if _, err := d.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: from.id, Term: 1 << 21}); status.Code(err) != codes.FailedPrecondition {
-		t.Errorf("one that holds nothing confirms a term: %v", err)
-	}
-	if err := d.node.gate.acceptInvitation(0); err != nil { // as if it were filled
-		t.Fatal(err)
-	}
-	if !granted(1<<20 + 1) {
-		t.Error("no vote of one that is filled")
+		g.open(r)
+		granted := b.vote(r.node.Term()+1, end)
+		_, err := r.node.PeerServer().ConfirmTerm(t.Context(), &peerv1.ConfirmTermRequest{Node: b.r.id})
+		if want := since == end.Index; granted != want || (status.Code(err) == codes.FailedPrecondition) == want {
+			t.Errorf("invited at %d, with a log up to %d: votes %t, confirms its term: %v", since, end.Index, granted, err)
+		}
 	}
 }
 
@@ -322,8 +311,8 @@ func TestWhoIsInvitedIsNotEmpty(t *testing.T) {
 	victim := g.demoteAndStop(t)
 	remove(t, victim.cfg.DataDir)
 	g.open(victim)
-	eventually(t, "the invitation", func() bool { return !victim.node.gate.uninvited.Load() })
-	if s := victim.node.statuses.own(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
+	eventually(t, "the invitation", func() bool { return !victim.node.gate.Uninvited() })
+	if s := victim.node.ownStatus(); s.GetEmptyDirectory() != 0 || s.GetWaiting() {
 		t.Errorf("it says of itself %v", s)
 	}
 	g.awaitEqual()
@@ -372,35 +361,6 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 	}
 }
 
-// A configuration from before the vote was taken, as an older snapshot or the beginning of the log has it, does not end a
-// refill: the leader would never learn that the vote is still to be given back.
-func TestAnOldConfigurationEndsNoRefill(t *testing.T) {
-	t.Parallel()
-	g := newTCP(t, 3, refillLog) // the leader leaves a voter alone that takes part
-	n := g.followers(g.leader())[0].node
-	for _, r := range g.replicas {
-		waitLineage(t, r)
-	}
-	for _, c := range []struct {
-		record storage.RefillRecord
-		ends   bool
-	}{
-		{storage.RefillRecord{Moved: true, Voter: true, Since: 1 << 40}, false},
-		{storage.RefillRecord{Moved: true, Since: 1 << 40}, false},
-		{storage.RefillRecord{Moved: true, Voter: true, Since: 1}, true},
-	} {
-		if err := n.dir.WriteRefill(&c.record); err != nil {
-			t.Fatal(err)
-		}
-		n.gate.refill.Store(&c.record)
-		if c.ends {
-			eventually(t, "the refill to end", func() bool { return n.gate.refill.Load() == nil })
-		} else if n.gate.finishRefill(); n.gate.refill.Load() == nil {
-			t.Errorf("%+v has ended", c.record)
-		}
-	}
-}
-
 // After a crash while the stores are set aside, the next start completes the move, and does not take the remaining files
 // for a state.
 func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
@@ -426,7 +386,7 @@ func TestSettingAsideGoesOnAfterACrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.open(victim)
-		if !victim.node.gate.uninvited.Load() && victim.node.promises.runs().GetInvited() == 0 {
+		if !victim.node.gate.Uninvited() && victim.node.ownStatus().GetBiography().GetInvited() == 0 {
 			t.Errorf("torn %t: it takes part with what is left", torn)
 		}
 		g.awaitRefilled(t, victim)
@@ -460,96 +420,6 @@ func TestWhatIsNotDamage(t *testing.T) {
 		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, peers: peers.NewSet(peers.NewBook("a", cfg.Peers), 0, nil), machine: newLedger()}
 		if got := (&opener{node: n}).refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
-		}
-	}
-}
-
-// Invariant 11: a history begins only with directories that were all empty at one moment, however they change between two
-// questions.
-func TestAHistoryBeginsOnlyWhereAllWereEmptyAtOnce(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		others := []string{"b", "c", "d", "e"}[:rapid.SampledFrom([]int{2, 4}).Draw(t, "others")]
-		g := &doubleCollect{own: 1, others: others}
-		type directory struct {
-			number uint64
-			holds  bool
-		}
-		drawn, at, all := uint64(1), map[string]directory{}, false
-		for _, id := range others {
-			drawn++
-			at[id] = directory{number: drawn, holds: rapid.Bool().Draw(t, "holds")}
-		}
-		look := func() {
-			empty := true
-			for _, d := range at {
-				empty = empty && !d.holds
-			}
-			all = all || empty
-		}
-		look()
-		for range 30 {
-			heard := map[string]*peerv1.NodeStatus{}
-			for _, id := range rapid.Permutation(others).Draw(t, "order") {
-				if rapid.Bool().Draw(t, "event") { // something is filled, or loses everything
-					who := rapid.SampledFrom(others).Draw(t, "who")
-					if d := at[who]; d.holds {
-						drawn++
-						at[who] = directory{number: drawn}
-					} else {
-						at[who] = directory{number: d.number, holds: true}
-					}
-					look()
-				}
-				if s := (&peerv1.NodeStatus{Node: id}); rapid.IntRange(0, 9).Draw(t, "silent") > 0 {
-					if !at[id].holds {
-						s.EmptyDirectory = at[id].number
-					}
-					heard[id] = s
-				}
-			}
-			if with := g.add(heard, time.Time{}); with != nil {
-				if !all {
-					t.Fatalf("begins with %v, and never were all empty at once", with)
-				}
-				if len(with) != len(others)+1 || !slices.Contains(with, g.own) {
-					t.Fatalf("begins with %v", with)
-				}
-				return
-			}
-		}
-	})
-}
-
-// Empty replicas wait for silent ones. With BeginWithoutSilent a majority of empty ones is enough after a while. They never
-// begin beside a replica that reports a log.
-func TestSilentReplicasAreWaitedFor(t *testing.T) {
-	empty := func(n uint64) *peerv1.NodeStatus { return &peerv1.NodeStatus{EmptyDirectory: n} }
-	now := time.Now()
-	for i, c := range []struct {
-		without bool
-		heard   map[string]*peerv1.NodeStatus
-		want    []uint64
-	}{
-		{heard: map[string]*peerv1.NodeStatus{"b": empty(2), "c": empty(3)}, want: []uint64{1, 2, 3}},
-		{heard: map[string]*peerv1.NodeStatus{"b": empty(2)}},
-		{heard: map[string]*peerv1.NodeStatus{"b": empty(2), "c": {LastIndex: 7}}},
-		{heard: map[string]*peerv1.NodeStatus{"b": empty(2), "c": {Waiting: true, Refill: true}}},
-		{without: true, heard: map[string]*peerv1.NodeStatus{"b": empty(2)}, want: []uint64{1, 2}},
-		{without: true, heard: map[string]*peerv1.NodeStatus{"b": empty(2), "c": {LastIndex: 7}}},
-		{without: true, heard: map[string]*peerv1.NodeStatus{}},
-		{heard: map[string]*peerv1.NodeStatus{"b": {LastIndex: 7, BeganWith: []uint64{1, 2, 3}}}, want: []uint64{1, 2, 3}},
-		{heard: map[string]*peerv1.NodeStatus{"b": {LastIndex: 7, BeganWith: []uint64{2, 3, 4}}}},
-	} {
-		g := &doubleCollect{own: 1, others: []string{"b", "c"}, skipSilent: c.without}
-		got := g.add(c.heard, now)
-		if c.want != nil && got != nil && c.heard["b"].GetBeganWith() == nil {
-			t.Errorf("case %d: one round is enough", i)
-		}
-		if got == nil {
-			got = g.add(c.heard, now.Add(time.Minute))
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("case %d: begins with %v, want %v", i, got, c.want)
 		}
 	}
 }

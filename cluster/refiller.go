@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
-// The leader's side of a refill (refill.go): it demotes a voter that lost its stores, and promotes it once it is
+// The leader's side of a refill: it demotes a voter that lost its stores, and promotes it once it is
 // filled.
 
 const (

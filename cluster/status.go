@@ -65,7 +65,7 @@ func (n *Node) Status() Status {
 		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
 		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(),
 	}
-	s.Memory = n.amnesia.problem()
+	s.Memory = n.gate.Problem()
 	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.diskWatch.stalledFor.Load())
 	s.Disk.SlowestWrite = time.Duration(n.diskWatch.slowestUs.Load()) * time.Microsecond
 	if e := n.diskWatch.room(); e != nil {

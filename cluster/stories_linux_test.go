@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -10,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/datadriven"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // Each file in testdata tells one story of replicas a, b, c ... over TCP and on real disks: steps, a line "----", and the
@@ -57,6 +59,11 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 		_ = poll(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
 	default:
 		for _, r := range s.g.replicas {
+			if d.Cmd == "kill" && d.HasArg(r.id) {
+				s.awaitRecord(r)
+			}
+		}
+		for _, r := range s.g.replicas {
 			if d.HasArg(r.id) {
 				s.act(d, r)
 			}
@@ -65,11 +72,22 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 	return answer
 }
 
+// awaitRecord waits until a replica's disk has its commit index, and all that it has recorded of the others.
+func (s *story) awaitRecord(r *replica) {
+	eventually(s.t, r.id+" to write its record", func() bool {
+		stored := &peerv1.Memory{}
+		raw, err := r.node.stores.Stable.Get(promisesKey)
+		unwritten := func(o *replica) bool { return !proto.Equal(stored.GetOthers()[o.id], r.node.gate.Remembered(o.id)) }
+		return err == nil && proto.Unmarshal(raw, stored) == nil && stored.GetCommitted() >= r.node.raft.CommitIndex() &&
+			!slices.ContainsFunc(s.g.replicas, unwritten)
+	})
+}
+
 func (s *story) ask(d *datadriven.TestData) string {
 	var b strings.Builder
 	for _, r := range s.g.replicas {
 		if d.HasArg(r.id) {
-			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.amnesia.problem(), "N"), r.node.gate.mayVote() == nil)
+			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.gate.Problem(), "N"), r.node.gate.MayVote() == nil)
 		} else if d.Cmd == "orders" && r.node != nil {
 			fmt.Fprintln(&b, r.id, slices.DeleteFunc(slices.Clone(s.orders), func(o uint64) bool { _, ok := r.ledger.has(o, 1); return !ok }))
 		}
@@ -80,9 +98,6 @@ func (s *story) ask(d *datadriven.TestData) string {
 func (s *story) act(d *datadriven.TestData, r *replica) {
 	switch d.Cmd {
 	case "kill":
-		if err := errors.Join(r.node.promises.update(r.node.amnesia.committed()), r.node.promises.write()); err != nil {
-			d.Fatalf(s.t, "%v", err)
-		}
 		s.g.crash(r)
 	case "start":
 		d.MaybeScanArgs(s.t, "await", &r.cfg.AwaitVoters)

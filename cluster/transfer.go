@@ -109,7 +109,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 			if err != nil {
 				why = "does not answer: " + err.Error()
 			} else {
-				n.statuses.receive(s)
+				n.receiveStatus(s)
 				why = n.health.absence(id)
 			}
 			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
@@ -200,7 +200,7 @@ func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.statuses.own()})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.ownStatus()})
 	return resp.GetStatus(), err
 }
 

@@ -4,15 +4,17 @@ import (
 	"errors"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 )
 
-// A transport sees each promise that replicas give each other, and notes it (promises.go). It carries no message to or from
+// A transport sees each promise that replicas give each other, and notes it. It carries no message to or from
 // a replica that takes no part.
 
-// transportHooks tell a transport whether its replica may send, vote and follow, and where to note promises. A transport
-// has none until the stores are open.
+// transportHooks tell a transport whether its replica may send, vote and follow, and where to note promises. A
+// transport has none until the stores are open.
 type transportHooks struct {
-	promises  *promiseRecord
+	promises  *admission.Gate
 	excluded  func() bool                              // whether the replica takes no part
 	mayVote   func() error                             // why it gives no vote, not even to itself
 	mayFollow func(leader string, snapshot bool) error // why it takes nothing from this leader
@@ -43,10 +45,11 @@ func (t *transport) admit(message any) error {
 	return nil
 }
 
-// noteLeaderLog notes how far a leader's log goes, because the leader writes entries to its own log before it sends them.
+// noteLeaderLog notes how far a leader's log goes, because the leader writes entries to its own log before it sends
+// them.
 func (t *transport) noteLeaderLog(q *raft.AppendEntriesRequest) {
 	if w := t.hooks.Load(); w != nil && q.PrevLogEntry > 0 { // no heartbeat
-		w.promises.noteLogEnd(string(q.ID), q.Term, lastCompared(q))
+		w.promises.NoteLogEnd(string(q.ID), q.Term, lastCompared(q))
 	}
 }
 
@@ -54,7 +57,7 @@ func (t *transport) noteLeaderLog(q *raft.AppendEntriesRequest) {
 func (t *transport) noteFollowerLog(id raft.ServerID, q *raft.AppendEntriesRequest) {
 	t.retention.Confirmed(id, q, t.full)
 	if w := t.hooks.Load(); w != nil {
-		w.promises.noteLogEnd(string(id), q.Term, lastCompared(q))
+		w.promises.NoteLogEnd(string(id), q.Term, lastCompared(q))
 	}
 }
 
@@ -73,7 +76,7 @@ func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, q *
 	}
 	err := t.Wire.RequestVote(id, target, q, p)
 	if w := t.hooks.Load(); w != nil && err == nil && p.Granted {
-		w.promises.noteVote(string(id), q.Term)
+		w.promises.NoteVote(string(id), q.Term)
 	}
 	return err //nolint:wrapcheck // Raft's own
 }

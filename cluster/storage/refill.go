@@ -32,7 +32,7 @@ type RefillRecord struct {
 	// Since is an index that was committed when the leader invited the replica. Configurations below it may be from
 	// before the vote was taken.
 	Since uint64 `json:"since,omitempty"`
-	// Forgot says that the stores are whole, but older than the replica's promises (cluster/amnesia.go). It ends once the log
+	// Forgot says that the stores are whole, but older than the replica's promises (admission/verify.go). It ends once the log
 	// holds the entries that were committed at Since.
 	Forgot bool `json:"forgot,omitempty"`
 }

@@ -71,7 +71,7 @@ func (c *cluster) expectRefill(t *testing.T, r *replica, words ...string) {
 		if err != nil {
 			return err
 		}
-		if said = bytes.TrimPrefix(log, before); !bytes.Contains(said, []byte("filled by the other replicas")) {
+		if said = bytes.TrimPrefix(log, before); !bytes.Contains(said, []byte("resynced from the other replicas")) {
 			return errors.New("not yet")
 		}
 		return nil

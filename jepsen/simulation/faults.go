@@ -146,7 +146,7 @@ func exceededQuota(s *simulation, r *replica) {
 }
 
 // recentCopy brings a replica back with its disk as it was a moment ago. The other replicas stay up, because only they can
-// detect that (cluster/promises.go). The next fault meets its refill.
+// detect that (admission/doc.go). The next fault meets its refill.
 func recentCopy(s *simulation, r *replica) {
 	if !s.stopFaults() {
 		return

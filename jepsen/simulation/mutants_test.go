@@ -62,8 +62,8 @@ var mutants = []mutant{
 	{"no entries are kept for a member that restores", "storage/disklog.go", map[string]string{
 		"last = l.keep.compactionLimit(last)": "",
 	}},
-	{"a replica ignores what the others remember of it", "amnesia.go", map[string]string{
-		`ac.node.gate.requestRefill(by + " remembers " + forgotten)`: "",
+	{"a replica ignores what the others remember of it", "internal/admission/verify.go", map[string]string{
+		`g.requestResync(by + " remembers " + lost)`: "",
 	}},
 	{"a node does not look at its directory", "storage/dirwatch.go", map[string]string{
 		"return &MovedError{Path: path}": "",
@@ -90,8 +90,8 @@ var mutants = []mutant{
 	{"new addresses are ignored", "internal/peers/moves.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",
 	}},
-	{"a process does not look for another of its name", "amnesia.go", map[string]string{
-		"addr := ac.findClone()": `addr := ""`,
+	{"a process does not look for another of its name", "internal/admission/clone.go", map[string]string{
+		"addr := c.find(ctx, timeout)": `addr := ""; _ = timeout`,
 	}},
 }
 

@@ -1,0 +1,77 @@
+// Package admission decides whether a replica may take part in Raft. It keeps out any that may have lost durable state.
+//
+//	gate, err := admission.New(cfg)       // closed: no Raft message, no vote
+//	err = gate.Guard(stores, bootstrap)   // before Raft starts on the stores
+//	gate.Start(raft, exchange, refresh)   // asks the other replicas, and opens when that is safe
+//	if gate.Excluded() { ... }            // the transport asks before each message
+//
+// The caller passes every status exchange through [Gate.Describe], [Gate.Observe], [Gate.Remembered] and [Gate.Verify],
+// and calls [Gate.FinishResync] periodically. The package's example runs a replica that has lost a vote.
+//
+// Raft assumes that an acknowledged entry stays in a replica's log, and that a replica votes once per term. This
+// package calls those acks and votes a replica's promises. An empty disk, damaged stores, and a disk restored from an
+// older copy all break them. Of three replicas, one that lost an entry and one that never had it are a majority, and
+// elect a leader that deletes the entry. This package enforces invariant 11, which prevents that.
+//
+// # Empty replicas
+//
+// A replica with empty stores may have the id of a voter. It takes no Raft message, and confirms no term to a reader,
+// until one of two things is true (join.go).
+//
+// First: a leader invites it, which means that a committed configuration has it as a nonvoter. No majority then rests
+// on its lost promises. The leader demotes such a replica, resyncs it, and promotes it again (package membership). The
+// replica keeps asking for its vote until it has it, in its status and in the file REFILL, so a new leader finishes the
+// job. It does not vote before its log reaches the commit index of its invitation. Otherwise two of five replicas that
+// resync concurrently, and one that knows of neither demotion, would be a majority of the old configuration.
+//
+// Second: all founding members were empty at one instant, so nobody has promised anything. Each directory has a random
+// number. A replica that finds all others empty in two rounds, under the same numbers, knows of such an instant between
+// the rounds (a double collect; Afek et al., 1993). It bootstraps, and tells the others which directories it saw.
+//
+// # Older copies
+//
+// Nothing on a restored disk shows that it is old. But every promise has a receiver, so each replica records the
+// others' promises (record.go): a leader the acks of its followers, a follower how far each leader's log went, a
+// candidate its votes. Each replica also numbers the runs of its process, gives each a random id, and counts its writes
+// of the record, at least one per second. A copy lacks the later writes, and its later runs have other ids. The record
+// is one small key in the stable store; no entry waits for it.
+//
+// A start has these steps, and survives a crash after each:
+//
+//  1. The replica adds a run to its record. After a crash it adds another; nobody has heard of either.
+//  2. It asks every other replica what that has recorded of it, and stays excluded meanwhile (verify.go). A dead
+//     process refuses the connection at once, and a silent host costs half a second, less than an election.
+//  3. If nobody has recorded more than its own disk holds, it takes part.
+//  4. Otherwise it writes the reason to REFILL and waits. After a crash before that write it learns the same again,
+//     because no replica accepts a run list that lacks a run or a write that it has seen.
+//  5. A leader demotes and invites it, as if it were empty. Its old promises are void, and it starts a new run list.
+//     After a crash before that is written, it is invited again.
+//
+// The comparison is repeated with every status exchange. So a replica that starts late tells the others what they lost,
+// before it takes a Raft message from them.
+//
+// # Why there are no false alarms
+//
+// Whatever others have recorded was on this disk before they heard of it: entries are synced before they are
+// acknowledged, votes before they are granted, and runs before they are reported. A log may shrink when a new leader
+// truncates uncommitted entries, so an index counts only together with the term of its ack. A replica in a later term
+// owes the earlier leader nothing, and within one term the acknowledged prefix only grows.
+//
+// # Why it costs no availability
+//
+// A restart needs no answer, only an attempt: with one of three replicas dead, the other two start as usual. If a
+// majority has lost state, nobody leads. That is right, because nobody knows which entries they acknowledged.
+// deploy/runbooks/HoldfastReplicaForgot.md has the remedies.
+//
+// # Limits, and the last line of defence
+//
+// A loss goes unnoticed while every replica that recorded the promise is down. So a replica whose files are visibly
+// copies waits for all voters (copied.go). With three replicas, losing an entry then takes three faults at once: a
+// whole volume is restored and the operator does not say so; the replica that shared its acks is lost; and the third
+// one has been down since the copy was made, or since at most a second later. When the replica with the entry returns,
+// it refuses to delete committed entries or to follow a leader that lacks them, and reports the fork (history.go).
+//
+// A clone, a second process on a copy of a running member's directory, would vote twice under one id. A starting
+// process therefore calls its own member address, and stays excluded while another process answers there (clone.go). A
+// directory of another history is kept out by its lineage (lineage.go).
+package admission

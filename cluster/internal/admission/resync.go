@@ -1,0 +1,122 @@
+package admission
+
+import (
+	"errors"
+	"log/slog"
+	"path/filepath"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// This file has the replica's side of a resync. Its state is a storage.RefillRecord, which lasts from the discovery of
+// the loss until the replica has its vote back.
+
+// DiscardStores moves damaged stores out of the way, so that the replica restarts empty and is resynced. The stores
+// must be closed. It returns their new path.
+func (g *Gate) DiscardStores(damage error) (path string, err error) {
+	r, err := g.cfg.Dir.SetAside(damage)
+	if err != nil {
+		return "", err
+	}
+	g.resync.Store(r)
+	return filepath.Join(g.cfg.Dir.Path, r.Aside), nil
+}
+
+// currentResync returns a copy of the record of the resync in progress, or a new record with this reason.
+func (g *Gate) currentResync(reason string) *storage.RefillRecord {
+	if known := g.resync.Load(); known != nil {
+		return new(*known)
+	}
+	return &storage.RefillRecord{Reason: reason, Moved: true}
+}
+
+// persistResync writes the record, or removes it if r is nil. Without a directory it is kept in the stable store.
+func (g *Gate) persistResync(r *storage.RefillRecord) error {
+	switch {
+	case g.cfg.Dir == nil:
+		return g.record.setResync(r)
+	case r == nil:
+		return g.cfg.Dir.EndRefill()
+	default:
+		return g.cfg.Dir.WriteRefill(r)
+	}
+}
+
+// requestResync excludes a replica that has lost a promise, until a leader has demoted and invited it.
+func (g *Gate) requestResync(reason string) {
+	if !g.uninvited.CompareAndSwap(false, true) {
+		return
+	}
+	r := g.currentResync(reason)
+	r.Reason, r.Moved, r.Forgot, r.Since = reason, true, true, 0
+	g.resync.Store(r)
+	g.cfg.Logger.Error("this replica has forgotten something that it voted for or acknowledged: "+
+		"it takes no part until it is resynced; if no leader is elected, put back the newest copies of the "+
+		"data directories, or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("reason", reason))
+	if err := g.persistResync(r); err != nil { // the next start detects the loss again
+		g.cfg.Logger.Warn("the reason for the resync was not saved", slog.Any("error", err))
+	}
+	g.cfg.Tasks.Go(g.awaitInvitation)
+}
+
+// requestDemotion records that the leader has this uninvited replica as a voter. The replica's status then asks the
+// leader to demote it now, and to promote it after the resync.
+func (g *Gate) requestDemotion() error {
+	r := g.currentResync("empty, while its name has a vote")
+	if r.Voter {
+		return nil
+	}
+	r.Voter = true
+	if err := g.persistResync(r); err != nil {
+		return err
+	}
+	g.resync.Store(r)
+	g.empty.Store(0)
+	g.cfg.Logger.Warn("this voter has lost its durable state: it asks the leader to demote it until it is resynced")
+	return nil
+}
+
+// acceptInvitation lets this replica take part. committed is the leader's commit index at the invitation.
+func (g *Gate) acceptInvitation(committed uint64) error {
+	r := g.currentResync("empty")
+	r.Since = committed
+	if err := errors.Join(g.record.resetRuns(committed), g.persistResync(r)); err != nil {
+		return err
+	}
+	g.resync.Store(r)
+	g.empty.Store(0) // before the first entry arrives: from then on nobody may count this replica as empty
+	g.uninvited.Store(false)
+	return nil
+}
+
+// FinishResync advances a resync as far as Raft's state allows. The resync ends when a committed configuration has
+// given this replica its former role back. A configuration from before the invitation does not count: it may still show
+// the vote that the leader has taken since.
+func (g *Gate) FinishResync() {
+	r := g.resync.Load()
+	if r == nil || g.uninvited.Load() {
+		return
+	}
+	if r.Forgot && g.raft.CommitIndex() >= r.Since {
+		caughtUp := *r
+		if caughtUp.Forgot = false; g.persistResync(&caughtUp) == nil { // after an error, the next call retries
+			g.resync.Store(&caughtUp)
+		}
+		return
+	}
+	machine := g.cfg.Machine
+	if machine.Position().Lineage == ([16]byte{}) || machine.AppliedIndex() < r.Since || !g.raft.ConfigCommitted() {
+		return
+	}
+	if s, member := g.raft.Servers()[g.cfg.Self]; !member || r.Voter && s.Suffrage != raft.Voter {
+		return
+	}
+	if err := g.persistResync(nil); err != nil {
+		g.cfg.Fatal(err)
+		return
+	}
+	g.resync.Store(nil)
+	g.cfg.Logger.Info("resynced from the other replicas", slog.Bool("voter", r.Voter))
+}
