@@ -128,8 +128,8 @@ func takeSample(parent context.Context, rem *remote, c *client.Client, last *top
 	return s
 }
 
-// leaderFirst returns the replicas, the most current first: the leader, whose view the Prometheus rules use too, then its
-// followers, then those without a leader. Among equals the one that has applied more comes first.
+// leaderFirst returns the replicas, the most current first: the leader, whose view the Prometheus rules use too, then
+// its followers, then those without a leader. Among equals the one that has applied more comes first.
 func (s *topSample) leaderFirst() []*replicaStatus {
 	rank := func(r *replicaStatus) int {
 		switch {

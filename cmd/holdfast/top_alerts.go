@@ -1,7 +1,7 @@
 package main
 
-// The replicas compute the alerts (rpc/internal/alert). Top merges their answers, and adds what no replica can report: that
-// it does not answer.
+// The replicas compute the alerts (rpc/internal/alert). Top merges their answers, and adds what no replica can report:
+// that it does not answer.
 
 import (
 	"context"
@@ -54,8 +54,8 @@ func askAlerts(ctx context.Context, c *client.Client, replicas []*replicaStatus)
 	return reports
 }
 
-// mergeAlerts lists each alert once. The reports come with the most current replica first. About the cluster, only the first
-// that answered and those that are ready count: a replica that is cut off or catches up would report old news.
+// mergeAlerts lists each alert once. The reports come with the most current replica first. About the cluster, only the
+// first that answered and those that are ready count: a replica that is cut off or catches up would report old news.
 func (s *topSample) mergeAlerts(reports []alertReport) []alert {
 	merged := []alert{}
 	if !slices.ContainsFunc(s.Replicas, func(r *replicaStatus) bool { return r.Error == "" }) {

@@ -42,14 +42,19 @@ func TestTopMergesAlerts(t *testing.T) {
 		"the same":        {alerts: [3][]*pb.Alert{{lag("31s")}, {lag("32s")}}, want: []alert{{"Lagging", "31s"}}},
 		"a newer release": {alerts: [3][]*pb.Alert{1: {halt}}, want: []alert{{"Halted", "run: `holdfast resume`"}}},
 		"old news": {
-			alerts: [3][]*pb.Alert{{disk("node1")}, 2: {halt, disk("node3")}}, want: []alert{{"Disk", "node1"}, {"Disk", "node3"}},
+			alerts: [3][]*pb.Alert{{disk("node1")}, 2: {halt, disk("node3")}},
+			want:   []alert{{"Disk", "node1"}, {"Disk", "node3"}},
 		},
 		"down": {
-			alerts: [3][]*pb.Alert{{down("node3"), down("node4"), down("node5")}}, want: []alert{{replicaDown, "node5"}},
+			alerts: [3][]*pb.Alert{{down("node3"), down("node4"), down("node5")}},
+			want:   []alert{{replicaDown, "node5"}},
 		},
 		"the only answer": {
 			alerts: [3][]*pb.Alert{2: {lag("1h")}}, failure: [3]string{"x", "y"},
-			want: []alert{{replicaDown, "node1:1 does not answer: x"}, {replicaDown, "node2:1 does not answer: y"}, {"Lagging", "1h"}},
+			want: []alert{
+				{replicaDown, "node1:1 does not answer: x"}, {replicaDown, "node2:1 does not answer: y"},
+				{"Lagging", "1h"},
+			},
 		},
 	} {
 		s := healthySample()
@@ -106,7 +111,8 @@ func TestTopThroughput(t *testing.T) {
 	}
 }
 
-// A picture replaces the previous one: the painter moves up by its lines, cuts long lines, and clears the rest of the screen.
+// A picture replaces the previous one: the painter moves up by its lines, cuts long lines, and clears the rest of the
+// screen.
 func TestPainter(t *testing.T) {
 	var out bytes.Buffer
 	p := painter{w: &out}

@@ -15,14 +15,17 @@ import (
 // AlertsAt returns the alerts that the replica at addr reports. A replica of release 0.2.0 reports none itself, so its
 // status, members and layers are evaluated here, by the rules of newer replicas.
 func (c *Client) AlertsAt(ctx context.Context, addr string) ([]*pb.Alert, error) {
-	resp, err := AskAt(ctx, c, addr, pb.NewAlertServiceClient, pb.AlertServiceClient.ListAlerts, &pb.ListAlertsRequest{})
+	resp, err := AskAt(ctx, c, addr,
+		pb.NewAlertServiceClient, pb.AlertServiceClient.ListAlerts, &pb.ListAlertsRequest{})
 	if status.Code(err) != codes.Unimplemented {
 		return resp.GetAlerts(), err
 	}
 	var f alert.Facts
 	var statusErr, layersErr, verdictsErr error
-	f.Status, statusErr = AskAt(ctx, c, addr, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	f.Layers, layersErr = AskAt(ctx, c, addr, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
+	f.Status, statusErr = AskAt(ctx, c, addr,
+		pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+	f.Layers, layersErr = AskAt(ctx, c, addr,
+		pb.NewVerifyServiceClient, pb.VerifyServiceClient.Layers, &pb.LayersRequest{})
 	f.Consistency, verdictsErr = AskAt(ctx, c, addr,
 		pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
 	if err = cmp.Or(statusErr, layersErr, verdictsErr); err != nil {

@@ -14,7 +14,8 @@ import (
 
 // withoutAlertService renames the service in each call, so that a replica refuses it as release 0.2.0 does.
 func withoutAlertService(
-	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
+	ctx context.Context, method string, req, reply any, cc *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
 	return invoke(ctx, strings.Replace(method, "AlertService", "AbsentService", 1), req, reply, cc, opts...)
 }

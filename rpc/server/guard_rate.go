@@ -7,13 +7,13 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Each identity has one rate limit at this replica, for all its connections together. Without TLS there are no identities and
-// no rate limits.
+// Each identity has one rate limit at this replica, for all its connections together. Without TLS there are no
+// identities and no rate limits.
 
 // Rate limits each identity.
 type Rate struct {
-	// Messages per second, calls and messages of streams alike; 0 for no limit. A message of SubmitShared counts once for
-	// each of its calls.
+	// Messages per second, calls and messages of streams alike; 0 for no limit. A message of SubmitShared counts once
+	// for each of its calls.
 	Messages int
 	// Bytes per second; 0 for no limit. A single message may always have the
 	// largest size that the server accepts.

@@ -10,11 +10,11 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
-// Proofs and range reads of a sealed batch can use a core for as long as callers like. So they need one of a few slots, and
-// run at low priority. Callers take turns, so a caller with many reads delays only itself.
+// Proofs and range reads of a sealed batch can use a core for as long as callers like. So they need one of a few slots,
+// and run at low priority. Callers take turns, so a caller with many reads delays only itself.
 
-// MaxWaitingReads is how many reads may wait for a slot. Beyond it each caller may still have a few, so that one caller cannot
-// keep the others out.
+// MaxWaitingReads is how many reads may wait for a slot. Beyond it each caller may still have a few, so that one caller
+// cannot keep the others out.
 const MaxWaitingReads = 1024
 
 // newPacer returns a pacer with so many slots, for which every open call may wait.
@@ -36,8 +36,8 @@ func turnKey(ctx context.Context) string {
 	return ""
 }
 
-// externalReadSlots returns slots for each method that makes the replica read L1 or the archive. The limit protects anchoring,
-// which needs the same endpoints.
+// externalReadSlots returns slots for each method that makes the replica read L1 or the archive. The limit protects
+// anchoring, which needs the same endpoints.
 func externalReadSlots() map[string]*share.Slots {
 	of := map[string]*share.Slots{}
 	for _, method := range []string{

@@ -42,8 +42,8 @@ type rule struct {
 	thresholds []threshold
 }
 
-// fireFunc reports an alert, and returns it so that the caller can add a command. The subject tells the alerts of one rule
-// apart, and must be the same on every replica.
+// fireFunc reports an alert, and returns it so that the caller can add a command. The subject tells the alerts of one
+// rule apart, and must be the same on every replica.
 type fireFunc func(subject, format string, args ...any) *pb.Alert
 
 // threshold is one comparison of a Prometheus rule: series op limit.
@@ -58,7 +58,7 @@ func (t threshold) crossedBy(value float64) bool {
 	if value == t.limit {
 		return strings.HasSuffix(t.op, "=")
 	}
-	return value > t.limit == strings.HasPrefix(t.op, ">")
+	return (value > t.limit) == strings.HasPrefix(t.op, ">")
 }
 
 // shortName returns a value of an enumeration without its prefix, in lower case.

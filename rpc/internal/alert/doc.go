@@ -1,4 +1,5 @@
-// Package alert decides which alerts fire. `holdfast top` and the console show its results, and compute none themselves.
+// Package alert decides which alerts fire. `holdfast top` and the console show its results, and compute none
+// themselves.
 //
 //	firing := alert.Evaluate(&alert.Facts{Status: status, Members: members, Layers: layers, Consistency: verdicts})
 //	return &pb.ListAlertsResponse{Alerts: firing}, nil
@@ -8,21 +9,21 @@
 //
 // # Why it is safe
 //
-// [Evaluate] is a function of its argument alone: it has no state, reads no clock and calls nobody. So it cannot block a
-// replica, and works as well without a leader. A fact that is nil fires no alert, so a server that has no Raft leaves
-// Members out and reports nothing about leaders or quorums. The caller must therefore fail if it cannot read a fact that it
-// should have: an empty list must mean that all is well.
+// [Evaluate] is a function of its argument alone: it has no state, reads no clock and calls nobody. So it cannot block
+// a replica, and works as well without a leader. A fact that is nil fires no alert, so a server that has no Raft leaves
+// Members out and reports nothing about leaders or quorums. The caller must therefore fail if it cannot read a fact
+// that it should have: an empty list must mean that all is well.
 //
 // Replicas of release 0.2.0 serve the facts but not the alerts. For them package client calls Evaluate, so that an
 // operator sees the same alerts during an upgrade.
 //
 // # Adding an alert
 //
-//  1. Add the Prometheus rule and its test in deploy/prometheus, the runbook in deploy/runbooks, and the fault that fires it
-//     in jepsen/process/incidents_test.go.
-//  2. Add a row to [rules], and its function. Compare numbers through a [threshold], and list it in the row. If the rule needs
-//     the history of a metric, list it in prometheus_test.go instead. TestRulesMatchPrometheus fails until one of the two is
-//     done, and whenever a threshold differs.
+//  1. Add the Prometheus rule and its test in deploy/prometheus, the runbook in deploy/runbooks, and the fault that
+//     fires it in jepsen/process/incidents_test.go.
+//  2. Add a row to [rules], and its function. Compare numbers through a [threshold], and list it in the row. If the
+//     rule needs the history of a metric, list it in prometheus_test.go instead. TestRulesMatchPrometheus fails until
+//     one of the two is done, and whenever a threshold differs.
 //  3. If the function needs a new fact, add a field to [Facts], and set it in ListAlerts of package server.
 //  4. Add a case that fires, and one that just does not, to TestEvaluate.
 package alert

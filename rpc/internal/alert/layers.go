@@ -36,7 +36,8 @@ func (fire fireFunc) verdict(v *pb.Verdict) *pb.Alert {
 
 func divergence(f *Facts, fire fireFunc) {
 	for _, v := range f.verdicts(
-		pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_FOREIGN, pb.VerdictKind_VERDICT_KIND_REVERTED,
+		pb.VerdictKind_VERDICT_KIND_DIVERGENT, pb.VerdictKind_VERDICT_KIND_FOREIGN,
+		pb.VerdictKind_VERDICT_KIND_REVERTED,
 	) {
 		if aboutAudit(v) {
 			continue
@@ -73,7 +74,8 @@ func layerUnreadable(f *Facts, fire fireFunc) {
 
 func age(lag *pb.Lag) time.Duration { return time.Duration(lag.GetAgeMs()) * time.Millisecond }
 
-// coreMissing does not fire while the core states other checksums: the attested head stalls then, although the core runs.
+// coreMissing does not fire while the core states other checksums: the attested head stalls then, although the core
+// runs.
 func coreMissing(f *Facts, fire fireFunc) {
 	disputed := slices.ContainsFunc(f.verdicts(pb.VerdictKind_VERDICT_KIND_DIVERGENT), aboutCore)
 	if !f.Layers.GetCores().GetRequired() || disputed {
@@ -81,8 +83,9 @@ func coreMissing(f *Facts, fire fireFunc) {
 	}
 	for _, lag := range f.Layers.GetLags() {
 		if lag.GetHead() == pb.Head_HEAD_ATTESTED && requiredCoreLag.crossedBy(age(lag).Seconds()) {
-			fire("", "no attestation for %v: anchoring waits for the trading core, and so do withdrawals and exit requests. "+
-				"To anchor without it:", age(lag).Round(time.Second)).Command = "holdfast config set core.required false"
+			a := fire("", "no attestation for %v: anchoring waits for the trading core, "+
+				"and so do withdrawals and exit requests. To anchor without it:", age(lag).Round(time.Second))
+			a.Command = "holdfast config set core.required false"
 		}
 	}
 }
@@ -91,7 +94,8 @@ func headLagging(f *Facts, fire fireFunc) {
 	for _, lag := range f.Layers.GetLags() {
 		if limit, applies := lagLimit(f.Layers, lag.GetHead()); applies && limit.crossedBy(age(lag).Seconds()) {
 			head := shortName(lag.GetHead(), "HEAD_")
-			fire(head, "%s is %d batches behind, the oldest for %v", head, lag.GetBatches(), age(lag).Round(time.Second))
+			fire(head, "%s is %d batches behind, the oldest for %v",
+				head, lag.GetBatches(), age(lag).Round(time.Second))
 		}
 	}
 }

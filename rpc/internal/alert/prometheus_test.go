@@ -87,8 +87,8 @@ var (
 	seriesOrComparison = regexp.MustCompile(`(holdfast_\w+(?:\{[^}]*\})?)|([<>]=?|[=!]=) ([\d.]+)`)
 )
 
-// comparisons returns the thresholds of an expression, sorted. A comparison belongs to the last series before it that has
-// none yet. Tests for equality, and "> 0", ask whether something is so, and are no thresholds.
+// comparisons returns the thresholds of an expression, sorted. A comparison belongs to the last series before it that
+// has none yet. Tests for equality, and "> 0", ask whether something is so, and are no thresholds.
 func comparisons(expr string) (found []string) {
 	series := []string{"up"} // the one series of Prometheus itself
 	for _, m := range seriesOrComparison.FindAllStringSubmatch(expr, -1) {

@@ -10,11 +10,12 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster"
 )
 
-// Every call, and every byte that the server keeps for a call, counts for its holder, for the holder's caller and for the
-// replica. A holder is a gRPC connection or an HTTP request. A caller is an identity, or without TLS a host.
+// Every call, and every byte that the server keeps for a call, counts for its holder, for the holder's caller and for
+// the replica. A holder is a gRPC connection or an HTTP request. A caller is an identity, or without TLS a host.
 //
-// Calls beyond a limit are refused. Bytes cannot be refused, because they are in memory when they are counted. So the server
-// closes the holder that has kept the most for the longest time. That is seldom the one that brought the last byte.
+// Calls beyond a limit are refused. Bytes cannot be refused, because they are in memory when they are counted. So the
+// server closes the holder that has kept the most for the longest time. That is seldom the one that brought the last
+// byte.
 
 // Limits of calls and bytes in flight.
 const (
@@ -25,8 +26,8 @@ const (
 	MaxHeldBytes    = 256 << 20
 	CallerHeldBytes = MaxHeldBytes / 2
 
-	// LargestAnswer is the most that one call's answers count for. The receipts of a sweep are as large as the book, and
-	// must reach a caller that reads them.
+	// LargestAnswer is the most that one call's answers count for. The receipts of a sweep are as large as the book,
+	// and must reach a caller that reads them.
 	LargestAnswer = CallerHeldBytes / 4
 	// oldestHolder caps the age, in seconds, by which a holder's bytes are weighted.
 	oldestHolder = 30
@@ -109,7 +110,8 @@ func (h *Holder) evict(why string) {
 	}
 }
 
-// Count changes a holder's usage, and closes holders while the bytes exceed a limit. A holder that has left has no usage.
+// Count changes a holder's usage, and closes holders while the bytes exceed a limit. A holder that has left has no
+// usage.
 func (h *Holder) Count(calls, bytes int64) {
 	h.add(calls, bytes)
 	if h.gone.Load() {
@@ -132,14 +134,16 @@ func (h *Holder) Count(calls, bytes int64) {
 // Reserve counts bytes that the holder could still do without. It refuses them if they would exceed the caller's limit.
 func (h *Holder) Reserve(bytes int64) error {
 	if h.caller.bytes.Load()+bytes > CallerHeldBytes {
-		return &cluster.OverloadError{RetryAfter: time.Second, Reason: "the requests of " + h.caller.who + " take too much memory"}
+		return &cluster.OverloadError{
+			RetryAfter: time.Second, Reason: "the requests of " + h.caller.who + " take too much memory",
+		}
 	}
 	h.Count(0, bytes)
 	return nil
 }
 
-// nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of bytes and
-// age. It returns nil if the limits hold again.
+// nextToEvict returns the holder to close: of the caller with the most bytes, the one with the greatest product of
+// bytes and age. It returns nil if the limits hold again.
 func (b *budget) nextToEvict() (worst *Holder) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

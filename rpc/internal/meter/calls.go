@@ -8,7 +8,8 @@ import (
 )
 
 // A gRPC call counts from its first frame to its last. The bytes of a request count from their arrival until a stream's
-// handler takes them, or until a unary call ends. The bytes of an answer count until they are written to the connection.
+// handler takes them, or until a unary call ends. The bytes of an answer count until they are written to the
+// connection.
 
 const (
 	// RequestTimeout is the longest time that the server waits for the rest of a request.

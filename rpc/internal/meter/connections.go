@@ -24,7 +24,8 @@ const (
 	// CallerConnections is how many of them one identity may have. Without TLS it applies to each host.
 	CallerConnections = MaxConnections / 2
 
-	// freeMemoryInterval is the least time between two returns of memory to the system. Each takes a whole garbage collection.
+	// freeMemoryInterval is the least time between two returns of memory to the system. Each takes a whole garbage
+	// collection.
 	freeMemoryInterval = 30 * time.Second
 	readBuffer         = 16 << 10
 )
@@ -46,7 +47,8 @@ func New(log *slog.Logger) *Meter {
 // Usage returns the open calls and the held bytes of all callers.
 func (m *Meter) Usage() (calls, bytes int64) { return m.budget.calls.Load(), m.budget.bytes.Load() }
 
-// add meters conn, which runs over raw. To end it the server closes raw, because TLS would wait to send its close_notify.
+// add meters conn, which runs over raw. To end it the server closes raw, because TLS would wait to send its
+// close_notify.
 func (m *Meter) add(conn, raw net.Conn, who string) (*meteredConn, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -149,8 +151,8 @@ type meteredConn struct {
 	all    *Meter
 	holder *Holder
 
-	// gRPC's reading goroutine alone uses these. The buffer is here and gRPC has none, so when gRPC begins a call, the last
-	// frame that was scanned is of that call.
+	// gRPC's reading goroutine alone uses these. The buffer is here and gRPC has none, so when gRPC begins a call, the
+	// last frame that was scanned is of that call.
 	reader *bufio.Reader
 	in     frameScanner
 	newest uint32 // the stream of the last frame
@@ -181,7 +183,8 @@ func (c *meteredConn) Close() error {
 	return c.Conn.Close()
 }
 
-// LocalAddr implements net.Conn. gRPC puts the address into each call's context, and BeginCall finds the connection by it.
+// LocalAddr implements net.Conn. gRPC puts the address into each call's context, and BeginCall finds the connection by
+// it.
 func (c *meteredConn) LocalAddr() net.Addr { return meteredAddr{c.Conn.LocalAddr(), c} }
 
 type meteredAddr struct {

@@ -21,7 +21,9 @@ func Example() {
 	defer cancel()
 	m := meter.New(slog.New(slog.DiscardHandler))
 	g := grpc.NewServer(grpc.Creds(m.Credentials(insecure.NewCredentials())), grpc.ReadBufferSize(0),
-		grpc.InTapHandle(func(call context.Context, _ *tap.Info) (context.Context, error) { return meter.BeginCall(call) }))
+		grpc.InTapHandle(func(call context.Context, _ *tap.Info) (context.Context, error) {
+			return meter.BeginCall(call)
+		}))
 	go func() { _ = m.Run(ctx) }()
 
 	healthpb.RegisterHealthServer(g, health.NewServer())

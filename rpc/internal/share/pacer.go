@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Some work cannot run in a thread of low priority: gRPC's goroutines write to watchers, and a read of the open state holds a
-// lock that the state machine needs. A pacer gives this work a share of the time, in pieces so short that an order waits
-// little behind one. Callers take turns.
+// Some work cannot run in a thread of low priority: gRPC's goroutines write to watchers, and a read of the open state
+// holds a lock that the state machine needs. A pacer gives this work a share of the time, in pieces so short that an
+// order waits little behind one. Callers take turns.
 
 const (
 	// paceSlack is how far work may be ahead of its share before it waits. A timer cannot wait much less.

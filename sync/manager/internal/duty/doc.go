@@ -5,17 +5,17 @@
 //	go runner.Watch(ctx, node.Yield)
 //	statuses := runner.Statuses()
 //
-// The package's example runs this. The caller ends ctx when its leadership ends, and waits for each Run to return before it
-// runs a loop of the same name again. A step must return soon after its context ends.
+// The package's example runs this. The caller ends ctx when its leadership ends, and waits for each Run to return
+// before it runs a loop of the same name again. A step must return soon after its context ends.
 //
 // # Why it is safe
 //
-//   - No layer stalls unnoticed. [Runner.Run] returns only when its context ends, whatever errors a step returns. The last
-//     error stays in the loop's [Status], where alerts find it.
-//   - The steps of one loop never overlap, so they need no lock for their own state. Run returns only after its last step and
-//     Loop.End have, so nothing of one leadership is in flight when the next begins.
-//   - A step that fails waits before it runs again, unless it is woken, so it does not flood the system that it calls. The
-//     wait is bounded, so the loop continues soon after an outage of any length.
+//   - No layer stalls unnoticed. [Runner.Run] returns only when its context ends, whatever errors a step returns. The
+//     last error stays in the loop's [Status], where alerts find it.
+//   - The steps of one loop never overlap, so they need no lock for their own state. Run returns only after its last
+//     step and Loop.End have, so nothing of one leadership is in flight when the next begins.
+//   - A step that fails waits before it runs again, unless it is woken, so it does not flood the system that it calls.
+//     The wait is bounded, so the loop continues soon after an outage of any length.
 //   - A step that hangs cannot be killed, and a second one next to it could send twice. So [Runner.Watch] gives up the
 //     leadership instead, and another replica continues from the replicated state.
 package duty

@@ -32,8 +32,8 @@ type Status struct {
 // Loop is one duty.
 type Loop struct {
 	Name string
-	// Step does one piece of work. If it reports progress, it runs again at once. Work that it leaves running must end with
-	// its context.
+	// Step does one piece of work. If it reports progress, it runs again at once. Work that it leaves running must end
+	// with its context.
 	Step func(ctx context.Context) (progress bool, err error)
 	// Idle is the wait after a step without progress.
 	Idle time.Duration

@@ -25,8 +25,8 @@ func (y *yieldRecorder) Yield(context.Context, string) error {
 	return nil
 }
 
-// A leader with a hanging step hands over, and tries again if it cannot. Steps that return are left alone, however slow they
-// are.
+// A leader with a hanging step hands over, and tries again if it cannot. Steps that return are left alone, however slow
+// they are.
 func TestWedgedStepHandsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
