@@ -187,7 +187,13 @@ func (a *applier) consume(t command.Transition) error {
 			return err
 		}
 	}
-	return a.execute(depositCost, t)
+	if err := a.execute(depositCost, t); err != nil {
+		return err
+	}
+	if done := &a.r.open.transitions[len(a.r.open.transitions)-1]; done.Kind == command.InboxExit && done.Amount > 0 {
+		a.r.cursor.CountOutflow(done.Asset, done.Amount, true, a.r.clockMs)
+	}
+	return nil
 }
 
 // depositAccount returns the account that a deposit goes to, which may be a new one.

@@ -148,7 +148,8 @@ func restingOrder(market uint32, side command.Side) command.Transition {
 }
 
 // One command cancels every order that locks the asset, and no other: in open and halted markets, more than one
-// cancel-all takes, across several batches, and although the state is at its record limit.
+// cancel-all takes, across several batches, and although the state is at its record limit, and the asset at
+// its withdrawal limit.
 func TestExitCancelsWhatLocksTheAsset(t *testing.T) {
 	const limit, orders = 8000, state.MaxTouched + 100
 	h, f, chain := beginInbox(t, 2)
@@ -159,6 +160,7 @@ func TestExitCancelsWhatLocksTheAsset(t *testing.T) {
 	before := len(h.sealedBatches())
 	chain.must(cursor.PayloadLimit{Bytes: limit})
 	chain.must(cursor.Configured{Setting: cursor.SettingRecords, Value: 1})
+	chain.must(cursor.WithdrawalLimited{Asset: 1, Daily: 1})
 	chain.enqueue(exitOf(2, 1, 1), exitOf(1, 99, 1), exitOf(1, 0, 1), exitOf(1, 1, 7))
 	if err := h.creditDue(); err != nil || h.resting(1) != orders/2*3 {
 		t.Fatalf("requests without effect: %v, %d orders rest", err, h.resting(1))
@@ -170,6 +172,9 @@ func TestExitCancelsWhatLocksTheAsset(t *testing.T) {
 			t.Fatalf("%v, %d orders rest", err, x.resting(1))
 		}
 		x.wantPaid(batch.Withdrawal{Asset: 1, Address: command.Address{1}, Amount: 1_000_000})
+	}
+	if o := h.m.Cursor().Outflows(h.ms); len(o) != 1 || o[0].Forced != 1_000_000 {
+		t.Errorf("outflows %+v", o)
 	}
 	batches := h.sealedBatches()[before:]
 	if len(batches) < 2 || h.m.Position() != restored.m.Position() {

@@ -24,6 +24,10 @@ type SnapshotSummary struct {
 	Position Position
 	Versions int // that are kept
 	Heads    cursor.Heads
+	// ChainID and Contract are those of the genesis. ContractVersion is 0 if L1 was never followed.
+	ChainID         uint64
+	Contract        [20]byte
+	ContractVersion uint32
 	// HeaderHash is the newest sealed batch's; zero before the first.
 	HeaderHash [32]byte
 	// Sections are the kinds of frames, in the order of their first frame.
@@ -102,6 +106,7 @@ func (s *inspector) read(kind frameKind, body []byte) error {
 			return err
 		}
 		s.out.Position = Position{Lineage: r.genesis.Lineage, Index: r.index}
+		s.out.ChainID, s.out.Contract = r.genesis.ChainID, r.genesis.Contract
 	case frameVersion:
 		v, err := readVersion(body)
 		if err != nil {
@@ -125,7 +130,7 @@ func (s *inspector) read(kind frameKind, body []byte) error {
 		if err != nil {
 			return err
 		}
-		s.out.Heads = c.Heads()
+		s.out.Heads, s.out.ContractVersion = c.Heads(), c.ContractVersion()
 	}
 	return nil
 }

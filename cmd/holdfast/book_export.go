@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // exportDocument names the exported state, and summarizes the book that its import gives.
@@ -23,6 +25,7 @@ type exportDocument struct {
 func newBookExport(a *app) *cobra.Command {
 	var from, to string
 	var heir uint64
+	var chain chainFlags
 	c := &cobra.Command{
 		Use: "export", Short: "Write the order book of a snapshot as a file that a new cluster can begin with", Args: noArgs,
 		Long: `Export writes the order book of a snapshot's newest batch to a file, with all balances
@@ -30,10 +33,16 @@ and open orders. (` + "`holdfast checkpoint export`" + ` writes a snapshot to a 
 snapshot first, and then imports the book again to show its root. It refuses a snapshot
 with transitions that are not sealed: halt intake and synchronize before you make the
 checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and the L1
-queue stay behind with the old history. Collected fees go to the account of --fees-to.`,
-		RunE: func(*cobra.Command, []string) error {
+queue stay behind with the old history. Collected fees go to the account of --fees-to.
+
+A frozen contract pays its book out itself, and a snapshot may be older than the freeze.
+So for a history on contract 2, name the L1 with --config or --l1.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" || to == "" {
 				return usage("--file must name a snapshot and --out a new file")
+			}
+			if err := checkNotFrozen(cmd.Context(), a, &chain, from); err != nil {
+				return err
 			}
 			at, err := exportBook(from, to, heir)
 			if errors.Is(err, fsm.ErrUnsealed) {
@@ -60,7 +69,34 @@ queue stay behind with the old history. Collected fees go to the account of --fe
 	c.Flags().StringVar(&from, "file", "", "snapshot to export, from holdfast checkpoint export")
 	c.Flags().StringVar(&to, "out", "", "book to write; must not exist")
 	c.Flags().Uint64Var(&heir, "fees-to", 0, "account that gets the collected fees")
+	chain.add(c, true)
 	return c
+}
+
+// checkNotFrozen asks L1 whether the contract of a snapshot is frozen, if that contract can be.
+func checkNotFrozen(ctx context.Context, a *app, chain *chainFlags, snapshot string) error {
+	in, err := os.Open(snapshot)
+	if err != nil {
+		return fmt.Errorf("open the snapshot: %w", err)
+	}
+	defer in.Close() //nolint:errcheck // read only
+	s, damaged := fsm.InspectSnapshot(bufio.NewReaderSize(in, 1<<20))
+	if damaged != nil || s.ContractVersion < layer1.ContractVersion2 {
+		return nil //nolint:nilerr // the export reports a damaged snapshot
+	}
+	if chain.config == "" && len(chain.urls) == 0 {
+		return usage("L1 must confirm that the snapshot's contract is not frozen: give --config, or --l1 and --contract")
+	}
+	return chain.withChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
+		if c.Address() != s.Contract {
+			return usage("the snapshot belongs to contract 0x%x, not to 0x%x", s.Contract, c.Address())
+		}
+		err = c.CheckNotFrozen(ctx)
+		if errors.Is(err, layer1.ErrNoContract) && layer1.IsDevelopmentChain(s.ChainID) {
+			return nil // the chain was reset
+		}
+		return err
+	})
 }
 
 // exportBook removes the file again if it cannot write the whole book.

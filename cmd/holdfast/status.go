@@ -157,9 +157,13 @@ func statusTable(w io.Writer, r *statusReport) {
 				strings.ReplaceAll(d.GetError(), "\n", "; ")))
 		}
 	}
-	if lease := r.lease(); lease != nil {
+	if lease := r.newest().GetLease(); lease != nil {
 		row(w)
 		row(w, "lease: "+leaseText(lease))
+	}
+	if contract := r.newest().GetContract(); contract != nil {
+		row(w)
+		row(w, "contract: "+contractText(contract))
 	}
 	if one, other, ok := r.drifted(); ok {
 		row(w)
@@ -169,6 +173,22 @@ func statusTable(w io.Writer, r *statusReport) {
 	if r.layers != nil {
 		layersTable(w, r.layers)
 	}
+}
+
+// contractText describes the contract's version, mode and exit requests in one line.
+func contractText(c *pb.ContractStatus) string {
+	text := fmt.Sprintf("version %d, data may stay off chain", c.GetVersion())
+	if c.GetRollup() {
+		text = fmt.Sprintf("version %d, rollup: every batch's data is on L1", c.GetVersion())
+	}
+	switch {
+	case c.GetFrozen():
+		text += fmt.Sprintf("; FROZEN at batch %d", c.GetFrozenBatch())
+	case c.GetPendingExits() > 0:
+		text += fmt.Sprintf("; %d exit requests are pending, entry %d is due at %s", c.GetPendingExits(), c.GetUrgentExit(),
+			time.UnixMilli(c.GetUrgentExitDeadlineMs()).UTC().Format(time.RFC3339))
+	}
+	return text
 }
 
 func layersTable(w io.Writer, l *pb.LayersResponse) {
@@ -257,15 +277,15 @@ func disksTable(w io.Writer, r *statusReport) {
 
 func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
-// lease returns the lease as the replica that has applied the most knows it; nil if nobody has ever taken it.
-func (r *statusReport) lease() *pb.Lease {
+// newest returns the answer of the replica that has applied the most.
+func (r *statusReport) newest() *pb.StatusResponse {
 	var newest *pb.StatusResponse
 	for _, rs := range r.Replicas {
 		if rs.reply.GetAppliedIndex() > newest.GetAppliedIndex() {
 			newest = rs.reply
 		}
 	}
-	return newest.GetLease()
+	return newest
 }
 
 // drifted returns two replicas of one release whose configurations differ; ok is false if there are none.

@@ -62,8 +62,11 @@ func safety() dashboard {
 			},
 			{
 				{
-					title: "Deposits that wait", kind: graph, about: "Entries of the L1 queue that were seen and are not credited.",
-					queries: []query{{`max(holdfast_deposits_seen{job="$job"}) - max(holdfast_deposits_credited{job="$job"})`, "deposits"}},
+					title: "Deposits that wait", kind: graph, about: "Entries of the L1 queue that were seen and are not credited, and exit requests that no verified batch has consumed.",
+					queries: []query{
+						{`max(holdfast_deposits_seen{job="$job"}) - max(holdfast_deposits_credited{job="$job"})`, "deposits"},
+						{`max(holdfast_exit_requests_pending{job="$job"})`, "exit requests"},
+					},
 				},
 				{
 					title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",

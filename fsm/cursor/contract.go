@@ -19,6 +19,14 @@ type Contract struct {
 // Contract returns the record of the contract.
 func (c *Cursor) Contract() Contract { return c.contract }
 
+// ContractVersion returns the contract's version; 0 if L1 was never followed.
+func (c *Cursor) ContractVersion() uint32 {
+	if c.contract.Version == 0 && c.follow.Latest != (BlockRef{}) {
+		return 1
+	}
+	return c.contract.Version
+}
+
 func (e *Contract) fields(c *codec) {
 	c.u32(&e.Version)
 	c.flag(&e.Rollup)

@@ -50,11 +50,11 @@ func (a *adminService) Status(ctx context.Context, _ *pb.StatusRequest) (*pb.Sta
 // contractProto describes the contract; nil if L1 was never followed.
 func contractProto(c *cursor.Cursor, nowMs int64) *pb.ContractStatus {
 	contract, exits := c.Contract(), c.PendingExits(nowMs)
-	if contract.Version == 0 && c.Follow().Latest == (cursor.BlockRef{}) {
+	if c.ContractVersion() == 0 {
 		return nil
 	}
 	return &pb.ContractStatus{
-		Version: max(contract.Version, 1), Rollup: contract.Rollup, Frozen: contract.Frozen, FrozenBatch: contract.Verified,
+		Version: c.ContractVersion(), Rollup: contract.Rollup, Frozen: contract.Frozen, FrozenBatch: contract.Verified,
 		ExitDelayMs: contract.ExitDelayMs, PendingExits: uint64(exits.Count), UrgentExit: exits.Urgent.Index,
 		UrgentExitDeadlineMs: exits.Urgent.DeadlineMs, UrgentExitElapsedPercent: exits.ElapsedPercent,
 	}

@@ -25,6 +25,16 @@ func (c *Contract) Record(ctx context.Context, at Tag) (cursor.Contract, error) 
 	return record, err
 }
 
+// CheckNotFrozen returns an error that wraps [cursor.ErrFrozen] if the contract is frozen. Whatever would continue its
+// book elsewhere asks first, because the contract pays that book out itself.
+func (c *Contract) CheckNotFrozen(ctx context.Context) error {
+	terms, err := c.Terms(ctx, Latest)
+	if err == nil && terms.Frozen {
+		return fmt.Errorf("%w: users take their money from it, so its book must not continue anywhere else", cursor.ErrFrozen)
+	}
+	return err
+}
+
 // recordContract records the contract's terms at the follow point, and with them a freeze.
 func (f *Follower) recordContract(ctx context.Context) error {
 	cur := f.cursors()

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 func (b *bridge) sendOrder(key int, o layer1.Order) {
@@ -60,6 +61,12 @@ func TestExitRequestAndReturnArePaid(t *testing.T) {
 	if c := b.cursor(); !c.Contract().Rollup || c.PayloadLimit().Bytes == 0 {
 		t.Errorf("recorded %+v and %+v", c.Contract(), c.PayloadLimit())
 	}
+
+	// A cluster that is recovered from this history continues the queue.
+	b.loseAllReplicas()
+	b.recoverFromL1(recovery.Target{Kind: recovery.ToLatest}, "", b.signer(guardianKey))
+	b.sendOrder(aliceKey, b.bank.RequestExitOrder(alice, ether))
+	b.awaitCredited(index + 4)
 }
 
 // A cluster that misses a deadline is frozen. That halts it for good, and is no divergence.
@@ -87,6 +94,11 @@ func TestFreezeHaltsForGood(t *testing.T) {
 	report, err := b.leader().manager.Verify(t.Context(), nil)
 	if b.check(err); report.Worst().Finding.Stops() {
 		t.Errorf("%+v", report.Worst())
+	}
+	config := recovery.Config{Contract: b.bank, Client: b.client, Set: b.da, Directory: t.TempDir() + "/new"}
+	_, err = recovery.PlanL1(t.Context(), config, recovery.Target{Kind: recovery.ToLatest}, "")
+	if !errors.Is(err, cursor.ErrFrozen) {
+		t.Errorf("recovery: %v", err)
 	}
 }
 

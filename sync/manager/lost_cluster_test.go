@@ -157,6 +157,9 @@ func (r *rig) recoverFromL1(to recovery.Target, evidence string, guardian layer1
 	r.t.Helper()
 	seed := filepath.Join(r.t.TempDir(), "seed")
 	genesis := command.Genesis{ChainID: r.chain.ChainID(), Contract: r.contract, Limits: command.DefaultLimits(), DepositDepth: r.depth}
+	if r.exitDeadline > 0 {
+		genesis.MinVersion = fsm.Version
+	}
 	err := recovery.ErrMoved
 	for errors.Is(err, recovery.ErrMoved) { // as long as anchors of the lost cluster are mined
 		plan, perr := recovery.PlanL1(r.t.Context(), recovery.Config{

@@ -120,6 +120,9 @@ func PlanL1(ctx context.Context, c Config, target Target, from string) (*Plan, e
 	if err != nil {
 		return nil, err
 	}
+	if err = c.Contract.CheckNotFrozen(ctx); err != nil {
+		return nil, fmt.Errorf("recovery: %w", err)
+	}
 	n, err := target.choose(p.history, final)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // The survivor's directory is read and never changed. Its state goes into a new directory under a new lineage, and the old
@@ -53,6 +54,9 @@ func (q *QuorumPlan) describe(ctx context.Context) error {
 	if b, err := q.machine.SealedHeader(s.Batch); err == nil {
 		r.HeaderHash = hexOf(b.Hash[:])
 	}
+	if q.machine.Cursor().Contract().Frozen && (c.Contract == nil || c.Contract.Address() != s.Genesis.Contract) {
+		return fmt.Errorf("recovery: the survivor's own contract: %w", cursor.ErrFrozen)
+	}
 	if c.Contract == nil {
 		if s.Genesis.Contract != ([20]byte{}) {
 			return errors.New("recovery: this cluster anchors on L1, so its contract must be read first: configure l1.endpoints and l1.contract")
@@ -61,6 +65,9 @@ func (q *QuorumPlan) describe(ctx context.Context) error {
 	}
 	if _, err := q.plan.readAnchors(ctx); err != nil {
 		return err
+	}
+	if err := c.Contract.CheckNotFrozen(ctx); err != nil {
+		return fmt.Errorf("recovery: %w", err)
 	}
 	if r.L1Last > s.Batch {
 		return fmt.Errorf("%w: L1 holds batch %d, the survivor's newest is %d: it is behind L1; recover from L1 (`holdfast recover l1 --evidence`)",

@@ -398,7 +398,7 @@ type Risk struct {
 	// traded with, and the cluster rolls back everything since.
 	ShallowDeposits bool `yaml:"shallow_deposits"`
 	// DepositDepth is how many blocks must follow the block of a deposit before the cluster credits it; 0 to wait until L1
-	// has finalized the block.
+	// has finalized the block. `config set` changes it without regard to shallow_deposits.
 	DepositDepth uint32 `yaml:"deposit_depth" replicated:"true"`
 }
 

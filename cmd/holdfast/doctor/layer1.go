@@ -134,6 +134,12 @@ func (x *examination) contract(ctx context.Context) (there bool, _ []Finding) {
 		out = append(out, wrong(contractKey, "after a recovery the contract's guardian must hand it over: `holdfast contract take-over`; otherwise correct l1.contract or node.data_dir",
 			"%s holds the batches of lineage %x, and node.data_dir those of %x", address, state.Lineage, own))
 	}
+	if err = c.CheckNotFrozen(ctx); errors.Is(err, cursor.ErrFrozen) {
+		out = append(out, wrong(contractKey, "see deploy/runbooks/HoldfastContractFrozen.md", "%v", err))
+	}
+	if err = node.CheckMode(ctx, x.cfg, c); errors.Is(err, manager.ErrRollupMode) {
+		out = append(out, wrong("da.primary", "correct the section da; the replica does not start with it", "%v", err))
+	}
 	if state.Epoch == math.MaxUint64 {
 		out = append(out, wrong(contractKey, lastEpochRemedy,
 			"the epoch of %s is at its highest value: anchoring continues, but the contract no longer fences old leaders",

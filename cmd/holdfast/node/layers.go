@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/anchor"
@@ -100,13 +101,37 @@ func openLayers(ctx context.Context, o Options, log *slog.Logger) (_ *layers, er
 	var chain da.Chain
 	var hash da.BlobHasher
 	if l.l1 != nil {
-		chain, hash = layer1.NewContract(l.l1.Client, l.l1.Contract), l.l1.Sidecars.Hash
+		contract := layer1.NewContract(l.l1.Client, l.l1.Contract)
+		if err = CheckMode(ctx, cfg, contract); errors.Is(err, manager.ErrRollupMode) { // otherwise L1 may be down
+			return l, err
+		}
+		chain, hash = contract, l.l1.Sidecars.Hash
 	}
 	if l.da, err = da.Open(ctx, dac, chain, hash); err != nil {
 		return l, fmt.Errorf("open the DA providers of da.archive and da.primary: %w", err)
 	}
 	l.proofs, err = openProofs(ctx, cfg, l.l1, log)
 	return l, err
+}
+
+// CheckMode returns an error that wraps [manager.ErrRollupMode] if the contract is in rollup mode and the configuration
+// cannot put every batch on L1. Any other error says that the mode is unknown.
+func CheckMode(ctx context.Context, cfg *config.Config, contract *layer1.Contract) error {
+	dac, err := DAConfig(cfg)
+	if err != nil {
+		return err
+	}
+	unfit := manager.CheckRollupMode(dac.PayloadLimit(), batch.PayloadKind(Genesis(cfg).PayloadKind))
+	if unfit == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	terms, err := contract.Terms(ctx, layer1.Latest)
+	if err != nil || !terms.Rollup {
+		return err
+	}
+	return unfit
 }
 
 // DAConfig converts the section da of the configuration, and resolves its endpoints.

@@ -149,6 +149,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.outflows(s.machine.Cursor().Outflows(s.cluster.TimeMs()))
 	w.layers(s.machine.Cursor(), s.machine.Status().Heads, time.Now())
 	w.deposits(s.machine.Cursor(), s.machine.Status().Deposits, time.Now())
+	w.contract(s.machine.Cursor(), time.Now())
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
 	w.archive(s.archive)
 	w.duties(s.manager)

@@ -330,6 +330,26 @@ groups:
             The L1 queue has one order: a deposit that cannot be credited keeps those behind it waiting. Nothing is
             lost. The duty credit says why, if it is the deposit; otherwise L1's finality stands still.
           runbook_url: deploy/runbooks/HoldfastDepositsWaiting.md
+      - alert: HoldfastExitRequestLate
+        expr: >-
+          min by (job) (holdfast_exit_deadline_elapsed_ratio) >= 0.1
+          unless on (job) max by (job) (holdfast_contract_frozen) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "an exit request of {{ $labels.job }} has used {{ $value | humanizePercentage }} of its time"
+          description: >-
+            No verified batch has consumed the request. After its deadline anybody can freeze the contract, which ends the
+            exchange for good. `holdfast status` shows the deadline, and what is halted or failing.
+          runbook_url: deploy/runbooks/HoldfastExitRequestLate.md
+      - alert: HoldfastContractFrozen
+        expr: max by (job) (holdfast_contract_frozen) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the contract of {{ $labels.job }} is frozen"
+          description: >-
+            An exit request missed its deadline. The cluster is halted for good, and users take their money from the contract.
+            They need proofs, so keep a replica or a watcher running.
+          runbook_url: deploy/runbooks/HoldfastContractFrozen.md
 
   - name: holdfast-quorum
     rules:

@@ -520,6 +520,23 @@ tests:
     promql_expr_test:
       - {expr: ALERTS, eval_time: 20m, exp_samples: []}
 
+  - name: an exit request at a tenth of its deadline on every replica, until the contract is frozen
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_exit_deadline_elapsed_ratio{job="a",instance="n1"}', values: '0.09 0.1 1.5'}
+      - {series: 'holdfast_exit_deadline_elapsed_ratio{job="a",instance="n2"}', values: '0.5 0.5 1.5'}
+      - {series: 'holdfast_contract_frozen{job="a",instance="n1"}', values: '0 0 1'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 0m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastExitRequestLate",alertstate="firing",job="a",severity="critical"}', value: 1}
+      - expr: ALERTS
+        eval_time: 2m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastContractFrozen",alertstate="firing",job="a",severity="critical"}', value: 1}
+
   - name: a deposit that waits for more than an hour on every replica, not one that waits for finality
     interval: 1m
     input_series:

@@ -22,6 +22,7 @@ export interface Layers {
 export interface Status {
   id: string, leader: string, ready: boolean, halts: string[], version: string
   openBatch: { number: Uint64, transitions: number }
+  contract?: { version: number, rollup: boolean, frozen: boolean, frozenBatch: Uint64 } | null
 }
 
 export interface Member {

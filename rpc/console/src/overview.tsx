@@ -14,6 +14,9 @@ type Mood = 'well' | 'warned' | 'broken' | 'unknown'
 /** The state of the cluster in one sentence. */
 function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<Layers>, consistency?: Consistency): [Mood, string] {
   if (status.error) return ['broken', status.value ? `${status.value.id} does not answer. This is its last known state.` : `No state: ${status.error.message}.`]
+  if (status.value?.contract?.frozen) {
+    return ['broken', `The contract is frozen at batch ${grouped(BigInt(status.value.contract.frozenBatch))}. Trading has ended, and users take their money from it.`]
+  }
   if (members.error) return ['warned', 'The leader does not answer. Orders wait until a replica leads.']
   if (!status.value || !members.value || !layers.value) return ['unknown', 'Asking the replica…']
   if (!members.value.leader) return ['broken', 'No replica leads. Nothing is accepted until one does.']

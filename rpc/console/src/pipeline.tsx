@@ -99,6 +99,7 @@ export function Pipeline({ layers, status, disputed }: { layers?: Layers, status
       </div>
       <p class="open">
         {status ? `Each square is a batch of orders. Batch ${grouped(BigInt(status.openBatch.number))} is open, with ${grouped(status.openBatch.transitions)} transitions so far.` : ' '}
+        {status?.contract ? ` Contract ${status.contract.version}: ${status.contract.rollup ? 'a rollup, with all data on L1' : 'data may stay off chain'}.` : null}
       </p>
     </section>
   )

@@ -51,6 +51,10 @@ func outflow(daily, withdrawn, forced uint64) fault {
 	}
 }
 
+func contract(percent int64, frozen bool) fault {
+	return func(f *Facts) { f.Status.Contract = &pb.ContractStatus{UrgentExitElapsedPercent: percent, Frozen: frozen} }
+}
+
 func unheard(ms int64) fault { return func(f *Facts) { f.Members.Members[2].LastContactMs = ms } }
 
 func leaderless(f *Facts)   { f.Status.Leader, f.Members.Leader = "", "" }
@@ -73,6 +77,9 @@ func TestEvaluate(t *testing.T) {
 		{"", all(leaderless, func(f *Facts) { f.Members = nil })}, // a server without Raft
 		{"IntakeHalted/intake halted: x", func(f *Facts) { f.Status.Halts = []string{"intake halted: x"} }},
 		{"AnchoringHalted/anchoring halted: intake", func(f *Facts) { f.Status.Halts = []string{"anchoring halted: intake"} }},
+		{"ExitRequestLate/", contract(10, false)},
+		{"", contract(9, false)},
+		{"ContractFrozen/", contract(101, true)},
 		{"LeaseEnded/", leaseOver},
 		{"NoLeader/", all(leaseOver, leaderless)},
 		{"DiskFull/node2", func(f *Facts) { f.Status.Disk = &pb.Disk{Refuses: "1 GB is left"} }},

@@ -2,7 +2,9 @@ package alert
 
 // rules has a row for each alert, the most urgent first.
 var rules = []rule{
+	{name: "HoldfastContractFrozen", check: contractFrozen},
 	{name: "HoldfastNoLeader", check: noLeader},
+	{name: "HoldfastExitRequestLate", check: exitRequestLate, thresholds: []threshold{exitElapsed}},
 	{name: "HoldfastIntakeHalted", check: halted("intake")},
 	{name: "HoldfastAnchoringHalted", check: halted("anchoring")},
 	{name: "HoldfastDivergence", check: divergence},
