@@ -293,10 +293,13 @@ func (f *Follower) checkFinalized(ctx context.Context, cur *cursor.Cursor, head 
 	if err != nil {
 		return err
 	}
-	if b.Hash != final.Hash {
+	switch {
+	case b.Hash == final.Hash:
+		return nil
+	case f.finalityContradicted(ctx, final):
 		return fmt.Errorf("block %d is %x, was finalized as %x: %w", final.Number, b.Hash, final.Hash, ErrFinalityReorg)
 	}
-	return nil
+	return cmp.Or[error](f.chainWasReset(ctx, cur, head), errAbandoned)
 }
 
 // sameHistory replaces the comparison of the finalized block's hash where no
@@ -336,6 +339,9 @@ func (f *Follower) ancestor(ctx context.Context, cur *cursor.Cursor, head Block)
 		}
 		if ok && seen.Hash == head.Hash || !ok && head.Number < oldest.Number {
 			return cursor.BlockRef{}, &waitError{fmt.Sprintf("the endpoint's head %d lies behind the follow point %d", head.Number, newest.Number), true}
+		}
+		if f.served(ctx, newest) {
+			return cursor.BlockRef{}, errAbandoned
 		}
 	}
 	if final != (cursor.BlockRef{}) && final.Number < oldest.Number {

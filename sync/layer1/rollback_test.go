@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -60,6 +61,25 @@ func TestRolledBackContentGivesItsNonce(t *testing.T) {
 	r.checkContract(2)
 	if r.nonce(submitterKey) != 2 {
 		t.Errorf("%d transactions for two batches", r.nonce(submitterKey))
+	}
+}
+
+// Maintain reads the anchors once, and then waits for L1 and for the fence. It does not send content that a
+// rollback removes meanwhile.
+func TestRollbackDuringMaintainStopsTheResend(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	r.rep.seal(t, 2)
+	r.mustCommit(1, 1)
+	r.mustCommit(2, 2)
+	r.chain.DropPending()
+	r.setFence(sync.OnceValue(func() error { r.rollBack(1); return nil }))
+	r.maintain()
+	for nonce, want := range []bool{true, false} {
+		sent, err := r.client.Known(t.Context(), r.anchorAt(uint64(nonce)).Attempts[0].TxHash)
+		if err != nil || sent != want {
+			t.Errorf("nonce %d is sent again: %t, want %t (%v)", nonce, sent, want, err)
+		}
 	}
 }
 

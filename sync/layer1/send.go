@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
@@ -82,6 +83,9 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 	if err = m.fence(ctx); err != nil {
 		return fmt.Errorf("%w: %w", ErrFenced, err)
 	}
+	if m.rolledBack(attempt) {
+		return nil // the next call of Maintain cancels it
+	}
 	if err = m.cfg.Failpoint.at(StepFenced); err != nil {
 		return err
 	}
@@ -103,6 +107,15 @@ func (m *TxManager) send(ctx context.Context, a cursor.Anchor, attempt cursor.At
 		m.log.Warn("L1 send has an unknown outcome, will be repeated", "nonce", a.Nonce, "error", err)
 	}
 	return m.cfg.Failpoint.at(StepSent)
+}
+
+// rolledBack says whether a rollback has removed an attempt's content. The caller read the attempt from the cursor
+// before it waited for L1 and for the fence, which may have taken seconds.
+func (m *TxManager) rolledBack(attempt cursor.Attempt) bool {
+	removed := func(now cursor.Attempt) bool { return now.Stale && now.TxHash == attempt.TxHash }
+	return slices.ContainsFunc(m.cursors().Anchors(m.cfg.Kind), func(a *cursor.Anchor) bool {
+		return slices.ContainsFunc(a.Attempts, removed)
+	})
 }
 
 // decodeAttempt reads a recorded transaction and compares its hash with the
