@@ -82,7 +82,7 @@ properties: ## the packages with property tests, with CASES new cases of each; a
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
 
-mutants: ## takes each safeguard of cluster/README.md out, and prints the first seed of the simulation that flags it
+mutants: ## takes out each safeguard of cluster/README.md and of an anchor, and prints the first seed of the simulation that flags it
 	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
 
 jepsen: build ## faults on hosts of its own, by SEED= and for DURATION= (jepsen/README.md); needs root

@@ -2,13 +2,13 @@ package simulation
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
@@ -19,7 +19,7 @@ import (
 // The checks know nothing of the rules in fsm/state; the models have their own.
 
 type checks struct {
-	queue func() []cursor.Deposit // l1.queue
+	queue func() []cursor.Deposit // l1.finalQueue
 	stop  func()                  // ends the run
 
 	mu        sync.Mutex // guards the fields below; queue is not called while it is held
@@ -118,56 +118,35 @@ func (c *checks) notAhead(id string, m *fsm.Machine) {
 	}
 }
 
-// chain checks invariant 5: the contract holds the cluster's headers.
-func (c *checks) chain(v view) {
+// header returns the header of the batch that was last sealed under a number.
+func (c *checks) header(number uint64) (batch.Header, bool) {
 	c.mu.Lock()
-	wrong := ""
-	for n, held := range v.state.committed {
-		if b, ok := c.batches[n]; ok && b.HeaderHash != held.hash {
-			wrong = fmt.Sprintf("invariant 5: L1 holds header %x for batch %d, the cluster %x", held.hash, n, b.HeaderHash)
-		} else if !ok {
-			wrong = fmt.Sprintf("invariant 5: L1 holds batch %d, which no replica sealed", n)
+	defer c.mu.Unlock()
+	if x := c.funds[c.batches[number].HeaderHash]; x != nil {
+		return x.header, true
+	}
+	return batch.Header{}, false
+}
+
+// chain checks invariant 5: the contract holds the cluster's headers.
+func (c *checks) chain(at *contractState) {
+	for _, held := range at.committed {
+		if h, ok := c.header(held.Number); !ok {
+			c.fail("invariant 5: L1 holds batch %d, which no replica sealed", held.Number)
+		} else if h != held {
+			c.fail("invariant 5: L1 holds header %x for batch %d, the cluster %x", held.Hash(), h.Number, h.Hash())
 		}
-	}
-	c.mu.Unlock()
-	if wrong != "" {
-		c.fail("%s", wrong)
-	}
-	if short := v.state.bank.short; short != nil {
-		c.fail("%w", short)
 	}
 }
 
-// final checks the chain's whole history.
-func (c *checks) final(l *l1) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var errs []error
-	for _, f := range l.failed {
-		errs = append(errs, fmt.Errorf("invariant 5: a commit took no effect, so it was sent for nothing or twice: %s", f))
-	}
-	times := map[uint64]int{}
-	for _, b := range l.blocks {
-		for _, tx := range b.txs {
-			for _, h := range tx.headers {
-				if tx.kind == cursor.Commit && tx.ok {
-					times[h.Number]++
-				}
-			}
-		}
-	}
-	for n, k := range times {
-		if k != 1 {
-			errs = append(errs, fmt.Errorf("invariant 5: batch %d was committed %d times", n, k))
-		}
-	}
+// final checks that the contract has verified every batch that a replica ever showed as finalized.
+func (c *checks) final(at *contractState) error {
 	c.mu.Lock()
-	finalized := c.finalized
-	c.mu.Unlock()
-	if uint64(len(times)) < finalized {
-		errs = append(errs, fmt.Errorf("%d batches finalized, %d on L1", finalized, len(times)))
+	defer c.mu.Unlock()
+	if at.verified < c.finalized {
+		return fmt.Errorf("%d batches finalized, %d verified on L1", c.finalized, at.verified)
 	}
-	return errors.Join(errs...)
+	return nil
 }
 
 // retryAll checks invariants 6 and 8: each acknowledged transition answers a
@@ -275,7 +254,7 @@ func (s *simulation) againstModel() error {
 	if at := s.replicas[0].current().machine.Cursor().Heads().Applied; at != x.Sequence() {
 		return fmt.Errorf("invariant 8: the cluster accepted %d transitions, clients know of %d", at, x.Sequence())
 	}
-	held := s.chain.view().state.bank.held
+	held := s.l1.held()
 	for _, r := range s.replicas {
 		if err := balances(r.current().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)

@@ -65,6 +65,13 @@ func (c *client) leaderDo(ctx context.Context, call func(n *cluster.Node) error)
 	}
 }
 
+// retryable reports whether a call may succeed at the next leader, or later.
+func retryable(err error) bool {
+	return errors.As(err, new(*cluster.NotLeaderError)) || errors.As(err, new(*cluster.OverloadError)) ||
+		errors.As(err, new(*cluster.DiskError)) || errors.Is(err, context.Canceled) ||
+		errors.Is(err, context.DeadlineExceeded) || errors.Is(err, cluster.ErrClosed) || errors.Is(err, cluster.ErrNotApplied)
+}
+
 // propose commits a command that is safe to repeat. Its refusal is the error.
 func (c *client) propose(ctx context.Context, t command.Type, body func(nowMs int64) []byte) (r *fsm.Result, err error) {
 	err = c.leaderDo(ctx, func(n *cluster.Node) error {

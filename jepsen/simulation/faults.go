@@ -23,7 +23,7 @@ type fault func(s *simulation, r *replica)
 // faults are drawn, each entry with the same probability.
 var faults = []fault{
 	powerCut, powerCutOfAll, isolation, slowSuccession, succession, stumblingLeader,
-	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump,
+	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump, crashAtFailpoint, deposedLeader,
 }
 
 // injectFaults plays all acts, and leaves the run calm.
@@ -122,9 +122,9 @@ func stumblingLeader(s *simulation, r *replica) {
 
 func outageOfL1(s *simulation, _ *replica) {
 	s.summary.Outages++
-	s.chain.outage(true)
+	s.l1.with(func() { s.l1.unreachable = true })
 	time.Sleep(s.schedule.upTo(4 * time.Second))
-	s.chain.outage(false)
+	s.l1.with(func() { s.l1.unreachable = false })
 }
 
 // wornDisk fails a write to a replica's log, before or after it took effect.

@@ -48,13 +48,17 @@ func (g *grants) vouch(sequence uint64) {
 	g.vouched = max(g.vouched, sequence)
 }
 
-// attested checks invariant 15: the contract holds no batch that the core has not attested.
-func (g *grants) attested(v view) error {
+// covers reports whether a core has stated the right checksums at a sequence or a later one.
+func (g *grants) covers(sequence uint64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if h := v.state.committed[uint64(len(v.state.committed))].header; h.LastSequence > g.vouched {
-		return fmt.Errorf("invariant 15: L1 holds batch %d up to sequence %d, but cores have attested only %d",
-			h.Number, h.LastSequence, g.vouched)
+	return sequence <= g.vouched
+}
+
+// attested checks invariant 15: the contract holds no batch that the core has not attested.
+func (g *grants) attested(at *contractState) error {
+	if n := len(at.committed); n > 0 && !g.covers(at.committed[n-1].LastSequence) {
+		return fmt.Errorf("invariant 15: L1 holds batch %d, which no core has attested", n)
 	}
 	return nil
 }

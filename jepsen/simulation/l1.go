@@ -1,211 +1,129 @@
 package simulation
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"errors"
+	"cmp"
 	"fmt"
-	"maps"
+	"math/big"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
-)
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/crypto"
 
-// The contract's rules: a commit or verification names the next batch. A commit carries an epoch
-// that never falls, and continues the batch before and the queue (bank.go). The chain's state is
-// always computed from its blocks, so a reorganization cannot leave anything behind.
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
+)
 
 const (
-	blockTime     = time.Second
-	finalityDepth = 6
-	safeDepth     = 2
-	anchorDepth   = 2
+	blockTime = time.Second
+	// anchorDepth is less than a reorganization's depth may be, so that batches which count as committed are reorged
+	// out.
+	anchorDepth = 2
 )
 
-// anchor is the content of an anchor's transaction.
-type anchor struct {
-	epoch       uint64
-	kind        cursor.Kind
-	account     cursor.Account
-	nonce       uint64
-	first, last uint64
-	headers     []batch.Header // none: it only uses the nonce
-}
+// The accounts on L1. The cluster signs with the first two. The chain impersonates the others.
+var (
+	submitter, verifier = newSigner(1), newSigner(2)
+	owner, user         = common.Address{0xa1}, common.Address{0xa2}
+)
 
-func (a anchor) raw() []byte {
-	var w command.Writer
-	w.U64(a.epoch)
-	w.U8(uint8(a.kind))
-	w.Fixed(a.account[:])
-	w.U64(a.nonce)
-	w.U64(a.first)
-	w.U64(a.last)
-	w.U8(uint8(len(a.headers)))
-	for _, h := range a.headers {
-		w.Fixed(h.Append(nil))
+var holdfast = contract.NewHoldfast()
+
+func newSigner(key byte) layer1.Signer {
+	s, err := layer1.NewKeySigner([32]byte{31: key})
+	if err != nil {
+		panic(err) // the key is valid
 	}
-	return w.Buf
+	return s
 }
 
-func (a anchor) hash() cursor.Hash { return sha256.Sum256(a.raw()) }
-
-func parseAnchor(raw []byte) (anchor, error) {
-	r := command.NewReader(raw)
-	a := anchor{epoch: r.U64(), kind: cursor.Kind(r.U8())}
-	r.Fixed(a.account[:])
-	a.nonce, a.first, a.last = r.U64(), r.U64(), r.U64()
-	for range r.U8() {
-		var b [batch.HeaderSize]byte
-		r.Fixed(b[:])
-		h, err := batch.DecodeHeader(b[:])
-		if err != nil {
-			return anchor{}, err
-		}
-		a.headers = append(a.headers, h)
-	}
-	return a, r.Done()
-}
-
-type mined struct {
-	anchor
-	tx cursor.Hash
-	ok bool
-}
-
-type block struct {
-	ref   cursor.BlockRef
-	txs   []mined
-	moves []transfer
-}
-
-type account struct {
-	kind cursor.Kind
-	addr cursor.Account
-}
-
-// contract is the state after some blocks.
-type contract struct {
-	nonces    map[account]uint64
-	epoch     uint64
-	committed map[uint64]committed
-	verified  uint64
-	bank      bank
-}
-
-// committed is a batch that the contract holds.
-type committed struct {
-	hash   cursor.Hash
-	header batch.Header
-}
-
-// l1 is the scripted chain.
+// l1 is the chain with the real contract, and its block producer.
 type l1 struct {
-	random      *random
-	earlyCredit bool // see requeue
+	sim     *simulation
+	address common.Address            // of the contract
+	assets  map[common.Address]uint32 // by token
 
-	mu          sync.Mutex // guards the fields below
-	blocks      []block
-	now         *contract // after the newest block; never changed
-	funds       map[uint32]uint64
-	pool        map[cursor.Hash]anchor
-	moves       []transfer // waiting
-	salt        uint64
-	reorgs      int
-	unreachable bool // no replica reaches it, while its blocks go on
-	// failed lists commits that took no effect. Verifications are left out: a reorganization can
-	// take their commit away and bring it back later. With earlyCredit, commits are left out too: one
-	// with removed batches, or one that follows it, may still be on its way.
-	failed []string
+	mu          sync.Mutex // guards the fields below, and every block
+	chain       *chain.Chain
+	states      map[*chain.Block]*contractState
+	deposits    map[*chain.Tx]transfer
+	unreachable bool                    // no replica reaches an endpoint, while blocks continue
+	dropping    bool                    // endpoints accept transactions and drop them
+	stalled     map[string]*chain.Block // the head of each endpoint that does not follow the chain
 }
 
-// newL1 makes a chain whose contract holds the funds of the import, by asset.
-func newL1(d *random, earlyCredit bool, funds map[uint32]uint64) *l1 {
-	l := &l1{random: d, earlyCredit: earlyCredit, funds: funds, pool: map[cursor.Hash]anchor{}}
-	l.blocks = append(l.blocks, block{ref: l.ref(0, cursor.Hash{})})
-	for range finalityDepth { // so that there is something to reorganize
+// newL1 deploys the contract, and a token for each asset of the import, whose address it writes into setup. It funds
+// the contract with the imported balances.
+func newL1(s *simulation, setup []command.Transition) *l1 {
+	l := &l1{
+		sim: s, chain: chain.New(submitter.Address(), verifier.Address()), assets: map[common.Address]uint32{},
+		states: map[*chain.Block]*contractState{}, deposits: map[*chain.Tx]transfer{}, stalled: map[string]*chain.Block{},
+	}
+	l.deployContract()
+	funds := map[uint32]uint64{}
+	for _, t := range setup {
+		if t.Kind == command.ImportBalance {
+			funds[t.Asset] += t.Amount
+		}
+	}
+	for i, t := range setup {
+		if t.Kind == command.RegisterAsset {
+			setup[i].Address = command.Address(l.deployToken(t.Asset, funds[t.Asset]))
+		}
+	}
+	l.states[l.chain.Head()] = newContractState()
+	for range chain.FinalityDepth { // no reorganization reaches the deployment
 		l.extend()
 	}
 	return l
 }
 
-func (l *l1) ref(number uint64, parent cursor.Hash) cursor.BlockRef {
-	l.salt++
-	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(parent[:], number), l.salt)
-	return cursor.BlockRef{Number: number, Hash: sha256.Sum256(b), TimeMs: time.Now().UnixMilli()}
-}
-
-// state computes the contract's state from the blocks.
-func (l *l1) state() *contract {
-	c := &contract{nonces: map[account]uint64{}, committed: map[uint64]committed{}, bank: newBank(l.funds)}
-	for _, b := range l.blocks {
-		for _, tx := range b.txs {
-			c.run(tx.anchor)
-		}
-		for _, t := range b.moves {
-			c.move(t, b.ref)
-		}
+// execute mines one transaction of the deployment, and returns the contract that it created, if any.
+func (l *l1) execute(from common.Address, to *common.Address, data ...[]byte) common.Address {
+	l.chain.Impersonate(from, to, slices.Concat(data...))
+	r := l.chain.Mine(func(*chain.Tx) bool { return true }).Receipts[0]
+	if r.Failed() {
+		panic(fmt.Errorf("deploy: %w: %x", r.Err, r.Revert()))
 	}
-	return c
+	return r.Created
 }
 
-// run executes a transaction and reports its status.
-func (c *contract) run(a anchor) bool {
-	c.nonces[account{a.kind, a.account}] = a.nonce + 1
-	last := uint64(len(c.committed))
-	switch {
-	case len(a.headers) == 0:
-		return true
-	case a.kind == cursor.Commit && a.epoch >= c.epoch && a.first == last+1 && c.follows(a.headers):
-		c.epoch = a.epoch
-		for _, h := range a.headers {
-			c.committed[h.Number] = committed{h.Hash(), h}
-		}
-		return true
-	case a.kind == cursor.Verify && a.first == c.verified+1 && a.last <= last && c.holds(a.headers):
-		c.verified = a.last
-		return true
+func (l *l1) deployContract() {
+	adapter := common.FromHex(contract.ExecutionOnlyVerifierMetaData.Bin)
+	if proved(l.sim.seed) {
+		mock := l.execute(owner, nil, testdata.Code("TestVerifier"))
+		arguments := contract.NewSP1Adapter().PackConstructor(mock, programKey, proofSelector)
+		adapter = append(common.FromHex(contract.SP1AdapterMetaData.Bin), arguments...)
 	}
-	return false
+	arguments := holdfast.PackConstructor(
+		owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, 1, l.execute(owner, nil, adapter), 0)
+	l.address = l.execute(owner, nil, common.FromHex(contract.HoldfastMetaData.Bin), arguments)
 }
 
-// holds says whether the contract has committed exactly these headers, which a proof is about.
-func (c *contract) holds(headers []batch.Header) bool {
-	return !slices.ContainsFunc(headers, func(h batch.Header) bool { return c.committed[h.Number].hash != h.Hash() })
+func (l *l1) deployToken(asset uint32, funds uint64) common.Address {
+	token, plenty := l.execute(owner, nil, testdata.Code("TestToken")), common.Hash{16: 1}
+	l.assets[token] = asset
+	l.execute(owner, &token, tokenCall("mint(address,uint256)", user), plenty[:])
+	l.execute(user, &token, tokenCall("approve(address,uint256)", l.address), plenty[:])
+	l.execute(owner, &l.address, holdfast.PackListToken(asset, token, 0))
+	l.execute(user, &l.address, holdfast.PackFundToken(token, new(big.Int).SetUint64(funds), 0))
+	return token
 }
 
-// follows says whether headers continue the committed batches and the queue.
-func (c *contract) follows(headers []batch.Header) bool {
-	parent := c.committed[uint64(len(c.committed))]
-	for _, h := range headers {
-		if h.Number != parent.header.Number+1 || h.ParentHash != parent.hash || h.PreRoot != parent.header.PostRoot ||
-			h.InboxFrom != parent.header.InboxTo || !c.bank.queued(h.InboxTo, h.InboxHash) {
-			return false
-		}
-		parent = committed{h.Hash(), h}
-	}
-	return true
+// tokenCall returns the call data of a token's method, up to its first argument.
+func tokenCall(signature string, account common.Address) []byte {
+	return append(crypto.Keccak256([]byte(signature))[:4], common.LeftPadBytes(account[:], 32)...)
 }
 
-var errL1Down = errors.New("simulation: L1 does not answer")
-
-// outage begins or ends an outage.
-func (l *l1) outage(away bool) {
+// with runs do under the lock. do must not sleep.
+func (l *l1) with(do func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.unreachable = away
-}
-
-// send puts a transaction into the pool.
-func (l *l1) send(a anchor) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.unreachable && a.nonce >= l.now.nonces[account{a.kind, a.account}] {
-		l.pool[a.hash()] = a
-	}
+	do()
 }
 
 // mine adds a block, now and then on another branch.
@@ -213,92 +131,55 @@ func (l *l1) mine(reorganize bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	depth := 0
-	if reorganize && len(l.blocks) > finalityDepth && l.random.chance(18) {
-		depth = 1 + l.random.below(finalityDepth-1)
-		l.reorgs++
-		for _, b := range l.blocks[len(l.blocks)-depth:] {
-			for _, tx := range b.txs {
-				if l.random.chance(70) { // the rest is forgotten: the sender must send again
-					l.pool[tx.tx] = tx.anchor
-				}
-			}
-			l.requeue(b.moves)
-		}
-		l.blocks = l.blocks[:len(l.blocks)-depth]
+	if d := l.sim.random; reorganize && d.chance(18) {
+		depth = 1 + d.below(chain.FinalityDepth-1)
+		l.sim.events.add(reorg)
+		l.requeue(l.chain.Unwind(uint64(depth)))
 	}
 	for range depth + 1 {
 		l.extend()
 	}
 }
 
+// extend mines a block, which leaves out a fifth of the transactions.
 func (l *l1) extend() {
-	parent := l.blocks[len(l.blocks)-1].ref
-	b := block{ref: l.ref(parent.Number+1, parent.Hash)}
-	c := l.state()
-	for progress := true; progress; {
-		progress = false
-		for _, h := range slices.SortedFunc(maps.Keys(l.pool), func(a, b cursor.Hash) int { return slices.Compare(a[:], b[:]) }) {
-			a := l.pool[h]
-			next := c.nonces[account{a.kind, a.account}]
-			if a.nonce < next {
-				delete(l.pool, h)
+	before := l.states[l.chain.Head()]
+	b := l.chain.Mine(func(*chain.Tx) bool { return !l.sim.random.chance(20) })
+	after, err := l.stateAfter(before, b)
+	l.states[b] = after
+	l.sim.must(cmp.Or(err, l.probeContract(after)))
+}
+
+// requeue returns orphaned transactions to the pool, the users' in another order, and drops some for good. Where
+// deposits are credited before they are final, they come back with other amounts. So the batches that the cluster rolls
+// back never fit the contract again, and no operator has to reconcile.
+func (l *l1) requeue(orphaned []*chain.Receipt) {
+	d := l.sim.random
+	for len(orphaned) > 0 {
+		i := d.below(len(orphaned))
+		tx := orphaned[i].Tx
+		orphaned = slices.Delete(orphaned, i, i+1)
+		if tx.From != user {
+			l.sim.events.add(anchorReorged)
+		}
+		switch t, isDeposit := l.deposits[tx]; {
+		case d.chance(30):
+		case isDeposit:
+			if l.sim.earlyCredit {
+				t.amount++
 			}
-			if a.nonce != next || l.random.chance(20) {
-				continue
-			}
-			ok := c.run(a)
-			if !ok && a.kind == cursor.Commit && !l.earlyCredit {
-				l.failed = append(l.failed, fmt.Sprintf("kind %d, batches %d to %d, nonce %d, epoch %d of %d", a.kind, a.first, a.last, a.nonce, a.epoch, c.epoch))
-			}
-			b.txs = append(b.txs, mined{anchor: a, tx: h, ok: ok})
-			delete(l.pool, h)
-			progress = true
+			l.deposit(t)
+		case tx.From == user:
+			l.chain.Impersonate(user, tx.To, tx.Data)
+		default:
+			_ = l.chain.Submit(tx) // refused if the pool has a replacement
 		}
 	}
-	l.includeTransfers(c, &b)
-	l.blocks, l.now = append(l.blocks, b), c
 }
 
-// view is the chain at one moment.
-type view struct {
-	blocks []block
-	state  *contract
-}
-
-// view returns the chain as it is, for the checks.
-func (l *l1) view() view {
+// state returns the contract's state at the head.
+func (l *l1) state() *contractState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return view{blocks: slices.Clone(l.blocks), state: l.now}
-}
-
-// read returns the chain as a replica sees it: not at all during an outage.
-func (l *l1) read() (view, error) {
-	l.mu.Lock()
-	away := l.unreachable
-	l.mu.Unlock()
-	if away {
-		return view{}, errL1Down
-	}
-	return l.view(), nil
-}
-
-func (v view) back(depth int) cursor.BlockRef {
-	return v.blocks[max(0, len(v.blocks)-1-depth)].ref
-}
-
-func (v view) has(b cursor.BlockRef) bool {
-	return b.Number < uint64(len(v.blocks)) && v.blocks[b.Number].ref.Hash == b.Hash
-}
-
-// find returns where an anchor's nonce was consumed.
-func (v view) find(kind cursor.Kind, addr cursor.Account, nonce uint64) (mined, cursor.BlockRef, bool) {
-	for _, b := range v.blocks {
-		for _, tx := range b.txs {
-			if tx.kind == kind && tx.account == addr && tx.nonce == nonce {
-				return tx, b.ref, true
-			}
-		}
-	}
-	return mined{}, cursor.BlockRef{}, false
+	return l.states[l.chain.Head()]
 }

@@ -169,6 +169,7 @@ func (c *checks) conserved(m *fsm.Machine, number uint64) error {
 // batchFunds is the money that moves between L1 and the state in one batch, by its
 // payload.
 type batchFunds struct {
+	header      batch.Header
 	before      *batchFunds       // nil for the first batch
 	moved       map[uint32]uint64 // by asset, up to here: deposited and imported less withdrawn
 	deposits    []deposit
@@ -195,7 +196,7 @@ func (c *checks) readFunds(sealed *fsm.SealedBatch) (*batchFunds, error) {
 	if again, ok := c.funds[sealed.Hash]; ok {
 		return again, nil
 	}
-	x := &batchFunds{before: c.funds[sealed.Header.ParentHash], moved: map[uint32]uint64{}}
+	x := &batchFunds{header: sealed.Header, before: c.funds[sealed.Header.ParentHash], moved: map[uint32]uint64{}}
 	if x.before != nil {
 		maps.Copy(x.moved, x.before.moved)
 		x.left = x.before.left
@@ -245,24 +246,19 @@ func (c *checks) credited() []uint64 {
 	return c.created
 }
 
-// owed returns claims for the unpaid withdrawals in the contract's verified batches.
-func (c *checks) owed(at *contract) (claims []*claim) {
+// owed returns the call data of claims for the unpaid withdrawals in the contract's verified batches.
+func (c *checks) owed(at *contractState) (claims [][]byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for n := uint64(1); n <= at.verified; n++ {
-		x := c.funds[at.committed[n].hash]
+	for _, h := range at.committed[:at.verified] {
+		x := c.funds[h.Hash()]
 		if x == nil {
 			continue // invariant 5 is broken, which chain reports
 		}
 		for i, w := range x.withdrawals {
-			if _, is := at.bank.paid[w.Index]; is {
-				continue
+			if _, is := at.paid[w.Index]; !is {
+				claims = append(claims, claimOf(h, x.withdrawals, i))
 			}
-			proof, err := batch.ProveWithdrawal(x.withdrawals, i)
-			if err != nil {
-				panic(err) // i is one of them
-			}
-			claims = append(claims, &claim{n, w, proof})
 		}
 	}
 	return claims
@@ -301,7 +297,7 @@ func (h *history) promised(t *command.Transition, index uint64) error {
 }
 
 // compareWith compares the history with L1's queue and payments.
-func (h *history) compareWith(b *bank) error {
+func (h *history) compareWith(b *contractState) error {
 	if len(b.paid) != len(h.withdrawals) || len(b.queue) != len(h.deposits) {
 		return fmt.Errorf("invariant 7: L1 paid %d withdrawals of %d, %d deposits are credited of %d",
 			len(b.paid), len(h.withdrawals), len(h.deposits), len(b.queue))

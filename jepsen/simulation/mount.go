@@ -36,6 +36,7 @@ type diskFaults struct {
 	failsLate bool                  // the next write to the log takes effect, and fails
 	hangs     bool                  // no write to the log returns
 	slowStart time.Duration         // of the first write of the next leadership
+	slowWrite time.Duration         // of the next write to the log
 	slowTerm  time.Duration         // of the next write of a term
 }
 
@@ -158,7 +159,8 @@ func (m *mount) StoreLogs(entries []*raft.Log) error {
 		m.process.pause(m.currentFaults().slowStart)
 		m.setFaults(func(a *diskFaults) { a.slowStart = 0 })
 	}
-	ails := m.setFaults(func(a *diskFaults) { a.failsLate = false })
+	ails := m.setFaults(func(a *diskFaults) { a.failsLate, a.slowWrite = false, 0 })
+	m.process.pause(ails.slowWrite)
 	if ails.hangs {
 		<-m.process.off
 	}

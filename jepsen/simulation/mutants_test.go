@@ -217,6 +217,9 @@ func TestEditsMatchTheSource(t *testing.T) {
 	for _, m := range coreMutants {
 		m.apply(t)
 	}
+	for _, m := range anchorMutants() {
+		m.apply(t)
+	}
 }
 
 // TestMutants is `make mutants`: each mutant is flagged, and the build with all safeguards holds on the same seeds.
@@ -238,6 +241,14 @@ func TestMutants(t *testing.T) {
 			seed, finding := m.hunt(t)
 			t.Logf("seed %d: %s", seed, finding)
 			rows, highest = append(rows, fmt.Sprintf("| core-%d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
+		})
+	}
+	for i, m := range anchorMutants() {
+		t.Run(fmt.Sprint("anchor-", i+1), func(t *testing.T) {
+			seed, finding := m.hunt(t, ".*")
+			t.Logf("seed %d: %s", seed, finding)
+			rows = append(rows, fmt.Sprintf("| anchor-%d | %s | %d | %s |", i+1, m.what, seed, finding))
+			highest = max(highest, seed)
 		})
 	}
 	t.Run("unmutated", func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
 )
 
 // One goroutine starts and stops all processes. A process stalls only where its caller holds no lock: a bubble's time
@@ -46,11 +47,16 @@ type process struct {
 	wire    *transport
 	machine *fsm.Machine
 	node    *cluster.Node
+	manager *manager.Manager
 	alarms  alarms
 	off     chan struct{} // closed when the power goes or the process has ended
 	calls   atomic.Int64  // that it has made to others
 	stallIn atomic.Int64  // steps until one stalls for certain
 	restore atomic.Int64  // how long it takes to restore a snapshot, in nanoseconds
+
+	background sync.WaitGroup         // the manager's work outside the duties
+	crashAt    atomic.Pointer[string] // the end of the name of a failpoint at which the power goes
+	holdLookup atomic.Pointer[func()] // holds back the anchor duty's question whether L1 knows a transaction
 }
 
 // launch starts a process on a disk. No other process can call it yet.
@@ -86,12 +92,7 @@ func (s *simulation) launch(r *replica, d *disk) (p *process, err error) {
 	if p.node, err = cluster.Open(context.Background(), cfg, watchedMachine{p.machine, p}, log); err != nil {
 		return nil, err
 	}
-	duties := &leaderDuties{
-		node: p.node, machine: p.machine, chain: s.chain, random: s.random, fail: s.checks.fail, orphaned: &s.orphaned,
-		sequencers: leased(s.seed),
-	}
-	p.node.RunDuties(duties.run, 10*time.Second)
-	return p, nil
+	return p, p.startManager(d.dir, log.With(slog.String("node", r.id)))
 }
 
 func (s *simulation) peers() (peers []cluster.Peer) {
@@ -133,6 +134,7 @@ func (p *process) crash() *disk {
 	if err := p.node.Close(ctx); err != nil {
 		p.sim.checks.fail("close %s: %w", p.replica.id, err)
 	}
+	p.background.Wait()
 	return left
 }
 
@@ -181,6 +183,20 @@ func (p *process) pause(d time.Duration) {
 	}
 }
 
+// wait is a pause in a call to another system. It returns an error if ctx ends or the power goes first.
+func (p *process) wait(ctx context.Context, d time.Duration) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-p.off:
+		return errLost
+	}
+}
+
 // step stands before and after each write to the log, each call and each application of entries, and before each read of
 // the log. It may stall its goroutine while the process's others go on, as a busy host does.
 func (p *process) step() {
@@ -200,7 +216,10 @@ func (m watchedMachine) ApplyBatch(entries []*raft.Log) []any {
 	m.process.step()
 	defer m.process.step()
 	m.process.applies(entries)
-	return m.Machine.ApplyBatch(entries)
+	before := m.Cursor()
+	results := m.Machine.ApplyBatch(entries)
+	m.process.sim.must(m.process.checkApplied(before, len(entries)))
+	return results
 }
 
 // Restore implements raft.FSM.

@@ -3,6 +3,7 @@ package simulation
 import (
 	"encoding/binary"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -12,8 +13,9 @@ import (
 
 // promises are those of all processes of a run.
 type promises struct {
-	votes   sync.Map // candidate by vote
-	applied sync.Map // entry by index
+	votes   sync.Map      // candidate by vote
+	applied sync.Map      // entry by index
+	term    atomic.Uint64 // the highest of an applied entry
 }
 
 type vote struct {
@@ -34,6 +36,11 @@ func (p *process) applies(entries []*raft.Log) {
 				p.replica.id, e.Index, e.Term, after, first.term, first.after)
 		}
 		after = e.Index
+		for term := &p.sim.promises.term; ; {
+			if old := term.Load(); old >= e.Term || term.CompareAndSwap(old, e.Term) {
+				break
+			}
+		}
 	}
 }
 

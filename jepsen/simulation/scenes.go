@@ -132,7 +132,7 @@ func fullDiskAtAConflict(s *simulation, leader *replica, followers []*replica) {
 	writeUncommitted(leader)
 	leader.current().mount.setFaults(func(a *diskFaults) { a.full = true })
 	await(election, anyLeads(followers))
-	s.expectAlarm(leader.current(), "for want of room")
+	s.expectAlarm(leader.current(), "no transitions are taken")
 	s.net.rejoin(leader)
 	time.Sleep(time.Second)
 	s.listsUnhealthy(leader, "its disk is full")
@@ -154,7 +154,7 @@ func flippedBit(s *simulation, _ *replica, followers []*replica) {
 		return
 	}
 	s.must(err)
-	s.expectAlarm(r.current(), "it is set aside")
+	s.expectAlarm(r.current(), "snapshot could not be restored")
 }
 
 // flipIndex reports false if the directory has no snapshot.

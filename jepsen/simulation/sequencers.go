@@ -184,6 +184,23 @@ func (s *simulation) dropOpenBatch(ctx context.Context) {
 	}
 }
 
+// creditLate proposes to credit deposits under a checked lease until ctx ends, as a leader does that has looked at the
+// lease just before it was granted. The state machine must refuse, because the holder submits the deposits.
+func (s *simulation) creditLate(ctx context.Context) {
+	for harness.Sleep(ctx, s.random.upTo(300*time.Millisecond)) {
+		p := s.leader()
+		if p == nil {
+			continue
+		}
+		if lease, next := p.machine.Status().Lease, p.machine.Creditable(); lease.Checked() && next.From != next.To {
+			attempt, cancel := context.WithTimeout(ctx, time.Second)
+			credit := command.Credit{From: next.From, To: next.To, TimeMs: p.node.TimeMs()}
+			_, _ = p.node.Propose(attempt, command.TypeCredit, credit.Append(nil))
+			cancel()
+		}
+	}
+}
+
 // countRollbacks counts either the operator's rollbacks, or the others.
 func countRollbacks(rollbacks []cursor.RollbackRecord, byOperator bool) (n int) {
 	for _, r := range rollbacks {

@@ -13,7 +13,9 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 )
 
@@ -26,6 +28,7 @@ type Summary struct {
 	Orphaned, Rollbacks                                                     int // deposits that reorganizations took off the record, and rollbacks that they caused
 	Reverted                                                                int // transitions that any rollback removed
 	Epochs                                                                  int // of the lease, that a sequencer knows of
+	Events                                                                  Events
 }
 
 const (
@@ -42,7 +45,11 @@ type simulation struct {
 	random      *random
 	schedule    *random // draws the faults, so that the order of goroutines does not change them
 	net         *network
-	chain       *l1
+	l1          *l1
+	archive     sync.Map // content by name
+	anchors     anchorHistory
+	events      eventCounters
+	unreliable  atomic.Bool // L1, archive, executors and provers fail now and then
 	replicas    []*replica
 	acked       acknowledged
 	grants      grants
@@ -69,10 +76,10 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 		return Summary{}, err
 	}
 	s := &simulation{seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
-	s.traders = newTraders(s.setup)
 	s.earlyCredit, s.shortLog = seed%3 == 0, seed%2 == 1
-	s.chain = newL1(d, s.earlyCredit, s.traders.funds)
-	s.checks = newChecks(s.chain.queue, cancel)
+	s.checks = newChecks(func() []cursor.Deposit { return s.l1.finalQueue() }, cancel)
+	s.l1 = newL1(s, s.setup)
+	s.traders = newTraders(s.setup)
 	ids := []string{"a", "b", "c"}
 	if seed%5 == 0 {
 		ids = append(ids, "d", "e")
@@ -89,6 +96,8 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 	}
 	s.crashAll()
 	time.Sleep(stragglers)
+	s.summary.Events = s.events.load()
+	s.summary.Reorgs = s.summary.Events.counts[reorg]
 	return s.summary, s.checks.err()
 }
 
@@ -100,7 +109,10 @@ func (s *simulation) must(err error) {
 }
 
 func (s *simulation) genesis() command.Genesis {
-	g := command.Genesis{ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits()}
+	g := command.Genesis{
+		ChainID: chain.ID, Contract: command.Address(s.l1.address), ProgramVersion: 1, PayloadKind: 1,
+		Limits: command.DefaultLimits(),
+	}
 	g.Limits.RecentVersions = 4 // few, so that runs release some
 	if s.earlyCredit {
 		g.DepositDepth = 1
@@ -125,11 +137,18 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 		return err
 	}
 	background.Go(func() { s.claimWithdrawals(ctx) })
+	if proved(s.seed) {
+		for id := range byte(proverCount) {
+			background.Go(func() { s.prove(ctx, id+1) })
+		}
+	}
+	clients.Go(func() { s.disturbL1(faulty) })
 	clients.Go(func() { s.makeDeposits(faulty) })
 	clients.Go(func() { s.read(faulty) })
 	if leased(s.seed) {
 		background.Go(func() { s.attest(ctx) })
 		clients.Go(func() { s.must(s.trade(ctx, faulty, 2, 3*time.Second)) }) // without the lease
+		clients.Go(func() { s.creditLate(faulty) })
 		clients.Go(func() { s.must(s.compete(ctx, faulty, "primary")) })
 		clients.Go(func() { s.must(s.compete(ctx, faulty, "standby")) })
 	} else {
@@ -137,7 +156,9 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 			clients.Go(func() { s.must(s.trade(ctx, faulty, byte(i+2), 400*time.Millisecond)) })
 		}
 	}
+	s.unreliable.Store(true)
 	s.injectFaults()
+	s.unreliable.Store(false)
 	endFaults()
 	clients.Wait()
 	return s.finish(ctx)
@@ -197,7 +218,7 @@ func (s *simulation) nextTransitions() []command.Transition {
 
 func (s *simulation) mine(ctx, faulty context.Context) {
 	for harness.Sleep(ctx, blockTime) {
-		s.chain.mine(faulty.Err() == nil)
+		s.l1.mine(faulty.Err() == nil)
 	}
 }
 
@@ -208,9 +229,9 @@ func (s *simulation) watch(ctx context.Context) {
 			s.checks.heads(r.id, r.current().machine)
 			s.checks.notAhead(r.id, r.current().machine)
 		}
-		s.checks.chain(s.chain.view())
+		s.checks.chain(s.l1.state())
 		if leased(s.seed) {
-			s.must(s.grants.attested(s.chain.view()))
+			s.must(s.grants.attested(s.l1.state()))
 		}
 	}
 }
@@ -223,7 +244,7 @@ func (s *simulation) finish(ctx context.Context) error {
 		}
 	}
 	s.summary.Acknowledged, s.summary.Unknown = len(s.acked.records), s.acked.unknown
-	s.summary.Reorgs, s.summary.Batches = s.chain.reorgs, int(s.replicas[0].current().machine.Position().Batch)
+	s.summary.Batches = int(s.replicas[0].current().machine.Position().Batch)
 	s.summary.Seals = s.checks.count()
 	h := s.history()
 	s.summary.Deposits, s.summary.Withdrawals = len(h.deposits), len(h.withdrawals)
@@ -236,7 +257,8 @@ func (s *simulation) finish(ctx context.Context) error {
 		}
 	}
 	return errors.Join(
-		s.grants.check(s.acked.records, rollbacks), s.retryAll(ctx), s.againstModel(), s.onTime(), s.checks.final(s.chain),
+		s.grants.check(s.acked.records, rollbacks), s.retryAll(ctx), s.againstModel(), s.onTime(),
+		s.checks.final(s.l1.state()),
 	)
 }
 
@@ -250,13 +272,13 @@ func (s *simulation) onTime() error {
 
 // balanced returns an error while money is on its way between L1 and the state.
 func (s *simulation) balanced() error {
-	h, held := s.history(), s.chain.view().state
-	return h.compareWith(&held.bank)
+	h := s.history()
+	return h.compareWith(s.l1.state())
 }
 
 func (s *simulation) settled() bool {
 	first := s.replicas[0].current().machine.Position()
-	if s.chain.depositing() || s.balanced() != nil {
+	if s.l1.depositing() || s.balanced() != nil {
 		return false
 	}
 	for _, r := range s.replicas {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -41,15 +42,30 @@ func chosen(t *testing.T) (first, count uint64) {
 	return first, count
 }
 
+// rareEvents need not occur within ten seeds.
+var rareEvents = []event{
+	anchorCancelled, anchorFailed, anchorReplaced, l1Refused, failpointCrash, deposedAnchoring,
+	proverGone, proverLate, proverWrongProof,
+}
+
 // Invariants 1, 2 and 4 to 8, under seeded faults. A deposit that a reorganization orphans is taken back, one that L1 keeps
 // is credited once, and each withdrawal is paid once.
 func TestSeeds(t *testing.T) {
 	first, count := chosen(t)
 	var orphaned, rollbacks int
+	var events [eventCount]int
 	for seed := first; seed < first+count; seed++ {
 		summary := simulate(t, seed)
 		orphaned += summary.Orphaned
 		rollbacks += summary.Rollbacks
+		for e, n := range summary.Events.counts {
+			events[e] += n
+		}
+	}
+	for e := noFault + 1; e < eventCount; e++ {
+		if rare := slices.Contains(rareEvents, e); events[e] == 0 && (count >= 76 || count >= 10 && !rare) {
+			t.Errorf("none of %d seeds had the event %q", count, eventNames[e])
+		}
 	}
 	if count >= 10 && orphaned == 0 || count >= 76 && rollbacks == 0 {
 		t.Errorf("reorganizations of %d seeds took back %d recorded deposits, and %d times such as were credited", count, orphaned, rollbacks)
@@ -84,7 +100,7 @@ func simulate(t *testing.T, seed uint64) (summary Summary) {
 				t.Fatalf("seed %d is flagged: %v\nrepeat it: go test ./jepsen/simulation -run Seeds -seed %d\nlogs: %s", seed, err, seed, keep(t, log.Bytes()))
 			}
 			if summary.Acknowledged < 100 || summary.Batches < 3 || summary.Deposits+summary.Withdrawals == 0 ||
-				leased(seed) && summary.Epochs < 2 {
+				leased(seed) && summary.Epochs < 2 || proved(seed) && summary.Events.counts[proofRecorded] == 0 {
 				t.Fatalf("seed %d: the run shows nothing: %+v", seed, summary)
 			}
 			t.Logf("seed %d holds: %+v", seed, summary)

@@ -27,6 +27,8 @@ type ClientConfig struct {
 	Quorum int
 	// Timeout of one request to one endpoint; 0 means 5 s.
 	Timeout time.Duration
+	// Transport carries the requests to all endpoints; nil means a connection pool for each.
+	Transport http.RoundTripper
 	// Logger; nil discards.
 	Logger *slog.Logger
 }
@@ -75,7 +77,12 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	for _, raw := range cfg.Endpoints {
 		u, _ := webURL(raw) // Validate has accepted it
 		e := &endpoint{name: u.Host, secrets: secretsOf(u)}
-		transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute}
+		transport := cfg.Transport
+		if transport == nil {
+			transport = &http.Transport{
+				Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: maxLanes, IdleConnTimeout: time.Minute,
+			}
+		}
 		client := hardened(&http.Client{Transport: retryAfterTransport{transport, e}})
 		var err error
 		e.rpc, err = rpc.DialOptions(context.Background(), raw, rpc.WithHTTPClient(client))

@@ -1,0 +1,124 @@
+package simulation
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+// The cursor's record is compared with what really happened outside the cluster, when the first replica applies an
+// entry.
+
+// anchorHistory is what executors, provers and the cursor have seen in a run.
+type anchorHistory struct {
+	executed  sync.Map // header hashes that an execution confirmed
+	misstated sync.Map // header hashes for which an executor stated a wrong root
+	proofs    sync.Map // the valid proof by header hash
+	recorded  sync.Map // hashes of the transactions that the cursor has held
+
+	mu      sync.Mutex // guards checked, and is held during a check
+	checked uint64     // Raft index
+}
+
+// checkApplied checks the step from a cursor to the one that a process has now, after it applied so many entries.
+func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
+	s, after, index := p.sim, p.machine.Cursor(), p.machine.AppliedIndex()
+	s.anchors.mu.Lock()
+	defer s.anchors.mu.Unlock()
+	if index <= s.anchors.checked {
+		return nil
+	}
+	s.anchors.checked = index
+	s.orphaned.Add(max(0, int64(before.Inbox().To)-int64(after.Inbox().To)))
+	if blocked := p.machine.Creditable().Blocked; blocked != nil {
+		return fmt.Errorf("invariant 7: a deposit cannot be credited: %w", blocked)
+	}
+	err := s.checkAnchors(before, after)
+	heads := after.Heads()
+	for n := heads.Proven + 1; n <= heads.Sealed && err == nil; n++ {
+		was, _ := before.Batch(n)
+		now, _ := after.Batch(n)
+		err = cmp.Or(s.checkEvidence(heads, now), s.checkProof(was, now))
+		if v, _ := after.LastVerdict(cursor.LocalZKVM); entries == 1 && now.Execution == nil &&
+			len(now.Mismatches) > len(was.Mismatches) && v.Finding != cursor.Divergent {
+			return fmt.Errorf("invariant 4: batch %d has another root in the zkVM, and the verdict is %+v", n, v)
+		}
+	}
+	if err == nil && heads != before.Heads() {
+		err = s.probeCursor(after)
+	}
+	return err
+}
+
+// checkEvidence checks that the executed and published heads cover a batch only if that is true (invariant 4).
+func (s *simulation) checkEvidence(heads cursor.Heads, b cursor.Batch) error {
+	if b.Number <= heads.Committed {
+		return nil // checked before
+	}
+	_, executed := s.anchors.executed.Load(b.HeaderHash)
+	if b.Number <= heads.Executed && (!executed || b.Execution == nil || b.Execution.Root != b.Root) {
+		return fmt.Errorf("invariant 4: batch %d counts as executed, but no execution gave its root", b.Number)
+	}
+	if b.Number <= heads.Published {
+		if _, archived := s.archive.Load(da.ObjectName(b.HeaderHash)); !archived {
+			return fmt.Errorf("batch %d counts as published, but the archive lacks it", b.Number)
+		}
+	}
+	return nil
+}
+
+// checkProof checks that a newly recorded proof is valid.
+func (s *simulation) checkProof(was, now cursor.Batch) error {
+	if now.Proof == nil || now.Proof == was.Proof {
+		return nil
+	}
+	s.events.add(proofRecorded)
+	if valid, ok := s.anchors.proofs.Load(now.HeaderHash); !ok || !bytes.Equal(valid.([]byte), now.Proof.Proof) {
+		return fmt.Errorf("an invalid proof of batch %d by %s is recorded", now.Number, now.Proof.Prover)
+	}
+	return nil
+}
+
+// checkAnchors notes the newly recorded transactions. It checks that no new anchor has a batch that a live one has
+// (invariant 5).
+func (s *simulation) checkAnchors(before, after *cursor.Cursor) error {
+	for _, kind := range []cursor.Kind{cursor.Commit, cursor.Verify} {
+		for _, a := range after.Anchors(kind) {
+			isNew := false
+			for i, attempt := range a.Attempts {
+				if _, known := s.anchors.recorded.LoadOrStore(attempt.TxHash, nil); known {
+					continue
+				}
+				switch isNew = true; {
+				case attempt.Cancel:
+					s.events.add(anchorCancelled)
+				case i > 0 && !a.Attempts[i-1].Stale && !a.Attempts[i-1].Cancel:
+					s.events.add(anchorReplaced)
+					isNew = false
+				}
+			}
+			rival := func(x *cursor.Anchor) bool {
+				return x.Nonce != a.Nonce && live(x) && x.First <= a.Last && a.First <= x.Last
+			}
+			if isNew && live(a) && slices.ContainsFunc(before.Anchors(kind), rival) &&
+				slices.ContainsFunc(after.Anchors(kind), rival) {
+				return fmt.Errorf("invariant 5: nonce %d is a second live %s of batches %d to %d", a.Nonce, kind, a.First, a.Last)
+			}
+		}
+	}
+	return nil
+}
+
+// live reports whether an anchor's batches are on L1, or on their way there.
+func live(a *cursor.Anchor) bool {
+	counts := a.Attempts[len(a.Attempts)-1]
+	if i := slices.IndexFunc(a.Attempts, func(x cursor.Attempt) bool { return x.TxHash == a.TxHash }); i >= 0 {
+		counts = a.Attempts[i] // it has landed
+	}
+	return !a.Stale && a.Status != cursor.StatusFailed && !counts.Stale && !counts.Cancel
+}

@@ -1,0 +1,146 @@
+package simulation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gocloud.dev/blob"
+	"gocloud.dev/blob/driver"
+	"gocloud.dev/gcerrors"
+)
+
+// The archive is an object store in memory that all replicas share. sync/da opens it as it opens any other, by a URL.
+
+const archiveScheme = "holdfast-simulation"
+
+var errArchive = errors.New("simulation: the object store fails")
+
+func init() { blob.DefaultURLMux().RegisterBucket(archiveScheme, bucketOpener{}) }
+
+// bucketOpener opens the bucket of the process that the context has under the key bucketOpener{}.
+type bucketOpener struct{}
+
+// OpenBucketURL implements blob.BucketURLOpener.
+func (o bucketOpener) OpenBucketURL(ctx context.Context, _ *url.URL) (*blob.Bucket, error) {
+	p := ctx.Value(o).(*process)
+	return blob.NewBucket(bucket{process: p, objects: &p.sim.archive}), nil
+}
+
+// bucket is the archive as one process reaches it. It has the methods of driver.Bucket that sync/da calls.
+type bucket struct {
+	driver.Bucket
+	process *process
+	objects *sync.Map // content by name
+}
+
+// request performs one operation, unless it fails first.
+func (b bucket) request(ctx context.Context, operation func() error) error {
+	p, d := b.process, b.process.sim.random
+	if err := p.wait(ctx, d.upTo(10*time.Millisecond)); err != nil {
+		return err
+	}
+	switch p.sim.drawFault(4, archiveError, archiveHang, archiveLostAnswer) {
+	case archiveError:
+		return errArchive
+	case archiveLostAnswer:
+		_ = operation() // the caller never learns the outcome
+		return errArchive
+	case archiveHang: // the operation takes effect late, even if the caller is gone by then
+		done := make(chan error, 1)
+		takes := d.upTo(3 * time.Second)
+		time.AfterFunc(takes, func() { done <- operation() })
+		if err := p.wait(ctx, takes); err != nil {
+			return err
+		}
+		return <-done
+	default:
+		return operation()
+	}
+}
+
+func (b bucket) NewRangeReader(
+	ctx context.Context, name string, offset, length int64, _ *driver.ReaderOptions,
+) (driver.Reader, error) {
+	r := &objectReader{}
+	err := b.request(ctx, func() error {
+		stored, ok := b.objects.Load(name)
+		if !ok {
+			return fs.ErrNotExist
+		}
+		content := stored.([]byte)
+		if r.size = int64(len(content)); length < 0 {
+			length = r.size
+		}
+		r.Reader = io.NewSectionReader(bytes.NewReader(content), offset, length)
+		return nil
+	})
+	return r, err
+}
+
+func (b bucket) NewTypedWriter(ctx context.Context, name, _ string, o *driver.WriterOptions) (driver.Writer, error) {
+	return &objectWriter{store: func(content []byte) error {
+		return b.request(ctx, func() error {
+			if !o.IfNotExist {
+				b.objects.Store(name, content)
+			} else if _, exists := b.objects.LoadOrStore(name, content); exists {
+				return fs.ErrExist
+			}
+			return nil
+		})
+	}}, nil
+}
+
+func (b bucket) ListPaged(ctx context.Context, o *driver.ListOptions) (*driver.ListPage, error) {
+	page := &driver.ListPage{}
+	return page, b.request(ctx, func() error {
+		for name, content := range b.objects.Range {
+			if strings.HasPrefix(name.(string), o.Prefix) {
+				page.Objects = append(page.Objects, &driver.ListObject{Key: name.(string), Size: int64(len(content.([]byte)))})
+			}
+		}
+		slices.SortFunc(page.Objects, func(x, y *driver.ListObject) int { return cmp.Compare(x.Key, y.Key) })
+		return nil
+	})
+}
+
+func (bucket) ErrorCode(err error) gcerrors.ErrorCode {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return gcerrors.NotFound
+	case errors.Is(err, fs.ErrExist):
+		return gcerrors.FailedPrecondition
+	}
+	return gcerrors.Unknown
+}
+
+func (bucket) Close() error { return nil }
+
+type objectReader struct {
+	io.Reader
+	size int64
+}
+
+func (r *objectReader) Attributes() *driver.ReaderAttributes {
+	return &driver.ReaderAttributes{Size: r.size}
+}
+
+func (*objectReader) As(any) bool { return false }
+
+func (*objectReader) Close() error { return nil }
+
+// objectWriter stores an object as a whole when it is closed.
+type objectWriter struct {
+	bytes.Buffer
+	store func(content []byte) error
+}
+
+func (w *objectWriter) Close() error { return w.store(w.Bytes()) }

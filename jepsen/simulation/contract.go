@@ -1,0 +1,149 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/accounts/abi"
+	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+)
+
+// The checks learn the contract's state from the receipts of each block, not through sync/layer1.
+
+// contractState is the contract's state after one block. It never changes.
+type contractState struct {
+	epoch     uint64
+	committed []batch.Header // from batch 1 on
+	verified  uint64
+	queue     []cursor.Deposit            // asset, address and amount alone
+	paid      map[uint64]batch.Withdrawal // by index
+}
+
+func newContractState() *contractState { return &contractState{paid: map[uint64]batch.Withdrawal{}} }
+
+// stateAfter returns the state after a block, and the invariants that the block breaks.
+func (l *l1) stateAfter(before *contractState, b *chain.Block) (_ *contractState, err error) {
+	c := *before
+	c.committed, c.queue, c.paid = slices.Clip(c.committed), slices.Clip(c.queue), maps.Clone(c.paid)
+	for _, r := range b.Receipts {
+		if r.Failed() {
+			err = errors.Join(err, l.judgeFailure(r))
+			continue
+		}
+		for _, h := range committedBy(r.Data) {
+			if h.Number != uint64(len(c.committed))+1 {
+				err = fmt.Errorf("invariant 5: L1 takes a commit of batch %d after batch %d", h.Number, len(c.committed))
+			}
+			c.committed = append(c.committed, h)
+		}
+		for _, log := range r.Logs {
+			err = errors.Join(err, l.applyLog(&c, log))
+		}
+	}
+	return &c, err
+}
+
+func (l *l1) applyLog(c *contractState, log *types.Log) error {
+	if e, err := holdfast.UnpackEpochAdvancedEvent(log); err == nil {
+		c.epoch = e.Epoch
+	}
+	if e, err := holdfast.UnpackBatchVerifiedEvent(log); err == nil {
+		c.verified = e.Number
+	}
+	if e, err := holdfast.UnpackDepositedEvent(log); err == nil {
+		d := cursor.Deposit{Asset: l.assets[e.Token], Address: command.Address(e.Account), Amount: e.Amount}
+		c.queue = append(c.queue, d)
+	}
+	if e, err := holdfast.UnpackClaimedEvent(log); err == nil {
+		if _, again := c.paid[e.Index]; again {
+			return fmt.Errorf("invariant 7: L1 pays withdrawal %d twice", e.Index)
+		}
+		c.paid[e.Index] = batch.Withdrawal{
+			Index: e.Index, Asset: e.Asset, Address: command.Address(e.Recipient), Amount: e.Amount,
+		}
+	}
+	return nil
+}
+
+// judgeFailure returns an error unless a transaction may fail. A verification may, because a reorganization can take
+// its commit away and bring it back later. With earlyCredit a commit may too: one with removed batches, or one that
+// follows it, may still be in flight.
+func (l *l1) judgeFailure(r *chain.Receipt) error {
+	var reason any = r.Err
+	if len(r.Revert()) >= 4 {
+		reason, _ = holdfast.UnpackError(r.Revert()) // nil for a verifier's error
+	}
+	_, short := reason.(*contract.HoldfastHeldTooLittle)
+	switch {
+	case short:
+		return fmt.Errorf("invariant 7: L1 holds less than it owes: %+v", reason)
+	case r.From == user:
+		return nil
+	case reason == nil:
+		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
+	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit:
+		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
+	}
+	l.sim.events.add(anchorFailed)
+	return nil
+}
+
+var commitMethod = func() abi.Method {
+	parsed, err := contract.HoldfastMetaData.ParseABI()
+	if err != nil {
+		panic(err)
+	}
+	return parsed.Methods["commitBatches"]
+}()
+
+// committedBy returns the headers in the call data of a commit; none for other call data.
+func committedBy(data []byte) (headers []batch.Header) {
+	if len(data) < 4 || !slices.Equal(data[:4], commitMethod.ID) {
+		return nil
+	}
+	arguments, err := commitMethod.Inputs.Unpack(data[4:])
+	if err != nil {
+		panic(err)
+	}
+	for _, raw := range arguments[1].([][]byte) {
+		h, malformed := batch.DecodeHeader(raw)
+		if malformed != nil {
+			panic(malformed)
+		}
+		headers = append(headers, h)
+	}
+	return headers
+}
+
+// held returns the contract's balance of each asset, as the tokens state it.
+func (l *l1) held() map[uint32]uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	held := map[uint32]uint64{}
+	for token, asset := range l.assets {
+		out, err := l.chain.Call(l.chain.Head(), user, token, tokenCall("balanceOf(address)", l.address))
+		l.sim.must(err)
+		held[asset] = new(big.Int).SetBytes(out).Uint64()
+	}
+	return held
+}
+
+// finalQueue returns the deposits that no reorganization can take back. It returns nil with earlyCredit, where deposits
+// are credited before that.
+func (l *l1) finalQueue() []cursor.Deposit {
+	if l.sim.earlyCredit {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return append([]cursor.Deposit{}, l.states[l.chain.Head().Ancestor(chain.FinalityDepth)].queue...)
+}

@@ -1,0 +1,220 @@
+// Package chain is an Ethereum chain for simulated time: go-ethereum's EVM over an in-memory state, a transaction pool,
+// and the JSON-RPC methods that sync/layer1 calls.
+//
+//	c := chain.New(submitter)
+//	c.Impersonate(owner, nil, creationCode)
+//	head := c.Mine(func(*chain.Tx) bool { return true })
+//	response := c.Serve(head, request)
+//
+// It has no goroutines, timers or sockets, and injects no faults. The caller decides when a block is mined, which
+// transactions it takes, when the chain reorganizes, and which head an endpoint serves. A Chain and its blocks are not
+// safe for concurrent use.
+//
+// # Why not sync/layer1/embedded
+//
+// That is a whole go-ethereum node. It listens on sockets, which stop the clock of a testing/synctest bubble, and it
+// computes tries and seals that no check here reads.
+package chain
+
+import (
+	"encoding/binary"
+	"math/big"
+	"slices"
+	"time"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core"
+	"github.com/ethereum/go-ethereum/core/state"
+	"github.com/ethereum/go-ethereum/core/tracing"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/core/vm"
+	"github.com/ethereum/go-ethereum/crypto"
+	"github.com/ethereum/go-ethereum/params"
+	"github.com/holiman/uint256"
+)
+
+const (
+	// ID is the chain id.
+	ID = 1337
+	// SafeDepth is how many blocks follow the safe block.
+	SafeDepth = 2
+	// FinalityDepth is how many blocks follow the finalized block.
+	FinalityDepth = 6
+)
+
+// Chain is a chain with its transaction pool.
+type Chain struct {
+	// BaseFee is the base fee of the next blocks, in wei per gas.
+	BaseFee int64
+
+	config *params.ChainConfig
+	head   *Block
+	pool   []*Tx
+	hashes uint64 // made so far
+	jumps  jumpDests
+}
+
+// Block is a block of any branch, with the state after it.
+type Block struct {
+	Number   uint64
+	Hash     common.Hash
+	Receipts []*Receipt
+
+	time    uint64
+	baseFee *big.Int
+	branch  []*Block // by number, up to this block
+	state   *state.StateDB
+}
+
+// Receipt is a transaction in a block.
+type Receipt struct {
+	*Tx
+	*core.ExecutionResult
+	Block   *Block
+	Created common.Address // by a transaction without a recipient
+	Logs    []*types.Log
+}
+
+// New returns a chain with a genesis block, in which each of the accounts has 1000 ether.
+func New(accounts ...common.Address) *Chain {
+	config := *params.MergedTestChainConfig
+	config.ChainID = big.NewInt(ID)
+	db, err := state.New(types.EmptyRootHash, state.NewDatabaseForTesting())
+	if err != nil {
+		panic(err) // an empty state reads nothing
+	}
+	funds := new(uint256.Int).Mul(uint256.NewInt(1000), uint256.NewInt(params.Ether))
+	for _, a := range accounts {
+		db.AddBalance(a, funds, tracing.BalanceIncreaseGenesisBalance)
+	}
+	c := &Chain{BaseFee: params.GWei, config: &config, jumps: jumpDests{}}
+	c.extend(nil, db)
+	c.finalise(c.head)
+	return c
+}
+
+// newHash returns a hash that no other block or transaction has.
+func (c *Chain) newHash() (h common.Hash) {
+	c.hashes++
+	binary.BigEndian.PutUint64(h[:], c.hashes)
+	return h
+}
+
+// extend makes an empty block on top of a branch the head.
+func (c *Chain) extend(branch []*Block, db *state.StateDB) {
+	c.head = &Block{
+		Number: uint64(len(branch)), Hash: c.newHash(),
+		time: uint64(time.Now().Unix()), baseFee: big.NewInt(c.BaseFee), state: db,
+	}
+	c.head.branch = append(slices.Clip(branch), c.head)
+}
+
+// Head returns the newest block of the canonical branch.
+func (c *Chain) Head() *Block { return c.head }
+
+// Ancestor returns the block that lies depth blocks before b, or the genesis block.
+func (b *Block) Ancestor(depth uint64) *Block { return b.branch[b.Number-min(depth, b.Number)] }
+
+// Mine adds a block. It offers each transaction of the pool that may run next to take, once.
+func (c *Chain) Mine(take func(*Tx) bool) *Block {
+	c.extend(c.head.branch, c.head.state.Copy())
+	c.pool = slices.DeleteFunc(c.pool, func(tx *Tx) bool {
+		if tx.signed != nil && tx.Nonce != c.head.state.GetNonce(tx.From) {
+			return tx.Nonce < c.head.state.GetNonce(tx.From)
+		}
+		return take(tx) && c.include(tx)
+	})
+	return c.head
+}
+
+// include executes a transaction in the head. It reports false if that cannot have it, because its fee cap is below the
+// base fee or its sender lacks funds.
+func (c *Chain) include(tx *Tx) bool {
+	b := c.head
+	msg := freeMessage(tx.From, tx.To, tx.Data)
+	if tx.signed != nil {
+		var err error
+		if msg, err = core.TransactionToMessage(tx.signed, signer, b.baseFee); err != nil {
+			return false
+		}
+	}
+	r := &Receipt{Tx: tx, Block: b}
+	if tx.To == nil {
+		r.Created = crypto.CreateAddress(tx.From, b.state.GetNonce(tx.From))
+	}
+	b.state.SetTxContext(tx.Hash, len(b.Receipts), 0)
+	before := b.state.Snapshot()
+	var err error
+	if r.ExecutionResult, err = c.apply(b, msg); err != nil {
+		b.state.RevertToSnapshot(before)
+		return false
+	}
+	c.finalise(b)
+	r.Logs = b.state.GetLogs(tx.Hash, b.Number, b.Hash, b.time)
+	b.Receipts = append(b.Receipts, r)
+	return true
+}
+
+// Unwind takes the newest blocks off the canonical branch, and returns their receipts. Their transactions do not
+// return to the pool.
+func (c *Chain) Unwind(depth uint64) (orphaned []*Receipt) {
+	ancestor := c.head.Ancestor(depth)
+	for _, b := range c.head.branch[ancestor.Number+1:] {
+		orphaned = append(orphaned, b.Receipts...)
+	}
+	c.head = ancestor
+	return orphaned
+}
+
+// ErrReverted is the error of a call that reverts.
+var ErrReverted = vm.ErrExecutionReverted
+
+// Call executes a call on the state after a block, and discards its effects. With ErrReverted it returns the revert
+// data.
+func (c *Chain) Call(b *Block, from, to common.Address, data []byte) ([]byte, error) {
+	return c.call(b, freeMessage(from, &to, data))
+}
+
+func (c *Chain) call(b *Block, msg *core.Message) ([]byte, error) {
+	defer b.state.RevertToSnapshot(b.state.Snapshot())
+	result, err := c.apply(b, msg)
+	if err != nil {
+		return nil, err
+	}
+	return result.ReturnData, result.Err
+}
+
+// freeMessage returns a message that needs no nonce and pays no fee.
+func freeMessage(from common.Address, to *common.Address, data []byte) *core.Message {
+	zero := new(uint256.Int)
+	msg := &core.Message{
+		From: from, To: to, Data: data, GasLimit: params.MaxTxGas,
+		Value: zero, GasPrice: zero, GasFeeCap: zero, GasTipCap: zero,
+	}
+	return msg.SkipNonceCheck()
+}
+
+func (c *Chain) apply(b *Block, msg *core.Message) (*core.ExecutionResult, error) {
+	evm := vm.NewEVM(vm.BlockContext{
+		CanTransfer: core.CanTransfer, Transfer: core.Transfer, Random: &b.Hash, GasLimit: params.MaxTxGas,
+		BlockNumber: new(big.Int).SetUint64(b.Number), Time: b.time, BaseFee: b.baseFee, BlobBaseFee: common.Big1,
+	}, b.state, c.config, vm.Config{NoBaseFee: true}) // for free messages only: the others state a fee cap
+	defer evm.Release()
+	evm.SetJumpDestCache(c.jumps)
+	return core.ApplyMessage(evm, msg, nil)
+}
+
+// finalise ends a transaction.
+func (c *Chain) finalise(b *Block) {
+	b.state.Finalise(c.config.Rules(new(big.Int).SetUint64(b.Number), true, b.time))
+}
+
+// jumpDests keeps the EVM from analysing a contract's code at each call.
+type jumpDests map[common.Hash]vm.BitVec
+
+func (j jumpDests) Load(code common.Hash) (vm.BitVec, bool) {
+	v, ok := j[code]
+	return v, ok
+}
+
+func (j jumpDests) Store(code common.Hash, v vm.BitVec) { j[code] = v }
