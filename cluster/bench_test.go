@@ -75,7 +75,7 @@ func BenchmarkFailover(b *testing.B) {
 		start := time.Now()
 		stopped.tasks.BeginClose()
 		stopped.raft.Shutdown()
-		if err := stopped.mux.close(); err != nil { // as the kernel does
+		if err := stopped.mux.Close(); err != nil { // as the kernel does
 			b.Fatal(err)
 		}
 		if _, err := c.next(context.Background()); err != nil {

@@ -38,7 +38,7 @@ func (s *shutdown) run(ctx context.Context) error {
 	n := s.node
 	n.tasks.BeginClose()
 	task.Signal(n.commits.wake)
-	if n.raft.State() == raft.Leader && len(n.raft.Voters()) > 1 && !n.replication.muted.Load() {
+	if n.raft.State() == raft.Leader && len(n.raft.Voters()) > 1 && !n.replication.Muted() {
 		transfer, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 		if err := n.TransferLeadership(transfer, ""); err != nil {
 			n.logger.Warn("leadership not handed over at close", slog.Any("error", err))
@@ -97,7 +97,7 @@ func (s *shutdown) release() error {
 		errs = append(errs, n.network.Close())
 	}
 	if n.mux != nil {
-		errs = append(errs, n.mux.close())
+		errs = append(errs, n.mux.Close())
 	} else if n.cfg.Listener != nil {
 		errs = append(errs, n.cfg.Listener.Close())
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -128,6 +129,9 @@ type Config struct {
 
 // Peer is one member of the static configuration.
 type Peer = storage.Peer
+
+// Wire is a network between replicas: a raft.Transport that is also a raft.WithPreVote and a raft.WithClose.
+type Wire = transport.Wire
 
 // Seams replace the parts that touch the outside, for simulation and fault injection. The zero value replaces nothing.
 // The fields are independent of each other.

@@ -2,11 +2,9 @@ package cluster
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -343,54 +341,6 @@ func TestTemporaryFilesAreSwept(t *testing.T) {
 	if r.ledger.count() != 50 {
 		t.Fatalf("%d transitions after a restore", r.ledger.count())
 	}
-}
-
-// The hello is refused unless it is whole and from a member.
-func TestStrangersAreRefused(t *testing.T) {
-	t.Parallel()
-	_, r := newSingleReplica(t, storage.StoreBoltDB)
-	good := hello{kind: kindRaft, cluster: clusterID("holdfast"), node: "a"}
-	for name, h := range map[string][]byte{
-		"http":            []byte("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n"),
-		"not a member":    hello{kind: kindRaft, cluster: good.cluster, node: "z"}.encode(),
-		"another cluster": hello{kind: kindGRPC, cluster: clusterID("x"), node: "a"}.encode(),
-		"another lineage": hello{kind: kindGRPC, cluster: good.cluster, lineage: [16]byte{1}, node: "a"}.encode(),
-		"no node":         hello{kind: kindGRPC, cluster: good.cluster}.encode(),
-	} {
-		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", r.cfg.Bind)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := conn.Write(h); err != nil {
-			t.Fatal(err)
-		}
-		var answer [1]byte
-		if n, err := conn.Read(answer[:]); err == nil && n == 1 && answer[0] == helloAccept {
-			t.Errorf("%s is accepted", name)
-		}
-		_ = conn.Close()
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	conn, err := r.node.id.dial(ctx, kindGRPC, r.cfg.Bind)
-	if err != nil {
-		t.Fatalf("a member: %v", err)
-	}
-	_ = conn.Close()
-}
-
-func FuzzReadHello(f *testing.F) {
-	f.Add(hello{kind: kindRaft, cluster: clusterID("x"), lineage: [16]byte{3}, node: "a"}.encode())
-	f.Add([]byte{})
-	f.Fuzz(func(t *testing.T, b []byte) {
-		h, err := readHello(bytes.NewReader(b))
-		if err == nil && !bytes.HasPrefix(b, h.encode()) {
-			t.Fatal("a hello has two encodings")
-		}
-	})
 }
 
 // Open reports a VERSION file of another layout, and refuses a damaged one.

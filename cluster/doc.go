@@ -159,22 +159,6 @@
 // With its status, each replica reports whether the leader's record of L1 agrees with its own endpoints
 // ([Node.SetAudit], [Node.Audits]). Nothing here decides by it.
 //
-// # Wire
-//
-// Every connection begins with a hello, all integers big-endian:
-//
-//	kind u8 ('R' Raft, 'G' gRPC, 'V' liveness) | version u8 = 1 | cluster 16 | lineage 16 |
-//	length u8 | node id
-//
-// where cluster is the start of the SHA-256 of the cluster's name, and a lineage
-// of zeroes means not known yet. The answer is status u8 | lineage 16; zero
-// accepts. Replicas of different lineages so never exchange a Raft message.
-//
-// With TLS all of that is inside the connection, whose protocol (ALPN) is "holdfast-peer/1". The certificate must be
-// that of the node that the hello names, and of the member at the address that was dialled. A hello in plaintext to
-// such a listener is answered with status 5. The listener keeps a limited number of connections that have not said
-// hello; beyond it, the oldest is closed.
-//
 // # Why not plain hashicorp/raft
 //
 // Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read (see
@@ -193,7 +177,7 @@
 //     With [Config.TLS] every connection is mutual TLS (package mtls), and a
 //     node is the one that its certificate names.
 //   - Members do not guard against each other: a member may send any Raft
-//     message, but calls of the peer service only in its own name (peerauth.go).
+//     message, but calls of the peer service only in its own name (package transport).
 //
 // # What it assumes about Raft and the stores
 //

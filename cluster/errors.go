@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // Three kinds of failure are kept apart: definitely not applied, unknown, and
@@ -18,7 +19,7 @@ var (
 	// ErrNotApplied marks definite failures that have no type of their own.
 	ErrNotApplied = errors.New("cluster: definitely not applied")
 	// ErrPlaintext says that the listener would speak plaintext beyond loopback.
-	ErrPlaintext = errors.New("cluster: plaintext is refused beyond loopback")
+	ErrPlaintext = transport.ErrPlaintext
 	// ErrDutyWedged says that a leader duty ignored the end of its context.
 	ErrDutyWedged = errors.New("cluster: a leader duty did not return after leadership ended")
 )

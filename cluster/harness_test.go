@@ -17,6 +17,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
@@ -153,7 +155,7 @@ func (g *group) elect(r *replica) {
 	term := r.node.Term()
 	eventually(g.t, "an election", func() bool {
 		begun := slices.ContainsFunc(g.replicas, func(o *replica) bool { return o.node.raft.State() != raft.Follower })
-		return begun || r.node.Term() > term || timeoutNow(r.node.network, r.node.self(), r.node.raft.Servers()[r.id]) == nil
+		return begun || r.node.Term() > term || transport.TimeoutNow(r.node.network, r.node.self(), r.node.raft.Servers()[r.id]) == nil
 	})
 }
 
@@ -555,3 +557,11 @@ var (
 	promisesKey      = []byte("HoldfastMemory")
 	logMarkKey       = []byte("HoldfastLogMark")
 )
+
+// identityOf returns the identity of a process that knows no lineage, under a replica's name.
+func identityOf(id string, members []Peer) *transport.Identity {
+	return &transport.Identity{
+		Node: id, Cluster: "holdfast", Members: peers.NewBook(id, members),
+		Lineage: func() [16]byte { return [16]byte{} }, Excluded: func() bool { return false },
+	}
+}

@@ -103,7 +103,7 @@ func (hc *healthCheck) problem(id string) string {
 	switch lag := h.Applied - min(h.Applied, h.Status.GetAppliedIndex()); {
 	case lag > maxLag:
 		return fmt.Sprintf("is %d entries behind", lag)
-	case n.raft.State() == raft.Leader && !n.replication.keepsUp(id):
+	case n.raft.State() == raft.Leader && !n.replication.KeepsUp(id):
 		return "answers the leader, and its log does not keep up"
 	}
 	return ""
@@ -131,7 +131,7 @@ func (hc *healthCheck) absence(id string) string {
 	case status.GetDiskRefuses() != "":
 		return "has no room on its disk: " + status.GetDiskRefuses()
 	case id != n.cfg.NodeID && n.raft.State() == raft.Leader:
-		return n.replication.silence(id)
+		return n.replication.Silence(id)
 	}
 	return ""
 }

@@ -228,7 +228,7 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 // process has ended.
 func (ls *leadership) diskHung(err error) {
 	n := ls.node
-	n.replication.muted.Store(true)
+	n.replication.Mute()
 	n.ready.Store(0)
 	n.fatal(err)
 }

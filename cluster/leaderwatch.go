@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -35,12 +36,12 @@ type leaderWatch struct {
 func (lw *leaderWatch) watchPeer(life context.Context, p Peer) {
 	for life.Err() == nil {
 		ctx, cancel := context.WithTimeout(life, livenessDial)
-		conn, err := lw.node.id.dial(ctx, kindLiveness, p.Addr)
+		conn, err := lw.node.id.Dial(ctx, transport.KindLiveness, p.Addr)
 		cancel()
 		if err == nil {
-			holdOpen(life, conn)
+			transport.HoldOpen(life, conn)
 		}
-		lw.node.links.ObserveDial(p.ID, errors.Is(err, errNotMember))
+		lw.node.links.ObserveDial(p.ID, errors.Is(err, transport.ErrNotMember))
 		if lw.leads(p.ID) && peers.RefusesConnections(life, p.Addr) {
 			lw.campaignIfGone(p) // again at each redial until there is another leader: a peer may have noticed too late
 		}
@@ -100,7 +101,7 @@ func (lw *leaderWatch) campaignIfGone(gone Peer) {
 	}
 	n.logger.Info("the leader's process is gone, standing for election", slog.String("leader", gone.ID), slog.Uint64("term", term))
 	self := raft.Server{ID: raft.ServerID(n.cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
-	if err := timeoutNow(n.network, n.self(), self); err != nil {
+	if err := transport.TimeoutNow(n.network, n.self(), self); err != nil {
 		n.logger.Warn("not standing for election", slog.Any("error", err))
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // membersInterval is how often a replica polls Raft's configuration. Raft reports a change only to the leader.
@@ -73,7 +74,7 @@ func (n *Node) probeLineage() {
 				continue // a link does it
 			}
 			ctx, cancel := context.WithTimeout(n.tasks.Context(), livenessDial)
-			if conn, err := n.id.dial(ctx, kindLiveness, p.Addr); err == nil {
+			if conn, err := n.id.Dial(ctx, transport.KindLiveness, p.Addr); err == nil {
 				_ = conn.Close()
 			}
 			cancel()

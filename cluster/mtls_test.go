@@ -3,24 +3,15 @@ package cluster
 import (
 	"context"
 	"errors"
-	"io"
-	"net"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
-	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
 // Mutual TLS; peer identity checked against membership.
@@ -116,147 +107,12 @@ func TestCertificateMustBeOfThisNode(t *testing.T) {
 	}
 }
 
-// testListener is one peer listener with TLS, and the helpers that dial it.
-type testListener struct {
-	t       *testing.T
-	ca      *testCA
-	mux     *mux
-	addr    string
-	refused chan error
-}
-
-func newTestListener(t *testing.T, members ...string) *testListener {
-	t.Helper()
-	v := newTestCA(t)
-	return v.listen(t, v.of(mtls.Node, "a"), members...)
-}
-
-// listen is a listener with the credentials, or without any.
-func (v *testCA) listen(t *testing.T, own *mtls.Store, members ...string) *testListener {
-	t.Helper()
-	g := &testListener{t: t, ca: v, refused: make(chan error, 256)}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	g.addr = l.Addr().String()
-	g.mux = newMux(l, g.identity("a", own, members...), func(_ string, err error) { g.refused <- err })
-	t.Cleanup(func() { _ = g.mux.close() })
-	return g
-}
-
-func (g *testListener) identity(node string, own *mtls.Store, members ...string) *identity {
-	return &identity{
-		node: node, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{1} }, tls: own,
-		member:  func(id string) bool { return slices.Contains(members, id) },
-		at:      func(string) (string, bool) { return "a", true },
-		foreign: func(string, *storage.ForeignError) {},
-	}
-}
-
-// attempt dials as node with the credentials and says how both ends took it.
-func (g *testListener) attempt(node string, own *mtls.Store) (dialed, refused error) {
-	g.t.Helper()
-	ctx, cancel := context.WithTimeout(g.t.Context(), time.Minute)
-	defer cancel()
-	conn, err := g.identity(node, own, "a").dial(ctx, kindLiveness, g.addr)
-	if err == nil {
-		_ = conn.Close()
-		return nil, nil
-	}
-	select {
-	case refused = <-g.refused:
-	case <-ctx.Done():
-	}
-	return err, refused
-}
-
-func TestAttemptsAtTheRaftListener(t *testing.T) {
-	g := newTestListener(t, "a", "b", "c")
-	if dialed, refused := g.attempt("b", g.ca.of(mtls.Node, "b")); dialed != nil || refused != nil {
-		t.Fatalf("a member: %v, %v", dialed, refused)
-	}
-	stranger := newTestCA(t)
-	for _, c := range []struct {
-		name, node string
-		own        *mtls.Store
-		refusal    error
-		says       string
-	}{
-		{"a node that says hello as another", "c", g.ca.of(mtls.Node, "b"), mtls.ErrIdentity, `node "b" says hello as "c"`},
-		{"a client's certificate", "b", g.ca.of(mtls.Client, "b"), mtls.ErrIdentity, "no replica"},
-		{"a node that is no member", "z", g.ca.of(mtls.Node, "z"), nil, "not a member"},
-		{"another authority", "b", stranger.of(mtls.Node, "b"), nil, ""},
-		{"plaintext", "b", nil, ErrPlaintext, ""},
-	} {
-		dialed, refused := g.attempt(c.node, c.own)
-		if dialed == nil || refused == nil && c.name != "another authority" {
-			t.Errorf("%s: dialled %v, refused %v", c.name, dialed, refused)
-			continue
-		}
-		if c.refusal != nil && !errors.Is(refused, c.refusal) || c.says != "" && !strings.Contains(refused.Error(), c.says) {
-			t.Errorf("%s: refused with %v", c.name, refused)
-		}
-		if c.name == "plaintext" && !errors.Is(dialed, ErrPlaintext) {
-			t.Errorf("plaintext: the dialler is told %v", dialed)
-		}
-	}
-}
-
-// A dial succeeds only if the member of that address answers.
-func TestDialKnowsWhomItWants(t *testing.T) {
-	g := newTestListener(t, "a", "b")
-	id := g.identity("b", g.ca.of(mtls.Node, "b"), "a")
-	id.at = func(string) (string, bool) { return "c", true }
-	if _, err := id.dial(t.Context(), kindRaft, g.addr); !errors.Is(err, mtls.ErrIdentity) {
-		t.Errorf("another node answers at the address: %v", err)
-	}
-	id.at = func(string) (string, bool) { return "", false }
-	if _, err := id.dial(t.Context(), kindRaft, g.addr); err == nil {
-		t.Error("an address that no member has was dialled")
-	}
-}
-
-// A plaintext listener refuses a peer with TLS, and says why.
-func TestTLSToAPlaintextListener(t *testing.T) {
-	g := newTestCA(t).listen(t, nil, "a", "b")
-	_, refused := g.attempt("b", g.ca.of(mtls.Node, "b"))
-	if refused == nil || !strings.Contains(refused.Error(), "speaks TLS and this node has no credentials") {
-		t.Errorf("refused with %v", refused)
-	}
-}
-
-// Slow-loris: connections that say nothing do not keep a member out.
-func TestSilentConnectionsDoNotKeepMembersOut(t *testing.T) {
-	g := newTestListener(t, "a", "b")
-	var silent []net.Conn
-	for range 2 * maxHandshakes {
-		c, err := net.Dial("tcp", g.addr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		silent = append(silent, c)
-	}
-	if dialed, _ := g.attempt("b", g.ca.of(mtls.Node, "b")); dialed != nil {
-		t.Errorf("a member: %v", dialed)
-	}
-	// Those that had to make room are closed.
-	if _, err := io.Copy(io.Discard, silent[0]); err == nil && g.mux.handshakes.Evicted() == 0 {
-		t.Error("nobody had to make room")
-	}
-	for _, c := range silent {
-		_ = c.Close()
-	}
-}
-
 // The peer service: a call speaks for the node of its connection alone.
 func TestCallsSpeakForTheirConnection(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, withTLS(newTestCA(t)))
 	a, b := g.replicas[0], g.replicas[1]
-	conn, err := grpc.NewClient("passthrough:///"+a.cfg.Peers[0].Addr,
-		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return b.node.id.dial(ctx, kindGRPC, addr) }))
+	conn, err := b.node.id.DialPeerService(a.cfg.Peers[0].Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -281,28 +137,6 @@ func TestCallsSpeakForTheirConnection(t *testing.T) {
 	} {
 		if err := call(); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("%s in another's name: %v", name, err)
-		}
-	}
-}
-
-// Every request of the peer service names its caller.
-func TestEveryPeerCallHasAClaim(t *testing.T) {
-	d, err := protoregistry.GlobalFiles.FindDescriptorByName("holdfast.peer.v1.PeerService")
-	if err != nil {
-		t.Fatal(err)
-	}
-	methods := d.(protoreflect.ServiceDescriptor).Methods()
-	for i := range methods.Len() {
-		m := methods.Get(i)
-		if m.IsStreamingClient() || m.IsStreamingServer() {
-			t.Errorf("%s is a stream: the interceptor sees unary calls alone", m.FullName())
-		}
-		kind, err := protoregistry.GlobalTypes.FindMessageByName(m.Input().FullName())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, ok := callerOf(kind.New().Interface()); !ok {
-			t.Errorf("%s: peerauth.go does not know for whom a %s speaks", m.FullName(), m.Input().Name())
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -47,11 +48,11 @@ type Node struct {
 	dir         *storage.Directory // nil without a data directory
 	stores      *storage.Stores
 	raft        *consensus
-	id          *identity
-	mux         *mux // nil with a transport of the caller's
+	id          *transport.Identity
+	mux         *transport.Listener // nil with a transport of the caller's
 	grpc        *grpc.Server
-	network     *transport
-	replication *replication // network, as Raft uses it
+	network     *transport.Guarded
+	replication *transport.Replication // network, as Raft uses it
 	peers       *peers.Set
 	disk        *storage.DiskGuard // nil in memory
 

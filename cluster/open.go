@@ -10,12 +10,11 @@ import (
 	"syscall"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -78,10 +77,9 @@ func (o *opener) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.lineage = admission.NewLineage(admit)
-	n.id = &identity{
-		node: cfg.NodeID, cluster: cfg.Cluster, lineage: n.lineage.Current, foreign: n.lineage.RefusedBy,
-		member: func(id string) bool { _, ok := n.peers.Peer(id); return ok },
-		at:     n.peers.IDAt, tls: cfg.TLS, uninvited: n.gate.Excluded,
+	n.id = &transport.Identity{
+		Node: cfg.NodeID, Cluster: cfg.Cluster, TLS: cfg.TLS, Members: n.peers,
+		Lineage: n.lineage.Current, OnForeign: n.lineage.RefusedBy, Excluded: n.gate.Excluded,
 	}
 	if err = o.openNetwork(ctx); err != nil {
 		return err
@@ -96,7 +94,7 @@ func (o *opener) open(ctx context.Context) (err error) {
 func (o *opener) openNetwork(ctx context.Context) error {
 	n := o.node
 	if n.cfg.Seams.Transport != nil {
-		n.network = newTransport(n.cfg.Seams.Transport, maxAppendEntries)
+		n.network = transport.NewGuarded(n.cfg.Seams.Transport, n.gate, maxAppendEntries)
 		return nil
 	}
 	listener := n.cfg.Listener
@@ -106,23 +104,16 @@ func (o *opener) openNetwork(ctx context.Context) error {
 			return fmt.Errorf("cluster: listen for Raft and the peer service on %s: %w", n.cfg.Bind, err)
 		}
 	}
-	n.mux = newMux(listener, n.id, func(remote string, err error) {
-		if !n.tasks.Closing() && !errors.Is(err, errExcluded) { // a node that waits has said so once
+	n.mux = transport.Listen(listener, n.id, func(remote string, err error) {
+		if !n.tasks.Closing() && !errors.Is(err, transport.ErrExcluded) { // a node that waits has said so once
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})
-	stream := &streamLayer{
-		muxListener: newMuxListener(n.mux, n.mux.raft), advertise: n.self().Addr,
-		idleLimit: n.cfg.TransferIdleLimit, leaving: n.shutdown.leaving,
-	}
-	wire := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: stream, MaxPool: 3, Timeout: n.cfg.TransportTimeout, Logger: o.raftLog,
-		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
+	wire := n.mux.RaftWire(n.shutdown.leaving, transport.WireConfig{
+		Advertise: n.self().Addr, Timeout: n.cfg.TransportTimeout, IdleTimeout: n.cfg.TransferIdleLimit, Logger: o.raftLog,
 	})
-	wire.TimeoutScale = restoreScale
-	n.network = newTransport(wire, maxAppendEntries)
-	n.grpc = grpc.NewServer(peerOptions()...)
-	peerv1.RegisterPeerServiceServer(n.grpc, n.PeerServer())
+	n.network = transport.NewGuarded(wire, n.gate, maxAppendEntries)
+	n.grpc = transport.NewPeerServer(n.PeerServer())
 	return nil
 }
 
@@ -131,7 +122,7 @@ func (o *opener) openRaft() (err error) {
 	n := o.node
 	cfg := n.cfg
 	n.disk = storage.NewDiskGuard(cfg.storageConfig())
-	n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.retention, &n.network.terms,
+	n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.Retention, &n.network.Terms,
 		n.machine.SnapshotIndex, o.raftLog)
 	if err != nil {
 		return err
@@ -139,7 +130,6 @@ func (o *opener) openRaft() (err error) {
 	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
 		return err
 	}
-	n.network.hooks.Store(&transportHooks{promises: n.gate, excluded: n.gate.Excluded, mayVote: n.gate.MayVote, mayFollow: n.gate.MayFollow})
 	rc := cfg.raftConfig()
 	rc.Logger, rc.NotifyCh = o.raftLog, n.leadership.notify
 	err = n.gate.Guard(n.stores, func() error {
@@ -148,7 +138,8 @@ func (o *opener) openRaft() (err error) {
 	if err != nil {
 		return err
 	}
-	n.replication = newReplication(n)
+	n.replication = transport.NewReplication(n.network, n.stores.LastIndex, n.peers.Resolve,
+		max(n.peers.PresenceTimeout(), cfg.HeartbeatTimeout))
 	r, err := raft.NewRaft(rc, n.machine, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.replication)
 	if err != nil {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
@@ -157,7 +148,7 @@ func (o *opener) openRaft() (err error) {
 	if n.damaged, err = n.stores.Started(r, cfg.DataDir); err != nil {
 		return err
 	}
-	n.network.attach(r, n.stores.Config)
+	n.network.Attach(r, n.stores.Config)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
@@ -208,7 +199,7 @@ func (o *opener) start() {
 	n.gate.Start(n.raft, n.exchangeStatus, n.links.Refresh) // first: everything below may call the gate
 	if n.grpc != nil {
 		n.tasks.Go(func() {
-			if err := n.grpc.Serve(newMuxListener(n.mux, n.mux.grpc)); err != nil && !n.tasks.Closing() {
+			if err := n.grpc.Serve(n.mux.PeerService()); err != nil && !n.tasks.Closing() {
 				n.fatal(fmt.Errorf("cluster: peer service: %w", err))
 			}
 		})

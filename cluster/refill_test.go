@@ -18,6 +18,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -159,11 +160,11 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 func dialRepeatedly(t *testing.T, from, to *replica) func() int {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	let, id := make(chan int, 1), &identity{node: from.id, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }}
+	let, id := make(chan int, 1), identityOf(from.id, nil)
 	go func() {
 		in := 0
 		for ctx.Err() == nil {
-			if conn, err := id.dial(ctx, kindRaft, to.cfg.Bind); err == nil {
+			if conn, err := id.Dial(ctx, transport.KindRaft, to.cfg.Bind); err == nil {
 				in++
 				_ = conn.Close()
 			}
@@ -355,8 +356,9 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 	g.awaitEqual()
 	// A node without a certificate of the cluster's authority is refused.
 	stranger := newTestCA(t).of(mtls.Node, "f")
-	id := &identity{node: "f", cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }, tls: stranger, at: func(string) (string, bool) { return "d", true }}
-	if _, err := id.dial(ctx, kindGRPC, added[0].cfg.Bind); err == nil {
+	id := identityOf("f", added[0].cfg.Peers)
+	id.TLS = stranger
+	if _, err := id.Dial(ctx, transport.KindGRPC, added[0].cfg.Bind); err == nil {
 		t.Error("a stranger was let in")
 	}
 }
@@ -417,7 +419,7 @@ func TestWhatIsNotDamage(t *testing.T) {
 		{storage.ErrDamagedLog, two, Seams{LogStore: raft.NewInmemStore()}, false},
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
-		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &mux{}, peers: peers.NewSet(peers.NewBook("a", cfg.Peers), 0, nil), machine: newLedger()}
+		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &transport.Listener{}, peers: peers.NewSet(peers.NewBook("a", cfg.Peers), 0, nil), machine: newLedger()}
 		if got := (&opener{node: n}).refillable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}

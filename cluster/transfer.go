@@ -16,6 +16,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
@@ -139,7 +140,7 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		return err
 	}
 	told := make(chan error, 1)
-	go func() { told <- timeoutNow(n.replication, n.self(), n.raft.Servers()[id]) }() // bounded by Raft's transport
+	go func() { told <- transport.TimeoutNow(n.replication, n.self(), n.raft.Servers()[id]) }() // bounded by Raft's transport
 	limit := 2 * n.cfg.ElectionTimeout
 	elected := time.NewTimer(limit)
 	defer elected.Stop()
@@ -163,12 +164,6 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		}
 	}
 	return nil
-}
-
-// timeoutNow tells a member to stand for election at once.
-func timeoutNow(via Wire, self Peer, to raft.Server) error {
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}
-	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
 }
 
 // awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that

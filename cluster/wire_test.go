@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/gob"
 	"errors"
-	"io"
 	"net"
 	"sync"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
@@ -36,15 +36,10 @@ func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	id := &identity{
-		node: r.id, cluster: "holdfast", lineage: func() [16]byte { return [16]byte{} }, foreign: func(string, *storage.ForeignError) {},
-		member: func(string) bool { return true }, at: func(string) (string, bool) { return "", false }, uninvited: func() bool { return false },
-	}
-	m := newMux(l, id, func(string, error) {})
+	m := transport.Listen(l, identityOf(r.id, r.cfg.Peers), func(string, error) {})
 	life, end := context.WithCancel(context.Background())
-	tr := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream:  &streamLayer{muxListener: newMuxListener(m, m.raft), advertise: r.cfg.Bind, idleLimit: time.Minute, leaving: life},
-		MaxPool: 3, Timeout: time.Minute, Logger: hclog.NewNullLogger(), MsgpackUseNewTimeFormat: true,
+	tr := m.RaftWire(life, transport.WireConfig{
+		Advertise: r.cfg.Bind, Timeout: time.Minute, IdleTimeout: time.Minute, Logger: hclog.NewNullLogger(),
 	})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -60,7 +55,7 @@ func newFakePeer(t *testing.T, r, to *replica) *fakePeer {
 	t.Cleanup(func() {
 		end()
 		wg.Wait()
-		if err := errors.Join(tr.Close(), m.close()); err != nil {
+		if err := errors.Join(tr.Close(), m.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -152,50 +147,6 @@ func TestAFollowerCommitsOnlyWhatWasCompared(t *testing.T) {
 	}
 	if got := r.node.raft.CommitIndex(); got != end.Index+3 {
 		t.Errorf("committed up to %d, want %d", got, end.Index+3)
-	}
-}
-
-// A follower of an older release commits up to the end of its log. So a leader names no commit index beyond the entries
-// that its message compares.
-func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
-	t.Parallel()
-	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = server.Close() }()
-	named := make(chan uint64, 2)
-	go func() {
-		for range 2 {
-			rpc := <-server.Consumer()
-			named <- rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex
-			rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
-		}
-	}()
-	inner, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	client := newTransport(inner, 256)
-	defer func() { _ = client.Close() }()
-	request := func() *raft.AppendEntriesRequest {
-		return &raft.AppendEntriesRequest{Term: 2, PrevLogEntry: 5, PrevLogTerm: 1, Entries: []*raft.Log{{Index: 6, Term: 2}}, LeaderCommitIndex: 9}
-	}
-	if err = client.AppendEntries("b", server.LocalAddr(), request(), &raft.AppendEntriesResponse{}); err != nil {
-		t.Fatal(err)
-	}
-	pipeline, err := client.AppendEntriesPipeline("b", server.LocalAddr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = pipeline.Close() }()
-	if _, err = pipeline.AppendEntries(request(), &raft.AppendEntriesResponse{}); err != nil {
-		t.Fatal(err)
-	}
-	for _, way := range []string{"a call", "a pipeline"} {
-		if got := <-named; got != 6 {
-			t.Errorf("%s names commit index %d, want 6", way, got)
-		}
 	}
 }
 

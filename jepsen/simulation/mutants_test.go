@@ -30,12 +30,12 @@ type mutant struct {
 
 // mutants are in the order of the faults in cluster/README.md.
 var mutants = []mutant{
-	{"the commit index is not limited", "transport.go", map[string]string{
+	{"the commit index is not limited", "internal/transport/guarded.go", map[string]string{
 		"q.LeaderCommitIndex = last": "",
 	}},
-	{"every heartbeat takes the fast path", "transport.go", map[string]string{
-		" || !t.terms.Enter(beat.Term)": "",
-		"defer t.terms.Leave()":         "_ = beat",
+	{"every heartbeat takes the fast path", "internal/transport/guarded.go", map[string]string{
+		" || !t.Terms.Enter(beat.Term)": "",
+		"defer t.Terms.Leave()":         "_ = beat",
 		" || !n.followsIn(beat.Term)":   "",
 	}},
 	{"a vote is written term first, and repeated after a start", "storage/votes.go", map[string]string{
@@ -81,11 +81,11 @@ var mutants = []mutant{
 		"return c.advance(time.Now()) / int64(time.Millisecond)": "return c.WallMs()",
 	}},
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
-		"n.replication.muted.Store(true)\n\tn.ready.Store(0)": "",
+		"n.replication.Mute()\n\tn.ready.Store(0)": "",
 	}},
 	{"a member is healthy if its status arrives", "health.go", map[string]string{
-		"return n.replication.silence(id)": "",
-		"!n.replication.keepsUp(id)":       "false",
+		"return n.replication.Silence(id)": "",
+		"!n.replication.KeepsUp(id)":       "false",
 	}},
 	{"new addresses are ignored", "internal/peers/moves.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",

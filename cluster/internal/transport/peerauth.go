@@ -1,4 +1,4 @@
-package cluster
+package transport
 
 import (
 	"context"
@@ -27,15 +27,18 @@ const (
 	maxPeerStreams = 256
 )
 
-// peerOptions returns the options of the peer service's server.
-func peerOptions() []grpc.ServerOption {
-	return []grpc.ServerOption{
+// NewPeerServer returns a gRPC server for the peer service, which refuses calls in another node's name.
+func NewPeerServer(service peerv1.PeerServiceServer) *grpc.Server {
+	server := grpc.NewServer(
 		grpc.Creds(helloCredentials{}),
-		grpc.MaxRecvMsgSize(maxPeerMessage), grpc.MaxHeaderListSize(maxPeerHeader), grpc.MaxConcurrentStreams(maxPeerStreams),
+		grpc.MaxRecvMsgSize(maxPeerMessage), grpc.MaxHeaderListSize(maxPeerHeader),
+		grpc.MaxConcurrentStreams(maxPeerStreams),
 		grpc.ConnectionTimeout(helloDeadline),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		grpc.UnaryInterceptor(checkCaller),
-	}
+	)
+	peerv1.RegisterPeerServiceServer(server, service)
+	return server
 }
 
 // callerOf returns the node that a message of the peer service says it comes
@@ -75,7 +78,8 @@ func checkCaller(ctx context.Context, req any, info *grpc.UnaryServerInfo, handl
 		return nil, status.Errorf(codes.Unimplemented, "%s does not name the node that calls", info.FullMethod)
 	}
 	if claim != said.node {
-		return nil, status.Error(codes.PermissionDenied, fmt.Errorf("%w: node %q speaks for %q", mtls.ErrIdentity, said.node, claim).Error())
+		return nil, status.Errorf(codes.PermissionDenied,
+			"%v: node %q speaks for %q", mtls.ErrIdentity, said.node, claim)
 	}
 	return handler(ctx, req)
 }

@@ -1,4 +1,4 @@
-package cluster
+package transport
 
 import (
 	"context"
@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Raft gives the transfer of a snapshot a deadline that grows with its size, hours for a large one. The receiver gets no
-// deadline, although its main loop waits for the bytes. So a connection of Raft's ends here if nothing moves in the middle
-// of a message. Between messages it may be idle for ever, and Raft's own deadline applies to an answer.
+// Raft gives the transfer of a snapshot a deadline that grows with its size: hours for a large one. The receiver gets
+// no deadline, although its main loop waits for the bytes. So a Raft connection fails here if it stalls in the middle
+// of a message. Between messages it may be idle for ever, and Raft's own deadline applies to a response.
 
 // outgoingConn is a connection to a peer. A write that takes longer than limit fails.
 type outgoingConn struct {
@@ -58,8 +58,8 @@ type endingConn struct {
 	stop func() bool
 }
 
-// endWith closes a connection when ctx ends. Raft's shutdown waits for its calls, and a follower answers the call
-// that installs a snapshot only when it has restored the snapshot.
+// endWith closes a connection when ctx is cancelled. Raft's shutdown waits for its calls, and a follower answers the
+// call that installs a snapshot only when it has restored the snapshot.
 func endWith(ctx context.Context, conn net.Conn) net.Conn {
 	return &endingConn{Conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}
 }
@@ -70,8 +70,8 @@ func (c *endingConn) Close() error {
 	return c.Conn.Close()
 }
 
-// incomingConn is a connection from a peer. It waits for the beginning of a message without a limit, and for each further
-// part for limit. Raft answers each message before it reads the next one, and sets no deadlines.
+// incomingConn is a connection from a peer. It waits for the beginning of a message without a limit, and for each
+// further part for limit. Raft answers each message before it reads the next one, and sets no deadlines.
 type incomingConn struct {
 	net.Conn
 	limit time.Duration

@@ -1,4 +1,4 @@
-package cluster
+package transport
 
 import (
 	"errors"
@@ -12,8 +12,8 @@ import (
 
 const testIdleLimit = 30 * time.Second
 
-// A transfer ends within the idle limit if the peer reads nothing, however long Raft would wait. It goes on if the peer
-// reads a byte now and then.
+// A transfer ends within the idle limit if the peer reads nothing, however long Raft would wait. It continues if the
+// peer reads a byte now and then.
 func TestTransferThatDoesNotMoveEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()

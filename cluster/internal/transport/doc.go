@@ -1,0 +1,51 @@
+// Package transport carries Raft's messages between replicas, and corrects what hashicorp/raft does with them.
+//
+//	listener := transport.Listen(tcp, identity, onRefusal)  // handshakes, and sorts connections by kind
+//	guarded := transport.NewGuarded(listener.RaftWire(ctx, cfg), gate, maxAppendEntries)
+//	replication := transport.NewReplication(guarded, lastIndex, resolve, timeout)
+//	r, err := raft.NewRaft(config, machine, log, stable, snapshots, replication)
+//	guarded.Attach(r, stores.Config)
+//
+// The stores must use [Guarded.Terms] and [Guarded.Retention], and stay open until the transport is closed. The
+// package's example shows a message that is corrected.
+//
+// # Why it is safe
+//
+// Every Raft message passes [Guarded], in both directions. It only refuses a message, delays it, or makes it claim
+// less, and Raft tolerates all of that from any network. The two rewrites below that go further have their own
+// arguments.
+//
+//   - An excluded replica exchanges no message, and one that may not vote does not campaign. The [Guard] is there from
+//     the start, so there is no window without it. It is told of every ack and vote that this replica receives.
+//   - A follower commits only up to the last entry that the leader's message matched with its log. Raft would commit up
+//     to the end of the follower's log, and the log of a former leader can end in entries that were never committed.
+//     Both ends apply this limit, because the other end may run an older release.
+//   - A heartbeat takes Raft's fast path only while it cannot change the term or the state (storage.TermFence), and not
+//     after Close. Otherwise a term could go back, and Raft's shutdown does not wait for the fast path.
+//   - A sender never blocks for ever in a pipeline. Raft stops reading a follower's responses at the first failure, and
+//     the pipeline takes no request while responses are unread. The leader would keep its heartbeats, replicate nothing
+//     to that follower, and never close (hashicorp/raft #612).
+//   - Rewrite: entries that directly follow the follower's snapshot skip the log check. Index and term of the snapshot
+//     match the leader's, and a snapshot holds only committed entries; the log may have a stale entry at that index.
+//   - Rewrite: a candidate that is a nonvoter in this replica's configuration is presented as a voter, so that its log
+//     decides. A vote does not depend on the voter's configuration (Ongaro's thesis, section 4.1).
+//
+// [Replication] observes which followers answer and keep up, for the health check. It falls silent when the local disk
+// hangs, because heartbeats would otherwise keep a leader in office that can commit nothing.
+//
+// # Wire format
+//
+// No byte of Raft or of the peer service is exchanged before both ends know that they belong to the same cluster and,
+// as far as they know it, the same lineage. Every connection begins with a hello; integers are big-endian:
+//
+//	kind u8 ('R' Raft, 'G' gRPC, 'V' liveness) | version u8 = 1 | cluster 16 | lineage 16 | length u8 | node id
+//
+// cluster is the start of the SHA-256 of the cluster's name, and a lineage of zeroes means that it is not known yet.
+// The answer is status u8 | lineage 16, and status zero accepts. A call of the peer service may speak only for the node
+// that its connection's hello named (peerauth.go).
+//
+// With TLS all of that is inside the connection, whose protocol (ALPN) is "holdfast-peer/1". The certificate must be
+// that of the node that the hello names, and of the member at the address that was dialled. A plaintext hello to such a
+// listener is answered with status 5. The listener keeps a limited number of connections that have not sent their
+// hello; beyond the limit, it closes the oldest.
+package transport

@@ -1,0 +1,288 @@
+package transport
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// Wire is a network between replicas, as Raft uses it.
+type Wire interface {
+	raft.Transport
+	raft.WithPreVote
+	raft.WithClose
+}
+
+// Guard decides which messages a replica exchanges, and records the acks and votes that it receives.
+type Guard interface {
+	// Excluded reports whether the replica must neither send nor receive a message.
+	Excluded() bool
+	// MayVote returns an error if the replica must not vote, not even for itself.
+	MayVote() error
+	// MayFollow returns an error if the replica must take no entries, or no snapshot, from a leader.
+	MayFollow(leader string, snapshot bool) error
+	// NoteLogEnd records that a replica holds the log of term's leader up to index.
+	NoteLogEnd(id string, term, index uint64)
+	// NoteVote records that a replica voted for this one.
+	NoteVote(id string, term uint64)
+}
+
+// ErrExcluded says that a message or a connection was refused because this replica takes no part in Raft.
+var ErrExcluded = errors.New("cluster: this replica takes no part: the others have not confirmed its state")
+
+// Guarded is a Wire with the safeguards that the package comment lists.
+type Guarded struct {
+	Wire
+	Terms     storage.TermFence // the stable store raises it
+	Retention storage.Keeper    // the log store keeps the entries that it asks for
+
+	guard    Guard
+	full     int           // entries in a full request
+	incoming chan raft.RPC // for Raft's main goroutine
+	node     atomic.Pointer[localRaft]
+	done     chan struct{}
+	once     sync.Once
+}
+
+// localRaft answers the transport's questions about its replica.
+type localRaft struct {
+	followsIn func(term uint64) bool
+	servers   func() []raft.Server // of the latest configuration
+	snapshots *storage.ConfigWatch
+}
+
+// NewGuarded consumes the messages that arrive on wire, until Close. full is Raft's MaxAppendEntries.
+func NewGuarded(wire Wire, guard Guard, full int) *Guarded {
+	t := &Guarded{Wire: wire, guard: guard, full: full, incoming: make(chan raft.RPC), done: make(chan struct{})}
+	go t.receive()
+	return t
+}
+
+// Attach connects the transport to the Raft that has started on it. Until then, nothing takes the fast path.
+func (t *Guarded) Attach(r *raft.Raft, snapshots *storage.ConfigWatch) {
+	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
+	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
+	t.node.Store(&localRaft{in, servers, snapshots})
+}
+
+func (t *Guarded) receive() {
+	for {
+		select {
+		case rpc := <-t.Wire.Consumer():
+			t.deliver(rpc)
+		case <-t.done:
+			return
+		}
+	}
+}
+
+// Consumer implements raft.Transport.
+func (t *Guarded) Consumer() <-chan raft.RPC { return t.incoming }
+
+// deliver hands a message to Raft's main goroutine.
+func (t *Guarded) deliver(rpc raft.RPC) {
+	if err := t.admit(rpc.Command); err != nil {
+		rpc.Respond(nil, err)
+		return
+	}
+	switch q := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		if q.PrevLogEntry > 0 { // not a heartbeat; a leader writes entries to its own log before it sends them
+			t.guard.NoteLogEnd(string(q.ID), q.Term, lastCompared(q))
+		}
+		rpc.Command = t.sanitize(q)
+	case *raft.RequestPreVoteRequest:
+		own := *q
+		own.ID, rpc.Command = t.candidateID(q.ID), &own
+	case *raft.RequestVoteRequest:
+		own := *q
+		own.ID, rpc.Command = t.candidateID(q.ID), &own
+	}
+	select {
+	case t.incoming <- rpc:
+	case <-t.done:
+	}
+}
+
+// excluded returns an error if this replica exchanges no message.
+func (t *Guarded) excluded() error {
+	if t.guard.Excluded() {
+		return ErrExcluded
+	}
+	return nil
+}
+
+// admit returns an error if this replica does not take a message.
+func (t *Guarded) admit(message any) error {
+	if err := t.excluded(); err != nil {
+		return err
+	}
+	switch q := message.(type) {
+	case *raft.AppendEntriesRequest:
+		return t.guard.MayFollow(string(q.ID), false)
+	case *raft.InstallSnapshotRequest:
+		return t.guard.MayFollow(string(q.ID), true)
+	}
+	return nil
+}
+
+// candidateID returns the id under which Raft sees a candidate: a voter's, if the candidate is a nonvoter here.
+//
+// Raft refuses such a candidate. If this replica missed the promotion and the leader is gone, neither of the two could
+// then be elected, although they are a majority. Raft uses the id for this check alone, and records the vote by
+// address. A member that missed its own demotion still gets no vote, because its log is behind.
+func (t *Guarded) candidateID(id []byte) []byte {
+	n := t.node.Load()
+	if n == nil {
+		return id
+	}
+	servers := n.servers()
+	nonvoter := slices.ContainsFunc(servers, func(s raft.Server) bool {
+		return string(s.ID) == string(id) && s.Suffrage != raft.Voter
+	})
+	voter := slices.IndexFunc(servers, func(s raft.Server) bool { return s.Suffrage == raft.Voter })
+	if nonvoter && voter >= 0 {
+		return []byte(servers[voter].ID)
+	}
+	return id
+}
+
+// sanitize returns the request as Raft may take it: a copy if something changes, because the sender may still use its
+// own.
+func (t *Guarded) sanitize(q *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
+	continues := t.continuesSnapshot(q)
+	if !continues && q.LeaderCommitIndex <= lastCompared(q) {
+		return q
+	}
+	own := *q
+	limitCommit(&own)
+	if continues {
+		own.PrevLogEntry, own.PrevLogTerm = 0, 0 // Raft then compares nothing
+	}
+	return &own
+}
+
+// continuesSnapshot reports whether a request's entries follow the newest snapshot. Raft would compare the entry before
+// them with this replica's log, which may hold another one there that was never committed (storage/contiguouslog.go).
+func (t *Guarded) continuesSnapshot(q *raft.AppendEntriesRequest) bool {
+	n := t.node.Load()
+	if n == nil || q.PrevLogEntry == 0 {
+		return false
+	}
+	end := n.snapshots.Restored()
+	return end != nil && *end == storage.LogPoint{Index: q.PrevLogEntry, Term: q.PrevLogTerm}
+}
+
+// lastCompared is the last index at which a follower that accepts the request has the leader's log.
+func lastCompared(q *raft.AppendEntriesRequest) uint64 {
+	return q.PrevLogEntry + uint64(len(q.Entries))
+}
+
+// SetHeartbeatHandler implements raft.Transport.
+func (t *Guarded) SetHeartbeatHandler(handle func(raft.RPC)) {
+	t.Wire.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if !t.tryFastPath(rpc, handle) {
+			t.deliver(rpc)
+		}
+	})
+}
+
+// tryFastPath lets a heartbeat take the fast path if this replica already follows in the heartbeat's term.
+func (t *Guarded) tryFastPath(rpc raft.RPC, handle func(raft.RPC)) bool {
+	beat, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if !ok || t.excluded() != nil || !t.Terms.Enter(beat.Term) {
+		return false
+	}
+	defer t.Terms.Leave()
+	if n := t.node.Load(); n == nil || !n.followsIn(beat.Term) {
+		return false
+	}
+	handle(rpc)
+	return true
+}
+
+// Close implements raft.WithClose: Raft's shutdown calls it last. It waits for the heartbeats on the fast path and lets
+// no more in.
+func (t *Guarded) Close() error {
+	err := t.Wire.Close()
+	t.Terms.Close()
+	t.once.Do(func() { close(t.done) })
+	return err
+}
+
+// AppendEntries implements raft.Transport.
+func (t *Guarded) AppendEntries(
+	id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
+) error {
+	if err := t.excluded(); err != nil {
+		return err
+	}
+	limitCommit(q)
+	err := t.Wire.AppendEntries(id, target, q, p)
+	if err == nil && p.Success && q.PrevLogEntry > 0 { // not a heartbeat
+		t.noteFollowerLog(id, q)
+	}
+	return err
+}
+
+// InstallSnapshot implements raft.Transport. It returns when the member has restored the snapshot.
+func (t *Guarded) InstallSnapshot(
+	id raft.ServerID, target raft.ServerAddress,
+	q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, data io.Reader,
+) error {
+	if err := t.excluded(); err != nil {
+		return err
+	}
+	t.Retention.Begin(id, q.LastLogIndex)
+	defer t.Retention.End(id)
+	return t.Wire.InstallSnapshot(id, target, q, p, data)
+}
+
+// limitCommit lowers the commit index of a request to the last entry that the request matches.
+func limitCommit(q *raft.AppendEntriesRequest) {
+	if last := lastCompared(q); q.LeaderCommitIndex > last {
+		q.LeaderCommitIndex = last
+	}
+}
+
+// noteFollowerLog records that a member has acknowledged the log up to the end of a request.
+func (t *Guarded) noteFollowerLog(id raft.ServerID, q *raft.AppendEntriesRequest) {
+	t.Retention.Confirmed(id, q, t.full)
+	t.guard.NoteLogEnd(string(id), q.Term, lastCompared(q))
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *Guarded) RequestPreVote(
+	id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
+) error {
+	if err := errors.Join(t.excluded(), t.guard.MayVote()); err != nil {
+		return err
+	}
+	return t.Wire.RequestPreVote(id, target, q, p)
+}
+
+// RequestVote implements raft.Transport.
+func (t *Guarded) RequestVote(
+	id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
+) error {
+	if err := errors.Join(t.excluded(), t.guard.MayVote()); err != nil {
+		return err
+	}
+	err := t.Wire.RequestVote(id, target, q, p)
+	if err == nil && p.Granted {
+		t.guard.NoteVote(string(id), q.Term)
+	}
+	return err
+}
+
+// TimeoutNow tells a member to start an election at once.
+func TimeoutNow(via Wire, self storage.Peer, to raft.Server) error {
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(self.ID), Addr: []byte(self.Addr)}
+	return via.TimeoutNow(to.ID, to.Address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
+}

@@ -1,0 +1,304 @@
+package transport
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// A sender does not hang in a pipeline whose reader has left. Raft's reader leaves at the first answer that is no
+// success, and the sender notices that only between two requests.
+func TestSenderLeavesAPipelineWhoseReaderHasGone(t *testing.T) {
+	t.Parallel()
+	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = server.Close() }()
+	go func() {
+		for rpc := range server.Consumer() {
+			rpc.Respond(&raft.AppendEntriesResponse{Success: false}, nil)
+		}
+	}()
+	client, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = client.Close() }()
+	pipeline, err := NewGuarded(client, &fakeGuard{}, 1).AppendEntriesPipeline("b", server.LocalAddr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	const sent = 20
+	send := make(chan error, 1)
+	go func() {
+		for i := range uint64(sent) {
+			q := &raft.AppendEntriesRequest{PrevLogEntry: i + 1}
+			if _, err := pipeline.AppendEntries(q, &raft.AppendEntriesResponse{}); err != nil {
+				send <- err
+				return
+			}
+		}
+		send <- nil
+	}()
+	if first := <-pipeline.Consumer(); first.Request().PrevLogEntry != 1 || first.Response().Success {
+		t.Errorf("the first answer is to %d", first.Request().PrevLogEntry)
+	}
+	select { // the answers stay unread meanwhile
+	case err := <-send:
+		if err != nil {
+			t.Fatal(err)
+		}
+	case <-time.After(time.Minute):
+		t.Fatal("the sender hangs")
+	}
+	for i := range uint64(sent - 1) { // nothing is lost, and the order is kept
+		if f := <-pipeline.Consumer(); f.Request().PrevLogEntry != i+2 || f.Error() != nil {
+			t.Fatalf("answer to %d (%v) after %d", f.Request().PrevLogEntry, f.Error(), i+1)
+		}
+	}
+	if err := pipeline.Close(); err != nil {
+		t.Error(err)
+	}
+	if err := pipeline.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// The stores are closed after the transport: no heartbeat may be at work on them by then, or come later.
+func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
+	t.Parallel()
+	inner, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := NewGuarded(inner, &fakeGuard{}, 1)
+	server.node.Store(&localRaft{followsIn: func(uint64) bool { return true }, snapshots: &storage.ConfigWatch{}})
+	server.Terms.Raise(1)
+	entered, leave := make(chan struct{}), make(chan struct{})
+	server.SetHeartbeatHandler(func(rpc raft.RPC) {
+		entered <- struct{}{}
+		<-leave
+		rpc.Respond(&raft.AppendEntriesResponse{}, nil)
+	})
+	client, err := raft.NewTCPTransport("127.0.0.1:0", nil, 2, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = client.Close() }()
+	answered := make(chan bool, 2)
+	beat := func() {
+		req := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{Addr: []byte("leader")}, Term: 1}
+		answered <- client.AppendEntries("b", server.LocalAddr(), req, &raft.AppendEntriesResponse{}) == nil
+	}
+	for range 2 { // two connections, which stay in the client's pool
+		go beat()
+		<-entered
+	}
+	for range 2 {
+		leave <- struct{}{}
+		if !<-answered {
+			t.Fatal("a heartbeat before the close has no answer")
+		}
+	}
+	go beat()
+	<-entered
+	closed := make(chan bool, 1)
+	go func() { closed <- server.Close() == nil }()
+	select {
+	case <-closed:
+		t.Fatal("closed with a heartbeat at work")
+	case <-time.After(50 * time.Millisecond):
+	}
+	leave <- struct{}{}
+	if !<-closed {
+		t.Fatal("not closed well")
+	}
+	<-answered
+	go beat() // on the other connection, which the close left open
+	select {
+	case <-entered:
+		t.Fatal("a heartbeat is let in after the close")
+	case <-answered:
+	}
+}
+
+// A follower of an older release commits up to the end of its log. So a leader names no commit index beyond the entries
+// that its message compares.
+func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
+	t.Parallel()
+	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = server.Close() }()
+	named := make(chan uint64, 2)
+	go func() {
+		for range 2 {
+			rpc := <-server.Consumer()
+			named <- rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex
+			rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
+		}
+	}()
+	inner, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := NewGuarded(inner, &fakeGuard{}, 256)
+	defer func() { _ = client.Close() }()
+	request := func() *raft.AppendEntriesRequest {
+		return &raft.AppendEntriesRequest{
+			Term: 2, PrevLogEntry: 5, PrevLogTerm: 1, Entries: []*raft.Log{{Index: 6, Term: 2}}, LeaderCommitIndex: 9,
+		}
+	}
+	if err = client.AppendEntries("b", server.LocalAddr(), request(), &raft.AppendEntriesResponse{}); err != nil {
+		t.Fatal(err)
+	}
+	pipeline, err := client.AppendEntriesPipeline("b", server.LocalAddr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = pipeline.Close() }()
+	if _, err = pipeline.AppendEntries(request(), &raft.AppendEntriesResponse{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, way := range []string{"a call", "a pipeline"} {
+		if got := <-named; got != 6 {
+			t.Errorf("%s names commit index %d, want 6", way, got)
+		}
+	}
+}
+
+// fakeGuard gives fixed answers, and lists what it is told.
+type fakeGuard struct {
+	excluded     bool
+	vote, follow error
+
+	mu    sync.Mutex
+	noted []string
+}
+
+func (g *fakeGuard) Excluded() bool                           { return g.excluded }
+func (g *fakeGuard) MayVote() error                           { return g.vote }
+func (g *fakeGuard) MayFollow(string, bool) error             { return g.follow }
+func (g *fakeGuard) NoteLogEnd(id string, term, index uint64) { g.note("log", id, term, index) }
+func (g *fakeGuard) NoteVote(id string, term uint64)          { g.note("vote", id, term) }
+
+func (g *fakeGuard) note(what ...any) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.noted = append(g.noted, fmt.Sprint(what))
+}
+
+// pair connects a to b in memory. b accepts whatever passes its guard, and reports the commit index that it was sent as
+// the end of its log.
+func pair(guardOfA, guardOfB Guard) (a, b *Guarded) {
+	_, wireA := raft.NewInmemTransport("a")
+	_, wireB := raft.NewInmemTransport("b")
+	wireA.Connect("b", wireB)
+	a, b = NewGuarded(wireA, guardOfA, 1), NewGuarded(wireB, guardOfB, 1)
+	go func() {
+		for {
+			select {
+			case rpc := <-b.Consumer():
+				rpc.Respond(accept(rpc.Command), nil)
+			case <-b.done:
+				return
+			}
+		}
+	}()
+	return a, b
+}
+
+func accept(request any) (response any) {
+	switch q := request.(type) {
+	case *raft.AppendEntriesRequest:
+		return &raft.AppendEntriesResponse{Success: true, LastLog: q.LeaderCommitIndex}
+	case *raft.RequestPreVoteRequest:
+		return &raft.RequestPreVoteResponse{Granted: true}
+	case *raft.RequestVoteRequest:
+		return &raft.RequestVoteResponse{Granted: true}
+	}
+	return &raft.InstallSnapshotResponse{Success: true}
+}
+
+func Example() {
+	a, b := pair(&fakeGuard{}, &fakeGuard{})
+	var p raft.AppendEntriesResponse
+	// The leader runs an older release, without a guard. It has committed 9 entries, and matches b's log up to 5.
+	err := a.Wire.AppendEntries("b", "b", &raft.AppendEntriesRequest{PrevLogEntry: 5, LeaderCommitIndex: 9}, &p)
+	fmt.Println("b commits up to", p.LastLog, errors.Join(err, a.Close(), b.Close()))
+	// Output: b commits up to 5 <nil>
+}
+
+// Invariant 11: each kind of message passes only if the guards at both ends allow it, and the guards learn of each ack
+// and vote.
+func TestGuardsSeeEveryMessage(t *testing.T) {
+	no, from := errors.New("no"), raft.RPCHeader{ID: []byte("a")}
+	for name, c := range map[string]struct {
+		a, b *fakeGuard
+		want string
+	}{
+		"open": {
+			&fakeGuard{}, &fakeGuard{}, "[entries prevote snapshot vote] [[log b 2 6] [vote b 2]] [[log a 2 6]]",
+		},
+		"sender excluded":   {&fakeGuard{excluded: true}, &fakeGuard{}, "[] [] []"},
+		"receiver excluded": {&fakeGuard{}, &fakeGuard{excluded: true}, "[] [] []"},
+		"may not vote":      {&fakeGuard{vote: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
+		"may not follow":    {&fakeGuard{}, &fakeGuard{follow: no}, "[prevote vote] [[vote b 2]] []"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b := pair(c.a, c.b)
+			defer func() { _ = errors.Join(a.Close(), b.Close()) }()
+			entries := &raft.AppendEntriesRequest{RPCHeader: from, Term: 2, PrevLogEntry: 5, Entries: []*raft.Log{{}}}
+			snapshot := &raft.InstallSnapshotRequest{}
+			results := map[string]error{
+				"entries":  a.AppendEntries("b", "b", entries, &raft.AppendEntriesResponse{}),
+				"prevote":  a.RequestPreVote("b", "b", &raft.RequestPreVoteRequest{}, &raft.RequestPreVoteResponse{}),
+				"vote":     a.RequestVote("b", "b", &raft.RequestVoteRequest{Term: 2}, &raft.RequestVoteResponse{}),
+				"snapshot": a.InstallSnapshot("b", "b", snapshot, &raft.InstallSnapshotResponse{}, nil),
+			}
+			maps.DeleteFunc(results, func(_ string, err error) bool { return err != nil })
+			if got := fmt.Sprint(slices.Sorted(maps.Keys(results)), c.a.noted, c.b.noted); got != c.want {
+				t.Errorf("%s: %s, want %s", name, got, c.want)
+			}
+		})
+	}
+}
+
+// A member keeps up while it reaches the leader's earlier log ends in time. A muted leader sends nothing.
+func TestReplicationTracksAMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(&fakeGuard{}, &fakeGuard{})
+		defer func() { _ = errors.Join(a.Close(), b.Close()) }()
+		var end uint64
+		moved := func(raft.ServerID, raft.ServerAddress) raft.ServerAddress { return "b" }
+		r := NewReplication(a, func() uint64 { return end }, moved, 5*time.Second)
+		phase := func(name string, reached func() uint64, answers, keepsUp bool) {
+			t.Helper()
+			for range 10 {
+				time.Sleep(time.Second)
+				end += 10
+				q := &raft.AppendEntriesRequest{PrevLogEntry: reached(), LeaderCommitIndex: reached()}
+				_ = r.AppendEntries("b", "its old address", q, &raft.AppendEntriesResponse{})
+			}
+			if (r.Silence("b") == "") != answers || r.KeepsUp("b") != keepsUp {
+				t.Errorf("%s: silence %q, keeps up: %t", name, r.Silence("b"), r.KeepsUp("b"))
+			}
+		}
+		phase("one step behind", func() uint64 { return end - 10 }, true, true)
+		phase("stalled", func() uint64 { return 100 }, true, false)
+		r.Mute()
+		phase("muted", func() uint64 { return end }, false, false)
+	})
+}

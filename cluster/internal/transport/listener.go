@@ -1,0 +1,242 @@
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+)
+
+var errListenerClosed = fmt.Errorf("cluster: listener: %w", net.ErrClosed)
+
+// Listener accepts all of a replica's connections on one port, and routes them by their kind.
+type Listener struct {
+	inner      net.Listener
+	id         *Identity
+	refuse     func(remote string, err error)
+	raft       chan net.Conn
+	grpc       chan net.Conn
+	handshakes *mtls.Lobby
+	life       context.Context //nolint:containedctx // cancelled by Close
+	end        context.CancelFunc
+	wg         sync.WaitGroup
+}
+
+// Listen accepts connections from inner until Close. It calls refuse with the reason for each that it turns away.
+func Listen(inner net.Listener, id *Identity, refuse func(remote string, err error)) *Listener {
+	m := &Listener{
+		inner: inner, id: id, refuse: refuse, raft: make(chan net.Conn), grpc: make(chan net.Conn),
+		handshakes: mtls.NewLobby(maxHandshakes),
+	}
+	m.life, m.end = context.WithCancel(context.Background())
+	m.wg.Go(m.run)
+	return m
+}
+
+func (m *Listener) run() {
+	for {
+		conn, err := m.inner.Accept()
+		if err != nil {
+			if errors.Is(err, net.ErrClosed) || m.life.Err() != nil {
+				return
+			}
+			m.refuse(m.inner.Addr().String(), fmt.Errorf("cluster: accept: %w", err))
+			task.Sleep(m.life, 50*time.Millisecond) // out of descriptors, most likely
+			continue
+		}
+		leave := m.handshakes.Enter(conn)
+		m.wg.Go(func() { m.admit(conn, leave) })
+	}
+}
+
+// admit answers the hello; every path hands the connection over or closes it. It calls leave as soon as the
+// hello is answered or has failed.
+func (m *Listener) admit(raw net.Conn, leave func()) {
+	stop := context.AfterFunc(m.life, func() { _ = raw.Close() })
+	defer stop()
+	conn, h, err := m.answerHello(raw)
+	leave()
+	if err != nil {
+		m.refuse(raw.RemoteAddr().String(), err)
+		_ = conn.Close()
+		return
+	}
+	if h.kind == KindLiveness {
+		m.wg.Go(func() { HoldOpen(m.life, conn) })
+		return
+	}
+	to := m.raft
+	if h.kind == KindGRPC {
+		to, conn = m.grpc, &namedConn{Conn: conn, node: h.node}
+	}
+	select {
+	case to <- conn:
+	case <-m.life.Done():
+		_ = conn.Close()
+	}
+}
+
+// answerHello reads and answers the hello. The caller continues with the connection that answerHello returns, or closes
+// it.
+func (m *Listener) answerHello(raw net.Conn) (conn net.Conn, h hello, err error) {
+	conn = raw
+	if err = raw.SetDeadline(time.Now().Add(helloDeadline)); err != nil {
+		return conn, h, err
+	}
+	var proven string
+	if m.id.TLS != nil {
+		if conn, proven, err = m.id.acceptTLS(m.life, raw); err != nil {
+			if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
+				_, werr := raw.Write(append([]byte{helloNeedsTLS}, make([]byte, 16)...))
+				err = errors.Join(fmt.Errorf("%w: the peer sent plaintext to a listener with TLS", ErrPlaintext), werr)
+			}
+			return conn, h, err
+		}
+	}
+	if h, err = readHello(conn); err != nil && !errors.Is(err, errHelloVersion) {
+		return conn, h, err
+	}
+	status := helloOtherVersion
+	if err == nil {
+		status, err = m.id.checkHello(h)
+	}
+	if err == nil && m.id.TLS != nil && h.node != proven {
+		status = helloNotMember
+		err = fmt.Errorf("cluster: %w: the certificate of node %q says hello as %q", mtls.ErrIdentity, proven, h.node)
+	}
+	lineage := m.id.Lineage()
+	_, werr := conn.Write(append([]byte{status}, lineage[:]...))
+	return conn, h, errors.Join(err, werr, conn.SetDeadline(time.Time{}))
+}
+
+// namedConn is a connection whose hello was accepted: node is a member, and
+// with TLS it has proven to be that one.
+type namedConn struct {
+	net.Conn
+	node string
+}
+
+// HoldOpen keeps a liveness connection open until either end closes it, or ctx is cancelled.
+func HoldOpen(ctx context.Context, conn net.Conn) {
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	_, _ = io.Copy(io.Discard, conn)
+	_ = conn.Close()
+}
+
+// Close closes the port and the liveness connections, and waits for the handshakes in flight.
+func (m *Listener) Close() error {
+	m.end()
+	err := m.inner.Close()
+	m.wg.Wait()
+	if errors.Is(err, net.ErrClosed) {
+		return nil
+	}
+	return err
+}
+
+// kindListener yields the connections of one kind.
+type kindListener struct {
+	port   *Listener
+	from   chan net.Conn
+	closed chan struct{}
+	once   sync.Once
+}
+
+func newKindListener(m *Listener, from chan net.Conn) *kindListener {
+	return &kindListener{port: m, from: from, closed: make(chan struct{})}
+}
+
+func (l *kindListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.from:
+		return c, nil
+	case <-l.closed:
+		return nil, errListenerClosed
+	case <-l.port.life.Done():
+		return nil, errListenerClosed
+	}
+}
+
+// Close leaves the shared port open.
+func (l *kindListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return nil
+}
+
+func (l *kindListener) Addr() net.Addr { return l.port.inner.Addr() }
+
+// PeerService returns the listener for a server of NewPeerServer.
+func (m *Listener) PeerService() net.Listener { return newKindListener(m, m.grpc) }
+
+// WireConfig sets up Raft's side of a listener.
+type WireConfig struct {
+	Advertise   string        // the address at which the members know this replica
+	Timeout     time.Duration // of one Raft RPC
+	IdleTimeout time.Duration // how long no byte may move in the middle of a message
+	Logger      hclog.Logger
+}
+
+// restoreScale is the number of snapshot bytes for which Raft grants the receiver one RPC timeout: at 2 s, 9 hours per
+// MiB. A follower answers only when it has restored the snapshot. With just enough time for the transfer, the leader
+// would give up before that and send the snapshot again. A stalled connection is closed much earlier (idletimeout.go).
+const restoreScale = 64
+
+// RaftWire returns Raft's network over this listener. Cancel ctx when Raft begins to shut down: that aborts the calls
+// in flight, for which the shutdown would wait.
+func (m *Listener) RaftWire(ctx context.Context, cfg WireConfig) *raft.NetworkTransport {
+	stream := &streamLayer{
+		kindListener: newKindListener(m, m.raft), advertise: cfg.Advertise, idleLimit: cfg.IdleTimeout, leaving: ctx,
+	}
+	wire := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream: stream, MaxPool: 3, Timeout: cfg.Timeout, Logger: cfg.Logger,
+		MsgpackUseNewTimeFormat: true, // fixed for the life of a cluster
+	})
+	wire.TimeoutScale = restoreScale
+	return wire
+}
+
+// streamLayer implements raft.StreamLayer.
+type streamLayer struct {
+	*kindListener
+	advertise string
+	idleLimit time.Duration
+	leaving   context.Context //nolint:containedctx // cancelled when Raft begins to shut down
+}
+
+// Accept implements net.Listener.
+func (s *streamLayer) Accept() (net.Conn, error) {
+	conn, err := s.kindListener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return &incomingConn{Conn: conn, limit: s.idleLimit}, nil
+}
+
+func (s *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(s.port.life, min(timeout, helloDeadline))
+	defer cancel()
+	conn, err := s.port.id.Dial(ctx, KindRaft, string(address))
+	if err != nil {
+		return nil, err
+	}
+	return &outgoingConn{Conn: endWith(s.leaving, conn), limit: s.idleLimit}, nil
+}
+
+// Addr is the address at which the members know this node, not the one that it is bound to.
+func (s *streamLayer) Addr() net.Addr { return staticAddr(s.advertise) }
+
+type staticAddr string
+
+func (staticAddr) Network() string  { return "tcp" }
+func (a staticAddr) String() string { return string(a) }
