@@ -6,21 +6,24 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// Invariant 13: every path that executes a batch again does so under the batch's own program version. The upgrade test
-// of jepsen/process runs this test in a source whose version 2 books fees differently, where a wrong version gives a
-// wrong root.
+// Invariant 13: every path that executes a batch again does so under the batch's own program version. The later batches
+// have transfers, which version 1 refuses. The upgrade test of jepsen/process also runs this test in a source whose
+// newest version books fees differently, where a wrong version gives a wrong root either way.
 func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
 	const switchAt, last = 4, 40 // so many that old versions are released, and a rollback has to replay batches
 	limits := testLimits()
 	limits.RetainedBytes = 1 << 30
 	h, f := begin(t, limits, batch.PayloadTransitions)
-	h.must(command.TypeActivate, command.Activate{ProgramVersion: 2, AtBatch: switchAt, TimeMs: h.now()}.Append(nil))
+	activate := command.Activate{ProgramVersion: guest.ProgramVersion, AtBatch: switchAt, TimeMs: h.now()}
+	h.must(command.TypeActivate, activate.Append(nil))
 	finish := func(h *harness, kind command.Type, n uint64) {
 		c := command.Seal{Number: n, TimeMs: h.now(), ProgramVersion: 1}
 		if n >= switchAt {
-			c.ProgramVersion = 2
+			c.ProgramVersion = guest.ProgramVersion
 		}
 		h.must(kind, c.Append(nil))
 	}
@@ -29,6 +32,10 @@ func TestEveryPathKeepsTheRulesOfABatch(t *testing.T) {
 	for n := uint64(1); n <= last; n++ {
 		finish(h, command.TypeCut, n)
 		h.trade(f, n+1, 40)
+		transfer := h.submit(f.submission(command.NewTransfer(1, 2, 2, n))).Receipts[0]
+		if (transfer.Code == state.Accepted) != (n+1 >= switchAt) {
+			t.Fatalf("a transfer in batch %d: %v", n+1, transfer.Code)
+		}
 		restored := h.restart(testConfig()) // with batch n cut, and the next one open
 		finish(h, command.TypeSeal, n)
 		finish(restored, command.TypeSeal, n)

@@ -33,7 +33,7 @@ func listBalances(ctx context.Context, rem *remote, account uint64) (*pb.ListBal
 }
 
 func newAccount(a *app) *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use: "account ID|ADDRESS", Short: "Show an account's id, L1 address and balances", Args: exactArgs("ID|ADDRESS"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			found, err := findAccount(cmd.Context(), a.remote, args[0])
@@ -54,6 +54,8 @@ func newAccount(a *app) *cobra.Command {
 			})
 		},
 	}
+	c.AddCommand(newAccountOpen(a))
+	return c
 }
 
 func newBalances(a *app) *cobra.Command {

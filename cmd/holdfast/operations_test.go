@@ -29,7 +29,7 @@ func TestOperationsByCommand(t *testing.T) {
 		t.Errorf("%v", doc)
 	}
 	versions, _ := do("upgrade status")
-	if versions["version"] != 3.0 || versions["minimum_version"] != 3.0 || len(versions["programs"].([]any)) != 1 {
+	if versions["version"] != 3.0 || versions["minimum_version"] != 3.0 || len(versions["programs"].([]any)) != 2 {
 		t.Errorf("versions %v", versions)
 	}
 	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["minimum_version"] != 3.0 {
@@ -42,7 +42,7 @@ func TestOperationsByCommand(t *testing.T) {
 	if doc, _ := do("upgrade activate"); doc["activation"].(map[string]any)["at_batch"] != 5000.0 { // the scheduled activation stays
 		t.Errorf("%v", doc)
 	}
-	mustRefuse(t, exitFailed, "no guest of this program version", append(strings.Fields("upgrade activate --program 2"), at...)...)
+	mustRefuse(t, exitFailed, "no guest of this program version", append(strings.Fields("upgrade activate --program 3"), at...)...)
 	mustRefuse(t, exitFailed, "older or not heard of", append(strings.Fields("upgrade activate --minimum 4"), at...)...)
 	for _, args := range []string{"reconcile --dry-run", "reconcile"} {
 		if doc, _ := do(args); doc["verb"] != "nothing" || doc["action"] != "" {

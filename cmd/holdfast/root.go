@@ -69,6 +69,7 @@ func helpSections(a *app) []helpSection {
 		}},
 		{"Trade", []*cobra.Command{
 			newMarket(a), newOrder(a), newBook(a), newTrades(a), newFollow(a), newAccount(a), newBalances(a), newWithdraw(a),
+			newTransfer(a),
 		}},
 		{"Operate it", []*cobra.Command{
 			newMembers(a), newLeader(a), newSessions(a), newCore(a), newUpgrade(a), newHalt(a), newResume(a),

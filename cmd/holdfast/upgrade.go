@@ -62,7 +62,8 @@ and run a program that has the version, and the contract must verify the version
 		},
 	}
 	c.Flags().Uint32Var(&req.ProgramVersion, "program", 0, "new program version (default: keep the ones in use and scheduled)")
-	c.Flags().Uint64Var(&req.AtBatch, "at-batch", 0, "first batch of the new program version (default: the one after the open batch)")
+	c.Flags().Uint64Var(&req.AtBatch, "at-batch", 0,
+		"first batch of the new program version (default: the first one without transitions)")
 	c.Flags().Uint32Var(&req.MinimumVersion, "minimum", 0, "minimum version of the state machine (default: the leader's own)")
 	return c
 }

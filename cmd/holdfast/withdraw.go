@@ -16,6 +16,7 @@ func newWithdraw(a *app) *cobra.Command {
 	s := submission{what: "the withdrawal"}
 	t := command.Transition{Kind: command.Withdraw}
 	var to string
+	var fees bool
 	c := &cobra.Command{
 		Use: "withdraw AMOUNT", Short: "Withdraw from an account to L1", Args: exactArgs("AMOUNT"),
 		Long: `Withdraw debits an account. Once the batch is verified on L1, ` + "`holdfast claim`" + ` makes the
@@ -25,10 +26,14 @@ contract pay the amount to the address.`,
 			if t.Amount, err = amountOf(args[0]); err != nil {
 				return err
 			}
-			if t.Account == 0 || t.Asset == 0 {
-				return usage("--account and --asset must name the balance to debit")
-			}
-			if to == "" {
+			switch {
+			case (t.Account != 0) == fees || t.Asset == 0:
+				return usage("--asset, and exactly one of --account and --from-fees, must name the balance to debit")
+			case fees && to == "":
+				return usage("--to must name the address to pay, because the fee account has none")
+			case fees:
+				t.Status = command.FromFees
+			case to == "":
 				to, err = ownAddress(cmd.Context(), a.remote, t.Account)
 			}
 			if err != nil {
@@ -47,6 +52,7 @@ contract pay the amount to the address.`,
 	}
 	s.add(c)
 	c.Flags().Uint64Var(&t.Account, "account", 0, "the account's id")
+	c.Flags().BoolVar(&fees, "from-fees", false, "debit the fee account, to pay fees out")
 	c.Flags().Uint32Var(&t.Asset, "asset", 0, "the asset's id")
 	c.Flags().StringVar(&to, "to", "", "L1 address to pay to; by default the account's own")
 	return c

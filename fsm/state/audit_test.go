@@ -102,7 +102,7 @@ func (n *Native) auditBook(at uint32, inTrie []uint32, seen map[uint32]uint32) e
 			if o.links[inQueue].prev != before || o.level != i || o.id <= lastID || o.remaining == 0 || n.order(o.id) != j {
 				return fmt.Errorf("order slot %d: %+v", j, *o)
 			}
-			if o.clientID != 0 && n.client(o.account, o.clientID) != j {
+			if o.clientID != 0 && n.client(o.account, o.clientID) != j && n.repeated[clientKey{o.account, o.clientID}] == 0 {
 				return fmt.Errorf("order %d is not found by client id", o.id)
 			}
 			var c uint64
@@ -154,6 +154,9 @@ func (n *Native) auditOwners(seen map[uint32]uint32) error {
 		if _, ok := seen[j]; ok && n.orders.at(j).clientID != 0 {
 			clients++
 		}
+	}
+	for _, count := range n.repeated {
+		clients -= count
 	}
 	if clients != n.byClient.count {
 		return fmt.Errorf("%d client ids, %d in the table", clients, n.byClient.count)

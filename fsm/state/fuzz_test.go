@@ -66,7 +66,7 @@ func FuzzApply(f *testing.F) {
 	f.Add(uint64(2), bytes.Repeat([]byte{0xff}, 45))
 	f.Add(uint64(3), bytes.Repeat([]byte{14, 0xff, 0, 0, 0, 0, 0, 0, 0, 15, 1, 0, 0, 0, 0, 0, 0, 0x80}, 8))
 	f.Fuzz(func(t *testing.T, seed uint64, edits []byte) {
-		w, source := newWorld(), flow.New(seed)
+		w, source := newWorld(), flow.New(seed, state.Version2)
 		edits = edits[:min(len(edits), 9*64)]
 		for i := range 90 + len(edits)/9 {
 			in := source.Next()
@@ -88,7 +88,7 @@ func FuzzApply(f *testing.F) {
 			t.Fatal(err)
 		}
 		again := newWorld()
-		if err := state.Replay(again.store, w.payload); err != nil || again.tree.Root() != w.tree.Root() {
+		if err := state.Version2.Replay(again.store, w.payload); err != nil || again.tree.Root() != w.tree.Root() {
 			t.Fatalf("replay: root %x, want %x: %v", again.tree.Root(), w.tree.Root(), err)
 		}
 	})
@@ -99,7 +99,7 @@ func FuzzApplyOnForgedState(f *testing.F) {
 	f.Add(uint64(1), []byte("\x00\x01\x02"))
 	f.Add(uint64(9), bytes.Repeat([]byte{7, 3, 0x80}, 40))
 	f.Fuzz(func(t *testing.T, seed uint64, edits []byte) {
-		w, source := newWorld(), flow.New(seed)
+		w, source := newWorld(), flow.New(seed, state.Version2)
 		for range 120 {
 			in := source.Next()
 			source.Observe(&in, w.apply(in))

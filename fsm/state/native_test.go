@@ -53,7 +53,7 @@ func (p *pair) apply(t failer, in command.Transition) *state.Receipt {
 	t.Helper()
 	recorded, mine := len(p.ref.payload), len(p.payload)
 	want := p.ref.apply(in)
-	p.payload = state.Apply(p.native, &in, &p.receipt, p.payload)
+	p.payload = state.Version2.Apply(p.native, &in, &p.receipt, p.payload)
 	if err := errors.Join(p.native.Err(), p.ref.store.Err()); err != nil {
 		t.Fatalf("%+v: %v", in, err)
 	}
@@ -324,7 +324,7 @@ func records(t failer, v state.Ascender, prefix, from []byte) (out []tree.KV) {
 // normalised payloads, roots and reads.
 func TestNativeIsTheTreeStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		source := flow.New(rapid.Uint64().Draw(t, "seed"))
+		source := flow.New(rapid.Uint64().Draw(t, "seed"), state.Version2)
 		p := newPair(rapid.Uint64().Draw(t, "hash seed"))
 		p.seal(t, source)
 		for range rapid.IntRange(1, 12).Draw(t, "batches") {
@@ -375,7 +375,7 @@ func FuzzNative(f *testing.F) {
 	f.Add(uint64(2), bytes.Repeat([]byte{14, 0xff, 0, 0, 0, 0, 0, 0, 0x10, 3}, 12))
 	f.Add(uint64(3), bytes.Repeat([]byte{15, 1, 0, 0, 0, 0, 0, 0, 0x80, 0x41, 8, 2, 0, 0, 0, 0, 0, 0, 0, 0x22}, 6))
 	f.Fuzz(func(t *testing.T, seed uint64, edits []byte) {
-		source, p := flow.New(seed), newPair(seed)
+		source, p := flow.New(seed, state.Version2), newPair(seed)
 		p.seal(t, source)
 		for range 60 {
 			in := source.Next()

@@ -144,7 +144,7 @@ func TestSteadyStateAllocatesNothing(t *testing.T) {
 		buf     []byte
 		in      command.Transition
 	)
-	apply := func() { out = state.Apply(n, &in, &r, out[:0]) }
+	apply := func() { out = state.Version2.Apply(n, &in, &r, out[:0]) }
 	for _, in = range f.Setup() {
 		apply()
 	}
@@ -331,7 +331,7 @@ func TestNativeWithLargeBooks(t *testing.T) {
 
 // Methods that only read may run concurrently while no goroutine writes. The race detector finds one that writes.
 func TestReadersOfANativeShareIt(t *testing.T) {
-	p, source := newPair(9), flow.New(9)
+	p, source := newPair(9), flow.New(9, state.Version2)
 	for range 400 {
 		in := source.Next()
 		source.Observe(&in, p.apply(t, in))

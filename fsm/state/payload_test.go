@@ -15,7 +15,7 @@ import (
 // the post-state: the codec's columns carry every field of every normalised transition.
 func TestPayloadColumnsCarryTheNormalisedForm(t *testing.T) {
 	for seed := range uint64(20) {
-		w, f := newWorld(), flow.New(seed)
+		w, f := newWorld(), flow.New(seed, state.Version2)
 		for range 600 {
 			in := f.Next()
 			f.Observe(&in, w.apply(in))
@@ -35,7 +35,7 @@ func TestPayloadColumnsCarryTheNormalisedForm(t *testing.T) {
 			t.Fatalf("seed %d: %d transitions decode to %d", seed, len(w.payload), len(decoded))
 		}
 		again := newWorld()
-		if err := state.Replay(again.store, decoded); err != nil || again.tree.Root() != w.tree.Root() {
+		if err := state.Version2.Replay(again.store, decoded); err != nil || again.tree.Root() != w.tree.Root() {
 			t.Fatalf("seed %d: replay: %v", seed, err)
 		}
 	}
@@ -43,7 +43,7 @@ func TestPayloadColumnsCarryTheNormalisedForm(t *testing.T) {
 
 // After a rollback to a kept version and a rebuild of the index, the same transitions lead to the same receipts and root.
 func TestRollbackLeavesNothingBehind(t *testing.T) {
-	w, f := newWorld(), flow.New(5)
+	w, f := newWorld(), flow.New(5, state.Version2)
 	var inputs []command.Transition
 	var receipts []string
 	for range 500 {

@@ -33,7 +33,7 @@ func newWorld() *world {
 }
 
 func (w *world) apply(t command.Transition) *state.Receipt {
-	w.payload = state.Apply(w.store, &t, &w.receipt, w.payload)
+	w.payload = state.Version2.Apply(w.store, &t, &w.receipt, w.payload)
 	return &w.receipt
 }
 
@@ -53,7 +53,7 @@ func TestAgreesWithTheTwin(t *testing.T) {
 
 func compareWithTwin(t *testing.T, seed uint64, steps int) {
 	t.Helper()
-	w, model, f := newWorld(), newTwin(), flow.New(seed)
+	w, model, f := newWorld(), newTwin(), flow.New(seed, state.Version2)
 	for i := range steps {
 		in := f.Next()
 		before, recorded := w.tree.Root(), len(w.payload)
@@ -174,7 +174,7 @@ func compareIndex(t *testing.T, x *state.MapIndex, model *twin) {
 func TestReplayIsTheSameForAnyBatchCut(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
-		w, f := newWorld(), flow.New(seed)
+		w, f := newWorld(), flow.New(seed, state.Version2)
 		for range rapid.IntRange(1, 400).Draw(t, "steps") {
 			in := f.Next()
 			f.Observe(&in, w.apply(in))
@@ -183,7 +183,7 @@ func TestReplayIsTheSameForAnyBatchCut(t *testing.T) {
 		again := newWorld()
 		for rest := w.payload; len(rest) > 0; {
 			n := rapid.IntRange(1, len(rest)).Draw(t, "batch")
-			if err := state.Replay(again.store, rest[:n]); err != nil {
+			if err := state.Version2.Replay(again.store, rest[:n]); err != nil {
 				t.Fatalf("replay: %v", err)
 			}
 			again.tree.Seal()

@@ -2,8 +2,6 @@ package state_test
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"math/big"
 	"slices"
 
@@ -177,7 +175,7 @@ func (w *twin) apply(t command.Transition) state.Receipt {
 	res.Sequence = w.seq
 	switch t.Kind {
 	case command.Place, command.Cancel, command.CancelAll, command.Amend,
-		command.Deposit, command.Withdraw, command.EndImport:
+		command.Deposit, command.Withdraw, command.EndImport, command.Transfer:
 		w.closed = true
 	default:
 	}
@@ -208,6 +206,14 @@ func (w *twin) dispatch(t command.Transition) twinResult {
 		return w.withdraw(t)
 	case command.EndImport:
 		return yes()
+	case command.Transfer:
+		return w.transfer(t)
+	case command.OpenAccount:
+		return w.openAccount(t)
+	case command.Return:
+		return w.returnDeposit(t)
+	case command.InboxExit:
+		return w.exit(t)
 	default:
 		return w.admin(t)
 	}
@@ -297,11 +303,7 @@ func (w *twin) deposit(t command.Transition) twinResult {
 	}
 	w.accounts[t.Account] = t.Address
 	w.move(t.Account, t.Asset, num(t.Amount))
-	b := slices.Clone(w.inboxHash[:])
-	b = binary.BigEndian.AppendUint64(b, w.inbox)
-	b = append(append(b, asset.token[:]...), t.Address[:]...)
-	w.inboxHash = sha256.Sum256(binary.BigEndian.AppendUint64(b, t.Amount))
-	w.inbox++
+	w.consume(asset.token[:], t.Address[:], bigEndian(t.Amount))
 	return yes()
 }
 
@@ -321,10 +323,7 @@ func (w *twin) withdraw(t command.Transition) twinResult {
 		return no(state.InsufficientBalance)
 	}
 	w.move(t.Account, t.Asset, new(big.Int).Neg(num(t.Amount)))
-	res := yes()
-	res.Order = uint64(len(w.out))
-	w.out = append(w.out, state.Withdrawal{Index: res.Order, Asset: t.Asset, Address: t.Address, Amount: t.Amount})
-	return res
+	return w.pay(t.Asset, t.Address, t.Amount)
 }
 
 func (w *twin) find(t command.Transition) *twinOrder {
@@ -572,14 +571,7 @@ func (w *twin) match(t command.Transition, m *twinMarket, budget *big.Int) (
 			continue
 		}
 		if t.Type == command.Market && t.Side == command.Bid {
-			for size > 0 {
-				q := w.cost(m, o.price, size)
-				if q.Add(q, twinFee(q, m.taker)).Cmp(budget) <= 0 {
-					break
-				}
-				size -= m.lot
-			}
-			if size == 0 {
+			if size = w.affordable(m, o.price, size, budget); size == 0 {
 				if why != state.Accepted {
 					why = state.InsufficientBalance
 				}
@@ -591,6 +583,21 @@ func (w *twin) match(t command.Transition, m *twinMarket, budget *big.Int) (
 		left, why = left-size, state.Accepted
 	}
 	return res, left, false, why
+}
+
+// affordable is the largest part of size, in whole lots, that a budget pays for with the taker's fee. It tries the bits
+// of the number of lots from the highest, because a size may have 2^64 lots.
+func (w *twin) affordable(m *twinMarket, price, size uint64, budget *big.Int) uint64 {
+	var lots uint64
+	for bit := uint64(1) << 63; bit > 0; bit >>= 1 {
+		if lots|bit > size/m.lot {
+			continue
+		}
+		if q := w.cost(m, price, (lots|bit)*m.lot); q.Add(q, twinFee(q, m.taker)).Cmp(budget) <= 0 {
+			lots |= bit
+		}
+	}
+	return lots * m.lot
 }
 
 func (w *twin) trade(t command.Transition, m *twinMarket, o *twinOrder, size uint64, budget *big.Int, res *twinResult) {

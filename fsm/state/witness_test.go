@@ -22,7 +22,7 @@ type sealed struct {
 
 // runBatches applies a flow and seals it in batches.
 func runBatches(seed uint64, sizes []int) (*world, []sealed) {
-	w, f := newWorld(), flow.New(seed)
+	w, f := newWorld(), flow.New(seed, state.Version2)
 	pre, _ := w.tree.Seal()
 	var batches []sealed
 	for _, size := range sizes {
@@ -41,7 +41,7 @@ func runBatches(seed uint64, sizes []int) (*world, []sealed) {
 // prove executes a batch over a fork of its pre-version, as a witness is recorded.
 func prove(view *tree.View, b sealed, hints []state.Hint) (witness []byte, root tree.Hash, err error) {
 	fork := view.Fork(tree.Options{})
-	err = state.Replay(state.NewTreeStore(fork, state.NewHintIndex(hints)), b.payload)
+	err = state.Version2.Replay(state.NewTreeStore(fork, state.NewHintIndex(hints)), b.payload)
 	return fork.Witness(), fork.Root(), err
 }
 
@@ -55,7 +55,7 @@ func execute(witness, hints []byte, payload []command.Transition) (pre, post tre
 	if err != nil {
 		return pre, post, err
 	}
-	err = state.Replay(state.NewTreeStore(partial, state.NewHintIndex(decoded)), payload)
+	err = state.Version2.Replay(state.NewTreeStore(partial, state.NewHintIndex(decoded)), payload)
 	return pre, partial.Root(), err
 }
 
@@ -91,7 +91,7 @@ func TestGuestStatesTheSameRoot(t *testing.T) {
 // Hints are checked, never trusted. A missing or false hint ends the replay; it never leads
 // to another root.
 func TestFalseHintsNeverChangeARoot(t *testing.T) {
-	w, batches := runBatches(7, []int{300, 600})
+	w, batches := runBatches(8, []int{300, 600})
 	b := batches[1]
 	view, err := w.tree.View(b.pre)
 	if err != nil {
@@ -200,7 +200,7 @@ func TestReplayRefusesWhatApplyWouldNotRecord(t *testing.T) {
 		if err != nil {
 			t.Fatalf("index: %v", err)
 		}
-		err = state.Replay(state.NewTreeStore(view.Fork(tree.Options{}), index), []command.Transition{open, bad})
+		err = state.Version2.Replay(state.NewTreeStore(view.Fork(tree.Options{}), index), []command.Transition{open, bad})
 		var refused *state.ReplayError
 		if !errors.As(err, &refused) || refused.Index != 1 {
 			t.Errorf("%s: %v", name, err)

@@ -72,7 +72,7 @@ func (x *Exchange) Resting(account, clientID uint64) (Order, bool) {
 	return Order{}, false
 }
 
-// Owner returns the account of a live order, or 0. A cancel or an amend in a payload needs it for Apply.
+// Owner returns the account of a live order, or 0.
 func (x *Exchange) Owner(id uint64) uint64 {
 	if r := x.byID[id]; r != nil {
 		return r.Account
@@ -105,7 +105,7 @@ func (x *Exchange) insert(b *book, o Order) {
 	b.sides[o.Side].ReplaceOrInsert(priority{o.Price, o.ID}, r)
 	x.byID[o.ID] = r
 	if o.ClientID != 0 {
-		x.byClient[clientKey{o.Account, o.ClientID}] = r
+		x.name(r)
 	}
 	x.funds.Resized(b.market, o, 0)
 }
@@ -117,6 +117,34 @@ func (x *Exchange) shrink(r *resting, size uint64) {
 	if r.Remaining == 0 {
 		r.book.sides[r.Side].Delete(priority{r.Price, r.ID})
 		delete(x.byID, r.ID)
-		delete(x.byClient, clientKey{r.Account, r.ClientID})
+		x.unname(r)
+	}
+}
+
+// name makes an order known by its client id, unless one with a lower id has that too.
+func (x *Exchange) name(r *resting) {
+	key := clientKey{r.Account, r.ClientID}
+	if other := x.byClient[key]; other != nil {
+		if other.ID < r.ID {
+			r, other = other, r
+		}
+		x.repeated[key] = append(x.repeated[key], other)
+	}
+	x.byClient[key] = r
+}
+
+// unname forgets an order's client id, and names the other orders that have it again.
+func (x *Exchange) unname(r *resting) {
+	key := clientKey{r.Account, r.ClientID}
+	others := x.repeated[key]
+	if others != nil {
+		others = append(others, x.byClient[key])
+		delete(x.repeated, key)
+	}
+	delete(x.byClient, key)
+	for _, o := range others {
+		if o != r {
+			x.name(o)
+		}
 	}
 }

@@ -66,7 +66,8 @@ type Exchange struct {
 	funds    Funds
 	books    map[uint32]*book
 	byID     map[uint64]*resting
-	byClient map[clientKey]*resting
+	byClient map[clientKey]*resting   // the order with the lowest id
+	repeated map[clientKey][]*resting // the others, which only Replay and Restore add
 }
 
 // NewExchange returns an exchange without markets, in which every account can pay.
@@ -76,6 +77,7 @@ func NewExchange() *Exchange { return NewFundedExchange(unlimited{}) }
 func NewFundedExchange(funds Funds) *Exchange {
 	return &Exchange{
 		funds: funds, books: map[uint32]*book{}, byID: map[uint64]*resting{}, byClient: map[clientKey]*resting{},
+		repeated: map[clientKey][]*resting{},
 	}
 }
 
@@ -85,11 +87,24 @@ func (x *Exchange) Sequence() uint64 { return x.sequence }
 // SetSequence sets the number of the last accepted transition, for an exchange that begins with a snapshot.
 func (x *Exchange) SetSequence(sequence uint64) { x.sequence = sequence }
 
+// Replay executes a transition of a payload. There a cancel or an amend names no account, and an order may repeat the
+// client id of a live one.
+func (x *Exchange) Replay(t command.Transition) Outcome {
+	switch t.Kind {
+	case command.Place, command.ImportOrder:
+		return x.place(&t, true)
+	case command.Cancel, command.Amend:
+		t.Account = x.Owner(t.Order)
+	default:
+	}
+	return x.Apply(&t)
+}
+
 // Apply executes one transition.
 func (x *Exchange) Apply(t *command.Transition) Outcome {
 	switch t.Kind {
 	case command.Place, command.ImportOrder:
-		return x.place(t)
+		return x.place(t, false)
 	case command.Cancel:
 		return x.cancel(t)
 	case command.CancelAll:
@@ -107,7 +122,8 @@ func (x *Exchange) Apply(t *command.Transition) Outcome {
 			return Outcome{Reason: NoMarket}
 		}
 		b.status = t.Status
-	case command.Deposit, command.Withdraw, command.RegisterAsset, command.ImportAccount, command.ImportBalance, command.EndImport:
+	case command.Deposit, command.Withdraw, command.RegisterAsset, command.ImportAccount, command.ImportBalance,
+		command.EndImport, command.Transfer, command.OpenAccount, command.Return, command.InboxExit:
 		// Money and its registers are not modelled.
 	default:
 		return Outcome{Reason: Malformed}
@@ -208,7 +224,7 @@ func (x *Exchange) usable(t *command.Transition, priced bool) (*book, Reason) {
 	return b, ""
 }
 
-func (x *Exchange) place(t *command.Transition) Outcome {
+func (x *Exchange) place(t *command.Transition, replay bool) Outcome {
 	if t.Side > command.Ask || t.Type > command.Market || t.TIF > command.PostOnly || t.STP > command.STPDecrement {
 		return Outcome{Reason: Malformed}
 	}
@@ -234,7 +250,7 @@ func (x *Exchange) place(t *command.Transition) Outcome {
 	if tif == command.IOC || tif == command.FOK {
 		payload.ClientID = 0 // nothing will rest under it
 	}
-	if x.find(t.Account, 0, payload.ClientID) != nil {
+	if !replay && x.find(t.Account, 0, payload.ClientID) != nil {
 		return Outcome{Reason: Duplicate}
 	}
 	taker := Order{

@@ -1,7 +1,7 @@
 package models
 
-// Invariant 7: each trade moves the same amount out of one account and into another. Only deposits, imports and withdrawals
-// change the total.
+// Invariant 7: each trade moves the same amount out of one account and into another. Only deposits, imports, withdrawals
+// and exits change the total.
 
 import (
 	"fmt"
@@ -37,15 +37,18 @@ func NewLedger() *Ledger {
 	return &Ledger{markets: map[uint32][2]uint32{}, owned: map[Holding]uint64{}}
 }
 
-// Accept books an accepted transition that moves money by itself.
+// Accept books an accepted transition that moves money by itself. An exit must have the amount of its normalised form.
 func (l *Ledger) Accept(t *command.Transition) {
-	switch t.Kind { //nolint:exhaustive // the others move money by trades alone
+	switch t.Kind { //nolint:exhaustive // the others move money by trades alone, or none
 	case command.CreateMarket:
 		l.markets[t.Market] = [2]uint32{t.Asset, t.Quote}
 	case command.Deposit, command.ImportBalance:
 		l.owned[Holding{t.Account, t.Asset}] += t.Amount
-	case command.Withdraw:
+	case command.Withdraw, command.InboxExit:
 		l.owned[Holding{t.Account, t.Asset}] -= t.Amount
+	case command.Transfer:
+		l.owned[Holding{t.Account, t.Asset}] -= t.Amount
+		l.owned[Holding{t.Recipient(), t.Asset}] += t.Amount
 	}
 }
 

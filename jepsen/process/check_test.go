@@ -190,7 +190,8 @@ func sameTransition(sent, recorded command.Transition, r *pb.Receipt) error {
 	case command.Amend:
 		same = recorded.Kind == command.Amend && recorded.Size == sent.Size
 	default:
-		same = recorded.Kind == sent.Kind && recorded.Account == sent.Account && recorded.Asset == sent.Asset && recorded.Amount == sent.Amount
+		same = recorded.Kind == sent.Kind && recorded.Account == sent.Account && recorded.Asset == sent.Asset &&
+			recorded.Amount == sent.Amount && recorded.Recipient() == sent.Recipient()
 	}
 	if !same {
 		return fmt.Errorf("submitted %+v, recorded %+v", sent, recorded)

@@ -3,10 +3,19 @@
 package process_test
 
 import (
+	"context"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/jepsen/history"
+	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // released is the commit of the newest release.
@@ -30,13 +39,15 @@ func releasedBuild(t *testing.T) string {
 }
 
 // A cluster that the release made and runs goes to this build by deploy/runbooks/rolling-upgrade.md, under the load of this
-// build's client. While the builds are mixed each of them leads and anchors, and a replica goes back. Nothing acknowledged is lost.
+// build's client. While the builds are mixed each of them leads and anchors, and a replica goes back. Then program
+// version 2 is activated and used. At last the cluster is lost, and recovered from a history that has both versions.
+// Nothing acknowledged is lost.
 func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	skipWithoutRunbooks(t)
 	old := releasedBuild(t)
 	page := rollingPage(t)
-	before, handOver, healthy, after := page[0], page[1], page[2], page[4]
-	c, l := underLoad(t, options{program: old})
+	before, handOver, healthy, use, after := page[0], page[1], page[2], page[3], page[4]
+	c, l := underLoad(t, options{program: old, guarded: true})
 	c.awaitCommit()
 	leader := c.awaitLeader()
 	c.runBlock(adapted(leader, before))
@@ -59,6 +70,48 @@ func TestRollingUpgradeFromTheRelease(t *testing.T) {
 	lead(first)
 
 	c.restartEach(l, first, handOver, healthy, binary(t))
-	c.runBlock(adapted(leader, []string{"holdfast upgrade activate --endpoints 127.0.0.1:7101"}))
+	early := c.commandLine("transfer 1 --from 1 --to 2 --asset 1")
+	if out, err := c.runLine(early); err == nil || !strings.Contains(out, "needs program version 2") {
+		t.Errorf("a transfer before the activation: %v\n%s", err, out)
+	}
+	c.activate(leader, use, 2)
+	l.transfer()
 	c.concludeUpgrade(l, old, adapted(leader, after))
+	c.checkVersions(2)
+
+	for _, r := range c.replicas {
+		c.killAndWipe(r)
+	}
+	for _, commands := range runbook(t, "lost-cluster.md", 4) {
+		c.runBlock(commands)
+	}
+	l.transfer()
+	c.checkRecovered(l)
+}
+
+// transfer waits for program version 2, and submits transfers between the accounts of the first flow in a new session.
+// All must be accepted.
+func (l *load) transfer() {
+	t := l.c.t
+	t.Helper()
+	await(t, "program version 2", func(ctx context.Context) error {
+		return l.c.client.Read(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
+			v, err := pb.NewUpgradeServiceClient(conn).Versions(ctx, &pb.VersionsRequest{})
+			if err == nil && v.GetProgramVersion() != 2 {
+				err = fmt.Errorf("batch %d has version %d", v.GetOpenBatch(), v.GetProgramVersion())
+			}
+			return err
+		})
+	})
+	flow, err := workload.Generator(1, workload.Options{Accounts: accountsOfFlow, Transfers: 100})
+	must(t, err)
+	transfers := make([]command.Transition, 50)
+	for i := range transfers {
+		flow.Next(&transfers[i])
+	}
+	s, err := l.c.client.OpenSession(t.Context(), "transfers")
+	must(t, err)
+	h := &history.Session{ID: s.State().ID}
+	l.others = append(l.others, h)
+	must(t, h.SetUp(t.Context(), s, transfers))
 }

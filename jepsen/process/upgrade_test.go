@@ -2,7 +2,7 @@
 
 package process_test
 
-// The next build differs from this one in its version numbers and in one rule: program version 2 credits fees to
+// The next build differs from this one in its version numbers and in one rule: its program credits fees to
 // another account. No receipt shows that, so the models still judge the load, but every root after a trade does.
 
 import (
@@ -19,21 +19,25 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/state" //nolint:depguard // shows that the old rules differ; no checker uses it
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
+
+const nextProgram = zkvm.NewestVersion + 1
 
 // nextBuild builds this source as the release after it: the state machine and the program have the next version, and
 // the guest of the version before is kept next to the new one. It also runs the state machine's test of the paths that
-// execute a batch again, because only this source has two sets of rules.
+// execute a batch again, because only this source has a rule that differs between versions.
 func nextBuild(t *testing.T) string {
 	t.Helper()
 	src := t.TempDir()
 	copySource(t, src)
 	const version, fees = "const Version uint32 = %d", "e.credit(FeeAccount, m.Quote, o.fees)"
+	const program = "const ProgramVersion = "
 	for file, edit := range map[string][2]string{
 		"fsm/version.go":             {fmt.Sprintf(version, fsm.Version), fmt.Sprintf(version, fsm.Version+1)},
-		"sync/zkvm/guest/version.go": {"const ProgramVersion = 1", "const ProgramVersion = 2"},
+		"sync/zkvm/guest/version.go": {fmt.Sprint(program, zkvm.NewestVersion), fmt.Sprint(program, nextProgram)},
 		"fsm/state/match.go": {
-			fees, fmt.Sprintf("if e.rules >= 2 { e.credit(%d, m.Quote, o.fees) } else { %s }", probeAccount, fees),
+			fees, fmt.Sprintf("if e.rules >= %d { e.credit(%d, m.Quote, o.fees) } else { %s }", nextProgram, probeAccount, fees),
 		},
 	} {
 		path := filepath.Join(src, file)
@@ -114,16 +118,24 @@ func TestRollingUpgrade(t *testing.T) {
 	c.restartEach(l, leader, handOver, healthy, next)
 	c.awaitCommit() // batches of the old version, executed by the new build
 
-	if out, err := c.runLine("holdfast upgrade activate --program 2 --endpoints " + leader.rpc); err == nil || !strings.Contains(out, "no verifier of version 2") {
-		t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
-	}
-	adapter, err := c.contract.Program(t.Context(), 1)
-	must(t, err)
-	verifier := "0x" + hex.EncodeToString(adapter.Adapter[:])
-	c.runBlock(adapted(leader, use, "0x00000000000000000000000000000000000000bb", verifier))
+	c.activate(leader, use, nextProgram)
 	c.concludeUpgrade(l, binary(t), adapted(leader, after))
-	c.checkVersions()
+	c.checkVersions(nextProgram)
 	c.checkRuleChanged()
+}
+
+// activate brings a program version into use by the runbook's commands, after checking that L1 must know it first.
+func (c *cluster) activate(r *replica, commands []string, version uint32) {
+	c.t.Helper()
+	early := fmt.Sprintf("holdfast upgrade activate --program %d --endpoints %s", version, r.rpc)
+	if out, err := c.runLine(early); err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
+		c.t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
+	}
+	adapter, err := c.contract.Program(c.t.Context(), 1)
+	must(c.t, err)
+	c.runBlock(adapted(r, commands,
+		"0x00000000000000000000000000000000000000bb", "0x"+hex.EncodeToString(adapter.Adapter[:]),
+		"--version 2", fmt.Sprint("--version ", version), "--program 2", fmt.Sprint("--program ", version)))
 }
 
 // concludeUpgrade ends a test after the new version was activated: the cluster still anchors, the old build no longer runs,
@@ -155,8 +167,8 @@ func (c *cluster) refusesToRun(l *load, old string) {
 	c.start(r)
 }
 
-// checkVersions checks that the batches on L1 switch once from version 1 to version 2.
-func (c *cluster) checkVersions() {
+// checkVersions checks that the batches on L1 switch once from version 1 to another one.
+func (c *cluster) checkVersions(to uint32) {
 	c.t.Helper()
 	switched := 0
 	chain := c.anchoredChain()
@@ -170,13 +182,13 @@ func (c *cluster) checkVersions() {
 		}
 	}
 	first, last := chain[0].header, chain[len(chain)-1].header
-	if switched != 1 || first.ProgramVersion != 1 || last.ProgramVersion != 2 {
+	if switched != 1 || first.ProgramVersion != 1 || last.ProgramVersion != to {
 		c.t.Errorf("the versions of the batches on L1 switch %d times, from %d to %d", switched, first.ProgramVersion, last.ProgramVersion)
 	}
 }
 
 // checkRuleChanged replays the batches on L1 under the rules of version 1. That must give their roots up to the first
-// fee of version 2, and another root there.
+// fee of the next version, and another root there.
 func (c *cluster) checkRuleChanged() {
 	c.t.Helper()
 	records := tree.New(tree.Options{})
@@ -186,7 +198,7 @@ func (c *cluster) checkRuleChanged() {
 		must(c.t, state.Version1.ReplayEach(store, a.payload, func(_ int, r *state.Receipt) {
 			paid = paid || slices.ContainsFunc(r.Fills, func(f state.Fill) bool { return f.MakerFee+f.TakerFee > 0 })
 		}))
-		changed := paid && a.header.ProgramVersion == 2
+		changed := paid && a.header.ProgramVersion == nextProgram
 		if differs := records.Root() != a.header.PostRoot; differs != changed {
 			c.t.Fatalf("batch %d of version %d, fees paid: %v; the old rules give another root: %v",
 				a.header.Number, a.header.ProgramVersion, paid, differs)
@@ -195,5 +207,5 @@ func (c *cluster) checkRuleChanged() {
 			return
 		}
 	}
-	c.t.Error("no batch of version 2 has a fee, so the new rule was never used")
+	c.t.Error("no batch of the next version has a fee, so the new rule was never used")
 }

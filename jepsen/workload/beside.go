@@ -17,6 +17,9 @@ func Beside(i int, t command.Transition) command.Transition {
 	if t.Asset > quoteAsset {
 		t.Asset += uint32(i * idStride)
 	}
+	if t.Kind == command.Transfer && t.Recipient() > 0 {
+		t.Tick += uint64(i * accountStride) // the recipient
+	}
 	if t.Account > 0 {
 		t.Account += uint64(i * accountStride)
 	}

@@ -25,6 +25,7 @@
 //     traded in the meantime, as at a real market: the cluster rejects their cancels as unknown orders.
 //   - 3 % are amends of such an order: two thirds shrink it to half, a third move it to a new price.
 //   - 0.05 % are withdrawals and 0.005 % cancel-alls.
+//   - Only with Options.Transfers, that share of all transitions are transfers, some of them to the fee account.
 //   - The rest are orders: of them 70 % limit, 18 % post-only, 6 % market, 5 % immediate-or-cancel and 1 %
 //     fill-or-kill.
 //   - The account is drawn by Zipf's law with exponent 1 over Accounts accounts (weight 1/(rank+8)); ranks are dealt

@@ -22,6 +22,7 @@ type Options struct {
 	Accounts    int    // 10,000; at most 1,000,000
 	Markets     int    // 4; at most 1,000
 	Live        int    // 20,000: how many orders are believed live before the oldest is cancelled
+	Transfers   int    // 0: percent of the transitions that are transfers, which need program version 2
 	Transitions uint64 // how many Next gives; 0 = without end
 }
 
@@ -87,6 +88,9 @@ func (o Options) complete() (Options, error) {
 	}
 	if err := fill("markets", &o.Markets, 4, 1_000); err != nil {
 		return o, err
+	}
+	if o.Transfers < 0 || o.Transfers > 100 {
+		return o, &OptionError{Option: "transfers", Value: o.Transfers}
 	}
 	return o, fill("live orders", &o.Live, 20_000, 10_000_000)
 }
@@ -176,6 +180,8 @@ func (m *Market) Next(t *command.Transition) bool {
 	*t = command.Transition{}
 	draw := m.random.below(shares)
 	switch {
+	case m.options.Transfers > 0 && m.random.below(100) < uint64(m.options.Transfers):
+		*t = m.transfer()
 	case m.count == len(m.live):
 		m.cancelOldest(t)
 	case draw < cancels && m.count > 0:
@@ -194,6 +200,17 @@ func (m *Market) Next(t *command.Transition) bool {
 		m.place(t)
 	}
 	return true
+}
+
+// transfer pays up to one unit of the quote asset to another account, or to the fee account.
+func (m *Market) transfer() command.Transition {
+	from, to, amount := m.account(), m.account(), 1+m.random.below(1_000_000)
+	if from != to && m.random.below(8) != 0 {
+		return command.NewTransfer(from, to, quoteAsset, amount)
+	}
+	t := command.NewTransfer(from, 0, quoteAsset, amount)
+	t.Status = command.ToFees
+	return t
 }
 
 func (m *Market) account() uint64 {

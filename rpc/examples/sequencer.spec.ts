@@ -9,14 +9,17 @@ import { weight, wrap } from './typescript/sequencer/core'
 import { Engine } from './typescript/sequencer/engine'
 
 type Fields = Partial<Record<string, string>>
-const { batches, records } = JSON.parse(readFileSync('../fsm/vectors.json', 'utf8')) as {
-  batches: { checksums: Fields, transitions: Fields[] }[]
+interface Batch { checksums: Fields, transitions: Fields[] }
+const { batches, version2, records } = JSON.parse(readFileSync('../fsm/vectors.json', 'utf8')) as {
+  batches: Batch[]
+  version2: Batch[]
   records: { name: string, fields: Fields, weight?: string }[]
 }
 
 const kinds = [
   undefined, 'place', 'cancel', 'cancelAll', 'amend', 'deposit', 'withdraw', 'registerAsset', 'createMarket',
-  'updateMarket', 'importAccount', 'importBalance', 'importOrder', 'endImport',
+  'updateMarket', 'importAccount', 'importBalance', 'importOrder', 'endImport', 'transfer', 'openAccount',
+  'returnDeposit', 'inboxExit',
 ]
 
 /** The vectors count the values of an enum from 0, and the API from 1. */
@@ -42,6 +45,26 @@ test('the engine reaches the checksum of each batch, and the orders of the last'
   expect(engine.dump().split('\n')).toEqual([
     'holdfast book 1', 'order,1,8,bid,19900,70,2', 'order,1,8,bid,19900,50,3', 'order,1,8,bid,19700,210,1', 'end,3', '',
   ])
+})
+
+test('the engine follows the kinds of program version 2', () => {
+  const engine = new Engine()
+  let sequence = 0n
+  for (const { transitions } of [...batches, ...version2]) {
+    for (const fields of transitions) engine.follow(transition(fields), ++sequence)
+  }
+  expect(String(engine.checksums().orders)).toBe(version2.at(-1)?.checksums.orders)
+})
+
+test('a client id that a batch repeats names the lowest order', () => {
+  const engine = new Engine()
+  let sequence = 0n
+  for (const fields of batches.at(0)?.transitions ?? []) engine.follow(transition(fields), ++sequence)
+  const bid = (price: string) => transition({ kind: '1', market: '1', account: '8', price, size: '10', clientid: '5' })
+  for (const price of ['100', '200']) engine.follow(bid(price), ++sequence)
+  engine.match(transition({ kind: '2', account: '8', clientid: '5' }), ++sequence)
+  expect(engine.dump().match(/.*bid.*/g)).toEqual(['order,1,8,bid,200,10,5'])
+  expect(() => engine.match(bid('300'), ++sequence)).toThrow('duplicate_client_id')
 })
 
 test('the weights of the balances give the checksum funds', () => {

@@ -146,8 +146,8 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	status := q.cfg.Machine.Status()
 	lease := &status.Lease
 	for i := range req.Submissions {
-		if kind := req.Submissions[i].Transition.Kind; !state.Rules(status.ProgramVersion).Allows(kind) {
-			return notActive(&status, kind)
+		if err := checkActive(&status, req.Submissions[i].Transition.Kind); err != nil {
+			return err
 		}
 		claimed := req.Submissions[i].Claim.Stated()
 		if req.Session == lease.Session && claimed != (lease.Mode == command.Checked) {
@@ -165,9 +165,12 @@ func (q *sequencerService) checkOnLeader(req wire.Request) error {
 	return nil
 }
 
-// notActive is the refusal of a kind that the open batch's program version lacks.
-func notActive(s *fsm.Status, kind command.Kind) error {
+// checkActive refuses a kind that the open batch's program version lacks.
+func checkActive(s *fsm.Status, kind command.Kind) error {
 	needed := state.Rules(s.ProgramVersion)
+	if needed.Allows(kind) {
+		return nil
+	}
 	for !needed.Allows(kind) && needed < zkvm.NewestVersion {
 		needed++
 	}

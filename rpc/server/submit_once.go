@@ -39,6 +39,9 @@ func (q *sequencerService) SubmitOnce(ctx context.Context, req *pb.SubmitOnceReq
 	if err = q.cfg.authorizeKind(callerOf(ctx), t.Kind); err != nil { // before it takes a session
 		return nil, err
 	}
+	if err = checkActive(new(q.cfg.Machine.Status()), t.Kind); err != nil {
+		return nil, err
+	}
 	reference, err := q.openForOne(ctx, req.GetKey())
 	if err != nil {
 		return nil, err

@@ -60,7 +60,7 @@ func fieldsOf(structs ...any) object {
 	return out
 }
 
-// vectorBatches has every kind of transition, and leaves every kind of record.
+// vectorBatches has every kind of transition, and leaves every kind of record. The third batch is of program version 2.
 func vectorBatches() [][]command.Transition {
 	place := func(account uint64, side command.Side, price, size, id uint64, tif command.TIF) command.Transition {
 		return command.Transition{Kind: command.Place, Market: 1, Account: account, Side: side, Price: price, Size: size, ClientID: id, TIF: tif}
@@ -90,25 +90,39 @@ func vectorBatches() [][]command.Transition {
 		{Kind: command.CancelAll, Account: 7},
 		withdraw(1000), withdraw(20), withdraw(3),
 		{Kind: command.UpdateMarket, Market: 1, MakerFee: 50, TakerFee: 400, Status: command.CancelOnly},
+	}, {
+		{Kind: command.OpenAccount, Account: 20, Address: command.Address{19: 20}},
+		command.NewTransfer(8, 20, 2, 40_000), command.NewTransfer(0, 7, 2, 5), command.NewTransfer(20, 0, 2, 1),
+		{Kind: command.UpdateMarket, Market: 1, MakerFee: 50, TakerFee: 400},
+		place(20, command.Bid, 19_000, 10, 1, command.GTC),
+		command.NewReturn(1, 3, command.Address([]byte("0123456789abcdefghij")), command.Address{19: 9}, 77),
+		{Kind: command.InboxExit, Inbox: 2, Account: 8, Asset: 2, Address: command.Address{19: 7}}, // not the owner
+		{Kind: command.CancelAll, Account: 8},
+		{Kind: command.InboxExit, Inbox: 3, Account: 8, Asset: 2, Address: command.Address{19: 8}},
 	}}
 }
 
-// batchVectors executes the batches. A replayer checks every field of their headers.
+// batchVectors executes the batches, and returns the state after the last one of version 1. A replayer checks every field
+// of their headers.
 func batchVectors(t *testing.T) (out []object, last *tree.View) {
 	t.Helper()
 	records, replayer := tree.New(tree.Options{}), fsm.NewReplayer(fsm.Config{})
 	store := must(state.LoadNative(1, records))
 	var h batch.Header
 	var parent tree.Hash
-	for _, ts := range vectorBatches() {
+	for n, ts := range vectorBatches() {
+		rules := state.Version1
+		if n == 2 {
+			rules, last = state.Version2, must(replayer.View())
+		}
 		var accepted []command.Transition
 		var withdrawals []batch.Withdrawal
 		for _, x := range ts {
 			var r state.Receipt
-			if accepted = state.Apply(store, &x, &r, accepted); r.Code != state.Accepted {
+			if accepted = rules.Apply(store, &x, &r, accepted); r.Code != state.Accepted {
 				t.Fatalf("%+v: %v", x, r.Code)
 			}
-			if x.Kind == command.Withdraw {
+			if x = accepted[len(accepted)-1]; x.Withdraws() {
 				withdrawals = append(withdrawals, batch.Withdrawal{Index: r.Order, Asset: x.Asset, Address: x.Address, Amount: x.Amount})
 			}
 		}
@@ -124,7 +138,8 @@ func batchVectors(t *testing.T) (out []object, last *tree.View) {
 			PayloadKind: batch.PayloadTransitions, PayloadHash: sha256.Sum256(payload), Transitions: uint32(len(accepted)),
 			FirstSequence: h.LastSequence + 1, LastSequence: store.Counters().Sequence,
 			InboxFrom: h.InboxTo, InboxTo: store.Inbox().Next, InboxHash: store.Inbox().Hash,
-			WithdrawalsRoot: batch.WithdrawalsRoot(withdrawals), FirstTimeMs: timeMs, SealTimeMs: timeMs + 500, ProgramVersion: 1,
+			WithdrawalsRoot: batch.WithdrawalsRoot(withdrawals), FirstTimeMs: timeMs, SealTimeMs: timeMs + 500,
+			ProgramVersion: uint32(rules),
 		}
 		parent = must(replayer.Add(h, payload)).Hash
 		rows, claims := []object{}, []object{}
@@ -140,7 +155,7 @@ func batchVectors(t *testing.T) (out []object, last *tree.View) {
 			"checksums": fieldsOf(store.Checksums()),
 		})
 	}
-	return out, must(replayer.View())
+	return out, last
 }
 
 func recordVectors(view *tree.View) (out []object, err error) {
@@ -274,7 +289,7 @@ func TestVectorsForImplementers(t *testing.T) {
 	batches, view := batchVectors(t)
 	defer view.Close()
 	want := append(must(json.MarshalIndent(object{
-		"batches": batches, "records": must(recordVectors(view)), "proofs": proofVectors(t, view),
+		"batches": batches[:2], "version2": batches[2:], "records": must(recordVectors(view)), "proofs": proofVectors(t, view),
 		"envelopes": envelopeVectors(t, must(hex.DecodeString(batches[1]["payload"].(string)))),
 	}, "", " ")), '\n')
 	const file = "../../fsm/vectors.json"

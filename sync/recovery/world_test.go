@@ -198,7 +198,8 @@ func (w *world) batch(n int) *fsm.SealedBatch {
 		w.trade(n)
 	}
 	number := w.m.Position().Batch + 1
-	w.must(command.TypeSeal, command.Seal{Number: number, TimeMs: w.now(), ProgramVersion: 1}.Append(nil))
+	seal := command.Seal{Number: number, TimeMs: w.now(), ProgramVersion: w.m.Status().ProgramVersion}
+	w.must(command.TypeSeal, seal.Append(nil))
 	b, err := w.m.Sealed(number)
 	w.check(err)
 	refs, err := w.set.Publish(w.t.Context(), b.Header, b.Content())

@@ -53,9 +53,13 @@ func newExchange(tb testing.TB, accounts int, minVersion uint32) *exchange {
 	_, _ = fmt.Fprintf(&book, "end,%d\n", records)
 	p, _, err := fsm.ImportBook(fsm.Config{}, &book)
 	check(err)
+	program := uint32(zkvm.ProgramVersion)
+	if minVersion == fsm.Version {
+		program = zkvm.NewestVersion
+	}
 	var snapshot bytes.Buffer
 	check(p.WriteGenesis(&snapshot, command.Genesis{
-		Lineage: [16]byte{1}, ChainID: deployment.ChainID, Contract: deployment.Contract, ProgramVersion: zkvm.ProgramVersion,
+		Lineage: [16]byte{1}, ChainID: deployment.ChainID, Contract: deployment.Contract, ProgramVersion: program,
 		PayloadKind: uint8(batch.PayloadTransitions), TimeMs: 1, MinVersion: minVersion,
 		Limits: command.Limits{SessionInFlight: 1 << 20, Sessions: 8, SessionExpiryMs: 1 << 40, RecentVersions: 8, RetainedBytes: 1 << 30},
 	}))
@@ -83,7 +87,7 @@ func (x *exchange) submit(ts []command.Transition) {
 func (x *exchange) seal() (newest uint64) {
 	x.tb.Helper()
 	for s := x.m.Status(); !s.AllSealed(); s = x.m.Status() {
-		x.apply(command.TypeSeal, command.Seal{Number: s.Batch + 1, TimeMs: x.now(), ProgramVersion: zkvm.ProgramVersion}.Append(nil))
+		x.apply(command.TypeSeal, command.Seal{Number: s.Batch + 1, TimeMs: x.now(), ProgramVersion: s.ProgramVersion}.Append(nil))
 	}
 	return x.m.Position().Batch
 }
@@ -103,6 +107,14 @@ func costliestGroups() map[string]func(x *exchange, n int) []command.Transition 
 			ts := make([]command.Transition, n)
 			for i, k := range rand.New(rand.NewPCG(3, 4)).Perm(len(x.owners))[:n] {
 				ts[i] = command.Transition{Kind: command.Cancel, Account: x.owners[k], Order: x.firstOrder + uint64(k)}
+			}
+			return ts
+		},
+		"transfer": func(x *exchange, n int) []command.Transition {
+			ts, rng := make([]command.Transition, n), rand.New(rand.NewPCG(7, 8))
+			senders, recipients := rng.Perm(int(x.accounts/2)), rng.Perm(int(x.accounts/2))
+			for i := range ts {
+				ts[i] = command.NewTransfer(uint64(2*senders[i]+2), uint64(2*recipients[i]+1), 2, 1)
 			}
 			return ts
 		},

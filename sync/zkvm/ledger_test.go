@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
@@ -35,7 +36,7 @@ type ledger struct {
 
 func newLedger(kind batch.PayloadKind) *ledger {
 	l := &ledger{tree: tree.New(tree.Options{}), kind: kind, batches: []*fsm.SealedBatch{nil}}
-	l.program = guest.ProgramVersion
+	l.program = zkvm.ProgramVersion
 	l.store = state.NewTreeStore(l.tree, state.NewMapIndex())
 	v, _ := l.tree.Seal()
 	l.versions = []tree.Version{v}

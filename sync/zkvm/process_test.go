@@ -161,7 +161,7 @@ func TestProcessesAnswerAsTheExecutor(t *testing.T) {
 	if result, derr := p.Execute(t.Context(), wrong.Append(nil)); !errors.As(derr, &divergence) || result == nil {
 		t.Errorf("divergence: %v", derr)
 	}
-	header.ProgramVersion++
+	header.ProgramVersion = zkvm.NewestVersion + 1
 	wrong.Header = header.Append(nil)
 	if _, err = p.Execute(t.Context(), wrong.Append(nil)); !errors.Is(err, zkvm.ErrProgramVersion) {
 		t.Errorf("version: %v", err)

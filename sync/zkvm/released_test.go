@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
 // Contracts hold a released program's key and id. A row is added at a release, and never edited.
@@ -81,5 +82,18 @@ func TestVersion1IsAsReleased(t *testing.T) {
 		if got := fmt.Sprintf("%x", c.got); got != c.want {
 			t.Errorf("%s: %s, released was %s", c.what, got, c.want)
 		}
+	}
+}
+
+// No replica can decode the header of a batch without transitions, so from version 2 on no program vouches for one.
+func TestVersion2RefusesAnEmptyBatch(t *testing.T) {
+	l, f := newLedger(batch.PayloadTransitions), newTraders(3, 4, 1)
+	l.program = 2
+	l.applyAll(t, f.setup())
+	in := must(guest.DecodeInput(must(zkvm.InputOf(l, l.seal().Header.Number, deployment))))
+	in.Transitions = batch.EncodePayload(nil, nil)
+	_, refusal := guest.Run(in.Append(nil), guest.Host{})
+	if run := must(sp1Program(2).Run(t.Context(), in.Append(nil))); guest.CodeOf(refusal) != guest.CodeInput || run.Status != 1 {
+		t.Errorf("the source says %v, and the program ends with status %d", refusal, run.Status)
 	}
 }

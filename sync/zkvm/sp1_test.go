@@ -78,7 +78,8 @@ func agreeOnFlows(t *testing.T, e *zkvm.Executor, version uint32) {
 		})
 	}
 	t.Run("generated", func(t *testing.T) {
-		l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(5, workload.Options{Accounts: 100, Live: 400}))
+		options := workload.Options{Accounts: 100, Live: 400, Transfers: 5} // version 1 rejects those
+		l, f := newLedger(batch.PayloadTransitions), must(workload.Generator(5, options))
 		l.program = version
 		l.applyAll(t, f.Setup())
 		l.seal()
@@ -118,7 +119,7 @@ func TestSP1ProgramRefusesWhatTheGuestRefuses(t *testing.T) {
 		deep.Witness = append(deep.Witness, 2, label)
 	}
 	deep.Witness = append(deep.Witness, bytes.Repeat([]byte{0xff}, 249*32)...)
-	e, program := executor(t, zkvm.Config{}), sp1Program(zkvm.ProgramVersion)
+	e, program := executor(t, zkvm.Config{}), sp1Program(l.program)
 	for name, bad := range map[string][]byte{"empty": nil, "cut short": input[:len(input)-5], "forged witness": forged, "deep": deep.Append(nil)} {
 		_, refusal := guest.Run(bad, guest.Host{})
 		run, err := program.Run(t.Context(), bad)

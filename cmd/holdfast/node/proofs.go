@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -89,6 +90,9 @@ func OpenRegistry(cfg *config.Config) (*proof.Registry, map[uint32][32]byte, err
 func checkPrograms(ctx context.Context, p *manager.ProofsConfig, contract *layer1.Contract, log *slog.Logger) error {
 	for version := range p.Programs {
 		scheduled, err := contract.Program(ctx, version)
+		if err == nil && scheduled.Kind == layer1.AdapterNone && p.System == cursor.ProofDevelopment {
+			continue // nobody has configured this version: development proofs know every one in the build
+		}
 		if err == nil {
 			err = p.Check(scheduled)
 		}

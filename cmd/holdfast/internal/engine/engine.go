@@ -54,48 +54,67 @@ func (e *Engine) Checksums() *pb.Checksums {
 
 // Apply executes a transition that Holdfast has accepted. If the engine rejects it, the checksums will show that.
 func (e *Engine) Apply(sequence uint64, t command.Transition) error {
-	if t.Kind == command.Cancel || t.Kind == command.Amend {
-		t.Account = e.book.Owner(t.Order)
-	}
 	e.book.SetSequence(sequence - 1)
-	e.Match(t)
+	if e.prepare(&t) && e.book.Replay(t).Reason == "" {
+		e.importEnded = e.importEnded || endsImport(t.Kind)
+	}
 	return nil
 }
 
 // Match executes a transition if the rules allow it, and reports whether they did.
 func (e *Engine) Match(t command.Transition) bool {
+	if !e.prepare(&t) || e.book.Apply(&t).Reason != "" {
+		return false
+	}
+	e.importEnded = e.importEnded || endsImport(t.Kind)
+	return true
+}
+
+func endsImport(k command.Kind) bool {
+	switch k {
+	case command.RegisterAsset, command.CreateMarket, command.UpdateMarket, command.ImportAccount, command.ImportBalance,
+		command.ImportOrder, command.OpenAccount, command.Return, command.InboxExit:
+		return false
+	default:
+		return true
+	}
+}
+
+// prepare does the part of a transition that is not the book's, and reports whether the rules allow it. The book checks
+// the rest, and counts the transition.
+func (e *Engine) prepare(t *command.Transition) bool {
 	_, known := e.accounts[t.Account]
 	imports := t.Kind == command.ImportAccount || t.Kind == command.ImportBalance || t.Kind == command.ImportOrder
 	if e.importEnded && (imports || t.Kind == command.EndImport) {
 		return false
 	}
-	ok := true // the book checks the rest, and counts the transition
 	switch t.Kind {
 	case command.Place, command.ImportOrder:
-		ok = known
+		return known
 	case command.RegisterAsset:
-		ok = e.registerAsset(&t)
+		return e.registerAsset(t)
 	case command.CreateMarket:
-		ok = e.createMarket(&t)
+		return e.createMarket(t)
 	case command.UpdateMarket:
-		ok = e.updateMarket(&t)
+		return e.updateMarket(t)
 	case command.ImportAccount:
-		ok = !known && e.open(t.Account, t.Address)
+		return !known && e.open(t.Account, t.Address)
+	case command.OpenAccount:
+		return !known && t.Address != command.Address{} && e.open(t.Account, t.Address)
 	case command.ImportBalance:
-		ok = known && t.Amount > 0 && e.mint(&t)
+		return known && t.Amount > 0 && e.mint(t)
 	case command.Deposit:
-		ok = t.Account != feeAccount && (!known || e.accounts[t.Account] == t.Address) && e.mint(&t) &&
+		return t.Account != feeAccount && (!known || e.accounts[t.Account] == t.Address) && e.mint(t) &&
 			e.open(t.Account, t.Address)
 	case command.Withdraw:
-		ok = e.withdraw(&t)
-	default:
+		return e.withdraw(t)
+	case command.Transfer:
+		return e.transfer(t)
+	case command.InboxExit:
+		return !known || e.accounts[t.Account] != t.Address || e.exit(t)
+	default: // the book's kinds, and a returned deposit, which never reaches the ledger
+		return true
 	}
-	if !ok || e.book.Apply(&t).Reason != "" {
-		return false
-	}
-	administers := t.Kind == command.RegisterAsset || t.Kind == command.CreateMarket || t.Kind == command.UpdateMarket
-	e.importEnded = e.importEnded || !imports && !administers
-	return true
 }
 
 // Account returns the lowest account that has an address or, if there is none, an unused id.
@@ -170,5 +189,30 @@ func (e *Engine) withdraw(t *command.Transition) bool {
 	}
 	e.assets[t.Asset].supply -= t.Amount
 	e.ledger.add(t.Account, t.Asset, -t.Amount)
+	return true
+}
+
+func (e *Engine) transfer(t *command.Transition) bool {
+	to := t.Recipient()
+	_, known := e.accounts[to]
+	if t.Amount == 0 || to == t.Account || !known && to != feeAccount || e.ledger.available(t.Account, t.Asset) < t.Amount {
+		return false
+	}
+	e.ledger.add(t.Account, t.Asset, -t.Amount)
+	e.ledger.add(to, t.Asset, t.Amount)
+	return true
+}
+
+// exit withdraws an account's whole balance. It takes the amount from the engine's ledger and not from the transition,
+// so that it is a check of Holdfast's.
+func (e *Engine) exit(t *command.Transition) bool {
+	b := e.ledger.balance(t.Account, t.Asset)
+	if b.locked != 0 {
+		return false
+	}
+	if b.total != 0 {
+		e.assets[t.Asset].supply -= b.total
+		e.ledger.add(t.Account, t.Asset, -b.total)
+	}
 	return true
 }

@@ -24,7 +24,7 @@ func TestAgreesWithTheStateMachine(t *testing.T) {
 		var r state.Receipt
 		for i := range 3000 {
 			next, before := f.next(i), f.store.Counters().Sequence
-			for j, accepted := range state.Apply(f.store, &next, &r, nil) {
+			for j, accepted := range state.Version2.Apply(f.store, &next, &r, nil) {
 				check(t, follower.Apply(before+1+uint64(j), accepted))
 			}
 			seen[r.Code] = true
@@ -44,6 +44,7 @@ func TestAgreesWithTheStateMachine(t *testing.T) {
 	for _, code := range []state.Code{
 		state.InsufficientBalance, state.Overflow, state.Unfillable, state.SelfTrade, state.WouldCross, state.MarketHalted,
 		state.AddressMismatch, state.ImportClosed, state.InvalidMarket, state.DuplicateClientID, state.UnknownAccount,
+		state.FundsLocked, state.AccountExists,
 	} {
 		if !seen[code] {
 			t.Errorf("no transition was rejected with %v", code)
@@ -54,6 +55,33 @@ func TestAgreesWithTheStateMachine(t *testing.T) {
 func sums(e *engine.Engine) state.Checksums {
 	c := e.Checksums()
 	return state.Checksums{Orders: c.GetOrders(), Funds: c.GetFunds()}
+}
+
+// A batch from L1 may repeat a client id. The engine follows it, and then cancels the lowest order first, as Holdfast
+// does.
+func TestFollowsARepeatedClientID(t *testing.T) {
+	payload := []command.Transition{
+		{Kind: command.RegisterAsset, Asset: 1}, {Kind: command.RegisterAsset, Asset: 2},
+		{Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: 1, Lot: 1},
+		{Kind: command.ImportAccount, Account: 1}, {Kind: command.ImportBalance, Account: 1, Asset: 2, Amount: 100},
+	}
+	for price := range uint64(3) {
+		payload = append(payload, command.Transition{
+			Kind: command.Place, Market: 1, Account: 1, Price: 1 + price, Size: 1, ClientID: 7,
+		})
+	}
+	e, store := engine.New(), state.NewNative(1)
+	check(t, state.Replay(store, payload))
+	for i, accepted := range payload {
+		check(t, e.Apply(uint64(i+1), accepted))
+	}
+	for range 3 {
+		cancel := command.Transition{Kind: command.Cancel, Account: 1, ClientID: 7}
+		state.Apply(store, &cancel, &state.Receipt{}, nil)
+		if !e.Match(cancel) || sums(e) != store.Checksums() {
+			t.Fatalf("with %d orders left the engine has %v, want %v", store.Len(), sums(e), store.Checksums())
+		}
+	}
 }
 
 func TestAccountOfAnAddress(t *testing.T) {
@@ -128,6 +156,8 @@ func (f *flow) next(i int) command.Transition {
 		kinds = []command.Kind{
 			command.RegisterAsset, command.CreateMarket, command.ImportAccount, command.ImportBalance, command.ImportOrder,
 		}
+	} else if f.IntN(10) == 0 {
+		return f.version2(t)
 	} else if f.IntN(100) == 0 {
 		kinds, t.Market = []command.Kind{command.CancelAll}, f.Uint32N(3)
 	}
@@ -139,6 +169,21 @@ func (f *flow) next(i int) command.Transition {
 	}
 	if t.Kind == command.Amend && f.IntN(2) == 0 {
 		t.Price = 0
+	}
+	return t
+}
+
+// version2 turns a drawn transition into one of the kinds that program version 2 adds.
+func (f *flow) version2(t command.Transition) command.Transition {
+	switch f.IntN(8) {
+	case 0:
+		t.Kind = command.OpenAccount
+	case 1:
+		return command.NewReturn(t.Inbox, 4, command.Address{4}, t.Address, t.Amount)
+	case 2, 3:
+		t.Kind = command.InboxExit
+	default:
+		return command.NewTransfer(t.Account, f.Uint64N(7), t.Asset, t.Amount)
 	}
 	return t
 }

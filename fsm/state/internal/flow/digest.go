@@ -16,14 +16,14 @@ func Digest(seed uint64, transitions, every int) ([32]byte, error) {
 	var (
 		t    = tree.New(tree.Options{})
 		s    = state.NewTreeStore(t, state.NewMapIndex())
-		f    = New(seed)
+		f    = New(seed, state.Version2)
 		sum  = sha256.New()
 		r    state.Receipt
 		norm []command.Transition
 	)
 	for i := range transitions {
 		in := f.Next()
-		norm = state.Version1.Apply(s, &in, &r, norm[:0])
+		norm = state.Version2.Apply(s, &in, &r, norm[:0])
 		if err := s.Err(); err != nil {
 			return [32]byte{}, fmt.Errorf("transition %d: %w", i, err)
 		}

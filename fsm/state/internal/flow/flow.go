@@ -20,6 +20,7 @@ const (
 // Flow is a seeded stream of transitions.
 type Flow struct {
 	seed      uint64
+	rules     state.Rules
 	setup     []command.Transition
 	inbox     uint64
 	sequence  uint64
@@ -33,9 +34,9 @@ type resting struct {
 	market                   uint32
 }
 
-// New returns the flow of a seed.
-func New(seed uint64) *Flow {
-	f := &Flow{seed: seed*0x9E3779B97F4A7C15 + 1, importing: 30}
+// New returns the flow of a seed, with the kinds that some rules allow.
+func New(seed uint64, rules state.Rules) *Flow {
+	f := &Flow{rules: rules, seed: seed*0x9E3779B97F4A7C15 + 1, importing: 30}
 	for i := range uint32(Assets) {
 		f.setup = append(f.setup, command.Transition{
 			Kind: command.RegisterAsset, Asset: i + 1, Decimals: uint8(2 * i), Address: command.Address{byte(i)},
@@ -81,7 +82,7 @@ func (f *Flow) Observe(t *command.Transition, r *state.Receipt) {
 		return
 	}
 	f.sequence = r.Sequence
-	if t.Kind == command.Deposit {
+	if t.Kind.FromInbox() {
 		f.inbox++
 	}
 	if r.Remaining > 0 && t.Kind != command.Amend {
@@ -96,6 +97,11 @@ func (f *Flow) Next() command.Transition {
 		t := f.setup[0]
 		f.setup = f.setup[1:]
 		return t
+	}
+	if f.rules >= state.Version2 && f.draw(12) == 0 {
+		if t := f.version2(); f.importing == 0 || t.Kind != command.Transfer { // a transfer would end the import
+			return t
+		}
 	}
 	if f.importing > 0 {
 		f.importing--

@@ -68,7 +68,7 @@ type outcome struct {
 func (p *program) play(t *testing.T, seed uint64) {
 	t.Helper()
 	const transitions, batchSize, samples = 2000, 200, 3
-	f, records := flow.New(seed), tree.New(tree.Options{})
+	f, records := flow.New(seed, state.Rules(p.version)), tree.New(tree.Options{})
 	store := state.NewTreeStore(records, state.NewMapIndex())
 	pre := p.inputOn(t, records)
 	var payload []command.Transition

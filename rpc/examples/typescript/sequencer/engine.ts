@@ -13,8 +13,8 @@ import { Rejection, wrap } from './core'
 
 interface Terms { tick: bigint, lot: bigint, status: MarketStatus }
 interface Market extends Terms { book: Book }
-/** An account's resting orders, by id and by client id. */
-interface Account { orders: Set<Order>, named: Map<bigint, Order> }
+/** An account's resting orders, and those of each client id. Only a batch from L1 can give one id to several. */
+interface Account { orders: Set<Order>, named: Map<bigint, Set<Order>> }
 
 const maxCancelled = 4096
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
@@ -37,8 +37,9 @@ export class Engine implements Core {
     const { kind } = transition
     if (receipt?.dropCause === Cause.INSUFFICIENT_BALANCE || receipt?.dropCause === Cause.MATCH_LIMIT) {
       this.followCutShort(id, receipt)
-    } else if (kind.case === 'place' && kind.value.timeInForce === TimeInForce.FOK) {
-      this.place({ ...kind.value, timeInForce: TimeInForce.IOC }, id) // it was accepted, so it fills
+    } else if (kind.case === 'place') {
+      const fills = kind.value.timeInForce === TimeInForce.FOK // because it was accepted
+      this.place(fills ? { ...kind.value, timeInForce: TimeInForce.IOC } : kind.value, id, true)
     } else {
       this.match(transition, id)
     }
@@ -51,10 +52,14 @@ export class Engine implements Core {
       case 'cancel': this.cancel(kind.value); break
       case 'cancelAll': return this.cancelAll(kind.value)
       case 'deposit': case 'importAccount': this.addAccount(kind.value.account, kind.value.address); break
+      case 'openAccount':
+        if (this.accounts.has(kind.value.account)) reject('account_exists')
+        this.addAccount(kind.value.account, kind.value.address)
+        break
       case 'importOrder': this.rest({ ...kind.value, id, remaining: kind.value.size, postOnly: false }); break
       case 'createMarket': this.addMarket(kind.value.market, kind.value); break
       case 'updateMarket': this.market(kind.value.market).status = kind.value.status; break
-      default: // the other kinds concern a ledger
+      default: // the other kinds concern a ledger; the orders of an inboxExit leave by cancels before it
     }
     return 1
   }
@@ -84,7 +89,7 @@ export class Engine implements Core {
     return ['holdfast book 1', ...lines, `end,${lines.length}\n`].join('\n')
   }
 
-  private place(place: Place, id: bigint) {
+  private place(place: Place, id: bigint, accepted = false) {
     const { timeInForce, selfTradePrevention: stp } = place, postOnly = timeInForce === TimeInForce.POST_ONLY
     const market = this.market(place.market), account = this.account(place.account)
     const rests = place.price > 0n && (postOnly || timeInForce === TimeInForce.GTC)
@@ -92,7 +97,7 @@ export class Engine implements Core {
     if (place.size % market.lot) reject('invalid_size')
     checkOpen(market)
     if (place.price % market.tick) reject('invalid_price')
-    if (account.named.has(order.clientOrderId)) reject('duplicate_client_id')
+    if (!accepted && account.named.has(order.clientOrderId)) reject('duplicate_client_id')
     market.book.checkRange(order)
     if (timeInForce === TimeInForce.FOK && stp > STP.OFF) {
       reject('unsupported', 'the engine may fill only a part of a fill-or-kill order with self-trade prevention')
@@ -150,7 +155,8 @@ export class Engine implements Core {
 
   /** The order that a cancel or an amend names. In the stream they have no account. */
   private resting({ account, orderId, clientOrderId }: Cancel | Amend): Order {
-    const order = orderId ? this.orders.get(orderId) : this.accounts.get(account)?.named.get(clientOrderId)
+    const named = [...this.accounts.get(account)?.named.get(clientOrderId) ?? []]
+    const order = orderId ? this.orders.get(orderId) : named.sort((a, b) => Number(a.id - b.id)).at(0)
     if (!order || (account && account !== order.account)) reject('unknown_order')
     if (this.market(order.market).status === MarketStatus.HALTED) reject('market_halted')
     return order
@@ -179,14 +185,15 @@ export class Engine implements Core {
 
   private index(order: Order) {
     const { orders, named } = this.account(order.account)
+    const same = named.get(order.clientOrderId) ?? new Set()
     if (order.remaining) {
       this.orders.set(order.id, order)
       orders.add(order)
-      if (order.clientOrderId) named.set(order.clientOrderId, order)
+      if (order.clientOrderId) named.set(order.clientOrderId, same.add(order))
     } else {
       this.orders.delete(order.id)
       orders.delete(order)
-      named.delete(order.clientOrderId)
+      if (same.delete(order) && !same.size) named.delete(order.clientOrderId)
     }
   }
 }

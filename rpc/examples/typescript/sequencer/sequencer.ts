@@ -155,7 +155,8 @@ class Run {
       if (!(error instanceof Rejection)) throw error
       console.error(`the core rejects transition ${sequence}: ${error.message}`) // the batch's attestation will differ
     }
-    if (transition?.kind.case === 'deposit') this.nextInbox = transition.kind.value.inbox + 1n
+    const value = transition?.kind.value
+    if (value && 'inbox' in value) this.nextInbox = value.inbox + 1n // a deposit, a returnDeposit or an inboxExit
     this.sequence = sequence
     this.beginTrading()
   }

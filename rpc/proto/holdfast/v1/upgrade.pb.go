@@ -227,7 +227,7 @@ type ActivateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The program version; 0 keeps the newest one and only raises the minimum version.
 	ProgramVersion uint32 `protobuf:"varint,1,opt,name=program_version,json=programVersion,proto3" json:"program_version,omitempty"`
-	// The first batch that it executes; 0 for the one after the open batch.
+	// The first batch that it executes; 0 for the first one that has no transition yet.
 	AtBatch uint64 `protobuf:"varint,2,opt,name=at_batch,json=atBatch,proto3" json:"at_batch,omitempty"`
 	// The minimum version; 0 for the leader's own.
 	MinimumVersion uint32 `protobuf:"varint,3,opt,name=minimum_version,json=minimumVersion,proto3" json:"minimum_version,omitempty"`

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+func newTransfer(a *app) *cobra.Command {
+	s := submission{what: "the transfer"}
+	var (
+		from, to         uint64
+		fromFees, toFees bool
+		asset            uint32
+	)
+	c := &cobra.Command{
+		Use: "transfer AMOUNT", Short: "Move available funds from one account to another", Args: exactArgs("AMOUNT"),
+		Long: `Transfer debits one account and credits another, inside the rollup. Either side can be the
+fee account, for example to pay a rebate. It needs program version 2.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			amount, err := amountOf(args[0])
+			switch {
+			case err != nil:
+				return err
+			case (from != 0) == fromFees:
+				return usage("exactly one of --from and --from-fees must name the account to debit")
+			case (to != 0) == toFees:
+				return usage("exactly one of --to and --to-fees must name the account to credit")
+			case from == to:
+				return usage("the two accounts must differ")
+			case asset == 0:
+				return usage("--asset must name the asset to move")
+			}
+			t := command.NewTransfer(from, to, asset, amount)
+			if fromFees {
+				t.Status = command.FromFees
+			} else if toFees {
+				t.Status = command.ToFees
+			}
+			return s.print(cmd.Context(), a, t, func(w io.Writer, r *pb.Receipt) {
+				row(w, "transition", r.GetAcceptedSequence())
+				row(w, "batch", r.GetBatch())
+			})
+		},
+	}
+	s.add(c)
+	c.Flags().Uint64Var(&from, "from", 0, "id of the account to debit")
+	c.Flags().Uint64Var(&to, "to", 0, "id of the account to credit")
+	c.Flags().BoolVar(&fromFees, "from-fees", false, "debit the fee account")
+	c.Flags().BoolVar(&toFees, "to-fees", false, "credit the fee account")
+	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
+	return c
+}
