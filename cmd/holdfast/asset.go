@@ -1,13 +1,21 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"encoding/hex"
+	"errors"
+	"fmt"
 	"io"
+	"os"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
@@ -19,12 +27,17 @@ func newAssetRegister(a *app) *cobra.Command {
 	var asset uint32
 	var text string
 	var decimals uint8
+	var strict bool
 	var s submission
 	c := &cobra.Command{
 		Use: "register", Short: "Register an asset and its L1 token, for good", Args: noArgs,
 		Long: `Register makes an L1 token known to the cluster as an asset. --decimals is the number of
 digits of one whole unit, at most the token's. For deposits and withdrawals the contract
-must list the asset too (` + "`holdfast contract list-token`" + `).`,
+must list the asset too (` + "`holdfast contract list-token`" + `).
+
+A registration cannot be undone, so a replica first checks it: the token must have code and
+enough decimals, no other asset may have it, and a listing of the contract must agree. On a
+problem, register asks if it runs on a terminal. Elsewhere it warns, or with --strict refuses.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case asset == 0:
@@ -36,6 +49,10 @@ must list the asset too (` + "`holdfast contract list-token`" + `).`,
 			}
 			token, err := tokenFlag(text)
 			if err != nil {
+				return err
+			}
+			req := &pb.CheckAssetRequest{Asset: asset, Token: token[:], Decimals: uint32(decimals)}
+			if err = checkAsset(cmd, a, req, strict); err != nil {
 				return err
 			}
 			s.what = "asset " + strconv.FormatUint(uint64(asset), 10)
@@ -55,5 +72,49 @@ must list the asset too (` + "`holdfast contract list-token`" + `).`,
 	c.Flags().Uint32Var(&asset, "asset", 0, "the asset's id")
 	c.Flags().StringVar(&text, "token", "", "the token's address, or eth")
 	c.Flags().Uint8Var(&decimals, "decimals", 0, "digits of one whole unit")
+	c.Flags().BoolVar(&strict, "strict", false, "refuse if the check finds a problem, or cannot be made")
 	return c
+}
+
+// checkAsset has a replica check a registration, and returns an error unless it is to be submitted.
+func checkAsset(cmd *cobra.Command, a *app, req *pb.CheckAssetRequest, strict bool) error {
+	// The client would retry while L1 is down, and the registration needs no L1. So each replica is asked once.
+	var resp *pb.CheckAssetResponse
+	err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (failed error) {
+		for _, endpoint := range a.endpoints {
+			resp, failed = client.AskAt(ctx, c, endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.CheckAsset, req)
+			if failed == nil {
+				break
+			}
+		}
+		return failed
+	})
+	problems := resp.GetProblems()
+	if err != nil {
+		problems = []string{"the asset could not be checked: " + status.Convert(err).Message()}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	if strict {
+		return fmt.Errorf("nothing was registered: %s", strings.Join(problems, "; "))
+	}
+	a.printWarnings(problems)
+	if in, ok := cmd.InOrStdin().(*os.File); !ok || !isTerminal(in) || !isTerminal(a.stdout) || !isTerminal(a.stderr) {
+		return nil
+	}
+	a.progress("A registration cannot be undone. Register asset %d anyway? [y/N]", req.GetAsset())
+	answer := make(chan string, 1)
+	go func() { // a read of the terminal cannot be interrupted, so nobody waits for it
+		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+		answer <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case line := <-answer:
+		if line == "y" || line == "yes" {
+			return nil
+		}
+	case <-cmd.Context().Done():
+	}
+	return errors.New("nothing was registered")
 }

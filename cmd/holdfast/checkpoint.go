@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -75,12 +76,21 @@ func newCheckpointList(a *app) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: "list", Short: "List the archive's checkpoints, newest first", Args: noArgs,
+		Long: `List shows the archive's checkpoints. ON L1 says whether the contract holds a checkpoint's
+batch now, and is "unknown" if L1 does not answer.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withCheckpoints(cmd.Context(), a, file, func(_ *config.Config, cs *recovery.Checkpoints) error {
+			return withCheckpoints(cmd.Context(), a, file, func(cfg *config.Config, cs *recovery.Checkpoints) error {
 				list, err := cs.List(cmd.Context())
 				if err != nil {
 					return err
 				}
+				var manifests []*recovery.Manifest
+				for _, l := range list {
+					if l.Err == nil {
+						manifests = append(manifests, l.Manifest)
+					}
+				}
+				onL1 := checkpointsOnL1(cmd.Context(), a, cfg, manifests)
 				docs := make([]map[string]any, len(list))
 				for i, l := range list {
 					docs[i] = map[string]any{"name": l.Name}
@@ -91,6 +101,7 @@ func newCheckpointList(a *app) *cobra.Command {
 					m := l.Manifest
 					docs[i]["batch"], docs[i]["root"], docs[i]["bytes"], docs[i]["made_ms"], docs[i]["node"] = m.Batch, m.Root, m.Bytes, m.MadeMs, m.Node
 					docs[i]["chunks"], docs[i]["sequence"], docs[i]["l1"] = len(m.Chunks), m.Sequence, m.L1
+					docs[i]["on_l1"] = onL1[m]
 				}
 				return a.print(map[string]any{"checkpoints": docs}, func(w io.Writer) {
 					row(w, "NAME", "BATCH", "BYTES", "MADE", "BY", "ON L1")
@@ -100,14 +111,67 @@ func newCheckpointList(a *app) *cobra.Command {
 							continue
 						}
 						m := l.Manifest
-						row(w, l.Name, m.Batch, m.Bytes, time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339), m.Node, yesNo(m.L1 != nil))
+						row(w, l.Name, m.Batch, m.Bytes, time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339), m.Node, onL1[m])
 					}
 				})
 			})
 		},
 	}
-	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is read")
+	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive and L1 are read")
 	return c
+}
+
+// onL1Timeout is short, because the list is also needed while L1 is down.
+const onL1Timeout = 10 * time.Second
+
+// checkpointsOnL1 says of each checkpoint whether the contract holds its batch now: "yes", "no" or "unknown". A manifest
+// knows only what was so when it was written.
+func checkpointsOnL1(
+	ctx context.Context, a *app, cfg *config.Config, manifests []*recovery.Manifest,
+) map[*recovery.Manifest]string {
+	onL1 := map[*recovery.Manifest]string{}
+	for _, m := range manifests {
+		if onL1[m] = "unknown"; !cfg.Anchoring() {
+			onL1[m] = "no"
+		}
+	}
+	if !cfg.Anchoring() {
+		return onL1
+	}
+	ctx, cancel := context.WithTimeout(ctx, onL1Timeout)
+	defer cancel()
+	err := func() error {
+		clientCfg, err := node.L1ClientConfig(cfg)
+		if err != nil {
+			return err
+		}
+		l1, err := layer1.NewClient(clientCfg)
+		if err != nil {
+			return err
+		}
+		defer l1.Close()
+		for _, m := range manifests {
+			held, err := holdsCheckpoint(ctx, layer1.NewContract(l1, cfg.ContractAddress()), m)
+			if err != nil {
+				return err
+			}
+			onL1[m] = yesNo(held)
+		}
+		return nil
+	}()
+	if err != nil {
+		a.progress("warning: L1 does not say which batches it holds: %v", err)
+	}
+	return onL1
+}
+
+func holdsCheckpoint(ctx context.Context, c *layer1.Contract, m *recovery.Manifest) (bool, error) {
+	seen, err := c.Inspect(ctx, m.Batch, layer1.Latest)
+	if err != nil || m.Batch > 0 {
+		return seen.Committed() && seen.HeaderHash == m.HeaderHash, err
+	}
+	root, err := c.GenesisRoot(ctx, seen.Block)
+	return root == m.Root, err
 }
 
 func newCheckpointInspect(a *app) *cobra.Command {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -12,7 +13,10 @@ import (
 func newConsistency(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "consistency", Short: "Show the verdicts about the layers", Args: noArgs,
-		Long: "Consistency shows the last verdict about each pair of layers.\nIt ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
+		Long: `Consistency shows the last verdict about each pair of layers, and for each asset what the
+rollup owes and what the contract can pay. It ends with status 5 if a batch diverges, is
+foreign or was reverted, if money is missing, or if the contract lists an asset with another
+token or unit than the rollup has. Lag is no inconsistency.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
 				&pb.ConsistencyRequest{})
@@ -25,13 +29,18 @@ func newConsistency(a *app) *cobra.Command {
 					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()),
 						causeName(v), timeText(v.GetSinceMs()), v.GetDetail())
 				}
+				if s := resp.GetSolvency(); s != nil {
+					row(w, solvencyName, dashZero(s.GetBatch()), nameOf(s.GetKind()), "-", "-", s.GetDetail())
+				}
 				if len(resp.GetVerdicts()) == 0 {
 					row(w, "no verdict yet")
 				}
 				if caveat := config.Caveat(resp.GetProofPolicy()); caveat != "" {
 					row(w, caveat)
 				}
+				solvencyTable(w, resp.GetSolvency())
 			})
+			err = cmp.Or(err, solvencyError(resp.GetSolvency()))
 			if err == nil && !resp.GetConsistent() {
 				err = inconsistent("the layers differ; the detail of each verdict says what to do")
 			}

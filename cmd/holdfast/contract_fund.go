@@ -1,8 +1,6 @@
 package main
 
-// The balances of an imported book were never deposited, but the contract owes them like deposits. So an account must fund
-// them. The missing amount of an asset is its supply in the book less the funded amount. Trades, withdrawals and claims do
-// not change that amount.
+// Imported balances were never deposited, but the contract owes them like deposits. So an account must fund them.
 
 import (
 	"context"
@@ -13,144 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
-
-// genesisBook is the book that the contract's history began with. Without its file the content is not known.
-type genesisBook struct {
-	root     [32]byte // zero if the history began empty
-	known    bool
-	imported fsm.Imported
-}
-
-// readGenesis reads --book. Commands call it before they ask or send anything.
-func readGenesis(out *output, path string) (*genesisBook, error) {
-	if path == "" {
-		return &genesisBook{}, nil
-	}
-	_, imported, err := readBook(out, path)
-	return &genesisBook{known: true, imported: imported}, err
-}
-
-// check compares the book with the root that the contract was created with.
-func (b *genesisBook) check(ctx context.Context, c *layer1.Contract, at layer1.Block) (err error) {
-	if b.root, err = c.GenesisRoot(ctx, at); err != nil {
-		return err
-	}
-	empty := b.root == [32]byte{}
-	switch {
-	case b.known && empty:
-		return usage("the contract's history began empty: leave out --book")
-	case b.known && b.root != b.imported.Root:
-		return inconsistent("the contract was created with root %x, the book has %x: it is another book", b.root, b.imported.Root)
-	}
-	b.known = b.known || empty
-	return nil
-}
-
-// holding is an asset that the contract lists or the book holds.
-type holding struct {
-	layer1.Listing
-	supply uint64 // in the book
-}
-
-// holdings returns the contract's assets, followed by those of the book that the contract does not list.
-func (b *genesisBook) holdings(listings []layer1.Listing) ([]holding, error) {
-	var all []holding
-	at := map[uint32]int{}
-	for _, l := range listings {
-		at[l.Asset] = len(all)
-		all = append(all, holding{Listing: l})
-	}
-	for _, x := range b.imported.Assets {
-		i, listed := at[x.ID]
-		switch {
-		case !listed:
-			all = append(all, holding{layer1.Listing{Token: layer1.Token{Address: x.Token}, Asset: x.ID}, x.Supply})
-		case all[i].Address != [20]byte(x.Token):
-			return nil, inconsistent("the contract lists asset %d with token %s, the book has it with token %s",
-				x.ID, tokenText(all[i].Address), tokenText(x.Token))
-		default:
-			all[i].supply = x.Supply
-		}
-	}
-	return all, nil
-}
-
-// missing returns the units that are still to be funded.
-func (h *holding) missing() uint64 { return h.supply - min(h.supply, h.Funded) }
-
-// owed returns the units that belong to accounts, to waiting deposits and to withdrawals that are not claimed. Both terms
-// of the sum are below 2^63. A negative result means that more was claimed than anybody had; then it is an error.
-func (h *holding) owed() (uint64, error) {
-	if h.Held+h.supply < h.Funded {
-		return 0, inconsistent("asset %d: %d units were funded, but only %d are held and %d are in the book: more was claimed than anybody had",
-			h.Asset, h.Funded, h.Held, h.supply)
-	}
-	return h.Held + h.supply - h.Funded, nil
-}
-
-// holdingDocument describes one asset of the contract. Amounts are in listed units.
-type holdingDocument struct {
-	Asset   uint32  `json:"asset"`
-	Token   string  `json:"token"`
-	Listed  bool    `json:"listed"`
-	Open    bool    `json:"open"`           // whether the contract takes deposits of it
-	Unit    string  `json:"unit,omitempty"` // a listed unit in the token's smallest units
-	Held    uint64  `json:"held"`
-	Funded  uint64  `json:"funded"`
-	Owed    *uint64 `json:"owed,omitempty"`    // absent if the history began with a book whose file is not given
-	Missing *uint64 `json:"missing,omitempty"` // units of the book's supply that are not funded yet; absent like owed
-}
-
-func (b *genesisBook) documents(listings []layer1.Listing) ([]holdingDocument, error) {
-	all, err := b.holdings(listings)
-	if err != nil {
-		return nil, err
-	}
-	docs := make([]holdingDocument, len(all))
-	for i := range all {
-		h := &all[i]
-		docs[i] = holdingDocument{Asset: h.Asset, Token: tokenText(h.Address), Listed: h.Listed, Open: h.Open, Held: h.Held, Funded: h.Funded}
-		if h.Listed {
-			docs[i].Unit = h.Unit.String()
-		}
-		if b.known {
-			owed, err := h.owed()
-			if err != nil {
-				return nil, err
-			}
-			docs[i].Owed, docs[i].Missing = &owed, new(h.missing())
-		}
-	}
-	return docs, nil
-}
-
-// text describes an asset in words.
-func (d *holdingDocument) text() string {
-	text := d.Token
-	if d.Listed {
-		text += " in units of " + d.Unit
-	}
-	text += fmt.Sprintf(", %d held, %d funded", d.Held, d.Funded)
-	if d.Owed == nil {
-		text += "; for the owed amount give --book FILE, the book that the history began with"
-	} else {
-		text += fmt.Sprintf(", %d owed", *d.Owed)
-		if *d.Missing > 0 {
-			text += fmt.Sprintf(", %d missing (`holdfast contract fund`)", *d.Missing)
-		}
-	}
-	switch {
-	case !d.Listed:
-		text += "; not listed (`holdfast contract list-token`)"
-	case !d.Open:
-		text += "; takes no deposits"
-	}
-	return text
-}
 
 // fundFlags are the flags of `contract fund`.
 type fundFlags struct {
@@ -163,7 +26,7 @@ type fundFlags struct {
 func newContractFund(a *app) *cobra.Command {
 	var f fundFlags
 	c := &cobra.Command{
-		Use: "fund", Short: "Pay the balances of an imported book into the contract", Args: noArgs,
+		Use: "fund", Short: "Pay imported balances into the contract", Args: noArgs,
 		Long: `Fund pays into the contract the balances of the book that the history began with, which
 nobody deposited. For each asset it pays the supply in --book less the units that are
 funded already. Nobody is credited. Money leaves the contract again only by withdrawals.
@@ -171,16 +34,25 @@ Any account may pay, but use neither the submitter nor the prover. If the comman
 interrupted, run it again: it pays only the missing rest.
 
 With --asset it funds one asset, and with --amount a part of it, again at each run.
-Without the book's file both are needed, and fund does not check that so much is missing.`,
+Without --book, --asset is needed, and a replica (of --endpoints, or of --config) says how
+much was imported. With --asset and --amount alone, fund does not check that so much is
+missing. Money that a token has lost or blocked is not counted as missing here.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.units != 0 && f.asset == 0 || f.book == "" && f.units == 0 {
-				return usage("name the book that the history began with (--book FILE), or the asset and the amount to fund (--asset ID --amount UNITS)")
+			if f.asset == 0 && (f.units != 0 || f.book == "") {
+				return usage("name the book that the history began with (--book FILE), or the asset to fund (--asset ID)")
 			}
-			book, err := readGenesis(a.output, f.book)
+			book, err := readImports(a.output, f.book)
 			if err != nil {
 				return err
 			}
 			return f.start(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
+				if f.book == "" && f.units == 0 {
+					report, failed := askSolvency(ctx, cmd, a, f.chain.config, x.client.ChainID(), x.contract.Address())
+					if failed != nil {
+						return usage("no replica says how much is missing: %v; name one, or give --book FILE or --amount UNITS", failed)
+					}
+					book.learn(report)
+				}
 				return fundAssets(ctx, a.output, &f, x, book)
 			})
 		},
@@ -214,7 +86,7 @@ type fundingDocument struct {
 }
 
 // fundAssets pays for one asset after the other.
-func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book *genesisBook) error {
+func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book *imports) error {
 	plan, err := planFunding(ctx, f, x, book)
 	if err != nil {
 		return err
@@ -229,7 +101,7 @@ func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book 
 	}
 	return out.print(map[string]any{"dry_run": f.dry, "funded": docs}, func(w io.Writer) {
 		if len(docs) == 0 {
-			row(w, "nothing is missing: the whole book is funded")
+			row(w, "nothing is missing: all imported balances are funded")
 		}
 		for _, d := range docs {
 			text := fmt.Sprintf("%d units, %s of the smallest of %s", d.Units, d.Amount, d.Token)
@@ -247,12 +119,9 @@ func fundAssets(ctx context.Context, out *output, f *fundFlags, x *wallet, book 
 }
 
 // planFunding returns the payments to make. It checks everything before the first one is sent.
-func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook) ([]funding, error) {
+func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *imports) ([]funding, error) {
 	if err := book.check(ctx, x.contract, x.now.Block); err != nil {
 		return nil, err
-	}
-	if book.root == ([32]byte{}) && f.units == 0 {
-		return nil, usage("the contract's history began empty, so it owes only deposits; if balances were imported since, fund them with --asset and --amount")
 	}
 	listings, err := x.contract.Listings(ctx, x.now.Block)
 	if err != nil {
@@ -270,9 +139,9 @@ func planFunding(ctx context.Context, f *fundFlags, x *wallet, book *genesisBook
 			continue
 		}
 		found = true
-		units := h.missing()
+		units := h.unfunded()
 		if f.units != 0 {
-			if book.known && f.units > units {
+			if book.source == fromBook && f.units > units {
 				return nil, usage("--amount is %d, but of asset %d only %d units are missing", f.units, h.Asset, units)
 			}
 			units = f.units

@@ -29,16 +29,17 @@ func TestWhatIsOwed(t *testing.T) {
 		deposited := rapid.Uint64Range(0, fsm.MaxImportedSupply-funded).Draw(rt, "deposited")
 		claimed := rapid.Uint64Range(0, min(supply+deposited, funded+deposited)).Draw(rt, "claimed")
 		h := holding{layer1.Listing{Token: layer1.Token{Held: funded + deposited - claimed}, Funded: funded}, supply}
-		owed, err := h.owed()
-		if err != nil || owed != supply+deposited-claimed {
-			rt.Fatalf("owed %d, %v; want %d", owed, err, supply+deposited-claimed)
+		owed, ok := h.owed()
+		if !ok || owed != supply+deposited-claimed {
+			rt.Fatalf("owed %d, %v; want %d", owed, ok, supply+deposited-claimed)
 		}
-		if got, want := h.missing(), max(owed, h.Held)-h.Held; got != want {
+		if got, want := h.unfunded(), max(owed, h.Held)-h.Held; got != want {
 			rt.Fatalf("missing %d, want %d", got, want)
 		}
 	})
-	h := holding{layer1.Listing{Token: layer1.Token{Held: 1}, Funded: 5}, 3}
-	if _, err := h.owed(); err == nil || exitCode(err) != exitInconsistent {
+	book := imports{source: fromBook, assets: []fsm.ImportedAsset{{ID: 1, Supply: 3}}}
+	listing := layer1.Listing{Asset: 1, Token: layer1.Token{Held: 1}, Funded: 5}
+	if _, err := book.documents([]layer1.Reserve{{Listing: listing}}); err == nil || exitCode(err) != exitInconsistent {
 		t.Errorf("more was claimed than anybody had: %v", err)
 	}
 }

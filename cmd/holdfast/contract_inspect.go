@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -32,7 +33,10 @@ type contractDocument struct {
 	Guardian      string `json:"guardian"`
 	termsDocument
 
-	Assets []holdingDocument `json:"assets"`
+	Solvency       string            `json:"solvency"` // a replica's verdict, at its own L1 block
+	SolvencyDetail string            `json:"solvency_detail"`
+	OwedFrom       string            `json:"owed_from,omitempty"` // fromReplica, fromBook or fromDeposits
+	Assets         []holdingDocument `json:"assets"`
 }
 
 // termsDocument is the contract's version, and what version 2 adds.
@@ -86,19 +90,24 @@ func newContractInspect(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "inspect", Short: "Show the contract's state and roles, and the amounts that it holds and owes", Args: noArgs,
 		Long: `Inspect reads the contract at one block. For each asset it shows the amount that the
-contract holds and the amount that it owes. If the history began with an order book,
-the owed amount needs that book: --book FILE. Its root must be the contract's genesis
-root.`,
+contract holds, the amount that it can really pay, and the amount that it owes. Imported
+balances are owed too, and L1 does not know them. So inspect asks a replica: one of
+--endpoints, or else that of --config. Without one, give the book that the history began
+with, if any: --book FILE. Otherwise the owed amount is only a lower bound, or absent.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			at := layer1.Tag(level)
 			if at != layer1.Latest && at != layer1.Safe && at != layer1.Finalized {
 				return usage("--level is %q; must be latest, safe or finalized", level)
 			}
-			book, err := readGenesis(a.output, path)
+			book, err := readImports(a.output, path)
 			if err != nil {
 				return err
 			}
-			return chain.withChain(cmd.Context(), a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
+			return chain.withChain(cmd.Context(), a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
+				report, unanswered := askSolvency(ctx, cmd, a, chain.config, l1.ChainID(), c.Address())
+				if unanswered == nil {
+					book.learn(report)
+				}
 				seen, err := c.Inspect(ctx, 0, at)
 				if err != nil {
 					return err
@@ -106,11 +115,11 @@ root.`,
 				if err = book.check(ctx, c, seen.Block); err != nil {
 					return err
 				}
-				listings, err := c.Listings(ctx, seen.Block)
+				reserves, _, err := c.Reserves(ctx, seen.Block)
 				if err != nil {
 					return err
 				}
-				assets, err := book.documents(listings)
+				assets, err := book.documents(reserves)
 				if err != nil {
 					return err
 				}
@@ -118,7 +127,7 @@ root.`,
 				if err != nil {
 					return err
 				}
-				return printContract(a.output, c, seen, terms, book, assets)
+				return printContract(a.output, c, seen, terms, book, assets, unanswered)
 			})
 		},
 	}
@@ -128,7 +137,11 @@ root.`,
 	return c
 }
 
-func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, terms layer1.Terms, book *genesisBook, assets []holdingDocument) error {
+// printContract prints the contract. unanswered says why no replica's verdict is known, or is nil.
+func printContract(
+	out *output, c *layer1.Contract, seen layer1.Inspection, terms layer1.Terms, book *imports,
+	assets []holdingDocument, unanswered error,
+) error {
 	s := seen.State
 	doc := contractDocument{
 		Contract: addressText(c.Address()), Block: seen.Block.Number, GenesisRoot: hex.EncodeToString(book.root[:]), Lineage: hex.EncodeToString(s.Lineage[:]), Epoch: s.Epoch,
@@ -136,7 +149,12 @@ func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, term
 		LastRoot: hex.EncodeToString(s.LastRoot[:]), InboxConsumed: s.InboxConsumed, InboxLength: s.InboxLength, PausedSince: s.PausedSince,
 		Owner: addressText(s.Owner), Submitter: addressText(s.Submitter), Prover: addressText(s.Prover), Guardian: addressText(s.Guardian),
 		termsDocument: termsDocumentOf(terms),
-		Assets:        assets,
+		Assets:        assets, OwedFrom: book.source,
+		Solvency: nameOf(book.report.GetKind()), SolvencyDetail: book.report.GetDetail(),
+	}
+	if unanswered != nil {
+		doc.Solvency = nameOf(pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN)
+		doc.SolvencyDetail = "no replica gave its verdict: " + unanswered.Error()
 	}
 	return out.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
@@ -160,8 +178,9 @@ func printContract(out *output, c *layer1.Contract, seen layer1.Inspection, term
 		row(w, "submitter", doc.Submitter)
 		row(w, "prover", doc.Prover)
 		row(w, "guardian", doc.Guardian)
+		row(w, solvencyName, doc.Solvency+": "+doc.SolvencyDetail)
 		for i := range doc.Assets {
-			row(w, fmt.Sprintf("asset %d", doc.Assets[i].Asset), doc.Assets[i].text())
+			row(w, fmt.Sprintf("asset %d", doc.Assets[i].Asset), doc.Assets[i].text(book.source))
 		}
 	})
 }

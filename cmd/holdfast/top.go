@@ -194,6 +194,9 @@ func (s *topSample) picture() []string {
 	fmt.Fprintf(&b, "\nL1 block %d, safe %d, finalized %d; %d anchors in flight\n",
 		s.layers.GetL1Latest().GetNumber(), s.layers.GetL1Safe().GetNumber(), s.layers.GetL1Finalized().GetNumber(), len(s.layers.GetAnchors()))
 	fmt.Fprintln(&b, verdictsText(s.verdicts.GetVerdicts()))
+	if money := s.verdicts.GetSolvency(); money != nil {
+		fmt.Fprintf(&b, "solvency: %s, %s\n", nameOf(money.GetKind()), strings.ReplaceAll(money.GetDetail(), "\n", " "))
+	}
 	if len(s.Alerts) == 0 {
 		b.WriteString("no alerts")
 	}

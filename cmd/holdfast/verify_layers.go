@@ -3,6 +3,7 @@ package main
 // Unlike the other verify commands, these two have a replica do the checking.
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -20,8 +21,9 @@ func newVerifyLayers(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "layers", Short: "Have a replica compare all layers now", Args: noArgs,
 		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
-			"with the other replicas' and with the attestations of the trading core.\n" +
-			"It ends with status 5 if a batch diverges, is foreign or was reverted; lag is no inconsistency.",
+			"with the other replicas' and with the attestations of the trading core. It also counts\n" +
+			"again what the rollup owes, and compares that with what the contract can pay.\n" +
+			"It ends with status 5 where `holdfast consistency` would; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
 			if err != nil {
@@ -32,7 +34,12 @@ func newVerifyLayers(a *app) *cobra.Command {
 				for _, v := range result.GetVerdicts() {
 					row(w, v.GetLayers(), dashZero(v.GetBatch()), nameOf(v.GetKind()), v.GetDetail())
 				}
+				if s := result.GetSolvency(); s != nil {
+					row(w, solvencyName, dashZero(s.GetBatch()), nameOf(s.GetKind()), s.GetDetail())
+					solvencyTable(w, s)
+				}
 			})
+			err = cmp.Or(err, solvencyError(result.GetSolvency()))
 			if err == nil && !result.GetConsistent() {
 				err = inconsistent("the layers differ; %s", whereToLook(result.GetVerdicts()))
 			}

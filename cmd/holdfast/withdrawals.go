@@ -22,9 +22,9 @@ func newWithdrawalsList(a *app) *cobra.Command {
 	var first uint64
 	var limit uint32
 	c := &cobra.Command{
-		Use: "list", Short: "List withdrawals with the furthest head that reached each", Args: noArgs,
+		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit}
+			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit, AskL1: true}
 			if address != "" {
 				req.Address = make([]byte, 20)
 				if err := addressFlag("--address", address, (*[20]byte)(req.GetAddress())); err != nil {
@@ -35,10 +35,18 @@ func newWithdrawalsList(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if resp.L1Error != nil {
+				a.progress("warning: L1 does not say which are paid: %s", resp.GetL1Error())
+			}
 			return a.print(document(resp), func(w io.Writer) {
-				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD")
+				row(w, "WITHDRAWAL", "ASSET", "AMOUNT", "ADDRESS", "BATCH", "HEAD", "PAID")
 				for _, x := range resp.GetWithdrawals() {
-					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()), dashZero(x.GetBatch()), nameOf(x.GetHead()))
+					paid := "-"
+					if x.Paid != nil {
+						paid = yesNo(x.GetPaid())
+					}
+					row(w, x.GetIndex(), x.GetAsset(), x.GetAmount(), "0x"+hex.EncodeToString(x.GetAddress()),
+						dashZero(x.GetBatch()), nameOf(x.GetHead()), paid)
 				}
 			})
 		},

@@ -9,11 +9,39 @@ func dashboards() []dashboard {
 
 func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
 
+func moneyPanels() []panel {
+	found := func(finding string) []query {
+		return []query{{`count(max by (asset) (holdfast_solvency_asset{job="$job",finding=~"` + finding + `"})) or vector(0)`, ""}}
+	}
+	none := map[int]string{0: "none"}
+	return []panel{
+		{
+			title: "Assets with a shortfall", kind: stat, bad: ">=1", words: none, queries: found("shortfall"),
+			about: "The contract cannot pay all that is owed. `holdfast consistency` shows the amount and the cause.",
+		},
+		{
+			title: "Assets that do not match L1", kind: stat, bad: ">=1", words: none, queries: found("mismatch|unmatched"),
+			about: "The contract and the rollup have different tokens or units under one id, or only one has it.",
+		},
+		{
+			title: "Solvency unknown", kind: stat, bad: ">=1", words: yesNo(),
+			about:   "Whether no replica can compare the contract's money.",
+			queries: []query{{`min(holdfast_solvency_verdict{job="$job",finding="unknown"})`, ""}},
+		},
+		{
+			title: "Roles or programs changed in block", kind: stat, bad: ">=1", words: none,
+			about:   "The newest recent change that nobody has reviewed. `holdfast top` shows it.",
+			queries: []query{{`max(holdfast_contract_change_block{job="$job"})`, ""}},
+		},
+	}
+}
+
 func safety() dashboard {
 	return dashboard{
 		file: "safety.json", uid: "holdfast-safety", title: "Holdfast: is my money safe?",
-		about: "Whether replicas, zkVM, archive and L1 state the same, and what the cluster can lose.",
+		about: "Whether the contract can pay, whether replicas, zkVM, archive and L1 state the same, and what the cluster can lose.",
 		rows: [][]panel{
+			moneyPanels(),
 			{
 				{
 					title: "Layers that contradict each other", kind: stat, bad: ">=1", words: map[int]string{0: "none"},
@@ -61,6 +89,14 @@ func safety() dashboard {
 				},
 			},
 			{
+				{
+					title: "Share of what is owed that can be paid", kind: graph, unit: "percentunit",
+					about: "For each asset, what the contract can really pay over all that the rollup owes.",
+					queries: []query{{
+						`min by (asset) (holdfast_solvency_payable_units{job="$job"} / (holdfast_solvency_owed_units{job="$job"} > 0))`,
+						"asset {{asset}}",
+					}},
+				},
 				{
 					title: "Deposits that wait", kind: graph, about: "Entries of the L1 queue that were seen and are not credited, and exit requests that no verified batch has consumed.",
 					queries: []query{

@@ -29,6 +29,9 @@ const (
 	SettingCoreRequired // 0 or 1
 	SettingCoreName     // a text
 	SettingDepositDepth // blocks; 0 for finality
+	// SettingReviewedBlock is the L1 block up to which changes of the contract's roles and programs raise no alert. No
+	// file has this key.
+	SettingReviewedBlock
 )
 
 // MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
@@ -52,6 +55,7 @@ var settingRules = [...]struct {
 	SettingCoreRequired:    {"core.required", 3, 0, 1},
 	SettingCoreName:        {"core.name", 3, 1, MaxCoreName},
 	SettingDepositDepth:    {"risk.deposit_depth", 3, 0, math.MaxUint32},
+	SettingReviewedBlock:   {"l1.reviewed_block", 3, 0, math.MaxUint64},
 }
 
 const lastSetting = Setting(len(settingRules) - 1)

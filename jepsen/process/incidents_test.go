@@ -43,7 +43,7 @@ type incident struct {
 
 func incidents() []incident {
 	return slices.Concat(proofIncidents(), replicaIncidents(), diskIncidents(), layerIncidents(), coreIncidents(),
-		chainIncidents(), moneyIncidents(), exitIncidents(), operatorIncidents())
+		chainIncidents(), moneyIncidents(), solvencyIncidents(), exitIncidents(), operatorIncidents())
 }
 
 func replicaIncidents() []incident {

@@ -21,6 +21,7 @@ type Config struct {
 	Cluster    Cluster
 	Machine    Machine
 	L1         L1         // nil if this replica has none
+	Money      *Money     // nil if this replica has no L1
 	Archive    Archive    // nil for none; then older batches are not served
 	Anchors    Anchors    // nil if this replica does not anchor
 	Operations Operations // nil for none

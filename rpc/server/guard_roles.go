@@ -238,6 +238,7 @@ func readerMethods() []string {
 		pb.VerifyService_Layers_FullMethodName,
 		pb.VerifyService_ListWithdrawals_FullMethodName,
 		pb.VerifyService_ProveWithdrawal_FullMethodName,
+		pb.VerifyService_CheckAsset_FullMethodName,
 
 		pb.ProverService_ProofQueue_FullMethodName,
 

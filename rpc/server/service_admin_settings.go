@@ -43,6 +43,11 @@ func (a *adminService) ChangeSetting(ctx context.Context, req *pb.ChangeSettingR
 	if !a.cfg.Cluster.IsLeader() {
 		return forward(ctx, a.forwarder, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, req)
 	}
+	if change.Setting == cursor.SettingReviewedBlock {
+		if err = a.checkReviewed(change.Value); err != nil {
+			return nil, err
+		}
+	}
 	before := a.setting(change.Setting)
 	if _, err = record(ctx, a.cfg.Cluster, a.cfg.Machine, change); err != nil {
 		return nil, err
@@ -60,6 +65,8 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 		value, source = cursor.MaxRecords, "default"
 	case s == cursor.SettingDepositDepth:
 		value = uint64(genesis.DepositDepth)
+	case s == cursor.SettingReviewedBlock:
+		source = "default"
 	case s == cursor.SettingCoreRequired && genesis.CoreRequired:
 		value = 1
 	case s == cursor.SettingCoreRequired, s == cursor.SettingCoreName:

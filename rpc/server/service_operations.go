@@ -131,6 +131,10 @@ func (o *operationsService) Verify(_ *pb.VerifyRequest, out grpc.ServerStreaming
 			Layers: v.Pair.String(), Batch: v.Batch, Kind: pb.VerdictKind(v.Finding), Detail: v.Detail,
 		})
 	}
+	if m := o.cfg.Money; m != nil {
+		money, solvent := solvencyProto(m.Solvency.Recount(out.Context()))
+		result.Solvency, result.Consistent = money, result.GetConsistent() && solvent
+	}
 	return out.Send(&pb.VerifyResponse{Result: result})
 }
 

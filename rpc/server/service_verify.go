@@ -243,6 +243,11 @@ func (v *verifyService) Consistency(ctx context.Context, _ *pb.ConsistencyReques
 			resp.Consistent = false
 		}
 	}
+	if m := v.cfg.Money; m != nil {
+		report, solvent := solvencyProto(m.Solvency.Report())
+		resp.Solvency, resp.Consistent = report, resp.GetConsistent() && solvent
+		resp.ContractChanges = changesProto(m.Unreviewed(v.cfg.Machine.Cursor()))
+	}
 	return resp, nil
 }
 

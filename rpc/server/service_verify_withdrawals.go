@@ -63,6 +63,9 @@ func (v *verifyService) ListWithdrawals(
 			w.Head = v.headOf(atMost)
 		}
 	}
+	if req.GetAskL1() {
+		v.markPaid(ctx, resp)
+	}
 	return resp, nil
 }
 

@@ -42,6 +42,7 @@ func externalReadSlots() map[string]*share.Slots {
 	of := map[string]*share.Slots{}
 	for _, method := range []string{
 		pb.VerifyService_VerifyAnchor_FullMethodName, pb.VerifyService_ProveWithdrawal_FullMethodName,
+		pb.VerifyService_CheckAsset_FullMethodName,
 		pb.OperationsService_Verify_FullMethodName, pb.RecoveryService_ListCheckpoints_FullMethodName,
 	} {
 		of[method] = share.NewSlots(2, MaxWaitingReads)

@@ -50,6 +50,7 @@ func FieldLimits() map[protoreflect.FullName]FieldLimit {
 		"OpenSessionRequest.nonce": one(idBytes),
 		"FillMark.lineage":         one(idBytes),
 		"BookMark.lineage":         one(idBytes),
+		"CheckAssetRequest.token":  one(addressBytes),
 		"HeadsMark.lineage":        one(idBytes),
 		"RevertedMark.lineage":     one(idBytes),
 		"StreamMark.lineage":       one(idBytes),

@@ -21,6 +21,7 @@ import (
 // Token is how the contract lists an asset.
 type Token struct {
 	Address [20]byte // zero is ether
+	Scale   uint8    // Unit is 10^Scale
 	Unit    *big.Int // how many of the token's smallest units a listed unit has
 	Held    uint64   // deposited or funded and not claimed, in listed units
 	Listed  bool
@@ -48,7 +49,7 @@ func (c *Contract) Listings(ctx context.Context, at Block) ([]Listing, error) {
 	all := make([]Listing, len(rows))
 	for i, r := range rows {
 		all[i] = Listing{
-			Token: Token{Address: r.Token, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open},
+			Token: Token{Address: r.Token, Scale: r.Scale, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open},
 			Asset: r.Asset, Funded: r.Funded,
 		}
 	}
@@ -65,7 +66,7 @@ func (c *Contract) Token(ctx context.Context, asset uint32, at Tag) (Token, erro
 	if err != nil {
 		return Token{}, fmt.Errorf("read the token of asset %d: %w", asset, err)
 	}
-	return Token{Address: t.Token, Unit: unitOf(t.Scale), Held: t.Held, Listed: t.Listed, Open: t.Open}, nil
+	return Token{Address: t.Token, Scale: t.Scale, Unit: unitOf(t.Scale), Held: t.Held, Listed: t.Listed, Open: t.Open}, nil
 }
 
 // tokenCall is the call data of a token's method.
@@ -170,11 +171,18 @@ func (c *Client) TokenBalance(ctx context.Context, token, account [20]byte, at T
 	if token == ([20]byte{}) {
 		return c.Balance(ctx, account, at)
 	}
-	out, err := c.Call(ctx, token, tokenCall("balanceOf(address)", account[:]), at)
+	out, err := c.askToken(ctx, token, tokenCall("balanceOf(address)", account[:]), at)
 	if err != nil {
-		return nil, fmt.Errorf("read the balance of %x: %w", account, err)
+		return nil, fmt.Errorf("balanceOf of token %x: %w", token, err)
 	}
-	return new(big.Int).SetBytes(out), nil
+	if len(out) < 32 {
+		return nil, fmt.Errorf("balanceOf of token %x returns %d bytes, not a number", token, len(out))
+	}
+	return new(big.Int).SetBytes(out[:32]), nil
+}
+
+func (c *Client) askToken(ctx context.Context, token common.Address, data []byte, at Tag) ([]byte, error) {
+	return c.execute(ctx, callArgs{To: &token, Data: data, Gas: tokenGas}, at)
 }
 
 // etherDecimals is the number of decimals of ether.
@@ -186,8 +194,8 @@ func (c *Client) TokenDecimals(ctx context.Context, token [20]byte, at Tag) (dec
 	if token == ([20]byte{}) {
 		return etherDecimals, true, nil
 	}
-	out, err := c.Call(ctx, token, tokenCall("decimals()"), at)
-	if is[*AnswerError](err) {
+	out, err := c.askToken(ctx, token, tokenCall("decimals()"), at)
+	if failedInEVM(err) {
 		return 0, false, nil // the token has no such method
 	}
 	if err != nil {

@@ -69,6 +69,14 @@ func (e *AnswerError) unhealthy() bool {
 		(e.Code == codeUnavailable || e.Code == codeInternal || e.Status >= http.StatusInternalServerError)
 }
 
+// failedInEVM reports whether a node executed a call and the called code failed: it reverted, ran out of gas, or hit an
+// invalid instruction. Any other error is the node's own, and says nothing about the code.
+func failedInEVM(err error) bool {
+	a, ok := errors.AsType[*AnswerError](err)
+	return ok && (a.reverted() || containsAny(a.Message,
+		"outofgas", "invalidopcode", "invalidinstruction", "invalidjump", "stackunderflow", "evmerror"))
+}
+
 // knownOrNonceUsed says whether a node refused a transaction only because it has it, or because its nonce is used.
 func knownOrNonceUsed(message string) bool { return alreadyKnown(message) || nonceUsed(message) }
 

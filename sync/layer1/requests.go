@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -167,8 +168,8 @@ func readNonce(account [20]byte, at Tag, ask requester) (uint64, error) {
 
 // Balance of an account in wei.
 func (c *Client) Balance(ctx context.Context, account [20]byte, at Tag) (*big.Int, error) {
-	var b hexutil.Big
-	if err := c.router.call(ctx, &b, "eth_getBalance", common.Address(account), string(at)); err != nil {
+	b, err := stated[hexutil.Big](ctx, c, "eth_getBalance", common.Address(account), at)
+	if err != nil {
 		return nil, fmt.Errorf("read balance of %x: %w", account, err)
 	}
 	return b.ToInt(), nil
@@ -211,18 +212,27 @@ type callArgs struct {
 // endpoints states, or the error is a [*QuorumError].
 func (c *Client) Call(ctx context.Context, to [20]byte, data []byte, at Tag) ([]byte, error) {
 	address := common.Address(to)
-	args := callArgs{To: &address, Data: data}
-	if c.router.quorum <= 1 || at == Latest || at == Safe || at == Finalized {
-		return c.callWith(ctx, args, at)
-	}
-	out, err := agreed(ctx, c.router, at, func(e *endpoint) (out hexutil.Bytes, err error) {
-		err = c.router.oneEndpoint(ctx, e)(&out, "eth_call", args, string(at))
-		return out, err
-	}, hexutil.Bytes.String)
+	out, err := c.execute(ctx, callArgs{To: &address, Data: data}, at)
 	if err != nil {
 		return nil, fmt.Errorf("call %x: %w", to, err)
 	}
 	return out, nil
+}
+
+func (c *Client) execute(ctx context.Context, args callArgs, at Tag) ([]byte, error) {
+	return stated[hexutil.Bytes](ctx, c, "eth_call", args, at)
+}
+
+// stated reads the state at a block. At a numbered block, a quorum of endpoints must give the same answer.
+func stated[T any](ctx context.Context, c *Client, method string, subject any, at Tag) (value T, err error) {
+	if c.router.quorum <= 1 || !strings.HasPrefix(string(at), "0x") {
+		err = c.router.call(ctx, &value, method, subject, string(at))
+		return value, err
+	}
+	return agreed(ctx, c.router, at, func(e *endpoint) (own T, failed error) {
+		failed = c.router.oneEndpoint(ctx, e)(&own, method, subject, string(at))
+		return own, failed
+	}, func(v T) string { return fmt.Sprint(&v) })
 }
 
 func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) ([]byte, error) {

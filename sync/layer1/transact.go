@@ -31,31 +31,68 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 	if err != nil {
 		return Receipt{}, err
 	}
-	baseFee, tip, _, err := client.market(ctx)
+	sent, err := sendCall(ctx, client, signer, &types.DynamicFeeTx{
+		Nonce: nonce, Gas: gas + gas/5, To: (*common.Address)(to), Value: value, Data: data,
+	})
 	if err != nil {
 		return Receipt{}, err
 	}
-	tx, err := signer.Sign(ctx, types.NewTx(&types.DynamicFeeTx{
-		ChainID: new(big.Int).SetUint64(client.ChainID()), Nonce: nonce, Gas: gas + gas/5,
-		GasTipCap: tip, GasFeeCap: minBig(feeCap(baseFee, tip), nodeFeeLimit(gas+gas/5, nil)),
-		To: (*common.Address)(to), Value: value, Data: data,
-	}), client.ChainID())
+	return sent.await(ctx, client)
+}
+
+// transactAll sends calls with consecutive nonces without waiting between them, and then waits until all have succeeded.
+func transactAll(ctx context.Context, client *Client, signer Signer, calls []*types.DynamicFeeTx) (err error) {
+	sent := make([]sentCall, len(calls))
+	for i := range calls {
+		if sent[i], err = sendCall(ctx, client, signer, calls[i]); err != nil {
+			return err
+		}
+	}
+	for i := range sent {
+		if _, err = sent[i].await(ctx, client); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sentCall is a transaction that no endpoint has definitely refused.
+type sentCall struct {
+	tx    *types.Transaction
+	raw   []byte
+	taken bool // an endpoint has accepted it
+}
+
+// sendCall gives a call its chain id and the market's fees, signs it and sends it.
+func sendCall(ctx context.Context, client *Client, signer Signer, call *types.DynamicFeeTx) (sentCall, error) {
+	baseFee, tip, _, err := client.market(ctx)
 	if err != nil {
-		return Receipt{}, err
+		return sentCall{}, err
+	}
+	call.ChainID = new(big.Int).SetUint64(client.ChainID())
+	call.GasTipCap, call.GasFeeCap = tip, minBig(feeCap(baseFee, tip), nodeFeeLimit(call.Gas, nil))
+	tx, err := signer.Sign(ctx, types.NewTx(call), client.ChainID())
+	if err != nil {
+		return sentCall{}, err
 	}
 	raw, err := tx.MarshalBinary()
 	if err != nil {
-		return Receipt{}, fmt.Errorf("encode transaction: %w", err)
+		return sentCall{}, fmt.Errorf("encode transaction: %w", err)
 	}
 	if err = client.SendRaw(ctx, raw); definitelyRefused(err) {
-		return Receipt{}, err
+		return sentCall{}, err
 	}
+	return sentCall{tx: tx, raw: raw, taken: err == nil}, nil
+}
+
+// await waits until the transaction is mined.
+func (s sentCall) await(ctx context.Context, client *Client) (Receipt, error) {
 	var receipt Receipt
 	var last error
-	tried, taken := time.Now(), err == nil
-	err = poll(ctx, func() bool {
+	tx, tried, taken := s.tx, time.Now(), s.taken
+	err := poll(ctx, func() bool {
 		if !taken && time.Since(tried) > resendAfter { // the same transaction again: it can be mined only once
-			taken, tried = client.SendRaw(ctx, raw) == nil, time.Now()
+			taken, tried = client.SendRaw(ctx, s.raw) == nil, time.Now()
 		}
 		// Whatever the error, the transaction may still be mined: a node that has
 		// just started answers that it is indexing.

@@ -51,13 +51,24 @@ func (g *generator) checkCluster(ctx context.Context, setup []command.Transition
 	if err := devnet.CheckDevelopment(asking, c); err != nil {
 		return fmt.Errorf("%w; %s", err, ownCluster)
 	}
+	verdicts, err := client.Ask(asking, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
+		&pb.ConsistencyRequest{})
+	if err != nil {
+		return err
+	}
 	if mint {
-		return checkEmpty(asking, c)
+		return checkEmpty(asking, c, verdicts.GetSolvency())
+	}
+	// A devnet gives the flow's assets tokens of its own, and funds their imported supply.
+	funded := map[uint32]bool{}
+	for _, a := range verdicts.GetSolvency().GetAssets() {
+		funded[a.GetAsset()] = a.GetListed() && a.GetImported() > 0 && a.GetMissing() == 0
 	}
 	checks, ctx := errgroup.WithContext(ctx)
 	checks.SetLimit(64)
 	for i := 0; i < len(setup) && ctx.Err() == nil; i++ {
-		if kind := setup[i].Kind; kind == command.RegisterAsset || kind == command.ImportAccount {
+		kind := setup[i].Kind
+		if kind == command.RegisterAsset && !funded[setup[i].Asset] || kind == command.ImportAccount {
 			checks.Go(func() error {
 				asking, cancel := context.WithTimeout(ctx, g.env.Timeout)
 				defer cancel()
@@ -68,7 +79,12 @@ func (g *generator) checkCluster(ctx context.Context, setup []command.Transition
 	return checks.Wait()
 }
 
-func checkEmpty(ctx context.Context, c *client.Client) error {
+func checkEmpty(ctx context.Context, c *client.Client, money *pb.Solvency) error {
+	for _, a := range money.GetAssets() {
+		if a.GetHeld() > 0 { // deposits may wait for an asset that is not registered yet
+			return fmt.Errorf("the cluster is not new: its contract holds money of asset %d; %s", a.GetAsset(), ownCluster)
+		}
+	}
 	assets, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListAssets, &pb.ListAssetsRequest{})
 	if err != nil {
 		return err

@@ -84,7 +84,8 @@ func (c *Config) Settings() map[cursor.Setting]uint64 {
 
 // PlainValue reads a setting's value in any form that a file may have, and returns it in the form that the API takes.
 func PlainValue(key, text string) (string, error) {
-	if key == cursor.SettingRecords.Key() || strings.HasPrefix(key, server.WithdrawalLimitKey) { // which no file has
+	inNoFile := key == cursor.SettingRecords.Key() || key == cursor.SettingReviewedBlock.Key()
+	if inNoFile || strings.HasPrefix(key, server.WithdrawalLimitKey) {
 		return text, nil
 	}
 	c := Default()

@@ -134,8 +134,8 @@ func (l *load) send(ctx context.Context, ts []command.Transition) error {
 }
 
 // setup submits the transitions that the flow needs before its first one.
-func (l *load) setup(ctx context.Context) error {
-	for group := range slices.Chunk(l.flow.Setup(), groupSize) {
+func (l *load) setup(ctx context.Context, setup []command.Transition) error {
+	for group := range slices.Chunk(setup, groupSize) {
 		if err := l.send(ctx, group); err != nil {
 			return fmt.Errorf("submit the flow's setup: %w", err)
 		}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
@@ -62,6 +63,7 @@ type run struct {
 	o        Options
 	log      *slog.Logger
 	flow     workload.Flow
+	setup    []command.Transition // of the flow, with funded tokens, until it is submitted
 	chain    *l1
 	replicas *replicas
 	client   *client.Client
@@ -73,7 +75,8 @@ type run struct {
 	halfway      uint64    // executed lag at half time, in batches
 	atEnd        uint64
 
-	mu       sync.Mutex            // guards diverged while the flow runs
+	mu       sync.Mutex            // guards the fields below while the flow runs
+	solvency pb.SolvencyKind       // the newest verdict
 	diverged map[divergence]string // every divergence that a checker found during the run
 }
 
@@ -111,6 +114,12 @@ func (r *run) start(ctx context.Context, dir string) error {
 		return err
 	}
 	r.atClose(r.chain.close)
+	if r.o.Beginning == nil {
+		r.setup = flow.Setup()
+		if err = r.chain.fund(ctx, r.setup); err != nil {
+			return err
+		}
+	}
 	r.replicas, err = newReplicas(ctx, r.o, dir, r.chain, r.log)
 	r.atClose(r.replicas.close)
 	if err != nil {
@@ -155,9 +164,10 @@ func (r *run) submit(ctx context.Context) error {
 	life := context.WithoutCancel(ctx) // the receipts of sent transitions still arrive after ctx has ended
 	if r.o.Beginning == nil {
 		r.load.open(life, session)
-		if err = errors.Join(r.load.setup(ctx), r.closeStream(life)); err != nil {
+		if err = errors.Join(r.load.setup(ctx, r.setup), r.closeStream(life)); err != nil {
 			return errors.Join(interrupted(ctx, err), r.replicas.failure())
 		}
+		r.setup = nil
 	}
 	if r.o.Ready != nil {
 		opening, openErr := r.opening(ctx)

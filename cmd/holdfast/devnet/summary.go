@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // Latency of commits in milliseconds, from the call that submits a group to its receipts, failovers included.
@@ -51,6 +52,7 @@ type Summary struct {
 	Root                   string            `json:"root"`
 	GenesisRoot            string            `json:"genesis_root,omitempty"` // the root on L1 of the book that the history began with
 	Divergences            int               `json:"divergences"`
+	Solvency               string            `json:"solvency"` // the replicas' last verdict about the contract's money
 	AcknowledgedLost       uint64            `json:"acknowledged_lost"`
 	AcknowledgedPending    uint64            `json:"acknowledged_pending"` // at the replicas, and not on L1 yet
 	AnchorsDuplicated      uint64            `json:"anchors_duplicated"`
@@ -124,7 +126,7 @@ func (r *run) summarize(ctx context.Context, drained bool) (*Summary, error) {
 	if err := r.lastVerdicts(ctx); err != nil {
 		return nil, fmt.Errorf("ask for the verdicts: %w", err)
 	}
-	s.Divergences = len(r.diverged)
+	s.Divergences, s.Solvency = len(r.diverged), solvency.Finding(r.solvency).String()
 	if r.o.BookOut != "" {
 		if err := writeBook(ctx, r.client, found.committed, r.o.BookOut); err != nil {
 			return nil, err
@@ -192,6 +194,7 @@ func (s *Summary) WriteTable(w io.Writer) {
 	}
 	row("audit", "roots equal %v, divergences %d, acknowledged lost %d, anchors duplicated %d",
 		s.RootsEqual, s.Divergences, s.AcknowledgedLost, s.AnchorsDuplicated)
+	row("money", "%s", s.Solvency)
 	row("root", "%s", s.Root)
 	if s.GenesisRoot != "" {
 		row("began with", "the book with root %s", s.GenesisRoot)

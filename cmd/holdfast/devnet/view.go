@@ -126,6 +126,7 @@ func (r *run) consistency(ctx context.Context) (*pb.ConsistencyResponse, error) 
 	defer cancel()
 	resp, err := client.Ask(ctx, r.client, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency, &pb.ConsistencyRequest{})
 	r.recordVerdicts(resp.GetVerdicts())
+	r.recordSolvency(resp.GetSolvency())
 	return resp, err
 }
 
@@ -147,12 +148,13 @@ func (r *run) recordVerdicts(verdicts []*pb.Verdict) {
 }
 
 // lastVerdicts records the verdicts at the end of a run. A follower withdraws a disagreement only with its next audit, so
-// lastVerdicts waits for that.
+// lastVerdicts waits for that, and for a replica that has just started to compare the contract's money.
 func (r *run) lastVerdicts(ctx context.Context) error {
 	for began := time.Now(); ; time.Sleep(drainEvery) {
 		_, err := askUntilAnswered(ctx, r.consistency)
 		disputed := slices.ContainsFunc(slices.Collect(maps.Keys(r.diverged)), divergence.ofAudit)
-		if err != nil || !disputed || time.Since(began) > disputeLimit {
+		unsettled := r.o.Beginning == nil && r.solvency != pb.SolvencyKind_SOLVENCY_KIND_SOLVENT && len(r.diverged) == 0
+		if err != nil || !disputed && !unsettled || time.Since(began) > disputeLimit {
 			return err
 		}
 	}

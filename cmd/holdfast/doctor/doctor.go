@@ -114,6 +114,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"l1", x.layer1},
 		{"payloads", x.payloads},
 		{"members", x.members},
+		{"money", x.money},
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

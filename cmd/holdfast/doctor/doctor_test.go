@@ -310,11 +310,11 @@ func TestReachable(t *testing.T) {
 	for addr, want := range map[string]string{
 		"0.0.0.0:7101": "localhost:7101", "[::]:7101": "localhost:7101", ":7101": "localhost:7101", "10.0.0.1:7101": "10.0.0.1:7101",
 	} {
-		if got := reachable(addr); got != want {
+		if got := Reachable(addr); got != want {
 			t.Errorf("%s is asked at %s, want %s", addr, got, want)
 		}
 	}
-	if _, _, err := net.SplitHostPort(reachable("node1:7101")); err != nil {
+	if _, _, err := net.SplitHostPort(Reachable("node1:7101")); err != nil {
 		t.Error(err)
 	}
 }

@@ -59,8 +59,8 @@ func ownCredentials(cfg *config.Config) []grpc.DialOption {
 	return []grpc.DialOption{grpc.WithTransportCredentials(store.ClientCredentials(mtls.IsAnyNode))}
 }
 
-// reachable returns the address at which a replica that listens on addr can be reached from its own host.
-func reachable(addr string) string {
+// Reachable returns the address at which a replica that listens on addr can be reached from its own host.
+func Reachable(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
 		return net.JoinHostPort("localhost", port)
@@ -70,7 +70,7 @@ func reachable(addr string) string {
 
 // discoverMembers asks the replicas that the configuration names, and then the members that these name.
 func (x *examination) discoverMembers(ctx context.Context) view {
-	v := view{own: &member{id: x.cfg.Node.ID, raft: x.cfg.Raft.Bind, rpc: reachable(x.cfg.RPC.Bind)}, member: true}
+	v := view{own: &member{id: x.cfg.Node.ID, raft: x.cfg.Raft.Bind, rpc: Reachable(x.cfg.RPC.Bind)}, member: true}
 	for _, p := range x.cfg.Raft.Peers {
 		if p.ID != x.cfg.Node.ID {
 			v.others = append(v.others, &member{id: p.ID, raft: p.Address, rpc: p.RPCAddress})

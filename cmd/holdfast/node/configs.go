@@ -103,7 +103,7 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 		Credentials: p.credentials, Roles: cfg.RolesOf(), Rate: server.Rate{Messages: cfg.RPC.MaxRate, Bytes: cfg.RPC.MaxByteRate},
 		OperatorAdministers: cfg.TLS.AdminRole == string(server.RoleOperator),
 	}
-	sc.Prover, sc.Operations, sc.Recovery = p.manager.Prover, p.manager, p.manager.Keeper
+	sc.Prover, sc.Operations, sc.Recovery, sc.Money = p.manager.Prover, p.manager, p.manager.Keeper, p.money
 	sc.Archive, sc.History = archiveReader{l.da.Archive()}, l.da.Archive()
 	if l.anchors != nil {
 		sc.L1, sc.Anchors = l.anchors, anchorControl{p.manager.Anchorer}

@@ -63,6 +63,7 @@ type source struct {
 	// credentials are nil without TLS.
 	credentials *mtls.Store
 	archive     *archiveSpace
+	money       *server.Money // nil without an L1
 }
 
 // latencyBuckets span 100 us to 10 s.
@@ -152,6 +153,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.contract(s.machine.Cursor(), time.Now())
 	w.flag("anchoring", "Whether an L1 is configured.", s.anchoring)
 	w.archive(s.archive)
+	w.money(s.money, s.machine.Cursor())
 	w.duties(s.manager)
 	w.proofs(s.manager, s.policy, time.Now())
 	if s.credentials != nil {

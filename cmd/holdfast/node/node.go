@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/rpc/web"
 	"github.com/holdfast-rollup/holdfast/sync/aside"
 	"github.com/holdfast-rollup/holdfast/sync/manager"
@@ -107,13 +108,15 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
+	money := newMoney(layers.l1, machine, raft, log)
 	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
-		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf),
+		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf), money: money,
 	})
 
 	p := &parts{
 		machine: machine, cluster: raft, layers: layers, manager: mgr, metrics: metrics, credentials: credentials, sockets: sockets, log: log,
+		money: money,
 	}
 	return p.serve(ctx, o, closeCluster)
 }
@@ -124,6 +127,7 @@ type parts struct {
 	cluster     *cluster.Node
 	layers      *layers
 	manager     *manager.Manager
+	money       *server.Money // nil without an L1
 	metrics     *metrics
 	credentials *mtls.Store
 	sockets     *sockets
@@ -154,6 +158,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	defer stopWork()
 	g.Go(func() error { return api.Run(work) })
 	g.Go(func() error { p.manager.Watch(work); return nil })
+	g.Go(func() error { watchMoney(work, p.money, cfg.Consistency.VerificationInterval); return nil })
 	g.Go(func() error { p.layers.warmKZG(log); return nil })
 	g.Go(func() error { return compareGenesis(work, machine, cfg) })
 	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })

@@ -16,6 +16,45 @@ groups:
             ours, or that L1 took back. This is not lag. Run `holdfast consistency`: the detail names the batch and
             what ends it. Do not restart or delete anything before the evidence is copied.
           runbook_url: deploy/runbooks/HoldfastDivergence.md
+      - alert: HoldfastShortfall
+        # Each replica compares the contract's money for itself, so any one of them counts.
+        expr: max by (job, asset) (holdfast_solvency_asset{finding="shortfall"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "the contract of {{ $labels.job }} cannot pay all that is owed of asset {{ $labels.asset }}"
+          description: >-
+            Whoever claims last is not paid. `holdfast consistency` shows the missing amount and its cause.
+          runbook_url: deploy/runbooks/HoldfastShortfall.md
+      - alert: HoldfastContractChanged
+        expr: max by (job) (holdfast_contract_change_block) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "a role, the owner, a program or a verifier of the contract of {{ $labels.job }} has changed"
+          description: >-
+            `holdfast top` shows each change. If you did not make it, the owner's key is stolen.
+          runbook_url: deploy/runbooks/HoldfastContractChanged.md
+      - alert: HoldfastAssetMismatch
+        expr: max by (job, asset, finding) (holdfast_solvency_asset{finding=~"mismatch|unmatched"}) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the contract and the rollup of {{ $labels.job }} disagree about asset {{ $labels.asset }}"
+          description: >-
+            They have different tokens or units under this id, or only one of them has it. `holdfast consistency` says
+            which. Close the asset's deposits before somebody makes one.
+          runbook_url: deploy/runbooks/HoldfastAssetMismatch.md
+      - alert: HoldfastSolvencyUnknown
+        expr: >-
+          max by (job, instance) (holdfast_solvency_verdict{finding="unknown"}) == 1
+          or max by (job, instance) (holdfast_solvency_asset{finding="unknown"}) == 1
+          or max by (job, instance) (holdfast_contract_changes_unreadable) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot check the contract's money or roles"
+          description: >-
+            This replica would not notice a shortfall or a changed role. `holdfast consistency` gives the reason.
+          runbook_url: deploy/runbooks/HoldfastSolvencyUnknown.md
       - alert: HoldfastReplicaQuarantined
         expr: >-
           max by (job) (holdfast_quarantined) > 0

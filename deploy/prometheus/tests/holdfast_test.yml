@@ -23,6 +23,41 @@ tests:
               description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 took back. This is not lag. Run `holdfast consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
               runbook_url: deploy/runbooks/HoldfastDivergence.md
 
+  - name: one replica's finding about an asset is enough, and a listing may precede its registration by seconds
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="1",finding="solvent"}', values: '1x4'}
+      - {series: 'holdfast_solvency_asset{job="a",instance="n2",asset="1",finding="shortfall"}', values: '1x4'}
+      - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="2",finding="mismatch"}', values: '1x4'}
+      - {series: 'holdfast_solvency_asset{job="a",instance="n1",asset="3",finding="unmatched"}', values: '1 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"HoldfastShortfall|HoldfastAssetMismatch",alertstate="firing"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastShortfall",alertstate="firing",job="a",asset="1",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastAssetMismatch",alertstate="firing",job="a",asset="2",finding="mismatch",severity="critical"}', value: 1}
+
+  - name: a changed role fires at once; money, a token or changes that cannot be read, after five minutes
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_contract_change_block{job="a",instance="n1"}', values: '0 77 0x5'}
+      - {series: 'holdfast_solvency_verdict{job="a",instance="n1",finding="unknown"}', values: '1x6'}
+      - {series: 'holdfast_solvency_verdict{job="a",instance="n2",finding="unknown"}', values: '0x6'}
+      - {series: 'holdfast_solvency_asset{job="a",instance="n2",asset="1",finding="unknown"}', values: '1x6'}
+      - {series: 'holdfast_contract_changes_unreadable{job="a",instance="n3"}', values: '1x6'}
+      - {series: 'holdfast_contract_changes_unreadable{job="a",instance="n4"}', values: '1 1 0 1 1 1 1'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"HoldfastContractChanged|HoldfastSolvencyUnknown",alertstate="firing"}
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastContractChanged",alertstate="firing",job="a",severity="critical"}', value: 1}
+      - expr: ALERTS{alertname=~"HoldfastContractChanged|HoldfastSolvencyUnknown",alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastSolvencyUnknown",alertstate="firing",job="a",instance="n1",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastSolvencyUnknown",alertstate="firing",job="a",instance="n2",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastSolvencyUnknown",alertstate="firing",job="a",instance="n3",severity="warning"}', value: 1}
+
   - name: foreign and reverted batches are divergence too
     interval: 15s
     input_series:

@@ -36,7 +36,9 @@ export interface Members {
 
 export interface Verdict { layers: string, batch: Uint64, kind: string, detail: string }
 
-export interface Consistency { verdicts: Verdict[], consistent: boolean }
+export interface Solvency { kind: string, detail: string }
+
+export interface Consistency { verdicts: Verdict[], consistent: boolean, solvency?: Solvency | null }
 
 export interface Alerts { alerts: { name: string, text: string, command: string }[] }
 

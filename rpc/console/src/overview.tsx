@@ -7,13 +7,14 @@ import type { Heard } from './poll'
 import { useCall } from './poll'
 import { Replicas } from './replicas'
 import { Throughput } from './throughput'
-import { agrees, Verdicts } from './verdicts'
+import { agrees, short, Verdicts } from './verdicts'
 
 type Mood = 'well' | 'warned' | 'broken' | 'unknown'
 
 /** The state of the cluster in one sentence. */
 function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<Layers>, consistency?: Consistency): [Mood, string] {
   if (status.error) return ['broken', status.value ? `${status.value.id} does not answer. This is its last known state.` : `No state: ${status.error.message}.`]
+  if (short(consistency)) return ['broken', 'The contract cannot pay all that is owed. Below is what is missing.']
   if (status.value?.contract?.frozen) {
     return ['broken', `The contract is frozen at batch ${grouped(BigInt(status.value.contract.frozenBatch))}. Trading has ended, and users take their money from it.`]
   }

@@ -11,7 +11,12 @@ const names: Record<string, string> = {
 /** Whether the layers agree, as far as the slower one has come. */
 export const agrees = (v: Verdict) => v.kind === 'VERDICT_KIND_CONSISTENT' || v.kind === 'VERDICT_KIND_LAGGING'
 
-function lead({ verdicts, consistent }: Consistency): string {
+/** Whether the contract cannot pay all that the rollup owes. */
+export const short = (c?: Consistency) => c?.solvency?.kind === 'SOLVENCY_KIND_SHORTFALL'
+
+function lead(consistency: Consistency): string {
+  const { verdicts, consistent } = consistency
+  if (short(consistency)) return 'No: money is missing.'
   if (!consistent) return 'No: they state different things.'
   if (!verdicts.length) return 'Nothing was compared yet.'
   return verdicts.every(agrees) ? 'Yes, as far as each has come.' : 'Not all can be compared now.'
@@ -30,6 +35,15 @@ export function Verdicts({ consistency: { value, error } }: { consistency: Heard
             <span class="health">{word(v.kind, 'VERDICT_KIND_') + (agrees(v) || v.batch === '0' ? '' : ` at batch ${grouped(BigInt(v.batch))}`)}</span>
           </li>
         ))}
+        {value?.solvency
+          ? (
+            <li class={value.solvency.kind === 'SOLVENCY_KIND_SOLVENT' ? 'healthy' : 'ill'} title={value.solvency.detail}>
+              <span class="dot" aria-hidden="true" />
+              <b>Money on L1</b>
+              <span class="health">{word(value.solvency.kind, 'SOLVENCY_KIND_')}</span>
+            </li>
+          )
+          : null}
       </ul>
     </Panel>
   )

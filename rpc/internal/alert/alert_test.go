@@ -52,10 +52,30 @@ func outflow(daily, withdrawn, forced uint64) fault {
 }
 
 func contract(percent int64, frozen bool) fault {
-	return func(f *Facts) { f.Status.Contract = &pb.ContractStatus{UrgentExitElapsedPercent: percent, Frozen: frozen} }
+	return func(f *Facts) {
+		f.Status.Contract = &pb.ContractStatus{UrgentExitElapsedPercent: percent, Frozen: frozen}
+	}
 }
 
 func unheard(ms int64) fault { return func(f *Facts) { f.Members.Members[2].LastContactMs = ms } }
+
+func asset(kind pb.SolvencyKind) fault {
+	return func(f *Facts) {
+		f.Consistency.Solvency = &pb.Solvency{Kind: kind, L1Block: 9, Assets: []*pb.AssetSolvency{{Asset: 7, Kind: kind}}}
+	}
+}
+
+func uncompared(block uint64, age time.Duration) fault {
+	return func(f *Facts) {
+		f.Consistency.Solvency = &pb.Solvency{
+			Kind: pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN, L1Block: block, AgeMs: age.Milliseconds(), Error: "L1 is down",
+		}
+	}
+}
+
+func changes(c *pb.ContractChanges) fault {
+	return func(f *Facts) { f.Consistency.ContractChanges = c }
+}
 
 func leaderless(f *Facts)   { f.Status.Leader, f.Members.Leader = "", "" }
 func coreRequired(f *Facts) { f.Layers.Cores = &pb.Cores{Required: true} }
@@ -89,6 +109,17 @@ func TestEvaluate(t *testing.T) {
 		{"", outflow(1000, 500, 300)},
 		{"WithdrawalsHigh/asset 1", outflow(0, 0, 1)},
 		{"", outflow(0, 0, 0)},
+
+		{"", asset(pb.SolvencyKind_SOLVENCY_KIND_SOLVENT)},
+		{"Shortfall/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL)},
+		{"AssetMismatch/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_MISMATCH)},
+		{"AssetMismatch/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED)},
+		{"SolvencyUnknown/money", uncompared(9, 0)},
+		{"SolvencyUnknown/money", uncompared(0, time.Minute)},
+		{"", uncompared(0, time.Second)},
+		{"SolvencyUnknown/asset 7", asset(pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN)},
+		{"SolvencyUnknown/changes", changes(&pb.ContractChanges{Error: "pruned"})},
+		{"ContractChanged/9 x", changes(&pb.ContractChanges{Changes: []*pb.ContractChange{{Block: 9, Text: "x"}}})},
 
 		{"QuorumAtRisk/", func(f *Facts) { f.Members.HealthyVoters = 2 }},
 		{"", func(f *Facts) { f.Members.HealthyVoters, f.Members.Voters = 1, 1 }},

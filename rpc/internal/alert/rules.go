@@ -8,6 +8,9 @@ var rules = []rule{
 	{name: "HoldfastIntakeHalted", check: halted("intake")},
 	{name: "HoldfastAnchoringHalted", check: halted("anchoring")},
 	{name: "HoldfastDivergence", check: divergence},
+	{name: "HoldfastShortfall", check: shortfall},
+	{name: "HoldfastContractChanged", check: contractChanged},
+	{name: "HoldfastAssetMismatch", check: assetMismatch},
 	{name: "HoldfastAuditDisagreement", check: auditDisagreement},
 	{name: "HoldfastDataMissing", check: dataMissing},
 	{name: "HoldfastWithdrawalsHigh", check: withdrawalsHigh, thresholds: []threshold{outflowShare}},
@@ -19,6 +22,7 @@ var rules = []rule{
 	{name: "HoldfastReplicaBehind", check: replicaBehind, thresholds: []threshold{replicaLag}},
 	{name: "HoldfastDutyFailing", check: dutyFailing, local: true, thresholds: []threshold{dutyFailures}},
 	{name: "HoldfastLayerUnreadable", check: layerUnreadable},
+	{name: "HoldfastSolvencyUnknown", check: solvencyUnknown},
 	{
 		name: "HoldfastHeadLagging", check: headLagging,
 		thresholds: []threshold{localLag, attestedLag, committedLag, provenLag, finalizedLag},

@@ -1,8 +1,9 @@
-// Compiles the contracts with the pinned solc and writes three artifacts, with ABI,
+// Compiles the contracts with the pinned solc and writes four artifacts, with ABI,
 // creation code and runtime code per contract:
 //
 //   Holdfast.json           version 1 of the contract, and the verifiers
 //   Holdfast2.json          version 2, with the part of its ABI that version 1 lacks
+//   Tools.json              helpers of Holdfast's own programs
 //   testdata/Fixtures.json  what the tests put on their chains
 //
 // Version 1 is released, so it is carried over and never compiled again. The rest
@@ -83,4 +84,5 @@ const small = { ...defaults, optimizer: { enabled: true, runs: 200 } };
 const second = compile({ "Holdfast.sol": ["Holdfast2"], "Verifiers.sol": [] }, small)["Holdfast.sol:Holdfast2"];
 write("Holdfast2.json", { "Holdfast.sol:Holdfast2": { ...second, abi: additions(second.abi, first.abi) } }, small);
 
-write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestToken", "TestRecipient", "TestVerifier"] }));
+write("Tools.json", compile({ "Tools.sol": ["ClaimsReader", "DevelopmentToken"] }));
+write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestToken", "TestRecipient", "TestVerifier", "UnrulyToken"] }));

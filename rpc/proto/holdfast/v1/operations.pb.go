@@ -353,12 +353,14 @@ type VerifyResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One verdict for each pair of layers.
 	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
-	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED.
+	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED, or solvency is MISMATCH or SHORTFALL.
 	Consistent bool `protobuf:"varint,2,opt,name=consistent,proto3" json:"consistent,omitempty"`
 	// The heads that the verdicts refer to.
 	Heads *Heads `protobuf:"bytes,3,opt,name=heads,proto3" json:"heads,omitempty"`
 	// Time that it took.
-	TookMs        int64 `protobuf:"varint,4,opt,name=took_ms,json=tookMs,proto3" json:"took_ms,omitempty"`
+	TookMs int64 `protobuf:"varint,4,opt,name=took_ms,json=tookMs,proto3" json:"took_ms,omitempty"`
+	// The contract's money against what the rollup owes, counted again from the beginning; absent without an L1.
+	Solvency      *Solvency `protobuf:"bytes,5,opt,name=solvency,proto3" json:"solvency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -419,6 +421,13 @@ func (x *VerifyResult) GetTookMs() int64 {
 		return x.TookMs
 	}
 	return 0
+}
+
+func (x *VerifyResult) GetSolvency() *Solvency {
+	if x != nil {
+		return x.Solvency
+	}
+	return nil
 }
 
 // ReconcileRequest says which actions the operator allows. Set at most one of accept_foreign, reanchor and to. With none of
@@ -1055,7 +1064,7 @@ var File_holdfast_v1_operations_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\n" +
-	"\x1choldfast/v1/operations.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\x1a\x18holdfast/v1/verify.proto\"^\n" +
+	"\x1choldfast/v1/operations.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/solvency.proto\x1a\x17holdfast/v1/types.proto\x1a\x18holdfast/v1/verify.proto\"^\n" +
 	"\bProgress\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\tR\x05stage\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12\x14\n" +
@@ -1069,14 +1078,15 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\rVerifyRequest\"v\n" +
 	"\x0eVerifyResponse\x121\n" +
 	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x121\n" +
-	"\x06result\x18\x02 \x01(\v2\x19.holdfast.v1.VerifyResultR\x06result\"\xa3\x01\n" +
+	"\x06result\x18\x02 \x01(\v2\x19.holdfast.v1.VerifyResultR\x06result\"\xd6\x01\n" +
 	"\fVerifyResult\x120\n" +
 	"\bverdicts\x18\x01 \x03(\v2\x14.holdfast.v1.VerdictR\bverdicts\x12\x1e\n" +
 	"\n" +
 	"consistent\x18\x02 \x01(\bR\n" +
 	"consistent\x12(\n" +
 	"\x05heads\x18\x03 \x01(\v2\x12.holdfast.v1.HeadsR\x05heads\x12\x17\n" +
-	"\atook_ms\x18\x04 \x01(\x03R\x06tookMs\"\xa2\x01\n" +
+	"\atook_ms\x18\x04 \x01(\x03R\x06tookMs\x121\n" +
+	"\bsolvency\x18\x05 \x01(\v2\x15.holdfast.v1.SolvencyR\bsolvency\"\xa2\x01\n" +
 	"\x10ReconcileRequest\x12\x17\n" +
 	"\adry_run\x18\x01 \x01(\bR\x06dryRun\x12%\n" +
 	"\x0eaccept_foreign\x18\x02 \x01(\bR\racceptForeign\x12\x1a\n" +
@@ -1172,7 +1182,8 @@ var file_holdfast_v1_operations_proto_goTypes = []any{
 	(Head)(0),                     // 15: holdfast.v1.Head
 	(*Heads)(nil),                 // 16: holdfast.v1.Heads
 	(*Verdict)(nil),               // 17: holdfast.v1.Verdict
-	(VerdictKind)(0),              // 18: holdfast.v1.VerdictKind
+	(*Solvency)(nil),              // 18: holdfast.v1.Solvency
+	(VerdictKind)(0),              // 19: holdfast.v1.VerdictKind
 }
 var file_holdfast_v1_operations_proto_depIdxs = []int32{
 	15, // 0: holdfast.v1.SynchronizeRequest.until:type_name -> holdfast.v1.Head
@@ -1182,27 +1193,28 @@ var file_holdfast_v1_operations_proto_depIdxs = []int32{
 	6,  // 4: holdfast.v1.VerifyResponse.result:type_name -> holdfast.v1.VerifyResult
 	17, // 5: holdfast.v1.VerifyResult.verdicts:type_name -> holdfast.v1.Verdict
 	16, // 6: holdfast.v1.VerifyResult.heads:type_name -> holdfast.v1.Heads
-	1,  // 7: holdfast.v1.ReconcileResponse.progress:type_name -> holdfast.v1.Progress
-	9,  // 8: holdfast.v1.ReconcileResponse.result:type_name -> holdfast.v1.ReconcileResult
-	0,  // 9: holdfast.v1.ReconcileResult.verb:type_name -> holdfast.v1.ReconcileVerb
-	18, // 10: holdfast.v1.ReconcileResult.finding:type_name -> holdfast.v1.VerdictKind
-	10, // 11: holdfast.v1.ReconcileResult.difference:type_name -> holdfast.v1.StateDifference
-	11, // 12: holdfast.v1.StateDifference.ranges:type_name -> holdfast.v1.DifferingRange
-	1,  // 13: holdfast.v1.RecoverStatusResponse.progress:type_name -> holdfast.v1.Progress
-	14, // 14: holdfast.v1.RecoverStatusResponse.result:type_name -> holdfast.v1.RecoverStatusResult
-	2,  // 15: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
-	4,  // 16: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
-	7,  // 17: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
-	12, // 18: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
-	3,  // 19: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
-	5,  // 20: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
-	8,  // 21: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
-	13, // 22: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
-	19, // [19:23] is the sub-list for method output_type
-	15, // [15:19] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	18, // 7: holdfast.v1.VerifyResult.solvency:type_name -> holdfast.v1.Solvency
+	1,  // 8: holdfast.v1.ReconcileResponse.progress:type_name -> holdfast.v1.Progress
+	9,  // 9: holdfast.v1.ReconcileResponse.result:type_name -> holdfast.v1.ReconcileResult
+	0,  // 10: holdfast.v1.ReconcileResult.verb:type_name -> holdfast.v1.ReconcileVerb
+	19, // 11: holdfast.v1.ReconcileResult.finding:type_name -> holdfast.v1.VerdictKind
+	10, // 12: holdfast.v1.ReconcileResult.difference:type_name -> holdfast.v1.StateDifference
+	11, // 13: holdfast.v1.StateDifference.ranges:type_name -> holdfast.v1.DifferingRange
+	1,  // 14: holdfast.v1.RecoverStatusResponse.progress:type_name -> holdfast.v1.Progress
+	14, // 15: holdfast.v1.RecoverStatusResponse.result:type_name -> holdfast.v1.RecoverStatusResult
+	2,  // 16: holdfast.v1.OperationsService.Synchronize:input_type -> holdfast.v1.SynchronizeRequest
+	4,  // 17: holdfast.v1.OperationsService.Verify:input_type -> holdfast.v1.VerifyRequest
+	7,  // 18: holdfast.v1.OperationsService.Reconcile:input_type -> holdfast.v1.ReconcileRequest
+	12, // 19: holdfast.v1.OperationsService.RecoverStatus:input_type -> holdfast.v1.RecoverStatusRequest
+	3,  // 20: holdfast.v1.OperationsService.Synchronize:output_type -> holdfast.v1.SynchronizeResponse
+	5,  // 21: holdfast.v1.OperationsService.Verify:output_type -> holdfast.v1.VerifyResponse
+	8,  // 22: holdfast.v1.OperationsService.Reconcile:output_type -> holdfast.v1.ReconcileResponse
+	13, // 23: holdfast.v1.OperationsService.RecoverStatus:output_type -> holdfast.v1.RecoverStatusResponse
+	20, // [20:24] is the sub-list for method output_type
+	16, // [16:20] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_operations_proto_init() }
@@ -1210,6 +1222,7 @@ func file_holdfast_v1_operations_proto_init() {
 	if File_holdfast_v1_operations_proto != nil {
 		return
 	}
+	file_holdfast_v1_solvency_proto_init()
 	file_holdfast_v1_types_proto_init()
 	file_holdfast_v1_verify_proto_init()
 	file_holdfast_v1_operations_proto_msgTypes[6].OneofWrappers = []any{}

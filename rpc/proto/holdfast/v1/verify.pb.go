@@ -1128,14 +1128,18 @@ type ConsistencyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The last verdict of each pair of layers.
 	Verdicts []*Verdict `protobuf:"bytes,1,rep,name=verdicts,proto3" json:"verdicts,omitempty"`
-	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED.
+	// True unless a verdict is DIVERGENT, FOREIGN or REVERTED, or solvency is MISMATCH or SHORTFALL.
 	Consistent bool `protobuf:"varint,2,opt,name=consistent,proto3" json:"consistent,omitempty"`
 	// Proof policy behind the proven head: "execution", "development", "sp1", "risc0" or "ziren".
 	ProofPolicy string `protobuf:"bytes,3,opt,name=proof_policy,json=proofPolicy,proto3" json:"proof_policy,omitempty"`
 	// State they were read from.
-	Position      *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Position *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	// This replica's own comparison of the contract's money with what the rollup owes; absent without an L1.
+	Solvency *Solvency `protobuf:"bytes,5,opt,name=solvency,proto3" json:"solvency,omitempty"`
+	// Recent changes of the contract's roles and programs; absent without an L1.
+	ContractChanges *ContractChanges `protobuf:"bytes,6,opt,name=contract_changes,json=contractChanges,proto3" json:"contract_changes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ConsistencyResponse) Reset() {
@@ -1192,6 +1196,20 @@ func (x *ConsistencyResponse) GetProofPolicy() string {
 func (x *ConsistencyResponse) GetPosition() *Position {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *ConsistencyResponse) GetSolvency() *Solvency {
+	if x != nil {
+		return x.Solvency
+	}
+	return nil
+}
+
+func (x *ConsistencyResponse) GetContractChanges() *ContractChanges {
+	if x != nil {
+		return x.ContractChanges
 	}
 	return nil
 }
@@ -1730,7 +1748,9 @@ type Withdrawal struct {
 	// Batch that holds it; 0 if this replica does not know, because it was restored from a later snapshot.
 	Batch uint64 `protobuf:"varint,5,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Furthest head that has reached the batch.
-	Head          Head `protobuf:"varint,6,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
+	Head Head `protobuf:"varint,6,opt,name=head,proto3,enum=holdfast.v1.Head" json:"head,omitempty"`
+	// Whether the contract has paid it, at L1's newest block; only if the request sets ask_l1, and L1 answers.
+	Paid          *bool `protobuf:"varint,7,opt,name=paid,proto3,oneof" json:"paid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1807,6 +1827,13 @@ func (x *Withdrawal) GetHead() Head {
 	return Head_HEAD_UNSPECIFIED
 }
 
+func (x *Withdrawal) GetPaid() bool {
+	if x != nil && x.Paid != nil {
+		return *x.Paid
+	}
+	return false
+}
+
 // ListWithdrawalsRequest selects a page of withdrawals.
 type ListWithdrawalsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1815,7 +1842,9 @@ type ListWithdrawalsRequest struct {
 	// From this index on.
 	First uint64 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
 	// At most this many, up to 1000; 0 for 100.
-	Limit         uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Has the replica ask L1 which of them are paid.
+	AskL1         bool `protobuf:"varint,4,opt,name=ask_l1,json=askL1,proto3" json:"ask_l1,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1871,13 +1900,22 @@ func (x *ListWithdrawalsRequest) GetLimit() uint32 {
 	return 0
 }
 
+func (x *ListWithdrawalsRequest) GetAskL1() bool {
+	if x != nil {
+		return x.AskL1
+	}
+	return false
+}
+
 // ListWithdrawalsResponse are the withdrawals.
 type ListWithdrawalsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The withdrawals, sorted by index.
 	Withdrawals []*Withdrawal `protobuf:"bytes,1,rep,name=withdrawals,proto3" json:"withdrawals,omitempty"`
 	// State they were read from.
-	Position      *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	// With ask_l1: why L1 could not say which are paid.
+	L1Error       *string `protobuf:"bytes,3,opt,name=l1_error,json=l1Error,proto3,oneof" json:"l1_error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1924,6 +1962,13 @@ func (x *ListWithdrawalsResponse) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *ListWithdrawalsResponse) GetL1Error() string {
+	if x != nil && x.L1Error != nil {
+		return *x.L1Error
+	}
+	return ""
 }
 
 // ProveWithdrawalRequest names a withdrawal.
@@ -2059,7 +2104,7 @@ var File_holdfast_v1_verify_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\n" +
-	"\x18holdfast/v1/verify.proto\x12\vholdfast.v1\x1a\x17holdfast/v1/types.proto\"\xdb\x01\n" +
+	"\x18holdfast/v1/verify.proto\x12\vholdfast.v1\x1a\x1aholdfast/v1/solvency.proto\x1a\x17holdfast/v1/types.proto\"\xdb\x01\n" +
 	"\tRecordKey\x12\x12\n" +
 	"\x03raw\x18\x01 \x01(\fH\x00R\x03raw\x12\x16\n" +
 	"\x05asset\x18\x02 \x01(\rH\x00R\x05asset\x12\x18\n" +
@@ -2134,14 +2179,16 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\n" +
 	"changed_ms\x18\t \x01(\x03R\tchangedMs\x12#\n" +
 	"\rchanged_index\x18\n" +
-	" \x01(\x04R\fchangedIndex\"\xbd\x01\n" +
+	" \x01(\x04R\fchangedIndex\"\xb9\x02\n" +
 	"\x13ConsistencyResponse\x120\n" +
 	"\bverdicts\x18\x01 \x03(\v2\x14.holdfast.v1.VerdictR\bverdicts\x12\x1e\n" +
 	"\n" +
 	"consistent\x18\x02 \x01(\bR\n" +
 	"consistent\x12!\n" +
 	"\fproof_policy\x18\x03 \x01(\tR\vproofPolicy\x121\n" +
-	"\bposition\x18\x04 \x01(\v2\x15.holdfast.v1.PositionR\bposition\"\x0f\n" +
+	"\bposition\x18\x04 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x121\n" +
+	"\bsolvency\x18\x05 \x01(\v2\x15.holdfast.v1.SolvencyR\bsolvency\x12G\n" +
+	"\x10contract_changes\x18\x06 \x01(\v2\x1c.holdfast.v1.ContractChangesR\x0fcontractChanges\"\x0f\n" +
 	"\rLayersRequest\"O\n" +
 	"\bBlockRef\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
@@ -2180,7 +2227,7 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\x04core\x18\x01 \x01(\tR\x04core\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\x12\x14\n" +
 	"\x05equal\x18\x03 \x01(\bR\x05equal\x12\x17\n" +
-	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"\xa7\x01\n" +
+	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\"\xc9\x01\n" +
 	"\n" +
 	"Withdrawal\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
@@ -2188,14 +2235,19 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\aaddress\x18\x03 \x01(\fR\aaddress\x12\x16\n" +
 	"\x06amount\x18\x04 \x01(\x04R\x06amount\x12\x14\n" +
 	"\x05batch\x18\x05 \x01(\x04R\x05batch\x12%\n" +
-	"\x04head\x18\x06 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\"^\n" +
+	"\x04head\x18\x06 \x01(\x0e2\x11.holdfast.v1.HeadR\x04head\x12\x17\n" +
+	"\x04paid\x18\a \x01(\bH\x00R\x04paid\x88\x01\x01B\a\n" +
+	"\x05_paid\"u\n" +
 	"\x16ListWithdrawalsRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x14\n" +
-	"\x05limit\x18\x03 \x01(\rR\x05limit\"\x87\x01\n" +
+	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x15\n" +
+	"\x06ask_l1\x18\x04 \x01(\bR\x05askL1\"\xb4\x01\n" +
 	"\x17ListWithdrawalsResponse\x129\n" +
 	"\vwithdrawals\x18\x01 \x03(\v2\x17.holdfast.v1.WithdrawalR\vwithdrawals\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\"D\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x1e\n" +
+	"\bl1_error\x18\x03 \x01(\tH\x00R\al1Error\x88\x01\x01B\v\n" +
+	"\t_l1_error\"D\n" +
 	"\x16ProveWithdrawalRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\x04R\x05batch\"\xb3\x01\n" +
@@ -2215,7 +2267,7 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\x16VERDICT_KIND_DIVERGENT\x10\x05\x12\x18\n" +
 	"\x14VERDICT_KIND_FOREIGN\x10\x06\x12\x19\n" +
 	"\x15VERDICT_KIND_REVERTED\x10\a\x12\x18\n" +
-	"\x14VERDICT_KIND_UNKNOWN\x10\b2\xc7\x04\n" +
+	"\x14VERDICT_KIND_UNKNOWN\x10\b2\x96\x05\n" +
 	"\rVerifyService\x12>\n" +
 	"\x05Prove\x12\x19.holdfast.v1.ProveRequest\x1a\x1a.holdfast.v1.ProveResponse\x12P\n" +
 	"\vVerifyProof\x12\x1f.holdfast.v1.VerifyProofRequest\x1a .holdfast.v1.VerifyProofResponse\x12S\n" +
@@ -2223,7 +2275,9 @@ const file_holdfast_v1_verify_proto_rawDesc = "" +
 	"\vConsistency\x12\x1f.holdfast.v1.ConsistencyRequest\x1a .holdfast.v1.ConsistencyResponse\x12A\n" +
 	"\x06Layers\x12\x1a.holdfast.v1.LayersRequest\x1a\x1b.holdfast.v1.LayersResponse\x12\\\n" +
 	"\x0fListWithdrawals\x12#.holdfast.v1.ListWithdrawalsRequest\x1a$.holdfast.v1.ListWithdrawalsResponse\x12\\\n" +
-	"\x0fProveWithdrawal\x12#.holdfast.v1.ProveWithdrawalRequest\x1a$.holdfast.v1.ProveWithdrawalResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
+	"\x0fProveWithdrawal\x12#.holdfast.v1.ProveWithdrawalRequest\x1a$.holdfast.v1.ProveWithdrawalResponse\x12M\n" +
+	"\n" +
+	"CheckAsset\x12\x1e.holdfast.v1.CheckAssetRequest\x1a\x1f.holdfast.v1.CheckAssetResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
 var (
 	file_holdfast_v1_verify_proto_rawDescOnce sync.Once
@@ -2271,7 +2325,11 @@ var file_holdfast_v1_verify_proto_goTypes = []any{
 	(Head)(0),                       // 28: holdfast.v1.Head
 	(*Proof)(nil),                   // 29: holdfast.v1.Proof
 	(*Position)(nil),                // 30: holdfast.v1.Position
-	(*Heads)(nil),                   // 31: holdfast.v1.Heads
+	(*Solvency)(nil),                // 31: holdfast.v1.Solvency
+	(*ContractChanges)(nil),         // 32: holdfast.v1.ContractChanges
+	(*Heads)(nil),                   // 33: holdfast.v1.Heads
+	(*CheckAssetRequest)(nil),       // 34: holdfast.v1.CheckAssetRequest
+	(*CheckAssetResponse)(nil),      // 35: holdfast.v1.CheckAssetResponse
 }
 var file_holdfast_v1_verify_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.RecordKey.balance:type_name -> holdfast.v1.BalanceKey
@@ -2289,40 +2347,44 @@ var file_holdfast_v1_verify_proto_depIdxs = []int32{
 	0,  // 12: holdfast.v1.Verdict.kind:type_name -> holdfast.v1.VerdictKind
 	13, // 13: holdfast.v1.ConsistencyResponse.verdicts:type_name -> holdfast.v1.Verdict
 	30, // 14: holdfast.v1.ConsistencyResponse.position:type_name -> holdfast.v1.Position
-	28, // 15: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
-	31, // 16: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
-	17, // 17: holdfast.v1.LayersResponse.lags:type_name -> holdfast.v1.Lag
-	16, // 18: holdfast.v1.LayersResponse.l1_latest:type_name -> holdfast.v1.BlockRef
-	16, // 19: holdfast.v1.LayersResponse.l1_safe:type_name -> holdfast.v1.BlockRef
-	16, // 20: holdfast.v1.LayersResponse.l1_finalized:type_name -> holdfast.v1.BlockRef
-	18, // 21: holdfast.v1.LayersResponse.anchors:type_name -> holdfast.v1.Anchor
-	30, // 22: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
-	20, // 23: holdfast.v1.LayersResponse.cores:type_name -> holdfast.v1.Cores
-	21, // 24: holdfast.v1.Cores.attestations:type_name -> holdfast.v1.Attestation
-	28, // 25: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
-	22, // 26: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
-	30, // 27: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
-	22, // 28: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
-	30, // 29: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
-	5,  // 30: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
-	7,  // 31: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
-	10, // 32: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
-	12, // 33: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
-	15, // 34: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
-	23, // 35: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
-	25, // 36: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
-	6,  // 37: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
-	9,  // 38: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
-	11, // 39: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
-	14, // 40: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
-	19, // 41: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
-	24, // 42: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
-	26, // 43: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
-	37, // [37:44] is the sub-list for method output_type
-	30, // [30:37] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	31, // 15: holdfast.v1.ConsistencyResponse.solvency:type_name -> holdfast.v1.Solvency
+	32, // 16: holdfast.v1.ConsistencyResponse.contract_changes:type_name -> holdfast.v1.ContractChanges
+	28, // 17: holdfast.v1.Lag.head:type_name -> holdfast.v1.Head
+	33, // 18: holdfast.v1.LayersResponse.heads:type_name -> holdfast.v1.Heads
+	17, // 19: holdfast.v1.LayersResponse.lags:type_name -> holdfast.v1.Lag
+	16, // 20: holdfast.v1.LayersResponse.l1_latest:type_name -> holdfast.v1.BlockRef
+	16, // 21: holdfast.v1.LayersResponse.l1_safe:type_name -> holdfast.v1.BlockRef
+	16, // 22: holdfast.v1.LayersResponse.l1_finalized:type_name -> holdfast.v1.BlockRef
+	18, // 23: holdfast.v1.LayersResponse.anchors:type_name -> holdfast.v1.Anchor
+	30, // 24: holdfast.v1.LayersResponse.position:type_name -> holdfast.v1.Position
+	20, // 25: holdfast.v1.LayersResponse.cores:type_name -> holdfast.v1.Cores
+	21, // 26: holdfast.v1.Cores.attestations:type_name -> holdfast.v1.Attestation
+	28, // 27: holdfast.v1.Withdrawal.head:type_name -> holdfast.v1.Head
+	22, // 28: holdfast.v1.ListWithdrawalsResponse.withdrawals:type_name -> holdfast.v1.Withdrawal
+	30, // 29: holdfast.v1.ListWithdrawalsResponse.position:type_name -> holdfast.v1.Position
+	22, // 30: holdfast.v1.ProveWithdrawalResponse.withdrawal:type_name -> holdfast.v1.Withdrawal
+	30, // 31: holdfast.v1.ProveWithdrawalResponse.position:type_name -> holdfast.v1.Position
+	5,  // 32: holdfast.v1.VerifyService.Prove:input_type -> holdfast.v1.ProveRequest
+	7,  // 33: holdfast.v1.VerifyService.VerifyProof:input_type -> holdfast.v1.VerifyProofRequest
+	10, // 34: holdfast.v1.VerifyService.VerifyAnchor:input_type -> holdfast.v1.VerifyAnchorRequest
+	12, // 35: holdfast.v1.VerifyService.Consistency:input_type -> holdfast.v1.ConsistencyRequest
+	15, // 36: holdfast.v1.VerifyService.Layers:input_type -> holdfast.v1.LayersRequest
+	23, // 37: holdfast.v1.VerifyService.ListWithdrawals:input_type -> holdfast.v1.ListWithdrawalsRequest
+	25, // 38: holdfast.v1.VerifyService.ProveWithdrawal:input_type -> holdfast.v1.ProveWithdrawalRequest
+	34, // 39: holdfast.v1.VerifyService.CheckAsset:input_type -> holdfast.v1.CheckAssetRequest
+	6,  // 40: holdfast.v1.VerifyService.Prove:output_type -> holdfast.v1.ProveResponse
+	9,  // 41: holdfast.v1.VerifyService.VerifyProof:output_type -> holdfast.v1.VerifyProofResponse
+	11, // 42: holdfast.v1.VerifyService.VerifyAnchor:output_type -> holdfast.v1.VerifyAnchorResponse
+	14, // 43: holdfast.v1.VerifyService.Consistency:output_type -> holdfast.v1.ConsistencyResponse
+	19, // 44: holdfast.v1.VerifyService.Layers:output_type -> holdfast.v1.LayersResponse
+	24, // 45: holdfast.v1.VerifyService.ListWithdrawals:output_type -> holdfast.v1.ListWithdrawalsResponse
+	26, // 46: holdfast.v1.VerifyService.ProveWithdrawal:output_type -> holdfast.v1.ProveWithdrawalResponse
+	35, // 47: holdfast.v1.VerifyService.CheckAsset:output_type -> holdfast.v1.CheckAssetResponse
+	40, // [40:48] is the sub-list for method output_type
+	32, // [32:40] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_v1_verify_proto_init() }
@@ -2330,6 +2392,7 @@ func file_holdfast_v1_verify_proto_init() {
 	if File_holdfast_v1_verify_proto != nil {
 		return
 	}
+	file_holdfast_v1_solvency_proto_init()
 	file_holdfast_v1_types_proto_init()
 	file_holdfast_v1_verify_proto_msgTypes[0].OneofWrappers = []any{
 		(*RecordKey_Raw)(nil),
@@ -2339,6 +2402,8 @@ func file_holdfast_v1_verify_proto_init() {
 		(*RecordKey_Balance)(nil),
 		(*RecordKey_Order)(nil),
 	}
+	file_holdfast_v1_verify_proto_msgTypes[21].OneofWrappers = []any{}
+	file_holdfast_v1_verify_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -26,6 +26,7 @@ const (
 	VerifyService_Layers_FullMethodName          = "/holdfast.v1.VerifyService/Layers"
 	VerifyService_ListWithdrawals_FullMethodName = "/holdfast.v1.VerifyService/ListWithdrawals"
 	VerifyService_ProveWithdrawal_FullMethodName = "/holdfast.v1.VerifyService/ProveWithdrawal"
+	VerifyService_CheckAsset_FullMethodName      = "/holdfast.v1.VerifyService/CheckAsset"
 )
 
 // VerifyServiceClient is the client API for VerifyService service.
@@ -49,6 +50,9 @@ type VerifyServiceClient interface {
 	ListWithdrawals(ctx context.Context, in *ListWithdrawalsRequest, opts ...grpc.CallOption) (*ListWithdrawalsResponse, error)
 	// ProveWithdrawal returns the data that the L1 contract needs for a claim.
 	ProveWithdrawal(ctx context.Context, in *ProveWithdrawalRequest, opts ...grpc.CallOption) (*ProveWithdrawalResponse, error)
+	// CheckAsset compares an asset with its token, the contract's listings and the registered assets. A registration is
+	// permanent, and is not checked in this way, so ask first.
+	CheckAsset(ctx context.Context, in *CheckAssetRequest, opts ...grpc.CallOption) (*CheckAssetResponse, error)
 }
 
 type verifyServiceClient struct {
@@ -129,6 +133,16 @@ func (c *verifyServiceClient) ProveWithdrawal(ctx context.Context, in *ProveWith
 	return out, nil
 }
 
+func (c *verifyServiceClient) CheckAsset(ctx context.Context, in *CheckAssetRequest, opts ...grpc.CallOption) (*CheckAssetResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CheckAssetResponse)
+	err := c.cc.Invoke(ctx, VerifyService_CheckAsset_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // VerifyServiceServer is the server API for VerifyService service.
 // All implementations must embed UnimplementedVerifyServiceServer
 // for forward compatibility.
@@ -150,6 +164,9 @@ type VerifyServiceServer interface {
 	ListWithdrawals(context.Context, *ListWithdrawalsRequest) (*ListWithdrawalsResponse, error)
 	// ProveWithdrawal returns the data that the L1 contract needs for a claim.
 	ProveWithdrawal(context.Context, *ProveWithdrawalRequest) (*ProveWithdrawalResponse, error)
+	// CheckAsset compares an asset with its token, the contract's listings and the registered assets. A registration is
+	// permanent, and is not checked in this way, so ask first.
+	CheckAsset(context.Context, *CheckAssetRequest) (*CheckAssetResponse, error)
 	mustEmbedUnimplementedVerifyServiceServer()
 }
 
@@ -180,6 +197,9 @@ func (UnimplementedVerifyServiceServer) ListWithdrawals(context.Context, *ListWi
 }
 func (UnimplementedVerifyServiceServer) ProveWithdrawal(context.Context, *ProveWithdrawalRequest) (*ProveWithdrawalResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ProveWithdrawal not implemented")
+}
+func (UnimplementedVerifyServiceServer) CheckAsset(context.Context, *CheckAssetRequest) (*CheckAssetResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CheckAsset not implemented")
 }
 func (UnimplementedVerifyServiceServer) mustEmbedUnimplementedVerifyServiceServer() {}
 func (UnimplementedVerifyServiceServer) testEmbeddedByValue()                       {}
@@ -328,6 +348,24 @@ func _VerifyService_ProveWithdrawal_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _VerifyService_CheckAsset_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CheckAssetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(VerifyServiceServer).CheckAsset(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: VerifyService_CheckAsset_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(VerifyServiceServer).CheckAsset(ctx, req.(*CheckAssetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // VerifyService_ServiceDesc is the grpc.ServiceDesc for VerifyService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -362,6 +400,10 @@ var VerifyService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ProveWithdrawal",
 			Handler:    _VerifyService_ProveWithdrawal_Handler,
+		},
+		{
+			MethodName: "CheckAsset",
+			Handler:    _VerifyService_CheckAsset_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -69,6 +69,55 @@ contract TestToken {
     }
 }
 
+/// A token whose issuer can burn a holder's balance, blacklist a holder, and break balanceOf. Anybody may take anybody's
+/// tokens, so that tests need no allowance.
+contract UnrulyToken {
+    enum Reading {
+        Works,
+        Reverts,
+        Loops,
+        Silent
+    }
+
+    uint8 public constant decimals = 6;
+    Reading private reading;
+    mapping(address => uint256) private balances;
+    mapping(address => bool) private blacklisted;
+
+    function setBalance(address holder, uint256 amount) external {
+        balances[holder] = amount;
+    }
+
+    function setBlacklisted(address holder, bool on) external {
+        blacklisted[holder] = on;
+    }
+
+    function setReading(Reading r) external {
+        reading = r;
+    }
+
+    function balanceOf(address holder) external view returns (uint256) {
+        require(reading != Reading.Reverts, "upgrading");
+        while (reading == Reading.Loops) {}
+        if (reading == Reading.Silent) {
+            assembly {
+                stop()
+            }
+        }
+        return balances[holder];
+    }
+
+    function transfer(address to, uint256 amount) external {
+        transferFrom(msg.sender, to, amount);
+    }
+
+    function transferFrom(address from, address to, uint256 amount) public {
+        require(!blacklisted[from] && !blacklisted[to], "blacklisted");
+        balances[from] -= amount;
+        balances[to] += amount;
+    }
+}
+
 /// A recipient of ether. A test can make it refuse a payment, or call a target while it is paid.
 contract TestRecipient {
     bool public refuses;

@@ -1,0 +1,59 @@
+package devnet
+
+// A flow imports its balances, so nobody has deposited them, and its tokens are made up. The run gives each asset a real
+// token and funds the contract with it, so that the exchange is solvent and its withdrawals can be claimed.
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// fund lists and funds the assets of a flow's setup, and puts their tokens into it. It sends from the submitter's
+// account, which owns the contract, so it must end before the replicas start.
+func (x *l1) fund(ctx context.Context, setup []command.Transition) error {
+	var assets []layer1.DevelopmentAsset
+	supply := map[uint32]uint64{}
+	for i := range setup {
+		if t := &setup[i]; t.Kind == command.RegisterAsset {
+			assets = append(assets, layer1.DevelopmentAsset{Asset: t.Asset, Decimals: t.Decimals})
+		} else if t.Kind == command.ImportBalance {
+			supply[t.Asset] += t.Amount
+		}
+	}
+	for i := range assets {
+		assets[i].Supply = supply[assets[i].Asset]
+	}
+	owner, err := layer1.LoadRawKey(x.submitter)
+	if err != nil {
+		return err
+	}
+	tokens, err := layer1.NewContract(x.client, x.contract).StockDevelopmentAssets(ctx, owner, assets)
+	if err != nil {
+		return err
+	}
+	for i := range setup {
+		if t := &setup[i]; t.Kind == command.RegisterAsset {
+			t.Address = tokens[t.Asset]
+		}
+	}
+	return nil
+}
+
+// recordSolvency records a replica's verdict. A shortfall breaks the run even if it has ended, unless the run began with
+// a book, which is its user's to fund.
+func (r *run) recordSolvency(s *pb.Solvency) {
+	if s == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.solvency = s.GetKind()
+	grave := []pb.SolvencyKind{pb.SolvencyKind_SOLVENCY_KIND_MISMATCH, pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL}
+	if r.o.Beginning == nil && slices.Contains(grave, r.solvency) {
+		r.diverged[divergence{layers: "solvency"}] = "solvency: " + s.GetDetail()
+	}
+}

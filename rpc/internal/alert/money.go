@@ -1,0 +1,52 @@
+package alert
+
+// Alerts about the contract: its money, its assets, and who controls it.
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// firstComparison is how long a server may take after its start to compare the contract's money.
+const firstComparison = time.Minute
+
+// assets fires for each asset with one of these findings.
+func (fire fireFunc) assets(f *Facts, kinds ...pb.SolvencyKind) {
+	for _, a := range f.Consistency.GetSolvency().GetAssets() {
+		if slices.Contains(kinds, a.GetKind()) {
+			subject := fmt.Sprint("asset ", a.GetAsset())
+			fire(subject, "%s: %s", subject, a.GetDetail())
+		}
+	}
+}
+
+func shortfall(f *Facts, fire fireFunc) { fire.assets(f, pb.SolvencyKind_SOLVENCY_KIND_SHORTFALL) }
+
+func assetMismatch(f *Facts, fire fireFunc) {
+	fire.assets(f, pb.SolvencyKind_SOLVENCY_KIND_MISMATCH, pb.SolvencyKind_SOLVENCY_KIND_UNMATCHED)
+}
+
+func solvencyUnknown(f *Facts, fire fireFunc) {
+	s := f.Consistency.GetSolvency()
+	starting := s.GetL1Block() == 0 && s.GetAgeMs() < firstComparison.Milliseconds()
+	fire.assets(f, pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN)
+	if s.GetKind() == pb.SolvencyKind_SOLVENCY_KIND_UNKNOWN && s.GetError() != "" && !starting {
+		fire("money", "the contract's money cannot be compared: %s", s.GetError())
+	} else if why := f.Consistency.GetContractChanges().GetError(); why != "" {
+		fire("changes", "changes of the contract's roles and programs cannot be read: %s", why)
+	}
+}
+
+func contractChanged(f *Facts, fire fireFunc) {
+	for _, c := range f.Consistency.GetContractChanges().GetChanges() {
+		a := fire(fmt.Sprint(c.GetBlock(), " ", c.GetText()), "L1 block %d, transaction 0x%x: %s.",
+			c.GetBlock(), c.GetTxHash(), c.GetText())
+		if f.Members != nil { // only a cluster has settings
+			a.Text += " If this and all earlier changes were intended:"
+			a.Command = fmt.Sprint("holdfast config set l1.reviewed_block ", c.GetBlock())
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package layer1
+
+// Whoever holds a role, or chooses a verifier, can take or freeze money, so every change of one must be seen. The
+// changes are read from the contract's events and not from its state: a thief could restore a role between two polls,
+// and the state has no list of program versions.
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/ethereum/go-ethereum/accounts/abi"
+	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+)
+
+// changeEvents names the events that change who or what controls the contract.
+var changeEvents = []string{
+	"RolesChanged", "OwnershipOffered", "OwnershipTaken", "ProgramScheduled", "ProgramRetired", "VerifierRetired",
+}
+
+// Change is one change of the contract's roles, ownership, programs or verifiers.
+type Change struct {
+	Block  uint64
+	TimeMs int64 // of the block
+	TxHash [32]byte
+	Text   string // the event's name and arguments
+	// EffectiveMs is when it takes effect: TimeMs, or later for a scheduled program or verifier.
+	EffectiveMs int64
+}
+
+// changes returns the changes in blocks from to to, inclusive, in the chain's order.
+func (c *Contract) changes(ctx context.Context, from, to uint64) ([]Change, error) {
+	events := map[common.Hash]abi.Event{}
+	for _, version := range []*bind.MetaData{&contract.HoldfastMetaData, &contract.Holdfast2MetaData} {
+		parsed, err := version.ParseABI()
+		if err != nil {
+			return nil, fmt.Errorf("contract's ABI: %w", err)
+		}
+		for name, e := range parsed.Events {
+			if slices.Contains(changeEvents, name) {
+				events[e.ID] = e
+			}
+		}
+	}
+	var found []Change
+	q := query{from: from, to: to, topics: []any{slices.Collect(maps.Keys(events))}}
+	err := c.scan(ctx, q, func(logs []types.Log) (bool, error) {
+		for i := range logs {
+			if len(logs[i].Topics) == 0 {
+				continue
+			}
+			if e, ok := events[logs[i].Topics[0]]; ok {
+				change, failed := c.changeOf(ctx, &e, &logs[i])
+				if failed != nil {
+					return false, failed
+				}
+				found = append(found, change)
+			}
+		}
+		return false, nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the changes of roles and programs in blocks %d to %d: %w", from, to, err)
+	}
+	return found, nil
+}
+
+func (c *Contract) changeOf(ctx context.Context, e *abi.Event, log *types.Log) (Change, error) {
+	values := map[string]any{}
+	indexed := slices.DeleteFunc(slices.Clone(e.Inputs), func(a abi.Argument) bool { return !a.Indexed })
+	if err := abi.ParseTopicsIntoMap(values, indexed, log.Topics[1:]); err != nil {
+		return Change{}, fmt.Errorf("%s: %w", e.Name, err)
+	}
+	if err := e.Inputs.UnpackIntoMap(values, log.Data); err != nil {
+		return Change{}, fmt.Errorf("%s: %w", e.Name, err)
+	}
+	block, err := c.client.canonical(ctx, log.BlockNumber, log.BlockHash)
+	if err != nil {
+		return Change{}, err
+	}
+	words := []string{e.Name}
+	for _, input := range e.Inputs {
+		words = append(words, fmt.Sprintf("%s=%v", input.Name, values[input.Name]))
+	}
+	activeFrom, _ := values["activeFrom"].(uint64)
+	return Change{
+		Block: block.Number, TimeMs: block.TimeMs, TxHash: log.TxHash, Text: strings.Join(words, " "),
+		EffectiveMs: max(block.TimeMs, int64(min(activeFrom, math.MaxUint32))*1000),
+	}, nil
+}

@@ -1,0 +1,65 @@
+package layer1
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+
+	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+)
+
+const (
+	// stockedAtOnce is for how many assets the transactions are in flight together.
+	stockedAtOnce = 16
+	// stockGas limits each of them. They cannot be estimated, because each needs the one before it.
+	stockGas = 800_000
+)
+
+// DevelopmentAsset is an asset that needs a token on a development chain.
+type DevelopmentAsset struct {
+	Asset    uint32
+	Decimals uint8
+	Supply   uint64
+}
+
+// StockDevelopmentAssets gives each asset a new token that anybody can mint, lists it with scale 0, and funds the
+// contract with the asset's supply. It returns the tokens by asset. The signer is the contract's owner.
+func (c *Contract) StockDevelopmentAssets(
+	ctx context.Context, owner Signer, assets []DevelopmentAsset,
+) (map[uint32][20]byte, error) {
+	if !IsDevelopmentChain(c.client.ChainID()) {
+		return nil, errors.New("development tokens are only for development chains")
+	}
+	tokens, holdfast := map[uint32][20]byte{}, common.Address(c.address)
+	for some := range slices.Chunk(assets, stockedAtOnce) {
+		nonce, err := c.client.Nonce(ctx, owner.Address(), "pending")
+		if err != nil {
+			return nil, err
+		}
+		var calls []*types.DynamicFeeTx
+		add := func(to *common.Address, data []byte) {
+			calls = append(calls, &types.DynamicFeeTx{Nonce: nonce, Gas: stockGas, To: to, Data: data})
+			nonce++
+		}
+		for _, a := range some {
+			token, supply := crypto.CreateAddress(owner.Address(), nonce), new(big.Int).SetUint64(a.Supply)
+			tokens[a.Asset] = token
+			add(nil, append(common.FromHex(contract.DevelopmentTokenMetaData.Bin),
+				contract.NewDevelopmentToken().PackConstructor(a.Decimals, supply, holdfast)...))
+			add(&holdfast, c.binding.PackListToken(a.Asset, token, 0))
+			if a.Supply > 0 {
+				add(&holdfast, c.binding.PackFundToken(token, supply, 0))
+			}
+		}
+		if err = transactAll(ctx, c.client, owner, calls); err != nil {
+			return nil, fmt.Errorf("list and fund development tokens: %w", err)
+		}
+	}
+	return tokens, nil
+}

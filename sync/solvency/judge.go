@@ -1,0 +1,101 @@
+package solvency
+
+// The findings. This file reads nothing: it is a function of the figures and the two registries.
+
+import (
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// registries is what the rollup and the contract have under one asset id.
+type registries struct {
+	own     *state.Asset    // nil if the compared state does not have the asset
+	reserve *layer1.Reserve // nil if the contract does not list it
+	// twin is another id under which the rollup or the contract has own's token; 0 for none.
+	twin uint32
+	// unregistered says that not even an unsealed transition has registered the asset.
+	unregistered bool
+	// fictitious says that own's token is an address without code on a development chain, as those of benchmarks are.
+	// Nobody can hold such a token, and the contract cannot list it.
+	fictitious bool
+}
+
+// judge sets an asset's finding from its figures.
+func judge(a *Asset, r registries) {
+	a.Finding = Solvent
+	find := func(f Finding, format string, args ...any) {
+		if a.Detail != "" {
+			a.Detail += "; "
+		}
+		a.Finding, a.Detail = max(a.Finding, f), a.Detail+fmt.Sprintf(format, args...)
+	}
+	switch {
+	case r.reserve != nil:
+		judgeMoney(a, r.reserve, find)
+		judgeListing(r, find)
+	case a.Owed > 0 && r.fictitious:
+		find(Unmatched, "%d units are owed, the contract does not list it, and its token has no code", a.Owed)
+	case a.Owed > 0:
+		find(Shortfall, "%d units are owed, and the contract does not list it", a.Owed)
+	}
+	// A registration is permanent, and a second one harmless until it has a supply, so this alone is only a remark.
+	if r.twin != 0 && r.reserve == nil {
+		find(Solvent, "%s", Twin(r.twin))
+	}
+}
+
+// Twin says what is wrong with an asset whose token another one has.
+func Twin(other uint32) string {
+	return fmt.Sprintf("asset %d has the same token, and the contract lists a token only once", other)
+}
+
+type findFunc func(f Finding, format string, args ...any)
+
+func judgeMoney(a *Asset, r *layer1.Reserve, find findFunc) {
+	if a.Missing() > 0 {
+		find(Shortfall, "%d units are missing: %d are owed, and the contract can pay %d", a.Missing(), a.Owed, a.Payable)
+		if a.OwedVerified != nil && *a.OwedVerified <= a.Payable {
+			find(Shortfall, "L1 has not verified the cause yet")
+		}
+		if a.Owed > a.Held {
+			find(Shortfall, "%d units were neither deposited nor funded", a.Owed-a.Held)
+		}
+		switch {
+		case r.Blocked:
+			find(Shortfall, "the token refuses the contract's transfers")
+		case a.Payable < a.Held:
+			find(Shortfall, "the token's balance is %d units below the contract's count", a.Held-a.Payable)
+		}
+	}
+	if r.Err != nil && a.Owed > 0 {
+		find(Unknown, "%v", r.Err)
+	}
+}
+
+// judgeListing compares the registries. A listing is permanent, so a wrong one counts only while it can do harm: while it
+// takes deposits, or the rollup has balances under its id.
+func judgeListing(r registries, find findFunc) {
+	x := r.reserve
+	if r.unregistered {
+		find(Unmatched, "the contract takes deposits of token 0x%x, and the rollup has not registered the asset", x.Address)
+	}
+	if r.own != nil && (x.Open || r.own.Supply > 0) {
+		if why := contradiction(r.own, x); why != "" {
+			find(Mismatch, "%s", why)
+		}
+	}
+}
+
+// contradiction says how an asset contradicts the listing with its id; empty if it does not.
+func contradiction(own *state.Asset, x *layer1.Reserve) string {
+	switch sum := int(own.Decimals) + int(x.Scale); {
+	case own.Token != x.Address:
+		return fmt.Sprintf("the contract lists token 0x%x under this id, not 0x%x", x.Address, [20]byte(own.Token))
+	case x.HasDecimals && int(x.Decimals) != sum:
+		return fmt.Sprintf("the token has %d decimals, but the asset's %d and the contract's scale of %d make %d",
+			x.Decimals, own.Decimals, x.Scale, sum)
+	}
+	return ""
+}
