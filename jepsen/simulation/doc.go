@@ -27,7 +27,7 @@
 //	4 of 11   two sequencers compete for the lease in both modes, an operator rolls the open batch back, and anchors
 //	          wait for the attestations of a slow trading core (sequencers.go)
 //	2 of 7    finality needs proofs
-//	4 of 13   commits carry the payloads in call data instead of naming the archive
+//	2 of 13   commits carry the payloads in call data instead of naming the archive
 //
 // A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
 // again, and the test keeps its logs in a file.

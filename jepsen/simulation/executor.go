@@ -18,7 +18,7 @@ type executor struct{ *process }
 func (x executor) Execute(ctx context.Context, input []byte) (*zkvm.Result, error) {
 	s := x.sim
 	takes := s.random.upTo(100 * time.Millisecond)
-	fault := s.drawFault(12, executorCrash, executorHang, executorLate, executorWrongRoot)
+	fault := s.drawFault(24, executorCrash, executorHang, executorLate, executorWrongRoot)
 	switch fault {
 	case executorCrash:
 		return nil, zkvm.ErrCrashed

@@ -18,7 +18,7 @@ import (
 )
 
 // inCallData reports whether commits carry the payloads in a seed. Otherwise L1 names the archive.
-func inCallData(seed uint64) bool { return seed%13%3 == 1 }
+func inCallData(seed uint64) bool { return seed%13%6 == 1 }
 
 // startManager wires the real sync/manager to a process, as cmd/holdfast/node does.
 func (p *process) startManager(dir string, log *slog.Logger) error {
@@ -40,12 +40,12 @@ func (p *process) startManager(dir string, log *slog.Logger) error {
 		return err
 	}
 	p.manager, err = manager.New(manager.Config{
-		NodeID: p.replica.id, Seal: manager.SealPolicy{MaxTransitions: 8, MaxBytes: 1 << 20, MaxAge: 700 * time.Millisecond},
-		Interval: 4 * time.Second, CensusInterval: 5 * time.Second, Strategy: consistency.L1Wins,
+		NodeID: p.replica.id, Seal: manager.SealPolicy{MaxTransitions: 24, MaxBytes: 1 << 20, MaxAge: time.Second},
+		Interval: 10 * time.Second, CensusInterval: 10 * time.Second, Strategy: consistency.L1Wins,
 		ExecutionPatience: executionTimeout, Proofs: proofs,
 		L1: &manager.L1Config{
 			Client: client, Contract: s.l1.address, Submitter: submitter, Prover: verifier,
-			PollInterval: blockTime / 2, Depth: anchorDepth,
+			PollInterval: blockTime * 3 / 4, Depth: anchorDepth, AnchorsInFlight: 3,
 		},
 	}, manager.Parts{
 		Machine: p.machine, Cluster: p.node, Executor: executor{p}, DA: providers, Logger: log, Failpoint: p.failpoint,

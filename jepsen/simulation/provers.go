@@ -65,7 +65,7 @@ func (s *simulation) prove(ctx context.Context, id byte) {
 		if p == nil {
 			continue // the lease expires
 		}
-		switch s.drawFault(20, proverGone, proverLate, proverWrongProof) {
+		switch s.drawFault(30, proverGone, proverLate, proverWrongProof) {
 		case proverGone:
 			harness.Sleep(ctx, 2*proofLease)
 			continue

@@ -216,9 +216,13 @@ func (s *simulation) nextTransitions() []command.Transition {
 	return ts
 }
 
+// mine mines until ctx ends. After the faults it mines faster, because a run then only waits for finality.
 func (s *simulation) mine(ctx, faulty context.Context) {
-	for harness.Sleep(ctx, blockTime) {
-		s.l1.mine(faulty.Err() == nil)
+	for harness.Sleep(faulty, blockTime) {
+		s.l1.mine(true)
+	}
+	for harness.Sleep(ctx, blockTime/3) {
+		s.l1.mine(false)
 	}
 }
 
