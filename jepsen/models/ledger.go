@@ -52,6 +52,9 @@ func (l *Ledger) Accept(t *command.Transition) {
 	}
 }
 
+// Owned returns a balance, available and locked together.
+func (l *Ledger) Owned(h Holding) uint64 { return l.owned[h] }
+
 // Trade books a fill.
 func (l *Ledger) Trade(f Trade) {
 	pair := l.markets[f.Market]

@@ -29,11 +29,13 @@ func (l *l1) deposit(t transfer) {
 	l.deposits[l.chain.Impersonate(user, &l.address, data)] = t
 }
 
-// depositing says whether a deposit waits for a block.
-func (l *l1) depositing() bool {
+// queueing says whether a deposit or an exit request waits for a block.
+func (l *l1) queueing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.ContainsFunc(l.chain.Pending(), func(tx *chain.Tx) bool { return l.deposits[tx] != transfer{} })
+	return slices.ContainsFunc(l.chain.Pending(), func(tx *chain.Tx) bool {
+		return l.deposits[tx] != transfer{} || tx.From != user && !isAnchor(tx)
+	})
 }
 
 // claimOf returns the call data that claims one of a batch's withdrawals.
@@ -51,10 +53,11 @@ func claimOf(h batch.Header, withdrawals []batch.Withdrawal, i int) []byte {
 	return holdfast.PackClaim(h.Append(nil), claimed, proof, claimed.Account)
 }
 
-// traders has the assets and the accounts.
+// traders has the assets, the markets and the accounts.
 type traders struct {
 	assets   map[uint32]command.Address // their tokens
-	accounts []command.Address
+	markets  []command.Transition       // that created them
+	accounts []command.Address          // from account 1 on
 }
 
 func newTraders(setup []command.Transition) traders {
@@ -63,6 +66,8 @@ func newTraders(setup []command.Transition) traders {
 		switch s := &setup[i]; s.Kind { //nolint:exhaustive // the rest is not about them
 		case command.RegisterAsset:
 			t.assets[s.Asset] = s.Address
+		case command.CreateMarket:
+			t.markets = append(t.markets, *s)
 		case command.ImportAccount:
 			t.accounts = append(t.accounts, s.Address)
 		}

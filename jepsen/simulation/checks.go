@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
@@ -19,8 +20,8 @@ import (
 // The checks know nothing of the rules in fsm/state; the models have their own.
 
 type checks struct {
-	queue func() []cursor.Deposit // l1.finalQueue
-	stop  func()                  // ends the run
+	queue func() []command.Transition // l1.finalQueue
+	stop  func()                      // ends the run
 
 	mu        sync.Mutex // guards the fields below; queue is not called while it is held
 	broken    error      // the first finding
@@ -29,7 +30,7 @@ type checks struct {
 	finalized uint64
 	lives     map[*fsm.Machine]seen     // newest of each life of a replica
 	funds     map[tree.Hash]*batchFunds // by header hash
-	created   []uint64                  // accounts that were credited a deposit
+	created   []uint64                  // accounts that entries of the queue named
 }
 
 // seen is the last state that a replica showed.
@@ -38,7 +39,7 @@ type seen struct {
 	rollbacks int
 }
 
-func newChecks(queue func() []cursor.Deposit, stop func()) *checks {
+func newChecks(queue func() []command.Transition, stop func()) *checks {
 	return &checks{
 		queue: queue, stop: stop, seals: map[seal]fsm.SealInfo{}, batches: map[uint64]fsm.SealInfo{},
 		lives: map[*fsm.Machine]seen{}, funds: map[tree.Hash]*batchFunds{},
@@ -214,7 +215,7 @@ func (s *simulation) againstModel() error {
 		}
 	}
 	h := s.history()
-	for _, a := range h.deposits { // no client sent them
+	for _, a := range h.entries { // no client sent them
 		r := record{submission: command.Submission{Transition: a.Transition}}
 		r.receipt.Receipt.Sequence = a.sequence
 		accepted = append(accepted, r)
@@ -228,27 +229,21 @@ func (s *simulation) againstModel() error {
 		if err := h.promised(&t, r.receipt.Order); err != nil {
 			return err
 		}
+		if t.Kind == command.InboxExit {
+			if err := s.modelExit(x, ledger, &t); err != nil {
+				return err
+			}
+		}
 		ledger.Accept(&t)
 		o := x.Apply(&t)
 		got := r.receipt.Receipt
 		if !o.Accepted() || x.Sequence() != got.Sequence {
 			return fmt.Errorf("invariant 8: transition %d (%v) is number %d of the model: %q", got.Sequence, t.Kind, x.Sequence(), o.Reason)
 		}
-		if t.Kind != command.Place && t.Kind != command.Amend {
-			continue
-		}
-		if o.Order != got.Order || o.Filled != got.Filled || o.Remaining != got.Remaining || len(o.Fills) != len(got.Fills) {
-			return fmt.Errorf("invariant 7: transition %d: receipt %+v, model %+v", got.Sequence, got, o)
-		}
-		for i, f := range o.Fills {
-			g := got.Fills[i]
-			if f.Maker != g.Maker || f.Taker != g.Taker || f.Price != g.Price || f.Size != g.Size {
-				return fmt.Errorf("invariant 7: transition %d, fill %d: receipt %+v, model %+v", got.Sequence, i, g, f)
+		if t.Kind == command.Place || t.Kind == command.Amend {
+			if err := bookFills(ledger, o, got); err != nil {
+				return err
 			}
-			ledger.Trade(models.Trade{
-				Market: g.Market, Maker: g.MakerAccount, Taker: g.TakerAccount, TakerSide: g.TakerSide,
-				Size: g.Size, Quote: g.Quote, MakerFee: g.MakerFee, TakerFee: g.TakerFee,
-			})
 		}
 	}
 	if at := s.replicas[0].current().machine.Cursor().Heads().Applied; at != x.Sequence() {
@@ -259,6 +254,24 @@ func (s *simulation) againstModel() error {
 		if err := balances(r.current().machine, ledger, x, held); err != nil {
 			return fmt.Errorf("%s: %w", r.id, err)
 		}
+	}
+	return nil
+}
+
+// bookFills compares an order's receipt with the model's outcome, and books its fills.
+func bookFills(ledger *models.Ledger, o models.Outcome, got state.Receipt) error {
+	if o.Order != got.Order || o.Filled != got.Filled || o.Remaining != got.Remaining || len(o.Fills) != len(got.Fills) {
+		return fmt.Errorf("invariant 7: transition %d: receipt %+v, model %+v", got.Sequence, got, o)
+	}
+	for i, f := range o.Fills {
+		g := got.Fills[i]
+		if f.Maker != g.Maker || f.Taker != g.Taker || f.Price != g.Price || f.Size != g.Size {
+			return fmt.Errorf("invariant 7: transition %d, fill %d: receipt %+v, model %+v", got.Sequence, i, g, f)
+		}
+		ledger.Trade(models.Trade{
+			Market: g.Market, Maker: g.MakerAccount, Taker: g.TakerAccount, TakerSide: g.TakerSide,
+			Size: g.Size, Quote: g.Quote, MakerFee: g.MakerFee, TakerFee: g.TakerFee,
+		})
 	}
 	return nil
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
@@ -24,7 +23,7 @@ type contractState struct {
 	epoch     uint64
 	committed []batch.Header // from batch 1 on
 	verified  uint64
-	queue     []cursor.Deposit            // asset, address and amount alone
+	queue     []command.Transition        // that must consume its entries, less what the cluster decides
 	paid      map[uint64]batch.Withdrawal // by index
 }
 
@@ -60,8 +59,15 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 		c.verified = e.Number
 	}
 	if e, err := holdfast.UnpackDepositedEvent(log); err == nil {
-		d := cursor.Deposit{Asset: l.assets[e.Token], Address: command.Address(e.Account), Amount: e.Amount}
-		c.queue = append(c.queue, d)
+		c.queue = append(c.queue, command.Transition{
+			Kind: command.Deposit, Inbox: e.Index, Asset: l.assets[e.Token], Address: command.Address(e.Account),
+			Amount: e.Amount,
+		})
+	}
+	if e, err := holdfast2.UnpackExitRequestedEvent(log); err == nil {
+		c.queue = append(c.queue, command.Transition{
+			Kind: command.InboxExit, Inbox: e.Index, Asset: e.Asset, Address: command.Address(e.Sender), Account: e.Account,
+		})
 	}
 	if e, err := holdfast.UnpackClaimedEvent(log); err == nil {
 		if _, again := c.paid[e.Index]; again {
@@ -80,13 +86,15 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 func (l *l1) judgeFailure(r *chain.Receipt) error {
 	var reason any = r.Err
 	if len(r.Revert()) >= 4 {
-		reason, _ = holdfast.UnpackError(r.Revert()) // nil for a verifier's error
+		if reason, _ = holdfast.UnpackError(r.Revert()); reason == nil {
+			reason, _ = holdfast2.UnpackError(r.Revert()) // nil for a verifier's error
+		}
 	}
 	_, short := reason.(*contract.HoldfastHeldTooLittle)
 	switch {
 	case short:
 		return fmt.Errorf("invariant 7: L1 holds less than it owes: %+v", reason)
-	case r.From == user:
+	case !isAnchor(r.Tx):
 		return nil
 	case reason == nil:
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
@@ -137,13 +145,13 @@ func (l *l1) held() map[uint32]uint64 {
 	return held
 }
 
-// finalQueue returns the deposits that no reorganization can take back. It returns nil with earlyCredit, where deposits
+// finalQueue returns the entries that no reorganization can take back. It returns nil with earlyCredit, where deposits
 // are credited before that.
-func (l *l1) finalQueue() []cursor.Deposit {
+func (l *l1) finalQueue() []command.Transition {
 	if l.sim.earlyCredit {
 		return nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append([]cursor.Deposit{}, l.states[l.chain.Head().Ancestor(chain.FinalityDepth)].queue...)
+	return append([]command.Transition{}, l.states[l.chain.Head().Ancestor(chain.FinalityDepth)].queue...)
 }

@@ -28,6 +28,7 @@
 //	          wait for the attestations of a slow trading core (sequencers.go)
 //	2 of 7    finality needs proofs
 //	2 of 13   commits carry the payloads in call data instead of naming the archive
+//	6 of 17   version 2 of the program and the contract, with exit requests (exits.go); in rollup mode with call data
 //
 // A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
 // again, and the test keeps its logs in a file.
@@ -61,9 +62,10 @@
 // At the end: a retry of an acknowledged transition gets the first receipt again, or the answer that a rollback removed
 // the transition, if one on record did. Every transition that took effect and stands is known to a client, took effect
 // once, and traded as the model of jepsen/models does (invariants 6 and 8). On every replica each balance is that of
-// the receipts' ledger, and each book is the model's. Every deposit that L1 kept is credited once. Every withdrawal is
-// paid once, under the index that its receipt names. The contract's token balances are then the sums of all balances
-// (invariant 7). All replicas are equal, and every sealed batch is finalized.
+// the receipts' ledger, and each book is the model's. Every entry that L1's queue kept is consumed once. An exit
+// cancels exactly the orders that lock its asset, and pays the whole balance to the account's owner alone. Every
+// withdrawal is paid once, under the index that its receipt names. The contract's token balances are then the sums of
+// all balances (invariant 7). All replicas are equal, and every sealed batch is finalized.
 //
 // With sequencers (grants.go): at most one epoch writes at a time, none after a rollback, and no other session trades.
 // A lease lasts for its duration after each renewal, and expires in the end (invariant 14). Exactly the wrong claims
@@ -79,8 +81,8 @@
 // # Not simulated
 //
 // The tests of sync/manager and sync/layer1 cover these: blobs and alt-DA, pairings (a proof is a hash here), the
-// WebAssembly runtime, checkpoints, an archive that loses objects, endpoints that lie, and divergences that need a
-// reconciliation, such as removed batches that fit the contract again. Those of cluster cover the files of bbolt and
-// raft-wal, and TCP with its handshakes and liveness connections. Unsynced writes to the data directory's other files
-// are never lost.
+// WebAssembly runtime, checkpoints, an archive that loses objects, endpoints that lie, a freeze, and divergences that
+// need a reconciliation, such as removed batches that fit the contract again. Those of cluster cover the files of bbolt
+// and raft-wal, and TCP with its handshakes and liveness connections. Unsynced writes to the data directory's other
+// files are never lost.
 package simulation

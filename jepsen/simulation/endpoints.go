@@ -109,7 +109,7 @@ func (l *l1) serve(host string, q chain.Request) ([]byte, error) {
 
 // dropAnchors evicts the cluster's transactions from the pool. mu is held.
 func (l *l1) dropAnchors() {
-	if l.chain.Evict(func(tx *chain.Tx) bool { return tx.From != user }) > 0 {
+	if l.chain.Evict(isAnchor) > 0 {
 		l.sim.events.add(anchorDropped)
 	}
 }

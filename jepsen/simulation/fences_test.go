@@ -18,27 +18,38 @@ func anchorMutants() []mutant {
 	edit := func(what, file, old, replacement string) mutant {
 		return mutant{what, "../" + file, map[string]string{old: replacement}}
 	}
-	return []mutant{
+	all := []mutant{
 		edit("the cursor ignores the epoch", "fsm/cursor/anchoring.go", " || e.Epoch != c.epoch.Counter", ""),
 		edit("the cursor takes other batches than the next", "fsm/cursor/anchoring.go", "e.First != next {", "false {"),
 		edit("the cursor takes a used nonce", "fsm/cursor/anchoring.go", "NonceFree(e); err != nil", "NonceFree(e); false"),
 		edit("no quorum confirms the leadership", "sync/layer1/send.go", "err = m.fence(ctx); err != nil", "false"),
-		withoutRevert("the contract ignores the epoch", "EpochTooOld(uint64,uint64)"),
-		withoutRevert("the contract ignores the lineage", "LineageMismatch(bytes16,bytes16)"),
-		withoutRevert("the contract ignores the number", "NumberMismatch(uint64,uint64)"),
-		withoutRevert("the contract ignores the parent hash", "ParentMismatch(uint64,bytes32,bytes32)"),
-		withoutRevert("the contract ignores the pre-root", "PreRootMismatch(uint64,bytes32,bytes32)"),
 		edit("a replacement is sent without a record", "sync/layer1/maintain.go",
 			"err = m.record(ctx, cursor.Replaced{", "err = func(any, any) error { return nil }(ctx, cursor.Replaced{"),
 		edit("a proof is not verified", "sync/manager/prove.go",
 			"err = p.proofs.Verifier.Verify(", "err = func(...any) error { return nil }("),
 	}
+	for _, c := range []struct{ name, file, code string }{
+		{"contract 1", "bindings.go", contract.HoldfastMetaData.Bin},
+		{"contract 2", "bindings2.go", contract.Holdfast2MetaData.Bin},
+	} {
+		for _, check := range []struct{ field, signature string }{
+			{"epoch", "EpochTooOld(uint64,uint64)"},
+			{"lineage", "LineageMismatch(bytes16,bytes16)"},
+			{"number", "NumberMismatch(uint64,uint64)"},
+			{"parent hash", "ParentMismatch(uint64,bytes32,bytes32)"},
+			{"pre-root", "PreRootMismatch(uint64,bytes32,bytes32)"},
+		} {
+			old, mutated := withoutRevert(common.FromHex(c.code), check.signature)
+			all = append(all, edit(c.name+" ignores the "+check.field, "sync/layer1/contract/"+c.file, old, mutated))
+		}
+	}
+	return all
 }
 
-// withoutRevert is the contract without the reverts with one custom error. It edits the bytecode, so it needs no
-// compiler: each conditional jump to a block that pushes the error's selector becomes instructions that do nothing.
-func withoutRevert(what, signature string) mutant {
-	code := common.FromHex(contract.HoldfastMetaData.Bin)
+// withoutRevert returns the runtime part of a contract's creation code in hexadecimal, as it is and without the reverts
+// with one custom error. It needs no compiler: each conditional jump to a block that pushes the error's selector
+// becomes instructions that do nothing.
+func withoutRevert(code []byte, signature string) (old, replacement string) {
 	for pc, instruction := range instructions(code) {
 		if vm.OpCode(instruction[0]) == vm.INVALID { // it ends the constructor
 			code = code[pc+1:]
@@ -57,11 +68,10 @@ func withoutRevert(what, signature string) mutant {
 			mutated = bytes.ReplaceAll(mutated, jump, nothing)
 		}
 	}
-	old := hex.EncodeToString(code)
 	if bytes.Equal(mutated, code) {
-		old = "a jump to " + signature // TestEditsMatchTheSource reports it
+		return "a jump to " + signature, "" // TestEditsMatchTheSource reports it
 	}
-	return mutant{what, "../sync/layer1/contract/bindings.go", map[string]string{old: hex.EncodeToString(mutated)}}
+	return hex.EncodeToString(code), hex.EncodeToString(mutated)
 }
 
 // significant returns a number without its trailing zero bits: the optimizer may push a selector shifted.

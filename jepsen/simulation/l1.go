@@ -12,6 +12,7 @@ import (
 	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
@@ -31,7 +32,13 @@ var (
 	owner, user         = common.Address{0xa1}, common.Address{0xa2}
 )
 
-var holdfast = contract.NewHoldfast()
+// holdfast2 has what version 2 of the contract adds.
+var holdfast, holdfast2 = contract.NewHoldfast(), contract.NewHoldfast2()
+
+// isAnchor reports whether the cluster has sent a transaction.
+func isAnchor(tx *chain.Tx) bool {
+	return tx.From == submitter.Address() || tx.From == verifier.Address()
+}
 
 func newSigner(key byte) layer1.Signer {
 	s, err := layer1.NewKeySigner([32]byte{31: key})
@@ -99,9 +106,17 @@ func (l *l1) deployContract() {
 		arguments := contract.NewSP1Adapter().PackConstructor(mock, programKey, proofSelector)
 		adapter = append(common.FromHex(contract.SP1AdapterMetaData.Bin), arguments...)
 	}
-	arguments := holdfast.PackConstructor(
-		owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, 1, l.execute(owner, nil, adapter), 0)
-	l.address = l.execute(owner, nil, common.FromHex(contract.HoldfastMetaData.Bin), arguments)
+	at, program := l.execute(owner, nil, adapter), programOf(l.sim.seed)
+	if program == state.Version1 {
+		l.address = l.execute(owner, nil, common.FromHex(contract.HoldfastMetaData.Bin), holdfast.PackConstructor(
+			owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, uint32(program), at, 0))
+		return
+	}
+	options := contract.Holdfast2Options{
+		ExitDeadline: uint32(runLimit.Seconds()), Treasury: owner, Rollup: inCallData(l.sim.seed),
+	}
+	l.address = l.execute(owner, nil, common.FromHex(contract.Holdfast2MetaData.Bin), holdfast2.PackConstructor(
+		owner, submitter.Address(), verifier.Address(), owner, [32]byte{}, uint32(program), at, 0, options))
 }
 
 func (l *l1) deployToken(asset uint32, funds uint64) common.Address {
@@ -151,28 +166,28 @@ func (l *l1) extend() {
 }
 
 // requeue returns orphaned transactions to the pool, the users' in another order, and drops some for good. Where
-// deposits are credited before they are final, they come back with other amounts. So the batches that the cluster rolls
-// back never fit the contract again, and no operator has to reconcile.
+// deposits are credited before they are final, they come back with other amounts, and exit requests do not come back.
+// So the batches that the cluster rolls back never fit the contract again, and no operator has to reconcile.
 func (l *l1) requeue(orphaned []*chain.Receipt) {
 	d := l.sim.random
 	for len(orphaned) > 0 {
 		i := d.below(len(orphaned))
 		tx := orphaned[i].Tx
 		orphaned = slices.Delete(orphaned, i, i+1)
-		if tx.From != user {
+		if isAnchor(tx) {
 			l.sim.events.add(anchorReorged)
 		}
 		switch t, isDeposit := l.deposits[tx]; {
 		case d.chance(30):
+		case isAnchor(tx):
+			_ = l.chain.Submit(tx) // refused if the pool has a replacement
 		case isDeposit:
 			if l.sim.earlyCredit {
 				t.amount++
 			}
 			l.deposit(t)
-		case tx.From == user:
-			l.chain.Impersonate(user, tx.To, tx.Data)
-		default:
-			_ = l.chain.Submit(tx) // refused if the pool has a replacement
+		case tx.From == user || !l.sim.earlyCredit:
+			l.chain.Impersonate(tx.From, tx.To, tx.Data)
 		}
 	}
 }

@@ -76,7 +76,8 @@ func (p *process) openDA(client *layer1.Client) (*da.Set, error) {
 func (s *simulation) proofsConfig(dir string) (config *manager.ProofsConfig, err error) {
 	if proved(s.seed) {
 		config = &manager.ProofsConfig{
-			System: cursor.ProofSP1, Programs: map[uint32][32]byte{1: programKey}, Verifier: hashVerifier{}, Lease: proofLease,
+			System: cursor.ProofSP1, Programs: map[uint32][32]byte{uint32(programOf(s.seed)): programKey},
+			Verifier: hashVerifier{}, Lease: proofLease,
 		}
 		config.Inputs, err = inputs.Open(filepath.Join(dir, "inputs"), 0)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 )
 
@@ -172,13 +171,13 @@ type batchFunds struct {
 	header      batch.Header
 	before      *batchFunds       // nil for the first batch
 	moved       map[uint32]uint64 // by asset, up to here: deposited and imported less withdrawn
-	deposits    []deposit
+	entries     []queueEntry
 	withdrawals []batch.Withdrawal
 	left        uint64 // withdrawals up to here
 }
 
-// deposit is a deposit in a payload.
-type deposit struct {
+// queueEntry is a transition of a payload that consumes an entry of the L1 queue.
+type queueEntry struct {
 	command.Transition
 
 	sequence uint64
@@ -204,17 +203,17 @@ func (c *checks) readFunds(sealed *fsm.SealedBatch) (*batchFunds, error) {
 		return nil, fmt.Errorf("it was sealed before its parent %x was", sealed.Header.ParentHash)
 	}
 	for i, t := range ts {
-		switch t.Kind { //nolint:exhaustive // the others move no money to or from L1
-		case command.ImportBalance:
-			x.moved[t.Asset] += t.Amount
-		case command.Deposit:
-			x.moved[t.Asset] += t.Amount
-			x.deposits = append(x.deposits, deposit{t, sealed.Header.FirstSequence + uint64(i)})
+		if t.Kind == command.Deposit || t.Kind == command.InboxExit {
+			x.entries = append(x.entries, queueEntry{t, sealed.Header.FirstSequence + uint64(i)})
 			c.created = append(c.created, t.Account)
 			if queue != nil {
 				err = errors.Join(err, queuedAs(&t, queue))
 			}
-		case command.Withdraw:
+		}
+		switch {
+		case t.Kind == command.ImportBalance, t.Kind == command.Deposit:
+			x.moved[t.Asset] += t.Amount
+		case t.Kind == command.Withdraw, t.Kind == command.InboxExit && t.Amount > 0:
 			x.moved[t.Asset] -= t.Amount
 			x.withdrawals = append(x.withdrawals, withdrawalOf(&t, x.left))
 			x.left++
@@ -228,18 +227,24 @@ func withdrawalOf(t *command.Transition, index uint64) batch.Withdrawal {
 	return batch.Withdrawal{Index: index, Asset: t.Asset, Address: t.Address, Amount: t.Amount}
 }
 
-// queuedAs checks that a deposit is the one that a queue has at its place.
-func queuedAs(t *command.Transition, queue []cursor.Deposit) error {
+// queuedAs checks that a transition consumes the entry that a queue has at its place.
+func queuedAs(t *command.Transition, queue []command.Transition) error {
 	if t.Inbox >= uint64(len(queue)) {
-		return fmt.Errorf("invariant 7: deposit %d is credited, L1 has %d", t.Inbox, len(queue))
+		return fmt.Errorf("invariant 7: entry %d is consumed, L1 has %d", t.Inbox, len(queue))
 	}
-	if q := &queue[t.Inbox]; t.Asset != q.Asset || t.Address != q.Address || t.Amount != q.Amount {
-		return fmt.Errorf("invariant 7: deposit %d is credited as %+v, L1 queued %+v", t.Inbox, t, q)
+	want := queue[t.Inbox]
+	if want.Kind == command.Deposit {
+		want.Account = t.Account
+	} else {
+		want.Amount = t.Amount // modelExit checks it
+	}
+	if *t != want {
+		return fmt.Errorf("invariant 7: entry %d is consumed as %+v, L1 queued %+v", t.Inbox, *t, want)
 	}
 	return nil
 }
 
-// credited returns the accounts that deposits went to, including deposits that were taken back.
+// credited returns the accounts that entries of the queue named, including entries that were reorged out.
 func (c *checks) credited() []uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -264,9 +269,9 @@ func (c *checks) owed(at *contractState) (claims [][]byte) {
 	return claims
 }
 
-// history is the deposits and withdrawals that no rollback removed.
+// history is the queue entries and withdrawals that no rollback removed.
 type history struct {
-	deposits    []deposit
+	entries     []queueEntry
 	withdrawals []batch.Withdrawal
 }
 
@@ -282,7 +287,7 @@ func (s *simulation) history() history {
 	}
 	var h history
 	for _, x := range slices.Backward(all) {
-		h.deposits = append(h.deposits, x.deposits...)
+		h.entries = append(h.entries, x.entries...)
 		h.withdrawals = append(h.withdrawals, x.withdrawals...)
 	}
 	return h
@@ -298,18 +303,18 @@ func (h *history) promised(t *command.Transition, index uint64) error {
 
 // compareWith compares the history with L1's queue and payments.
 func (h *history) compareWith(b *contractState) error {
-	if len(b.paid) != len(h.withdrawals) || len(b.queue) != len(h.deposits) {
-		return fmt.Errorf("invariant 7: L1 paid %d withdrawals of %d, %d deposits are credited of %d",
-			len(b.paid), len(h.withdrawals), len(h.deposits), len(b.queue))
+	if len(b.paid) != len(h.withdrawals) || len(b.queue) != len(h.entries) {
+		return fmt.Errorf("invariant 7: L1 paid %d withdrawals of %d, %d entries are consumed of %d",
+			len(b.paid), len(h.withdrawals), len(h.entries), len(b.queue))
 	}
 	for i, w := range h.withdrawals {
 		if got := b.paid[uint64(i)]; got != w {
 			return fmt.Errorf("invariant 7: L1 paid %+v, withdrawn was %+v", got, w)
 		}
 	}
-	for i := range h.deposits {
-		if t := &h.deposits[i].Transition; t.Inbox != uint64(i) {
-			return fmt.Errorf("invariant 7: deposit %d is credited, the next is %d", t.Inbox, i)
+	for i := range h.entries {
+		if t := &h.entries[i].Transition; t.Inbox != uint64(i) {
+			return fmt.Errorf("invariant 7: entry %d is consumed, the next is %d", t.Inbox, i)
 		} else if err := queuedAs(t, b.queue); err != nil {
 			return err
 		}

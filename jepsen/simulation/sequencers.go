@@ -127,7 +127,7 @@ func (q *sequencer) trade(ctx context.Context, core *state.Native) error {
 			break
 		}
 		var r state.Receipt
-		state.Version1.Apply(core, &subs[i].Transition, &r, nil)
+		programOf(s.seed).Apply(core, &subs[i].Transition, &r, nil)
 		sums := core.Checksums()
 		if wrong[i] = s.random.chance(3); wrong[i] {
 			sums.Orders++

@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
-	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
 	"github.com/holdfast-rollup/holdfast/jepsen/simulation/internal/chain"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
@@ -77,7 +77,7 @@ func Run(ctx context.Context, seed uint64, dir string, log *slog.Logger) (Summar
 	}
 	s := &simulation{seed: seed, root: dir, random: d, schedule: newRandom(^seed), net: newNetwork(d), log: log, flow: flow, setup: flow.Setup()}
 	s.earlyCredit, s.shortLog = seed%3 == 0, seed%2 == 1
-	s.checks = newChecks(func() []cursor.Deposit { return s.l1.finalQueue() }, cancel)
+	s.checks = newChecks(func() []command.Transition { return s.l1.finalQueue() }, cancel)
 	s.l1 = newL1(s, s.setup)
 	s.traders = newTraders(s.setup)
 	ids := []string{"a", "b", "c"}
@@ -110,8 +110,8 @@ func (s *simulation) must(err error) {
 
 func (s *simulation) genesis() command.Genesis {
 	g := command.Genesis{
-		ChainID: chain.ID, Contract: command.Address(s.l1.address), ProgramVersion: 1, PayloadKind: 1,
-		Limits: command.DefaultLimits(),
+		ChainID: chain.ID, Contract: command.Address(s.l1.address), ProgramVersion: uint32(programOf(s.seed)),
+		PayloadKind: 1, Limits: command.DefaultLimits(),
 	}
 	g.Limits.RecentVersions = 4 // few, so that runs release some
 	if s.earlyCredit {
@@ -119,6 +119,9 @@ func (s *simulation) genesis() command.Genesis {
 	}
 	if leased(s.seed) {
 		g.MinVersion, g.CoreRequired, g.CoreName = fsm.Cores, true, "follower"
+	}
+	if programOf(s.seed) >= state.Version2 {
+		g.MinVersion = fsm.Version
 	}
 	return g
 }
@@ -141,6 +144,9 @@ func (s *simulation) play(ctx context.Context, cancel context.CancelFunc) error 
 		for id := range byte(proverCount) {
 			background.Go(func() { s.prove(ctx, id+1) })
 		}
+	}
+	if programOf(s.seed) >= state.Version2 {
+		clients.Go(func() { s.requestExits(faulty) })
 	}
 	clients.Go(func() { s.disturbL1(faulty) })
 	clients.Go(func() { s.makeDeposits(faulty) })
@@ -251,7 +257,12 @@ func (s *simulation) finish(ctx context.Context) error {
 	s.summary.Batches = int(s.replicas[0].current().machine.Position().Batch)
 	s.summary.Seals = s.checks.count()
 	h := s.history()
-	s.summary.Deposits, s.summary.Withdrawals = len(h.deposits), len(h.withdrawals)
+	s.summary.Withdrawals = len(h.withdrawals)
+	for _, e := range h.entries {
+		if e.Kind == command.Deposit {
+			s.summary.Deposits++
+		}
+	}
 	s.summary.Orphaned, s.summary.Epochs = int(s.orphaned.Load()), len(s.grants.all)
 	rollbacks := s.replicas[0].current().machine.Cursor().Rollbacks()
 	s.summary.Rollbacks = countRollbacks(rollbacks, false)
@@ -282,7 +293,7 @@ func (s *simulation) balanced() error {
 
 func (s *simulation) settled() bool {
 	first := s.replicas[0].current().machine.Position()
-	if s.l1.depositing() || s.balanced() != nil {
+	if s.l1.queueing() || s.balanced() != nil {
 		return false
 	}
 	for _, r := range s.replicas {
