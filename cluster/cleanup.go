@@ -65,7 +65,7 @@ func (vc *voterCleanup) remove(ctx context.Context, id string, silent time.Durat
 		return err
 	}
 	subject := id + " was silent for " + silent.Round(time.Second).String()
-	if err := n.proposer.recordAction(ctx, "cluster.CleanUp", subject); err != nil {
+	if err := n.proposer.RecordAction(ctx, "cluster.CleanUp", subject); err != nil {
 		return err
 	}
 	if _, err := n.Remove(ctx, id, prev, false); err != nil {

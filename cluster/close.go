@@ -5,64 +5,46 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
-// The stores are closed only after Raft and all goroutines of the node have ended.
+// The stores are closed only after Raft and all goroutines of the node have stopped.
 
-// shutdown closes a node, once.
-type shutdown struct {
-	node    *Node
-	leaving context.Context //nolint:containedctx // ends when Raft begins to stop, before the node's life
-	leave   context.CancelFunc
-	once    sync.Once
-	err     error // result of the first Close
-}
-
-// Close hands leadership over, stops and releases everything. If ctx ends before, it returns with
-// goroutines running and the stores open; only the end of the process ends these. Later calls return
-// the first one's result.
+// Close transfers leadership, stops and releases everything. If ctx is cancelled first, it returns with goroutines
+// running and the stores open; only the exit of the process ends these. Later calls return the first one's result.
 func (n *Node) Close(ctx context.Context) error {
-	s := n.shutdown
-	s.once.Do(func() { s.err = s.run(ctx) })
-	return s.err
+	n.closeOnce.Do(func() {
+		n.tasks.BeginClose()
+		n.drain(ctx)
+		n.closeErr = n.stop(ctx)
+	})
+	return n.closeErr
 }
 
-// run refuses new writes, hands leadership over, waits for the pending entries, and stops the node.
-func (s *shutdown) run(ctx context.Context) error {
-	n := s.node
-	n.tasks.BeginClose()
+// drain transfers leadership, and waits for the entries in flight. Each step takes CloseTimeout at most.
+func (n *Node) drain(ctx context.Context) {
 	task.Signal(n.commits.wake)
-	if n.raft.State() == raft.Leader && len(n.raft.Voters()) > 1 && !n.replication.Muted() {
+	if n.raft.Leads() && len(n.raft.Voters()) > 1 && !n.replication.Muted() {
 		transfer, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 		if err := n.TransferLeadership(transfer, ""); err != nil {
 			n.logger.Warn("leadership not handed over at close", slog.Any("error", err))
 		}
 		cancel()
 	}
-	s.drain(ctx)
-	return s.stop(ctx)
-}
-
-// drain waits for the entries that Raft has, for CloseTimeout at most.
-func (s *shutdown) drain(ctx context.Context) {
-	n := s.node
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.CloseTimeout)
 	defer cancel()
-	for n.commits.pending.Load() > 0 && ctx.Err() == nil {
+	for n.writes.pending.Load() > 0 && ctx.Err() == nil {
 		task.Sleep(ctx, time.Millisecond)
 	}
 }
 
-// stop ends Raft and all goroutines, and releases the stores.
-func (s *shutdown) stop(ctx context.Context) error {
-	n := s.node
-	s.leave()
+// stop shuts down Raft and all goroutines, and releases the stores.
+func (n *Node) stop(ctx context.Context) error {
+	if n.abortCalls != nil {
+		n.abortCalls()
+	}
 	raftDown := make(chan error, 1)
 	go func() { raftDown <- n.raft.Shutdown().Error() }()
 	var err error
@@ -83,16 +65,12 @@ func (s *shutdown) stop(ctx context.Context) error {
 	if err != nil {
 		return err // Raft still runs on the stores
 	}
-	return s.release()
+	return n.release()
 }
 
 // release closes the resources that Open acquired.
-func (s *shutdown) release() error {
-	n := s.node
-	var errs []error
-	if n.peers != nil {
-		errs = append(errs, n.peers.Close())
-	}
+func (n *Node) release() error {
+	errs := []error{n.peers.Close()}
 	if n.network != nil {
 		errs = append(errs, n.network.Close())
 	}

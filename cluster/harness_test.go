@@ -222,9 +222,9 @@ func (g *group) crash(r *replica) {
 	n.tasks.BeginClose()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	n.shutdown.once.Do(func() { n.shutdown.err = n.shutdown.stop(ctx) })
-	if n.shutdown.err != nil {
-		g.t.Errorf("crash %s: %v", r.id, n.shutdown.err)
+	n.closeOnce.Do(func() { n.closeErr = n.stop(ctx) })
+	if n.closeErr != nil {
+		g.t.Errorf("crash %s: %v", r.id, n.closeErr)
 	}
 	r.setNode(nil)
 }

@@ -107,7 +107,7 @@ func (ls *leadership) beginTenure(term uint64) *tenure {
 // endTenure ends a tenure, and waits until nothing of it runs any more, so that duties never overlap across terms. Once
 // the duties' limit has passed it calls OnFatal, and goes on waiting.
 func (ls *leadership) endTenure(t *tenure) {
-	ls.node.ready.Store(0)
+	ls.node.writes.ready.Store(0)
 	t.cancel()
 	limit := defaultDutyLimit
 	if d := ls.dutyLimit.Load(); d > 0 {
@@ -136,9 +136,9 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 			return
 		}
 	}
-	n.ready.Store(term)
+	n.writes.ready.Store(term)
 	if ctx.Err() != nil { // endTenure may have cleared it before
-		n.ready.CompareAndSwap(term, 0)
+		n.writes.ready.CompareAndSwap(term, 0)
 		return
 	}
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
@@ -191,7 +191,7 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 		case err == nil && result.Err != nil:
 			return fmt.Errorf("cluster: term marker refused: %w", result.Err)
 		case err == nil && n.raft.CurrentTerm() != term:
-			return n.notLeader()
+			return n.writes.NotLeader()
 		case err == nil:
 			return nil
 		case ctx.Err() != nil || !n.raft.LeadsIn(term):
@@ -229,6 +229,6 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 func (ls *leadership) diskHung(err error) {
 	n := ls.node
 	n.replication.Mute()
-	n.ready.Store(0)
+	n.writes.ready.Store(0)
 	n.fatal(err)
 }

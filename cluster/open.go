@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
-	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -21,38 +21,37 @@ import (
 // A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message
 // before the stores are checked. A failed open releases everything that it acquired.
 
+// hintBuffer is the capacity of the channel on which Raft, which blocks on it, reports changes of leadership.
+const hintBuffer = 1024
+
 // Open starts a replica. It returns before there is a leader. The caller must
 // Close the node; the machine must be fresh and belongs to the node until then.
 func Open(ctx context.Context, cfg Config, machine Machine, logger *slog.Logger) (_ *Node, err error) {
 	if err = cfg.Validate(); err != nil {
 		return nil, err
 	}
-	n := newNode(ctx, cfg.WithDefaults(), machine, logger)
+	cfg = cfg.WithDefaults()
+	n := &Node{
+		cfg: cfg, machine: machine, logger: logger.With(slog.String("node", cfg.NodeID)),
+		tasks: task.NewGroup(context.WithoutCancel(ctx)), leaderHints: make(chan bool, hintBuffer),
+	}
+	n.peers = peers.NewSet(peers.NewBook(cfg.NodeID, cfg.Peers), cfg.ExchangeInterval, n.dialPeer)
 	defer func() {
 		if err != nil {
 			n.tasks.Cancel()
-			err = errors.Join(err, n.shutdown.release())
+			err = errors.Join(err, n.release())
 		}
 	}()
-	o := &opener{node: n, raftLog: newRaftLogger(n.logger)}
-	if err := o.open(ctx); err != nil {
+	if err = n.open(ctx); err != nil {
 		return nil, err
 	}
-	n.clock = logclock.New(n.cfg.NodeID, n.cfg.Seams.Clock, n.raft.Voters, func() int64 { return n.machine.Status().ClockMs })
-	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
-	o.start()
+	n.wire()
+	n.start()
 	return n, nil
 }
 
-// opener acquires a new node's resources and starts its goroutines. It lives for one call of Open.
-type opener struct {
-	node    *Node
-	raftLog *raftLogger
-}
-
-// open acquires all resources; shutdown.release gives back those that were acquired.
-func (o *opener) open(ctx context.Context) (err error) {
-	n := o.node
+// open acquires all resources; release closes those that were acquired.
+func (n *Node) open(ctx context.Context) (err error) {
 	cfg := n.cfg
 	if cfg.DataDir != "" {
 		if n.dir, err = storage.OpenDirectory(cfg.storageConfig()); err != nil {
@@ -67,10 +66,11 @@ func (o *opener) open(ctx context.Context) (err error) {
 		}
 	}
 	admit := admission.Config{
-		Self: cfg.NodeID, Dir: n.dir, Machine: n.machine, Peers: n.peers, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
+		Self: cfg.NodeID, Dir: n.dir, Machine: n.machine, Peers: n.peers,
+		Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
 		Policy: admission.Policy{
-			Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent, AwaitVoters: cfg.AwaitVoters,
-			Simulated: cfg.Seams.Transport != nil,
+			Founders: cfg.Peers, Join: cfg.Join, BeginWithoutSilent: cfg.BeginWithoutSilent,
+			AwaitVoters: cfg.AwaitVoters, Simulated: cfg.Seams.Transport != nil,
 		},
 	}
 	if n.gate, err = admission.New(admit); err != nil {
@@ -81,18 +81,18 @@ func (o *opener) open(ctx context.Context) (err error) {
 		Node: cfg.NodeID, Cluster: cfg.Cluster, TLS: cfg.TLS, Members: n.peers,
 		Lineage: n.lineage.Current, OnForeign: n.lineage.RefusedBy, Excluded: n.gate.Excluded,
 	}
-	if err = o.openNetwork(ctx); err != nil {
+	raftLog := newRaftLogger(n.logger)
+	if err = n.openNetwork(ctx, raftLog); err != nil {
 		return err
 	}
-	if err = o.openRaft(); err != nil && o.refillable(err) {
-		return o.startOver(err)
+	if err = n.openRaft(raftLog); err != nil && n.repairable(err) {
+		return n.startOver(err, raftLog)
 	}
 	return err
 }
 
 // openNetwork listens for Raft and the peer service, unless the caller gave a transport.
-func (o *opener) openNetwork(ctx context.Context) error {
-	n := o.node
+func (n *Node) openNetwork(ctx context.Context, raftLog *raftLogger) error {
 	if n.cfg.Seams.Transport != nil {
 		n.network = transport.NewGuarded(n.cfg.Seams.Transport, n.gate, maxAppendEntries)
 		return nil
@@ -105,12 +105,15 @@ func (o *opener) openNetwork(ctx context.Context) error {
 		}
 	}
 	n.mux = transport.Listen(listener, n.id, func(remote string, err error) {
-		if !n.tasks.Closing() && !errors.Is(err, transport.ErrExcluded) { // a node that waits has said so once
+		if !n.tasks.Closing() && !errors.Is(err, transport.ErrExcluded) { // a node that waits has logged that once
 			n.logger.Warn("connection refused", slog.String("remote", remote), slog.Any("error", err))
 		}
 	})
-	wire := n.mux.RaftWire(n.shutdown.leaving, transport.WireConfig{
-		Advertise: n.self().Addr, Timeout: n.cfg.TransportTimeout, IdleTimeout: n.cfg.TransferIdleLimit, Logger: o.raftLog,
+	calls, abort := context.WithCancel(n.tasks.Context())
+	n.abortCalls = abort
+	wire := n.mux.RaftWire(calls, transport.WireConfig{
+		Advertise: n.self().Addr, Timeout: n.cfg.TransportTimeout, IdleTimeout: n.cfg.TransferIdleLimit,
+		Logger: raftLog,
 	})
 	n.network = transport.NewGuarded(wire, n.gate, maxAppendEntries)
 	n.grpc = transport.NewPeerServer(n.PeerServer())
@@ -118,12 +121,11 @@ func (o *opener) openNetwork(ctx context.Context) error {
 }
 
 // openRaft opens the stores and starts Raft on them.
-func (o *opener) openRaft() (err error) {
-	n := o.node
+func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	cfg := n.cfg
 	n.disk = storage.NewDiskGuard(cfg.storageConfig())
 	n.stores, err = storage.Open(cfg.storageConfig(), n.dir, n.disk, &n.network.Retention, &n.network.Terms,
-		n.machine.SnapshotIndex, o.raftLog)
+		n.machine.SnapshotIndex, raftLog)
 	if err != nil {
 		return err
 	}
@@ -131,9 +133,10 @@ func (o *opener) openRaft() (err error) {
 		return err
 	}
 	rc := cfg.raftConfig()
-	rc.Logger, rc.NotifyCh = o.raftLog, n.leadership.notify
+	rc.Logger, rc.NotifyCh = raftLog, n.leaderHints
 	err = n.gate.Guard(n.stores, func() error {
-		return raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, storage.Voters(cfg.Peers))
+		founders := storage.Voters(cfg.Peers)
+		return raft.BootstrapCluster(rc, n.stores.Log, n.stores.Stable, n.stores.Snapshots, n.network, founders)
 	})
 	if err != nil {
 		return err
@@ -151,29 +154,31 @@ func (o *opener) openRaft() (err error) {
 	n.network.Attach(r, n.stores.Config)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {
-		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken", slog.String("path", path))
+		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken",
+			slog.String("path", path))
 	}
 	return nil
 }
 
-// refillable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
+// repairable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
 // that this process may not use, is not damaged.
-func (o *opener) refillable(err error) bool {
-	n := o.node
+func (n *Node) repairable(err error) bool {
 	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
 		return false
 	}
-	for _, passing := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission} {
-		if errors.Is(err, passing) {
+	for _, transient := range []error{
+		syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM, syscall.EROFS, fs.ErrPermission,
+	} {
+		if errors.Is(err, transient) {
 			return false
 		}
 	}
-	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 && n.machine.AppliedIndex() == 0
+	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 &&
+		n.machine.AppliedIndex() == 0
 }
 
-// startOver sets the stores aside because of cause, and opens Raft with empty ones.
-func (o *opener) startOver(cause error) error {
-	n := o.node
+// startOver quarantines the stores because of cause, and opens Raft with empty ones.
+func (n *Node) startOver(cause error, raftLog *raftLogger) error {
 	if n.stores != nil {
 		err := n.stores.Close()
 		n.stores = nil
@@ -185,45 +190,11 @@ func (o *opener) startOver(cause error) error {
 	if err != nil {
 		return err
 	}
-	n.logger.Error("the stores are damaged: they are set aside, and the other replicas fill this one", slog.String("path", aside), slog.Any("error", cause))
-	if err = o.openRaft(); err != nil {
+	n.logger.Error("the stores are damaged: they are quarantined, and this replica is resynced from the others",
+		slog.String("path", aside), slog.Any("error", cause))
+	if err = n.openRaft(raftLog); err != nil {
 		return err
 	}
 	n.damaged = append(n.damaged, aside)
 	return nil
-}
-
-// start starts the goroutines that run beside Raft.
-func (o *opener) start() {
-	n := o.node
-	n.gate.Start(n.raft, n.exchangeStatus, n.links.Refresh) // first: everything below may call the gate
-	if n.grpc != nil {
-		n.tasks.Go(func() {
-			if err := n.grpc.Serve(n.mux.PeerService()); err != nil && !n.tasks.Closing() {
-				n.fatal(fmt.Errorf("cluster: peer service: %w", err))
-			}
-		})
-	}
-	n.tasks.Go(n.leadership.run)
-	n.tasks.Go(n.commits.run)
-	n.tasks.Go(n.commits.settle)
-	n.tasks.Go(n.lineage.Persist)
-	n.tasks.Go(func() { n.stores.Writes.Run(n.tasks.Context(), n.cfg.DiskHangLimit, n.leadership.diskHung) })
-	n.tasks.Go(n.diskWatch.run)
-	n.tasks.Go(func() { n.clock.WatchSkew(n.tasks.Context(), n.logger) })
-	n.tasks.Go(func() { n.peers.ReportMismatch(n.tasks.Context(), n.logger, n.raft.LeaderID) })
-	n.tasks.Go(func() {
-		if err := n.stores.MarkLog(n.tasks.Context(), n.raft.CommitIndex); err != nil {
-			n.fatal(err)
-		}
-	})
-	n.links.Refresh() // first, because a root is offered once, to the links that exist
-	if n.cfg.Seals != nil {
-		n.tasks.Go(n.roots.run)
-	}
-	n.tasks.Go(n.followMembers)
-	n.tasks.Go(func() { n.dir.Watch(n.tasks.Context(), n.fatal) })
-	if n.mux != nil {
-		n.tasks.Go(n.probeLineage)
-	}
 }

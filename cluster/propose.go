@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,67 +16,87 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// A command other than an entry of transitions goes to Raft alone, beside the group commit (submit.go). Every proposal
-// ends as applied, definitely not applied, or unknown.
+// A command other than an entry of transitions goes to Raft on its own, bypassing the group commit (submit.go). Every
+// proposal ends as applied, definitely not applied, or unknown.
 
 // proposer hands single commands to Raft, and turns Raft's answers into outcomes.
-type proposer struct{ node *Node }
+type proposer struct {
+	*writeGate
+	self     string
+	maxBytes int
+	machine  Machine
+	latency  atomic.Int64 // of the group commit's entries, smoothed, in nanoseconds
+}
 
 // Propose commits one command other than an entry and returns the state machine's result. If the state machine refuses
 // the command, the result's Err says why.
 func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	if !n.accepting() {
-		return nil, n.refusal()
+	if !n.writes.accepting() {
+		return nil, n.writes.refusal()
 	}
 	if e := n.diskWatch.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
-		return nil, e // the duties' small commands still have room until the floor
+		return nil, e // the duties' small commands may use the reserve, down to its floor
 	}
 	return n.proposer.propose(ctx, t, body)
 }
 
 // propose commits a command without the checks of Propose, so a leader can use it before it takes writes.
 func (pr *proposer) propose(ctx context.Context, t command.Type, body []byte) (*fsm.Result, error) {
-	n := pr.node
 	frame := command.EncodeFrame(nil, t, body)
-	if len(frame) > n.cfg.MaxEntryBytes {
-		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: n.cfg.MaxEntryBytes}
+	if len(frame) > pr.maxBytes {
+		return nil, &TooLargeError{What: "bytes", Size: len(frame), Limit: pr.maxBytes}
 	}
-	n.handover.awaitRelease(ctx)
+	pr.awaitRelease(ctx)
 	timeout := enqueueTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = max(min(timeout, time.Until(deadline)), time.Nanosecond)
 	}
-	return pr.await(ctx, n.raft.Apply(frame, timeout))
+	return pr.awaitResult(ctx, pr.raft.Apply(frame, timeout))
 }
 
-// recordAction records an action of this leader in the audit trail, before the
-// leader takes it.
-func (pr *proposer) recordAction(ctx context.Context, method, subject string) error {
-	n := pr.node
-	action := cursor.OperatorAction{Who: "node/" + n.cfg.NodeID, Method: method, Subject: subject}
+// Commit is propose for callers that need no result: a refusal by the state machine is an error too.
+func (pr *proposer) Commit(ctx context.Context, t command.Type, body []byte) error {
+	result, err := pr.propose(ctx, t, body)
+	if err != nil {
+		return err
+	}
+	return result.Err
+}
+
+// RecordAction adds an action of this leader to the audit trail, before the leader takes it.
+func (pr *proposer) RecordAction(ctx context.Context, method, subject string) error {
+	action := cursor.OperatorAction{Who: "node/" + pr.self, Method: method, Subject: subject}
 	_, err := pr.propose(ctx, command.TypeCursor, cursor.Append(nil, action))
 	return err
 }
 
-// await waits for a future, but no longer than the context and the node live, because Raft may never answer it.
-func (pr *proposer) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
-	n := pr.node
+// Await waits for a future and classifies its error. It gives up when ctx is cancelled or the node closes, because Raft
+// may never answer.
+func (pr *proposer) Await(ctx context.Context, future raft.Future) error {
 	select {
 	case err := <-task.Await(future):
 		if err != nil {
-			return nil, pr.classify(err)
+			return pr.classify(err)
 		}
+		return nil
 	case <-ctx.Done():
-		return nil, &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-n.tasks.Done():
-		return nil, &UnknownOutcomeError{Cause: ErrClosed}
+		return &UnknownOutcomeError{Cause: context.Cause(ctx)}
+	case <-pr.tasks.Done():
+		return &UnknownOutcomeError{Cause: ErrClosed}
 	}
-	// A panicking state machine still answers; only its own result counts.
+}
+
+// awaitResult waits for the state machine's result of a command.
+func (pr *proposer) awaitResult(ctx context.Context, future raft.ApplyFuture) (*fsm.Result, error) {
+	if err := pr.Await(ctx, future); err != nil {
+		return nil, err
+	}
+	// A state machine that panicked still answers, but not with a result.
 	result, ok := future.Response().(*fsm.Result)
 	if !ok || result == nil {
 		return nil, &UnknownOutcomeError{Cause: fmt.Errorf("cluster: the state machine answered %T", future.Response())}
 	}
-	if err := n.machine.Fatal(); err != nil {
+	if err := pr.machine.Fatal(); err != nil {
 		return nil, &UnknownOutcomeError{Cause: err}
 	}
 	return result, nil
@@ -83,15 +104,25 @@ func (pr *proposer) await(ctx context.Context, future raft.ApplyFuture) (*fsm.Re
 
 // classify says what an error of Raft's Apply means for the caller.
 func (pr *proposer) classify(err error) error {
-	n := pr.node
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return errors.Join(n.notLeader(), fmt.Errorf("%w: %w", ErrNotApplied, err))
+		return errors.Join(pr.NotLeader(), fmt.Errorf("%w: %w", ErrNotApplied, err))
 	case errors.Is(err, raft.ErrEnqueueTimeout):
-		return &OverloadError{RetryAfter: n.commits.retryAfter(), Reason: "the log does not take more"}
+		return &OverloadError{RetryAfter: pr.retryAfter(), Reason: "the log does not take more"}
 	case errors.Is(err, raft.ErrAbortedByRestore), errors.Is(err, storage.ErrDiskFull):
 		return fmt.Errorf("%w: %w", ErrNotApplied, err)
 	default:
 		return &UnknownOutcomeError{Cause: err}
 	}
+}
+
+// observe adds the latency of one entry to the moving average.
+func (pr *proposer) observe(d time.Duration) {
+	old := pr.latency.Load()
+	pr.latency.Store(old + (int64(d)-old)/8)
+}
+
+// retryAfter returns the delay that an overloaded node asks its callers for.
+func (pr *proposer) retryAfter() time.Duration {
+	return min(max(time.Duration(pr.latency.Load()), minRetry), maxRetry)
 }

@@ -53,7 +53,7 @@ func (n *Node) ReadBarrier(ctx context.Context) (index uint64, err error) {
 	backoff := readBackoffMin
 	for {
 		if n.links.Removed() {
-			return 0, n.notLeader()
+			return 0, n.writes.NotLeader()
 		}
 		r, err := n.reads.askIndex(ctx)
 		if err == nil {
@@ -92,7 +92,7 @@ func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
 	n := rb.node
 	_, id := n.raft.LeaderWithID()
 	if id == "" || string(id) == n.cfg.NodeID {
-		return readIndex{}, n.notLeader()
+		return readIndex{}, n.writes.NotLeader()
 	}
 	client, err := n.peers.Client(string(id))
 	if err != nil {
@@ -108,9 +108,9 @@ func (rb *readBarriers) runRemote(ctx context.Context) (readIndex, error) {
 // runConfirm runs one round of confirmation on the leader.
 func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	n := rb.node
-	term := n.ready.Load()
+	term := n.writes.ready.Load()
 	if term == 0 || !n.raft.LeadsIn(term) {
-		return readIndex{}, n.notLeader()
+		return readIndex{}, n.writes.NotLeader()
 	}
 	// The index is taken before the question. So it covers every entry that was
 	// committed, and could be seen, before this round began.
@@ -128,7 +128,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 	var errs []error
 	for need > 0 {
 		if left < need {
-			return readIndex{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(append(errs, n.notLeader())...))
+			return readIndex{}, fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(append(errs, n.writes.NotLeader())...))
 		}
 		select {
 		case err := <-answers:
@@ -143,7 +143,7 @@ func (rb *readBarriers) runConfirm(ctx context.Context) (readIndex, error) {
 		}
 	}
 	if n.raft.CurrentTerm() != term {
-		return readIndex{}, n.notLeader()
+		return readIndex{}, n.writes.NotLeader()
 	}
 	return r, nil
 }

@@ -75,7 +75,7 @@ func (rc *reconfigurer) awaitCaughtUp(ctx context.Context, id string, progress f
 		began, c := time.Now(), CatchUp{Target: n.machine.AppliedIndex()}
 		for c.Applied < c.Target || c.Installing || !c.Heard {
 			if !n.IsLeader() {
-				return n.notLeader()
+				return n.writes.NotLeader()
 			}
 			task.Sleep(ctx, n.cfg.ExchangeInterval/caughtUpRounds)
 			if ctx.Err() != nil {
@@ -106,7 +106,7 @@ func (rc *reconfigurer) awaitCaughtUp(ctx context.Context, id string, progress f
 func (rc *reconfigurer) commit(ctx context.Context, seen uint64, begin func(prev uint64) raft.IndexFuture) (uint64, error) {
 	n := rc.node
 	if !n.IsLeader() {
-		return 0, n.notLeader()
+		return 0, n.writes.NotLeader()
 	}
 	prev := n.stores.Config.Index()
 	if err := rc.checkSeen(seen); err != nil {

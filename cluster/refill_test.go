@@ -420,7 +420,7 @@ func TestWhatIsNotDamage(t *testing.T) {
 	} {
 		cfg := Config{NodeID: "a", Peers: c.peers, Seams: c.seams}
 		n := &Node{cfg: cfg, dir: &storage.Directory{}, mux: &transport.Listener{}, peers: peers.NewSet(peers.NewBook("a", cfg.Peers), 0, nil), machine: newLedger()}
-		if got := (&opener{node: n}).refillable(c.err); got != c.want {
+		if got := n.repairable(c.err); got != c.want {
 			t.Errorf("case %d, %v: %t", i, c.err, got)
 		}
 	}

@@ -54,7 +54,7 @@ func (rf *refiller) step(ctx context.Context, id string, suffrage raft.ServerSuf
 		if err := n.reconfig.checkWithout(id, false); err != nil {
 			return err
 		}
-		if err := n.proposer.recordAction(ctx, "cluster.Refill", id+" lost what it held"); err != nil {
+		if err := n.proposer.RecordAction(ctx, "cluster.Refill", id+" lost what it held"); err != nil {
 			return err
 		}
 		if _, err := n.Demote(ctx, id, 0, false); err != nil {

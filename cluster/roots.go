@@ -249,7 +249,7 @@ func (rx *rootExchange) once(action string, fn func()) {
 func (rx *rootExchange) haltNoMajority(k sealKey) {
 	n := rx.node
 	for n.tasks.Context().Err() == nil {
-		if n.accepting() {
+		if n.writes.accepting() {
 			h := command.Halt{
 				Scope:  command.ScopeIntake | command.ScopeAnchoring,
 				Reason: fmt.Sprintf("replicas state different roots for batch %d and none has a majority", k.batch),
@@ -276,9 +276,9 @@ func (rx *rootExchange) haltNoMajority(k sealKey) {
 // recordQuarantine records the quarantine of a replica in the minority, if this node leads.
 func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 	n := rx.node
-	if !n.accepting() {
+	if !n.writes.accepting() {
 		rx.acted.Delete("quarantine " + r.Node)
-		if n.accepting() { // it took over meanwhile, and evaluateAll found this action under way
+		if n.writes.accepting() { // it took over meanwhile, and evaluateAll found this action under way
 			rx.evaluate(sealKey{r.Batch, r.Index})
 		}
 		return
@@ -301,7 +301,7 @@ func (rx *rootExchange) recordQuarantine(r Root, majority claim) {
 // and ends the process.
 func (rx *rootExchange) quarantineSelf(r Root, majority claim) {
 	n := rx.node
-	n.quarantined.Store(true)
+	n.writes.quarantined.Store(true)
 	q := &storage.QuarantinedError{Batch: r.Batch, Root: hex.EncodeToString(r.Root[:]), Majority: hex.EncodeToString(majority.root[:])}
 	if n.dir != nil {
 		q.Dir = n.dir.Path

@@ -60,10 +60,10 @@ type Status struct {
 // Status returns the node's state.
 func (n *Node) Status() Status {
 	s := Status{
-		NodeID: n.cfg.NodeID, State: n.raft.State().String(), Accepting: n.accepting(), Term: n.raft.CurrentTerm(),
+		NodeID: n.cfg.NodeID, State: n.raft.State().String(), Accepting: n.writes.accepting(), Term: n.raft.CurrentTerm(),
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.machine.AppliedIndex(),
 		LastWrite:   time.Duration(n.stores.Writes.LastUs.Load()) * time.Microsecond,
-		Quarantined: n.quarantined.Load(), InFlight: n.commits.admitted.Load(),
+		Quarantined: n.writes.quarantined.Load(), InFlight: n.commits.admitted.Load(),
 	}
 	s.Memory = n.gate.Problem()
 	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.diskWatch.stalledFor.Load())
@@ -71,8 +71,8 @@ func (n *Node) Status() Status {
 	if e := n.diskWatch.room(); e != nil {
 		s.NoRoom = e.Reason
 	}
-	if s.SlowedTotal = n.intake.refused.Load(); s.Accepting {
-		s.Slowed = n.intake.behind(backlogOf(n.machine.Cursor()))
+	if s.SlowedTotal = n.commits.intake.refused.Load(); s.Accepting {
+		s.Slowed = n.commits.intake.behind(backlogOf(n.machine.Cursor()))
 	}
 	s.Clock.Skew, s.Clock.Lead = n.clock.Offsets()
 	s.LeaderID, s.LeaderRPC = n.Leader()

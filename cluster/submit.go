@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -68,7 +69,15 @@ func (c *call) claim() bool { return c.state.CompareAndSwap(callQueued, callTake
 
 // committer is the group commit of one node.
 type committer struct {
-	node *Node
+	cfg      *Config
+	raft     *consensus
+	machine  Machine
+	writes   *writeGate
+	proposer *proposer
+	intake   *intake
+	clock    *logclock.Clock
+	diskFull func() *DiskError
+	tasks    *task.Group
 
 	mu         sync.Mutex // guards the fields up to closed; nothing blocks under it
 	queue      []*call
@@ -80,9 +89,6 @@ type committer struct {
 	wake       chan struct{}
 	grown      chan struct{}      // the queue has reached the usual size, or fills an entry
 	admitted   atomic.Int64       // submissions without an outcome
-	pending    atomic.Int64       // entries handed to Raft without an outcome
-	parked     atomic.Int64       // 1 while a transfer holds the newest pending entry back
-	latency    atomic.Int64       // smoothed nanoseconds from hand-over to outcome
 	handedOver chan *pendingEntry // handed over, in order
 
 	// Dispatcher only: working memory.
@@ -105,13 +111,6 @@ const usualDecay = 63. / 64
 
 // maxPendingEntries bounds the entries in flight. Raft takes them from its channel one by one.
 const maxPendingEntries = 256
-
-func newCommitter(n *Node) *committer {
-	return &committer{
-		node: n, wake: make(chan struct{}, 1), grown: make(chan struct{}, 1),
-		handedOver: make(chan *pendingEntry, maxPendingEntries),
-	}
-}
 
 // Submit hands transitions to the state machine, together in one entry and in
 // order. It returns one receipt per submission.
@@ -137,9 +136,9 @@ func (n *Node) Submit(ctx context.Context, subs []command.Submission, acks []com
 
 // SubmitAsync is Submit for callers with many transitions in flight. A returned error is a refusal: nothing is applied
 // and done is not called. Otherwise done is called exactly once, at the latest when the node closes; it must not block.
-// When ctx ends first, a call that is still queued is not applied, and one that is under way goes on. So a caller that
-// must not wait longer has to watch ctx as well. Calls of one goroutine are applied in the order in which they were
-// made, unless one of them fails. The slices belong to the node until done is called.
+// If ctx is cancelled first, a call that is still queued is not applied, and one that is in flight continues. So a
+// caller that must not wait longer has to watch ctx as well. Calls of one goroutine are applied in the order in which
+// they were made, unless one of them fails. The slices belong to the node until done is called.
 func (n *Node) SubmitAsync(ctx context.Context, subs []command.Submission, acks []command.Ack, done func(Outcome)) error {
 	return n.commits.submit(&call{ctx: ctx, subs: subs, acks: acks, done: done})
 }
@@ -157,27 +156,26 @@ func (cm *committer) submit(c *call) error {
 
 // admit counts the submissions as admitted, or says why it refuses them.
 func (cm *committer) admit(subs, acks int) error {
-	n := cm.node
-	if n.tasks.Closing() {
+	if cm.tasks.Closing() {
 		return ErrClosed
 	}
-	if subs+acks > n.cfg.MaxEntryCount {
-		return &TooLargeError{What: "transitions", Size: subs + acks, Limit: n.cfg.MaxEntryCount}
+	if subs+acks > cm.cfg.MaxEntryCount {
+		return &TooLargeError{What: "transitions", Size: subs + acks, Limit: cm.cfg.MaxEntryCount}
 	}
-	if !n.accepting() {
-		return n.notLeader()
+	if !cm.writes.accepting() {
+		return cm.writes.NotLeader()
 	}
-	if e := n.diskWatch.room(); e != nil {
+	if e := cm.diskFull(); e != nil {
 		return e
 	}
 	if lag := cm.lag(); lag > maxLag {
-		return &OverloadError{RetryAfter: cm.retryAfter(), Reason: "the state machine lags behind the log"}
+		return &OverloadError{RetryAfter: cm.proposer.retryAfter(), Reason: "the state machine lags behind the log"}
 	}
-	if cm.admitted.Add(int64(subs)) > int64(n.cfg.MaxInFlight) {
+	if cm.admitted.Add(int64(subs)) > int64(cm.cfg.MaxInFlight) {
 		cm.admitted.Add(-int64(subs))
-		return &OverloadError{RetryAfter: cm.retryAfter(), Reason: "too many transitions in flight"}
+		return &OverloadError{RetryAfter: cm.proposer.retryAfter(), Reason: "too many transitions in flight"}
 	}
-	if err := n.intake.admit(backlogOf(n.machine.Cursor()), subs, time.Now()); err != nil {
+	if err := cm.intake.admit(backlogOf(cm.machine.Cursor()), subs, time.Now()); err != nil {
 		cm.admitted.Add(-int64(subs))
 		return err
 	}
@@ -186,8 +184,7 @@ func (cm *committer) admit(subs, acks int) error {
 
 // lag returns how many entries are committed and not applied here.
 func (cm *committer) lag() uint64 {
-	n := cm.node
-	commit, applied := n.raft.CommitIndex(), n.machine.AppliedIndex()
+	commit, applied := cm.raft.CommitIndex(), cm.machine.AppliedIndex()
 	return commit - min(commit, applied)
 }
 
@@ -202,7 +199,7 @@ func (cm *committer) enqueue(c *call) error {
 	first := len(cm.queue) == 0
 	cm.queue = append(cm.queue, c)
 	cm.queued, cm.callers = cm.queued+size, cm.callers+callers
-	grown := cm.queued >= cm.node.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual
+	grown := cm.queued >= cm.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual
 	cm.mu.Unlock()
 	if first {
 		task.Signal(cm.wake)
@@ -219,17 +216,13 @@ func (cm *committer) finish(c *call, o Outcome) {
 	c.done(o)
 }
 
-func (cm *committer) retryAfter() time.Duration {
-	return min(max(time.Duration(cm.latency.Load()), minRetry), maxRetry)
-}
-
 // run dispatches calls until the node closes, then refuses those that are left.
 func (cm *committer) run() {
 	defer close(cm.handedOver)
 	for {
 		select {
 		case <-cm.wake:
-		case <-cm.node.tasks.Done():
+		case <-cm.tasks.Done():
 			cm.refuse(ErrClosed)
 			return
 		}
@@ -249,7 +242,7 @@ func (cm *committer) gather() bool {
 	if calls == 0 {
 		return false
 	}
-	wait := cm.node.cfg.EntryGap - time.Since(cm.last)
+	wait := cm.cfg.EntryGap - time.Since(cm.last)
 	if wait <= 0 || cm.complete() {
 		return true
 	}
@@ -263,7 +256,7 @@ func (cm *committer) gather() bool {
 			if cm.complete() {
 				return true
 			}
-		case <-cm.node.tasks.Done():
+		case <-cm.tasks.Done():
 			return true
 		}
 	}
@@ -274,7 +267,7 @@ func (cm *committer) gather() bool {
 func (cm *committer) complete() bool {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
-	return cm.queued >= cm.node.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual && cm.pending.Load() == 0
+	return cm.queued >= cm.cfg.MaxEntryCount || float64(cm.callers) >= cm.usual && cm.writes.pending.Load() == 0
 }
 
 // take empties the queue, in groups of at most one entry's count.
@@ -296,7 +289,7 @@ func (cm *committer) take() [][]*call {
 			continue
 		}
 		size := len(c.subs) + len(c.acks)
-		if count+size > cm.node.cfg.MaxEntryCount && count > 0 {
+		if count+size > cm.cfg.MaxEntryCount && count > 0 {
 			groups = append(groups, group)
 			group, count = nil, 0
 		}
@@ -319,29 +312,22 @@ func (cm *committer) take() [][]*call {
 // dispatch encodes one group, in halves if it is too large, and hands it over.
 func (cm *committer) dispatch(group []*call) {
 	frame := cm.encode(group)
-	if len(frame) > cm.node.cfg.MaxEntryBytes {
+	if len(frame) > cm.cfg.MaxEntryBytes {
 		if len(group) == 1 {
-			cm.finishAll(group, &TooLargeError{What: "bytes", Size: len(frame), Limit: cm.node.cfg.MaxEntryBytes})
+			cm.finishAll(group, &TooLargeError{What: "bytes", Size: len(frame), Limit: cm.cfg.MaxEntryBytes})
 			return
 		}
 		cm.dispatch(group[:len(group)/2])
 		cm.dispatch(group[len(group)/2:])
 		return
 	}
-	cm.pending.Add(1) // before both checks, so that a transfer or Close that begins after them waits for this entry
-	if cm.node.handover.held.Load() != nil {
-		cm.parked.Store(1)
-		cm.node.handover.awaitRelease(cm.node.tasks.Context())
-		cm.parked.Store(0)
-	}
-	if !cm.node.accepting() {
-		cm.pending.Add(-1)
-		cm.finishAll(group, cm.node.refusal())
+	if err := cm.writes.enter(); err != nil {
+		cm.finishAll(group, err)
 		return
 	}
 	f := &pendingEntry{group: group, start: time.Now()}
 	cm.last = f.start
-	f.future = cm.node.raft.Apply(frame, enqueueTimeout)
+	f.future = cm.raft.Apply(frame, enqueueTimeout)
 	cm.handedOver <- f // settle takes it in any case
 }
 
@@ -353,7 +339,7 @@ func (cm *committer) encode(group []*call) []byte {
 		e.Submissions = append(e.Submissions, c.subs...)
 		e.Acks = append(e.Acks, c.acks...)
 	}
-	e.TimeMs = cm.node.TimeMs()
+	e.TimeMs = cm.clock.NowMs()
 	const head, row, claim = 128, 24, 18 // bytes, about the size of an entry
 	size := head + row*len(e.Submissions)
 	for i := range e.Submissions {
@@ -368,16 +354,11 @@ func (cm *committer) encode(group []*call) []byte {
 // settle gives the entries in flight their outcomes, in order. Raft answers them in that order too.
 func (cm *committer) settle() {
 	for f := range cm.handedOver {
-		result, err := cm.node.proposer.await(context.Background(), f.future)
-		cm.pending.Add(-1)
-		cm.observe(time.Since(f.start))
+		result, err := cm.proposer.awaitResult(context.Background(), f.future)
+		cm.writes.leave()
+		cm.proposer.observe(time.Since(f.start))
 		cm.distribute(f.group, result, err)
 	}
-}
-
-func (cm *committer) observe(d time.Duration) {
-	old := cm.latency.Load()
-	cm.latency.Store(old + (int64(d)-old)/8)
 }
 
 // distribute gives each call of a group its part of the result.

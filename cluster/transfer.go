@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -52,7 +51,6 @@ func (e *TransferError) Error() string {
 // handover transfers leadership, and holds writes back meanwhile.
 type handover struct {
 	node *Node
-	held atomic.Pointer[chan struct{}] // closed when a transfer releases the writes that it holds back
 }
 
 // TransferLeadership hands leadership to a voter, to the most up to date one if to is empty. It returns nil once this
@@ -60,7 +58,7 @@ type handover struct {
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	term := n.raft.CurrentTerm()
 	if n.raft.State() != raft.Leader {
-		return n.notLeader()
+		return n.writes.NotLeader()
 	}
 	able, unable := n.handover.successors(ctx)
 	if to != "" {
@@ -131,7 +129,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 // transferTo has one follower elected, and returns nil once this node does not lead any more.
 func (ho *handover) transferTo(ctx context.Context, id string, term uint64) error {
 	n := ho.node
-	release, err := ho.holdWrites()
+	release, err := n.writes.hold()
 	if err != nil {
 		return err
 	}
@@ -176,7 +174,7 @@ func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
 	defer cancel()
 	for began := time.Now(); ; {
 		s, err := ho.askNow(ctx, id, limit)
-		idle := n.commits.parked.Load() >= n.commits.pending.Load() // in this order: an entry is pending before it is parked
+		idle := n.writes.idle()
 		end := n.raft.LastIndex()
 		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
 			return nil
@@ -197,24 +195,4 @@ func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) 
 	defer cancel()
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.ownStatus()})
 	return resp.GetStatus(), err
-}
-
-// holdWrites makes all later proposals wait until the caller releases them.
-func (ho *handover) holdWrites() (release func(), err error) {
-	held := make(chan struct{})
-	if !ho.held.CompareAndSwap(nil, &held) {
-		return nil, errors.New("another transfer is under way")
-	}
-	return func() { ho.held.Store(nil); close(held) }, nil
-}
-
-// awaitRelease returns once no transfer holds writes back.
-func (ho *handover) awaitRelease(ctx context.Context) {
-	if held := ho.held.Load(); held != nil {
-		select {
-		case <-*held:
-		case <-ctx.Done():
-		case <-ho.node.tasks.Done():
-		}
-	}
 }

@@ -81,7 +81,7 @@ var mutants = []mutant{
 		"return c.advance(time.Now()) / int64(time.Millisecond)": "return c.WallMs()",
 	}},
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
-		"n.replication.Mute()\n\tn.ready.Store(0)": "",
+		"n.replication.Mute()\n\tn.writes.ready.Store(0)": "",
 	}},
 	{"a member is healthy if its status arrives", "health.go", map[string]string{
 		"return n.replication.Silence(id)": "",

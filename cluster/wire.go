@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+)
+
+// wire makes the node's parts, each after those that it uses. Raft runs already, but the admission gate is still
+// closed.
+func (n *Node) wire() {
+	cfg := &n.cfg
+	n.clock = logclock.New(cfg.NodeID, cfg.Seams.Clock, n.raft.Voters, func() int64 { return n.machine.Status().ClockMs })
+	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
+	n.writes = &writeGate{raft: n.raft, book: n.peers.Book, tasks: n.tasks}
+	n.proposer = &proposer{writeGate: n.writes, self: cfg.NodeID, maxBytes: cfg.MaxEntryBytes, machine: n.machine}
+	n.health = &healthCheck{node: n}
+	n.handover = &handover{node: n}
+	n.diskWatch = &diskWatch{node: n}
+	n.commits = &committer{
+		cfg: cfg, raft: n.raft, machine: n.machine, writes: n.writes, proposer: n.proposer, intake: newIntake(n.cfg),
+		clock: n.clock, diskFull: n.diskWatch.room, tasks: n.tasks,
+		wake: make(chan struct{}, 1), grown: make(chan struct{}, 1),
+		handedOver: make(chan *pendingEntry, maxPendingEntries),
+	}
+	n.reads = &readBarriers{node: n}
+	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
+	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
+	n.reconfig = &reconfigurer{node: n}
+	n.roots = &rootExchange{node: n, claims: newClaimTable()}
+	n.leaderWatch = &leaderWatch{node: n}
+	n.leadership = &leadership{node: n, notify: n.leaderHints, duties: make(chan dutySpec, 1)}
+}
+
+// start starts the goroutines that run concurrently with Raft.
+func (n *Node) start() {
+	ctx := n.tasks.Context()
+	n.gate.Start(n.raft, n.exchangeStatus, n.links.Refresh) // first: everything below may call the gate
+	if n.grpc != nil {
+		n.tasks.Go(func() {
+			if err := n.grpc.Serve(n.mux.PeerService()); err != nil && !n.tasks.Closing() {
+				n.fatal(fmt.Errorf("cluster: peer service: %w", err))
+			}
+		})
+	}
+	n.tasks.Go(n.leadership.run)
+	n.tasks.Go(n.commits.run)
+	n.tasks.Go(n.commits.settle)
+	n.tasks.Go(n.lineage.Persist)
+	n.tasks.Go(func() { n.stores.Writes.Run(ctx, n.cfg.DiskHangLimit, n.leadership.diskHung) })
+	n.tasks.Go(n.diskWatch.run)
+	n.tasks.Go(func() { n.clock.WatchSkew(ctx, n.logger) })
+	n.tasks.Go(func() { n.peers.ReportMismatch(ctx, n.logger, n.raft.LeaderID) })
+	n.tasks.Go(func() {
+		if err := n.stores.MarkLog(ctx, n.raft.CommitIndex); err != nil {
+			n.fatal(err)
+		}
+	})
+	n.links.Refresh() // before the roots, because a root is offered once, to the links that exist
+	if n.cfg.Seals != nil {
+		n.tasks.Go(n.roots.run)
+	}
+	n.tasks.Go(n.followMembers)
+	n.tasks.Go(func() { n.dir.Watch(ctx, n.fatal) })
+	if n.mux != nil {
+		n.tasks.Go(n.probeLineage)
+	}
+}
