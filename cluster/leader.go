@@ -142,7 +142,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 		return
 	}
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
-	n.roots.evaluateAll()
+	n.roots.EvaluateAll()
 	var beside sync.WaitGroup
 	cleanup, refills := &voterCleanup{node: n, began: time.Now()}, &refiller{node: n, began: time.Now()}
 	beside.Go(func() { cleanup.run(ctx) })

@@ -20,9 +20,7 @@ const lineagePause = 250 * time.Millisecond
 func (n *Node) link(ctx context.Context, p Peer) {
 	n.tasks.Go(func() { n.pollStatus(ctx, p.ID) })
 	if n.cfg.Seals != nil {
-		q := make(chan Root, pushQueue)
-		n.roots.queues.Store(&q, nil)
-		n.tasks.Go(func() { defer n.roots.queues.Delete(&q); n.roots.pushRoots(ctx, p.ID, q) })
+		n.roots.Link(ctx, p.ID)
 	}
 	if n.mux != nil {
 		n.tasks.Go(func() { n.leaderWatch.watchPeer(ctx, p) })

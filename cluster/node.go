@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
@@ -74,7 +75,7 @@ type Node struct {
 	diskWatch   *diskWatch
 	health      *healthCheck
 	reconfig    *reconfigurer
-	roots       *rootExchange
+	roots       *roots.Exchange
 
 	audit   atomic.Pointer[Audit] // this replica's latest audit of the leader's record of L1
 	execute atomic.Pointer[ExecuteFunc]

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 )
 
 // wire makes the node's parts, each after those that it uses. Raft runs already, but the admission gate is still
@@ -28,7 +29,10 @@ func (n *Node) wire() {
 	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	n.reconfig = &reconfigurer{node: n}
-	n.roots = &rootExchange{node: n, claims: newClaimTable()}
+	n.roots = roots.New(roots.Config{
+		Self: cfg.NodeID, Machine: n.machine, Raft: n.raft, Log: n.proposer, NowMs: n.clock.NowMs, Peers: n.peers,
+		Dir: n.dir, Resign: n.resign, Mutate: cfg.Seams.MutateRoot, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
+	})
 	n.leaderWatch = &leaderWatch{node: n}
 	n.leadership = &leadership{node: n, notify: n.leaderHints, duties: make(chan dutySpec, 1)}
 }
@@ -59,7 +63,7 @@ func (n *Node) start() {
 	})
 	n.links.Refresh() // before the roots, because a root is offered once, to the links that exist
 	if n.cfg.Seals != nil {
-		n.tasks.Go(n.roots.run)
+		n.tasks.Go(func() { n.roots.Run(n.cfg.Seals.ch) })
 	}
 	n.tasks.Go(n.followMembers)
 	n.tasks.Go(func() { n.dir.Watch(ctx, n.fatal) })

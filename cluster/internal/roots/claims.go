@@ -1,18 +1,58 @@
-package cluster
+package roots
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
+
+// keptSeals is the number of seals whose claims are kept.
+const keptSeals = 1024
+
+// Root is one replica's claim about one seal.
+type Root struct {
+	Node       string
+	Lineage    [16]byte
+	Index      uint64 // Raft index of the seal
+	Batch      uint64
+	Root       [32]byte
+	Digest     [32]byte // of the replicated state outside the root
+	HeaderHash [32]byte
+}
+
+// claim has the parts of a Root that must be equal among replicas.
+type claim struct{ root, digest, header [32]byte }
+
+func (r Root) claim() claim { return claim{r.Root, r.Digest, r.HeaderHash} }
+
+func (r Root) proto() *peerv1.Root {
+	return &peerv1.Root{
+		Node: r.Node, Lineage: r.Lineage[:], Index: r.Index, Batch: r.Batch,
+		Root: r.Root[:], Digest: r.Digest[:], HeaderHash: r.HeaderHash[:],
+	}
+}
+
+func rootFromProto(p *peerv1.Root) (Root, error) {
+	if len(p.GetLineage()) != 16 || len(p.GetRoot()) != 32 || len(p.GetDigest()) != 32 ||
+		len(p.GetHeaderHash()) != 32 {
+		return Root{}, fmt.Errorf("cluster: claim of %q about batch %d has fields of wrong length",
+			p.GetNode(), p.GetBatch())
+	}
+	return Root{
+		Node: p.GetNode(), Lineage: [16]byte(p.GetLineage()), Index: p.GetIndex(), Batch: p.GetBatch(),
+		Root: [32]byte(p.GetRoot()), Digest: [32]byte(p.GetDigest()), HeaderHash: [32]byte(p.GetHeaderHash()),
+	}, nil
+}
 
 // verdict is the result of comparing the claims about one seal.
 type verdict uint8
 
 const (
-	undecided  verdict = iota // a majority may still come about
+	undecided  verdict = iota // a majority is still possible
 	agreed                    // a majority agrees
 	noMajority                // no majority is possible any more
 )
@@ -23,7 +63,7 @@ type sealKey struct{ batch, index uint64 }
 type claimTable struct {
 	mu      sync.Mutex // guards all
 	seals   map[sealKey]map[string]Root
-	indices map[uint64][]uint64 // of each batch's seals, ascending: the duties ask for thousands of batches while L1 is away
+	indices map[uint64][]uint64 // of each batch's seals, ascending; thousands are looked up while L1 is down
 	order   []sealKey
 }
 
@@ -72,6 +112,13 @@ func (b *claimTable) newest(batch uint64) map[string]Root {
 	return maps.Clone(b.seals[sealKey{batch, indices[len(indices)-1]}])
 }
 
+// keys returns all kept seals, in order of arrival.
+func (b *claimTable) keys() []sealKey {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.order)
+}
+
 func (b *claimTable) get(k sealKey, node string) (Root, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -79,7 +126,8 @@ func (b *claimTable) get(k sealKey, node string) (Root, bool) {
 	return r, ok
 }
 
-// judge counts the voters' claims about a seal. A replica that waits to be filled knows no voters, and judges nothing.
+// judge counts the voters' claims about a seal. A replica that waits to be resynced knows no voters, and judges
+// nothing.
 func (b *claimTable) judge(k sealKey, voters []string) (v verdict, majority claim, minority []Root) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
