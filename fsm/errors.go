@@ -53,7 +53,7 @@ var (
 	ErrStaleCredit = errors.New("fsm: the credit does not begin at the next deposit")
 	// ErrDepositUnknown: the cursor has no record of the deposit.
 	ErrDepositUnknown = errors.New("no record of this deposit on L1")
-	// ErrDepositShallow: the deposit's block is not finalized, or not as deep as the genesis asks.
+	// ErrDepositShallow: the deposit's block is not finalized, or not as deep as risk.deposit_depth asks.
 	ErrDepositShallow = errors.New("its block is not deep enough on L1")
 	// ErrDepositAsset: the deposit's asset is not registered with its token.
 	// Register it to continue.

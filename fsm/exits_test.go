@@ -24,7 +24,8 @@ func beginInbox(tb testing.TB, program uint32) (*harness, *flow, *l1) {
 	h.minVersion, h.limits.SessionInFlight, h.limits.RetainedBytes = fsm.Version, 1<<16, 1<<30
 	f := h.begin(batch.PayloadTransitions)
 	h.seal()
-	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Version, ProgramVersion: program, AtBatch: 2}.Append(nil))
+	activate := command.Activate{MinVersion: fsm.Version, ProgramVersion: program, AtBatch: 2}
+	h.must(command.TypeActivate, activate.Append(nil))
 	return h, f, &l1{h: h}
 }
 
@@ -91,7 +92,8 @@ func (h *harness) accept(f *flow, ts ...command.Transition) {
 func (h *harness) sealedBatches() (all []*fsm.SealedBatch) {
 	h.t.Helper()
 	for s := h.m.Status(); !s.AllSealed(); s = h.m.Status() {
-		h.must(command.TypeSeal, command.Seal{Number: s.Batch + 1, TimeMs: h.now(), ProgramVersion: s.ProgramVersion}.Append(nil))
+		seal := command.Seal{Number: s.Batch + 1, TimeMs: h.now(), ProgramVersion: s.ProgramVersion}
+		h.must(command.TypeSeal, seal.Append(nil))
 	}
 	for n := uint64(2); n <= h.m.Position().Batch; n++ {
 		b, err := h.m.Sealed(n)
@@ -189,6 +191,23 @@ func TestExitCancelsWhatLocksTheAsset(t *testing.T) {
 	}
 }
 
+// An exit whose cancels cost more than one batch may is spread over several.
+func TestExitStaysWithinTheBatchCost(t *testing.T) {
+	const most = fsm.MaxBatchCost / 5 // a cancel costs 1, and its order's record at least 4
+	h, f, chain := beginInbox(t, 2)
+	h.accept(f, slices.Repeat([]command.Transition{restingOrder(1, command.Ask)}, most+1)...)
+	before := len(h.sealedBatches())
+	chain.enqueue(exitOf(1, 1, 1))
+	if err := h.creditDue(); err != nil || h.resting(1) != 0 {
+		t.Fatalf("%v, %d orders rest", err, h.resting(1))
+	}
+	for _, b := range h.sealedBatches()[before:] {
+		if b.Header.Transitions > most {
+			t.Errorf("batch %d has %d transitions", b.Header.Number, b.Header.Transitions)
+		}
+	}
+}
+
 // The leader applies exits whoever holds the lease. A core in checked mode cannot see them coming, so its lease ends.
 func TestExitUnderALease(t *testing.T) {
 	for mode, want := range map[command.CoreMode]fsm.EndCause{command.Attested: "", command.Checked: fsm.EndInboxEntry} {
@@ -226,11 +245,12 @@ func TestUncreditableDepositsAreReturned(t *testing.T) {
 	blocked(fsm.ErrDepositAsset, 2)
 	chain.wait(fsm.ReturnGrace.Milliseconds())
 	blocked(nil, 4)
-	h.wantPaid(batch.Withdrawal{Asset: 1, Address: owner, Amount: 7}, batch.Withdrawal{Asset: 4, Address: owner, Amount: 9},
+	h.wantPaid(batch.Withdrawal{Asset: 1, Address: owner, Amount: 7},
+		batch.Withdrawal{Asset: 4, Address: owner, Amount: 9},
 		batch.Withdrawal{Asset: 1, Address: owner, Amount: math.MaxUint64})
 }
 
-// A deposit that overflows the supply only before an exit must be credited, because the program would refuse its return.
+// A deposit that overflows the supply only before an exit is credited, because the program would refuse its return.
 func TestExitMakesRoomInTheSupply(t *testing.T) {
 	h, _, chain := beginInbox(t, 2)
 	const amount = math.MaxUint64 - (accounts-1)*1_000_000
@@ -284,7 +304,8 @@ func TestDepositDepthCanBeChanged(t *testing.T) {
 func TestFrozenBookIsNotExported(t *testing.T) {
 	h, _, chain := beginInbox(t, 2)
 	chain.must(cursor.Contract{Version: 2, Frozen: true})
-	if _, err := fsm.ExportBook(testConfig(), bytes.NewReader(h.snapshot()), 1, io.Discard); !errors.Is(err, cursor.ErrFrozen) {
+	_, err := fsm.ExportBook(testConfig(), bytes.NewReader(h.snapshot()), 1, io.Discard)
+	if !errors.Is(err, cursor.ErrFrozen) {
 		t.Fatal(err)
 	}
 }

@@ -107,7 +107,7 @@ func (n *nativeCore) Load(page *pb.Records, sequence uint64) error {
 }
 
 func (n *nativeCore) Apply(_ uint64, t command.Transition) error {
-	_ = state.Replay(n.store, []command.Transition{t}) // the checksums will show a rejection
+	_ = state.Version2.Replay(n.store, []command.Transition{t}) // the checksums will show a rejection
 	return n.store.Err()
 }
 
@@ -115,7 +115,7 @@ func (n *nativeCore) Checksums() *pb.Checksums { return wire.Checksums(n.store.C
 
 func (n *nativeCore) Match(t command.Transition) bool {
 	var r state.Receipt
-	state.Apply(n.store, &t, &r, nil)
+	state.Version2.Apply(n.store, &t, &r, nil)
 	return r.Code == state.Accepted
 }
 

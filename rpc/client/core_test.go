@@ -479,7 +479,7 @@ func TestCheckedCoreCreditsDeposits(t *testing.T) {
 	eventually(t, "all are credited", func() bool { return g.leader().machine.Creditable().From == deposits })
 	for account, amount := range map[uint64]uint64{1007: 150, 2: 50} {
 		held.trades(command.Transition{
-			Kind: command.Withdraw, Account: account, Asset: 1, Amount: amount, Address: command.Address{1},
+			Kind: command.Withdraw, Account: account, Asset: 1, Amount: amount, Address: command.Address{9},
 		})
 	}
 }

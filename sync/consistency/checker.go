@@ -113,7 +113,7 @@ func (c *Checker) Check(ctx context.Context) Report {
 	start := time.Now()
 	cur := c.config.Local.Cursor()
 	c.blocks = c.count(cur, start)
-	report := Report{Heads: cur.Heads()}
+	report := Report{Heads: cur.ValidHeads()}
 	report.Verdicts = append(report.Verdicts, c.checkZKVM(cur))
 	if c.config.DA != nil {
 		c.forget(cur)

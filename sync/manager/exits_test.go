@@ -35,7 +35,9 @@ func TestExitRequestAndReturnArePaid(t *testing.T) {
 	index, _ := b.deposit(aliceKey, ether, 5_000_000)
 	b.awaitCredited(index)
 	alice := b.account(aliceKey)
-	b.one(command.Transition{Kind: command.Place, Side: command.Ask, Market: 1, Account: alice, Price: 1_000, Size: 2_000_000})
+	b.one(command.Transition{
+		Kind: command.Place, Side: command.Ask, Market: 1, Account: alice, Price: 1_000, Size: 2_000_000,
+	})
 
 	other := b.deployToken()
 	b.sendOrder(ownerKey, b.bank.ListTokenOrder(taken, other, 0))

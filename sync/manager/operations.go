@@ -237,7 +237,7 @@ const recoverWindow = 64
 // completed.
 func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recoverable, error) {
 	cur := m.parts.Machine.Cursor()
-	heads := cur.Heads()
+	heads := cur.ValidHeads()
 	out := Recoverable{Finalized: heads.Finalized, Committed: heads.Committed}
 	if r, ok := cur.Reconciliation(); ok {
 		out.Reconciliation = &r

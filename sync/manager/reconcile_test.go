@@ -266,6 +266,12 @@ func TestGuardianRevertsAreNotUndoneByDuties(t *testing.T) {
 	if last := r.onL1(0).State.LastCommitted; last != keep {
 		t.Fatalf("a duty sent again what the guardian took back: L1 is at %d", last)
 	}
+	r.eventually("answers leave the reverted batches out", func() bool {
+		return r.leader().machine.Status().Heads.Committed == keep
+	})
+	if _, err := r.leader().manager.Synchronize(t.Context(), manager.HeadCommitted, nil); err == nil {
+		t.Error("reverted batches count as synchronized")
+	}
 	r.failover()
 	if got := r.order(reconcile.Order{}, false); got.Decision.Verb != reconcile.Stop || !strings.Contains(got.Decision.Exit, "--re-anchor") {
 		t.Fatalf("%+v", got)

@@ -61,6 +61,22 @@ func TestVerdictsAreRecordedWhenTheyChange(t *testing.T) {
 	say(cursor.Verdict{Pair: cursor.LocalL1, Batch: 3, Finding: cursor.Consistent, Cause: cursor.CauseNone}, 1)
 }
 
+// Reverted batches do not count as committed again because L1 stops answering.
+func TestARevertOutlastsAnOutage(t *testing.T) {
+	a, m := newFakeReplica(t)
+	a.cursor.Halt(cursor.ScopeAnchoring, "test", "none", cursor.Context{})
+	for _, v := range []cursor.Verdict{
+		{Pair: cursor.LocalL1, Batch: 1, Finding: cursor.Reverted, Cause: cursor.CauseWithdrawn},
+		{Pair: cursor.LocalL1, Finding: cursor.Unknown, Cause: cursor.CauseUnreachable},
+	} {
+		setReport(m, v)
+		runVerdictStep(t, m)
+		if got, _ := a.cursor.LastVerdict(cursor.LocalL1); got.Finding != cursor.Reverted {
+			t.Fatalf("after %s: %+v", v.Finding, got)
+		}
+	}
+}
+
 // A finding that lasts is logged once, and recorded at each interval. Lag is recorded and never logged.
 func TestALastingFindingIsLoggedOnce(t *testing.T) {
 	for _, c := range []struct {
