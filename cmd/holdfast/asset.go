@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -82,13 +83,17 @@ func checkAsset(cmd *cobra.Command, a *app, req *pb.CheckAssetRequest, strict bo
 	var resp *pb.CheckAssetResponse
 	err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (failed error) {
 		for _, endpoint := range a.endpoints {
-			resp, failed = client.AskAt(ctx, c, endpoint, pb.NewVerifyServiceClient, pb.VerifyServiceClient.CheckAsset, req)
+			resp, failed = client.AskAt(ctx, c, endpoint,
+				pb.NewVerifyServiceClient, pb.VerifyServiceClient.CheckAsset, req)
 			if failed == nil {
 				break
 			}
 		}
 		return failed
 	})
+	if status.Code(err) == codes.InvalidArgument {
+		return nil // the registration is refused for the same reason
+	}
 	problems := resp.GetProblems()
 	if err != nil {
 		problems = []string{"the asset could not be checked: " + status.Convert(err).Message()}

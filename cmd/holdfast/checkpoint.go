@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/da"
@@ -90,7 +89,7 @@ batch now, and is "unknown" if L1 does not answer.`,
 						manifests = append(manifests, l.Manifest)
 					}
 				}
-				onL1 := checkpointsOnL1(cmd.Context(), a, cfg, manifests)
+				onL1 := checkpointsOnL1(cmd.Context(), a, file, cfg.Anchoring(), manifests)
 				docs := make([]map[string]any, len(list))
 				for i, l := range list {
 					docs[i] = map[string]any{"name": l.Name}
@@ -111,7 +110,8 @@ batch now, and is "unknown" if L1 does not answer.`,
 							continue
 						}
 						m := l.Manifest
-						row(w, l.Name, m.Batch, m.Bytes, time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339), m.Node, onL1[m])
+						row(w, l.Name, m.Batch, m.Bytes, time.UnixMilli(m.MadeMs).UTC().Format(time.RFC3339),
+							m.Node, onL1[m])
 					}
 				})
 			})
@@ -124,41 +124,32 @@ batch now, and is "unknown" if L1 does not answer.`,
 // onL1Timeout is short, because the list is also needed while L1 is down.
 const onL1Timeout = 10 * time.Second
 
-// checkpointsOnL1 says of each checkpoint whether the contract holds its batch now: "yes", "no" or "unknown". A manifest
-// knows only what was so when it was written.
+// checkpointsOnL1 says of each checkpoint whether the contract holds its batch now: "yes", "no" or "unknown". A
+// manifest knows only what was so when it was written.
 func checkpointsOnL1(
-	ctx context.Context, a *app, cfg *config.Config, manifests []*recovery.Manifest,
+	ctx context.Context, a *app, file string, anchoring bool, manifests []*recovery.Manifest,
 ) map[*recovery.Manifest]string {
-	onL1 := map[*recovery.Manifest]string{}
-	for _, m := range manifests {
-		if onL1[m] = "unknown"; !cfg.Anchoring() {
-			onL1[m] = "no"
-		}
+	onL1, unasked := map[*recovery.Manifest]string{}, "no"
+	if anchoring {
+		unasked = "unknown"
 	}
-	if !cfg.Anchoring() {
+	for _, m := range manifests {
+		onL1[m] = unasked
+	}
+	if !anchoring || len(manifests) == 0 {
 		return onL1
 	}
-	ctx, cancel := context.WithTimeout(ctx, onL1Timeout)
-	defer cancel()
-	err := func() error {
-		clientCfg, err := node.L1ClientConfig(cfg)
-		if err != nil {
-			return err
-		}
-		l1, err := layer1.NewClient(clientCfg)
-		if err != nil {
-			return err
-		}
-		defer l1.Close()
+	chain := chainFlags{config: file, timeout: onL1Timeout}
+	err := chain.withChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
 		for _, m := range manifests {
-			held, err := holdsCheckpoint(ctx, layer1.NewContract(l1, cfg.ContractAddress()), m)
-			if err != nil {
-				return err
+			held, failed := holdsCheckpoint(ctx, c, m)
+			if failed != nil {
+				return failed
 			}
 			onL1[m] = yesNo(held)
 		}
 		return nil
-	}()
+	})
 	if err != nil {
 		a.progress("warning: L1 does not say which batches it holds: %v", err)
 	}

@@ -39,7 +39,7 @@ much was imported. With --asset and --amount alone, fund does not check that so 
 missing. Money that a token has lost or blocked is not counted as missing here.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.asset == 0 && (f.units != 0 || f.book == "") {
-				return usage("name the book that the history began with (--book FILE), or the asset to fund (--asset ID)")
+				return usage("name the book that the history began with (--book FILE), or an asset (--asset ID)")
 			}
 			book, err := readImports(a.output, f.book)
 			if err != nil {
@@ -49,7 +49,8 @@ missing. Money that a token has lost or blocked is not counted as missing here.`
 				if f.book == "" && f.units == 0 {
 					report, failed := askSolvency(ctx, cmd, a, f.chain.config, x.client.ChainID(), x.contract.Address())
 					if failed != nil {
-						return usage("no replica says how much is missing: %v; name one, or give --book FILE or --amount UNITS", failed)
+						return usage("no replica says how much is missing: %v; "+
+							"name one, or give --book FILE or --amount UNITS", failed)
 					}
 					book.learn(report)
 				}

@@ -1,8 +1,8 @@
 package main
 
 // The contract knows what was deposited, funded and paid, but not what the rollup has imported. That comes from a
-// replica, which counts it in the state, or from the book that the history began with. Trades, withdrawals and claims do
-// not change it, so it fits any L1 block.
+// replica, which counts it in the state, or from the book that the history began with. Trades, withdrawals and claims
+// do not change it, so it fits any L1 block.
 
 import (
 	"context"
@@ -121,7 +121,7 @@ type holdingDocument struct {
 	Held    uint64  `json:"held"`
 	Funded  uint64  `json:"funded"`
 	Payable uint64  `json:"payable"`           // the lower of held and the token's balance; 0 if the token blocks it
-	Owed    *uint64 `json:"owed,omitempty"`    // absent if the history began with a book, and neither it nor a replica is given
+	Owed    *uint64 `json:"owed,omitempty"`    // absent if neither a replica nor the first book is given
 	Missing *uint64 `json:"missing,omitempty"` // the part of owed that is not payable; absent like owed
 	Problem string  `json:"problem,omitempty"` // a replica's finding, or the token's fault
 }

@@ -56,7 +56,7 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 	awaitText(t, "on_l1:no", false, "checkpoint", "list", "--config", x.config)
 	awaitText(t, "on_l1:yes", true, "checkpoint", "list", "--config", x.config)
 
-	const missing = "700 units are missing: 1000 are owed, and the contract can pay 300"
+	const missing = "700 of 1000 owed units are missing"
 	mustRefuse(t, exitInconsistent, missing, at("verify", "layers")...)
 	mustRefuse(t, exitInconsistent, missing, at("consistency")...)
 	awaitText(t, "HoldfastShortfall", true, at("top", "--count", "1")...)
@@ -74,7 +74,8 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 	}
 
 	for _, want := range []int{1, 0} {
-		if paid := mustRun(t, x.on(x.trader, "contract", "fund", "--asset", "1")...)["funded"].([]any); len(paid) != want {
+		paid := mustRun(t, x.on(x.trader, "contract", "fund", "--asset", "1")...)["funded"].([]any)
+		if len(paid) != want {
 			t.Errorf("paid %v, want %d payments", paid, want)
 		}
 	}

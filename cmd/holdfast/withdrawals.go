@@ -22,7 +22,8 @@ func newWithdrawalsList(a *app) *cobra.Command {
 	var first uint64
 	var limit uint32
 	c := &cobra.Command{
-		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid", Args: noArgs,
+		Use: "list", Short: "List withdrawals with the furthest head that reached each, and whether it is paid",
+		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req := &pb.ListWithdrawalsRequest{First: first, Limit: limit, AskL1: true}
 			if address != "" {

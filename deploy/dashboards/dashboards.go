@@ -11,7 +11,8 @@ func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
 
 func moneyPanels() []panel {
 	found := func(finding string) []query {
-		return []query{{`count(max by (asset) (holdfast_solvency_asset{job="$job",finding=~"` + finding + `"})) or vector(0)`, ""}}
+		assets := `max by (asset) (holdfast_solvency_asset{job="$job",finding=~"` + finding + `"})`
+		return []query{{`count(` + assets + `) or vector(0)`, ""}}
 	}
 	none := map[int]string{0: "none"}
 	return []panel{
@@ -20,8 +21,9 @@ func moneyPanels() []panel {
 			about: "The contract cannot pay all that is owed. `holdfast consistency` shows the amount and the cause.",
 		},
 		{
-			title: "Assets that do not match L1", kind: stat, bad: ">=1", words: none, queries: found("mismatch|unmatched"),
-			about: "The contract and the rollup have different tokens or units under one id, or only one has it.",
+			title: "Assets that do not match L1", kind: stat, bad: ">=1", words: none,
+			queries: found("mismatch|unmatched"),
+			about:   "The contract and the rollup have different tokens or units under one id, or only one has it.",
 		},
 		{
 			title: "Solvency unknown", kind: stat, bad: ">=1", words: yesNo(),
@@ -39,7 +41,7 @@ func moneyPanels() []panel {
 func safety() dashboard {
 	return dashboard{
 		file: "safety.json", uid: "holdfast-safety", title: "Holdfast: is my money safe?",
-		about: "Whether the contract can pay, whether replicas, zkVM, archive and L1 state the same, and what the cluster can lose.",
+		about: "Whether the contract can pay, whether all layers state the same, and what the cluster can lose.",
 		rows: [][]panel{
 			moneyPanels(),
 			{
@@ -88,35 +90,40 @@ func safety() dashboard {
 					},
 				},
 			},
-			{
-				{
-					title: "Share of what is owed that can be paid", kind: graph, unit: "percentunit",
-					about: "For each asset, what the contract can really pay over all that the rollup owes.",
-					queries: []query{{
-						`min by (asset) (holdfast_solvency_payable_units{job="$job"} / (holdfast_solvency_owed_units{job="$job"} > 0))`,
-						"asset {{asset}}",
-					}},
-				},
-				{
-					title: "Deposits that wait", kind: graph, about: "Entries of the L1 queue that were seen and are not credited, and exit requests that no verified batch has consumed.",
-					queries: []query{
-						{`max(holdfast_deposits_seen{job="$job"}) - max(holdfast_deposits_credited{job="$job"})`, "deposits"},
-						{`max(holdfast_exit_requests_pending{job="$job"})`, "exit requests"},
-					},
-				},
-				{
-					title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",
-					queries: []query{
-						{`holdfast_disk_free_bytes{job="$job"}`, "{{instance}}"},
-						{`holdfast_disk_reserve_bytes{job="$job"}`, "reserve of {{instance}}"},
-						{`min(holdfast_archive_free_bytes{job="$job"})`, "archive"},
-					},
-				},
-				{
-					title: "Comparisons of the layers", kind: graph, unit: "s", about: "Time that a comparison takes. Without comparisons no divergence is found.",
-					queries: []query{{`holdfast_check_seconds{job="$job"}`, "{{instance}}"}},
-				},
+			reservePanels(),
+		},
+	}
+}
+
+func reservePanels() []panel {
+	return []panel{
+		{
+			title: "Share of what is owed that can be paid", kind: graph, unit: "percentunit",
+			about: "For each asset, what the contract can really pay over all that the rollup owes.",
+			queries: []query{{
+				`min by (asset) (holdfast_solvency_payable_units{job="$job"} / ` +
+					`(holdfast_solvency_owed_units{job="$job"} > 0))`,
+				"asset {{asset}}",
+			}},
+		},
+		{
+			title: "Deposits that wait", kind: graph, about: "Entries of the L1 queue that were seen and are not credited, and exit requests that no verified batch has consumed.",
+			queries: []query{
+				{`max(holdfast_deposits_seen{job="$job"}) - max(holdfast_deposits_credited{job="$job"})`, "deposits"},
+				{`max(holdfast_exit_requests_pending{job="$job"})`, "exit requests"},
 			},
+		},
+		{
+			title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",
+			queries: []query{
+				{`holdfast_disk_free_bytes{job="$job"}`, "{{instance}}"},
+				{`holdfast_disk_reserve_bytes{job="$job"}`, "reserve of {{instance}}"},
+				{`min(holdfast_archive_free_bytes{job="$job"})`, "archive"},
+			},
+		},
+		{
+			title: "Comparisons of the layers", kind: graph, unit: "s", about: "Time that a comparison takes. Without comparisons no divergence is found.",
+			queries: []query{{`holdfast_check_seconds{job="$job"}`, "{{instance}}"}},
 		},
 	}
 }

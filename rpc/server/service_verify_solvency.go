@@ -73,7 +73,9 @@ func changesProto(changes []layer1.Change, err error) *pb.ContractChanges {
 	}
 	for i := range changes {
 		c := &changes[i]
-		m.Changes = append(m.Changes, &pb.ContractChange{Block: c.Block, TimeMs: c.TimeMs, TxHash: c.TxHash[:], Text: c.Text})
+		m.Changes = append(m.Changes, &pb.ContractChange{
+			Block: c.Block, TimeMs: c.TimeMs, TxHash: c.TxHash[:], Text: c.Text,
+		})
 	}
 	return m
 }

@@ -49,7 +49,9 @@ func (c *Contract) Listings(ctx context.Context, at Block) ([]Listing, error) {
 	all := make([]Listing, len(rows))
 	for i, r := range rows {
 		all[i] = Listing{
-			Token: Token{Address: r.Token, Scale: r.Scale, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open},
+			Token: Token{
+				Address: r.Token, Scale: r.Scale, Unit: unitOf(r.Scale), Held: r.Held, Listed: true, Open: r.Open,
+			},
 			Asset: r.Asset, Funded: r.Funded,
 		}
 	}
@@ -66,7 +68,9 @@ func (c *Contract) Token(ctx context.Context, asset uint32, at Tag) (Token, erro
 	if err != nil {
 		return Token{}, fmt.Errorf("read the token of asset %d: %w", asset, err)
 	}
-	return Token{Address: t.Token, Scale: t.Scale, Unit: unitOf(t.Scale), Held: t.Held, Listed: t.Listed, Open: t.Open}, nil
+	return Token{
+		Address: t.Token, Scale: t.Scale, Unit: unitOf(t.Scale), Held: t.Held, Listed: t.Listed, Open: t.Open,
+	}, nil
 }
 
 // tokenCall is the call data of a token's method.

@@ -1,7 +1,8 @@
 package layer1
 
-// A change is recent for a day, and a scheduled program until it is active, by L1's own clock. So the list is a function
-// of the chain alone: every replica and watcher has the same one, and finds it again after a restart, without a file.
+// A change is recent for a day, and a scheduled program until it is active, by L1's own clock. So the list is a
+// function of the chain alone: every replica and watcher has the same one, and finds it again after a restart, without
+// a file.
 
 import (
 	"context"

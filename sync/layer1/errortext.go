@@ -73,7 +73,7 @@ func (e *AnswerError) unhealthy() bool {
 // invalid instruction. Any other error is the node's own, and says nothing about the code.
 func failedInEVM(err error) bool {
 	a, ok := errors.AsType[*AnswerError](err)
-	return ok && (a.reverted() || containsAny(a.Message,
+	return ok && !is[*QuorumError](err) && (a.reverted() || containsAny(a.Message,
 		"outofgas", "invalidopcode", "invalidinstruction", "invalidjump", "stackunderflow", "evmerror"))
 }
 

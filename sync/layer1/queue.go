@@ -12,8 +12,8 @@ import (
 var ErrOtherQueue = errors.New("L1: the contract's queue has other entries")
 
 // EntriesAfter returns all entries of the queue after a known position, as of an inspection. Their events must not be
-// older than the block floor. The result lacks the deposits' assets. It is complete and of that block, because its rolling hash
-// leads from the known one to the contract's.
+// older than the block floor. The result lacks the deposits' assets. It is complete and of that block, because its
+// rolling hash leads from the known one to the contract's.
 func (c *Contract) EntriesAfter(
 	ctx context.Context, known Inbox, floor uint64, seen Inspection,
 ) ([]cursor.Deposit, error) {

@@ -40,7 +40,8 @@ func Transact(ctx context.Context, client *Client, signer Signer, to *[20]byte, 
 	return sent.await(ctx, client)
 }
 
-// transactAll sends calls with consecutive nonces without waiting between them, and then waits until all have succeeded.
+// transactAll sends calls with consecutive nonces without waiting between them, and then waits until all have
+// succeeded.
 func transactAll(ctx context.Context, client *Client, signer Signer, calls []*types.DynamicFeeTx) (err error) {
 	sent := make([]sentCall, len(calls))
 	for i := range calls {

@@ -99,8 +99,8 @@ func (b *books) inHistory(r Rollup) bool {
 	return err == nil && sealed.Header.PostRoot == b.root
 }
 
-// readWithdrawals reads at most limit withdrawals of the newest state, from an index on. It pins the state only for that
-// long, because a pinned version keeps the tree from freeing memory.
+// readWithdrawals reads at most limit withdrawals of the newest state, from an index on. It pins the state only for
+// that long, because a pinned version keeps the tree from freeing memory.
 func readWithdrawals(r Rollup, first uint64, limit int) (ws []state.Withdrawal, err error) {
 	view, err := r.View(r.Position().Batch)
 	if err != nil {

@@ -68,7 +68,10 @@ func (m *Monitor) followL1(ctx context.Context) (*reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.l1.isOf(block) {
+	if m.config.Followed != nil && block.Number+maxBehind < m.config.Followed() {
+		return nil, fmt.Errorf("the L1 endpoint is behind: it is at block %d of %d", block.Number, m.config.Followed())
+	}
+	if m.l1 != nil && m.l1.seen.Block.Hash == block.Hash {
 		_, err = verifiedInbox(m.config.Rollup, m.l1.seen)
 		return m.l1, err
 	}
@@ -120,8 +123,8 @@ func (m *Monitor) count(ctx context.Context, l1 *reading, b *books) error {
 	return err
 }
 
-// imported returns for each asset the balances that no deposit of it brought in. Trades, deposits and withdrawals do not
-// change them. Imports do, and so does a deposit that is credited to another asset than L1's. Zeros are left out.
+// imported returns for each asset the balances that no deposit of it brought in. Trades, deposits and withdrawals do
+// not change them. Imports do, and so does a deposit that is credited to another asset than L1's. Zeros are left out.
 func (b *books) imported(consumed sums) sums {
 	all := maps.Clone(b.withdrawn)
 	for id, a := range b.assets {
@@ -135,8 +138,8 @@ func (b *books) imported(consumed sums) sums {
 }
 
 // importedAtVerified returns the imported balances of the verified batch, or nil if its state is not kept. They are all
-// that makes its debts differ from those of the newest batch. An old state is expensive to unfold, so it is read only if
-// something was imported since the last one that was read.
+// that makes its debts differ from those of the newest batch. An old state is expensive to unfold, so it is read only
+// if something was imported since the last one that was read.
 func (m *Monitor) importedAtVerified(l1 *reading, newest sums) sums {
 	n, known := l1.seen.Number, &m.verified
 	same := maps.EqualFunc(known.imported, newest, func(a, b *big.Int) bool { return a.Cmp(b) == 0 })

@@ -55,7 +55,7 @@ type findFunc func(f Finding, format string, args ...any)
 
 func judgeMoney(a *Asset, r *layer1.Reserve, find findFunc) {
 	if a.Missing() > 0 {
-		find(Shortfall, "%d units are missing: %d are owed, and the contract can pay %d", a.Missing(), a.Owed, a.Payable)
+		find(Shortfall, "%d of %d owed units are missing", a.Missing(), a.Owed)
 		if a.OwedVerified != nil && *a.OwedVerified <= a.Payable {
 			find(Shortfall, "L1 has not verified the cause yet")
 		}
@@ -70,16 +70,17 @@ func judgeMoney(a *Asset, r *layer1.Reserve, find findFunc) {
 		}
 	}
 	if r.Err != nil && a.Owed > 0 {
-		find(Unknown, "%v", r.Err)
+		find(Unknown, "%.300v", r.Err) // a token chooses the text of its revert
 	}
 }
 
-// judgeListing compares the registries. A listing is permanent, so a wrong one counts only while it can do harm: while it
-// takes deposits, or the rollup has balances under its id.
+// judgeListing compares the registries. A listing is permanent, so a wrong one counts only while it can do harm: while
+// it takes deposits, or the rollup has balances under its id.
 func judgeListing(r registries, find findFunc) {
 	x := r.reserve
 	if r.unregistered {
-		find(Unmatched, "the contract takes deposits of token 0x%x, and the rollup has not registered the asset", x.Address)
+		find(Unmatched, "the contract takes deposits of token 0x%x, and the rollup has not registered the asset",
+			x.Address)
 	}
 	if r.own != nil && (x.Open || r.own.Supply > 0) {
 		if why := contradiction(r.own, x); why != "" {

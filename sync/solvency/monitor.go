@@ -18,6 +18,8 @@ const (
 	grace = 30 * time.Second
 	// pausePerAsset lengthens the interval of a large exchange, so that its polls stay near a dozen requests a second.
 	pausePerAsset = 250 * time.Millisecond
+	// maxBehind is how many blocks an honest endpoint may be behind another one.
+	maxBehind = 8
 	// recountTries is how often Recount compares before it gives up, and retryPause the time between two tries.
 	recountTries = 3
 	retryPause   = 200 * time.Millisecond
@@ -32,6 +34,9 @@ type Config struct {
 	Contract [20]byte
 	// At names the L1 block to compare at; nil for the newest. A rollup that follows L1 at a distance names its own.
 	At func() layer1.Tag
+	// Followed returns the newest L1 block that the rollup knows of by other ways; it may be nil. An endpoint that is
+	// far behind that lacks the funds of recent imports, and hides recent losses.
+	Followed func() uint64
 	// Unregistered reports whether it is certain that the rollup has no such asset, not even in a batch that is still
 	// open. Without it, a listing that the sealed state lacks is not reported.
 	Unregistered func(ctx context.Context, asset uint32) bool
@@ -57,8 +62,12 @@ type Monitor struct {
 // NewMonitor returns a monitor that has not compared anything yet.
 func NewMonitor(config Config) *Monitor {
 	config.Logger = cmp.Or(config.Logger, slog.New(slog.DiscardHandler))
-	m := &Monitor{config: config, contract: layer1.NewContract(config.Client, config.Contract), turn: make(chan struct{}, 1)}
-	m.report.Store(&Report{ChainID: config.Client.ChainID(), Contract: config.Contract, Time: time.Now(), Err: errNotYet})
+	m := &Monitor{
+		config: config, contract: layer1.NewContract(config.Client, config.Contract), turn: make(chan struct{}, 1),
+	}
+	m.report.Store(&Report{
+		ChainID: config.Client.ChainID(), Contract: config.Contract, Time: time.Now(), Err: errNotYet,
+	})
 	return m
 }
 
@@ -149,7 +158,8 @@ func (r *Report) failed(err error) *Report {
 
 // asset returns the figures of an asset, or nil.
 func (r *Report) asset(id uint32) *Asset {
-	if i, ok := slices.BinarySearchFunc(r.Assets, id, func(a Asset, id uint32) int { return cmp.Compare(a.ID, id) }); ok {
+	i, ok := slices.BinarySearchFunc(r.Assets, id, func(a Asset, id uint32) int { return cmp.Compare(a.ID, id) })
+	if ok {
 		return &r.Assets[i]
 	}
 	return nil
@@ -158,8 +168,8 @@ func (r *Report) asset(id uint32) *Asset {
 // keepShortfalls keeps the last finding about each token that was short and cannot be read now.
 func (r *Report) keepShortfalls(last *Report) {
 	for i := range r.Assets {
-		if old := last.asset(r.Assets[i].ID); r.Assets[i].Finding == Unknown && old != nil && old.Finding == Shortfall &&
-			old.Payable < old.Held {
+		old := last.asset(r.Assets[i].ID)
+		if r.Assets[i].Finding == Unknown && old != nil && old.Finding == Shortfall && old.Payable < old.Held {
 			r.Assets[i] = *old
 		}
 	}

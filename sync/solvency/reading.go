@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
@@ -61,12 +60,6 @@ func verifiedInbox(r Rollup, seen layer1.Inspection) (layer1.Inbox, error) {
 		return layer1.Inbox{}, fmt.Errorf("L1 has verified another batch %d than the local one", seen.Number)
 	}
 	return layer1.Inbox{Length: own.Header.InboxTo, Hash: own.Header.InboxHash}, nil
-}
-
-// isOf reports whether this is a reading of a block that needs no repetition. The receiver may be nil.
-func (l1 *reading) isOf(block layer1.Block) bool {
-	return l1 != nil && l1.seen.Block.Hash == block.Hash &&
-		!slices.ContainsFunc(l1.reserves, func(r layer1.Reserve) bool { return r.Err != nil })
 }
 
 // unclaimedDeposits returns all deposits of an asset less all its claims, as the contract has counted them. That is

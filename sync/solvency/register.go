@@ -17,7 +17,8 @@ func (m *Monitor) CheckAsset(ctx context.Context, id uint32, own state.Asset) (p
 			return nil, failed
 		}
 		if !has {
-			problems = append(problems, fmt.Sprintf("there is no code at 0x%x on chain %d", own.Token[:], client.ChainID()))
+			problems = append(problems,
+				fmt.Sprintf("there is no code at 0x%x on chain %d", own.Token[:], client.ChainID()))
 		}
 	}
 	if listed.Decimals, listed.HasDecimals, err = client.TokenDecimals(ctx, own.Token, layer1.Latest); err != nil {

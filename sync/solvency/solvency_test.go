@@ -51,11 +51,12 @@ func TestImportIsAShortfallUntilItIsFunded(t *testing.T) {
 	w.verify()
 	w.expect(ether, "shortfall: 1700 (1700) of 1000", "700 units were neither deposited nor funded")
 	w.claim(0)
-	w.expect(ether, "shortfall: 1000 (1000) of 300", "700 units are missing")
+	w.expect(ether, "shortfall: 1000 (1000) of 300", "700 of 1000 owed units are missing")
 	w.expect(coin, "solvent: 0 (0) of 0", "")
 
 	mend := w.endpoint.With(quirk.Instead(func(quirk.Request) *quirk.Answer { return quirk.Error(-32000, "down") }))
-	if finding, detail := w.monitor.Recount(t.Context()).Verdict(); finding != solvency.Shortfall || !strings.Contains(detail, "down") {
+	finding, detail := w.monitor.Recount(t.Context()).Verdict()
+	if finding != solvency.Shortfall || !strings.Contains(detail, "down") {
 		t.Errorf("while L1 is down: %s, %s", finding, detail)
 	}
 	mend()
@@ -206,6 +207,10 @@ func TestUnknownHasItsReason(t *testing.T) {
 	mend := w.endpoint.With(quirk.Edited("eth_getLogs", func(quirk.Request, []byte) []byte { return []byte("[]") }))
 	w.expectUnknown("the logs lack deposits")
 	mend()
+	w.followed = w.chain.Head().Number + 9
+	w.expectUnknown("the L1 endpoint is behind")
+	w.followed--
+	w.expect(ether, "solvent: 10 (10) of 10", "")
 	w.seal(credit)
 	w.verify()
 	w.rollBack()
@@ -341,7 +346,8 @@ func TestRandomHistories(t *testing.T) {
 			funded += units
 		}
 		if random.IntN(3) == 0 {
-			if r := w.monitor.Poll(t.Context()); r.Err != nil || r.Assets[1].Owed != owed || r.Assets[1].Missing() != uncovered-funded {
+			r := w.monitor.Poll(t.Context())
+			if r.Err != nil || r.Assets[1].Owed != owed || r.Assets[1].Missing() != uncovered-funded {
 				t.Fatalf("%+v; want %d owed, %d missing", r, owed, uncovered-funded)
 			}
 		}

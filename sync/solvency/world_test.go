@@ -76,6 +76,7 @@ type world struct {
 	endpoint      *quirk.Endpoint // of the monitors
 	monitor       *solvency.Monitor
 	open          []command.Transition // of the next batch
+	followed      uint64               // the newest block that the leader is said to have seen
 }
 
 // newWorld returns a world in which both sides have ether and the coin. Contract and program have the same version.
@@ -106,7 +107,8 @@ func newWorld(t *testing.T, version uint32) *world {
 	w.check(err)
 	me := w.owner.Address()
 	params := layer1.DeployParams{
-		Owner: me, Guardian: me, Submitter: me, Prover: w.prover.Address(), ProgramVersion: version, ContractVersion: version,
+		Owner: me, Guardian: me, Submitter: me, Prover: w.prover.Address(),
+		ProgramVersion: version, ContractVersion: version,
 	}
 	if version == 2 {
 		params.ExitDeadline = exitDeadline
@@ -133,7 +135,9 @@ func (w *world) check(err error) {
 }
 
 func (w *world) dial(url string) *layer1.Client {
-	client, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{url}, ChainID: w.chain.ChainID(), Timeout: timeout})
+	client, err := layer1.NewClient(layer1.ClientConfig{
+		Endpoints: []string{url}, ChainID: w.chain.ChainID(), Timeout: timeout,
+	})
 	w.check(err)
 	w.t.Cleanup(client.Close)
 	return client
@@ -143,6 +147,7 @@ func (w *world) dial(url string) *layer1.Client {
 func (w *world) restart() *solvency.Monitor {
 	return solvency.NewMonitor(solvency.Config{
 		Rollup: w.rollup, Client: w.dial(w.endpoint.URL), Contract: w.bank.Address(),
+		Followed: func() uint64 { return w.followed },
 		Unregistered: func(_ context.Context, asset uint32) bool {
 			return !slices.ContainsFunc(w.open, func(t command.Transition) bool { return t.Asset == asset })
 		},
@@ -197,7 +202,9 @@ func (w *world) deposit(asset uint32, units uint64) command.Transition {
 	l, me := w.listing(asset), w.owner.Address()
 	index, _, err := w.bank.Deposit(w.t.Context(), w.owner, l.Address, me, l.Amount(units))
 	w.check(err)
-	return command.Transition{Kind: command.Deposit, Account: alice, Asset: asset, Amount: units, Inbox: index, Address: me}
+	return command.Transition{
+		Kind: command.Deposit, Account: alice, Asset: asset, Amount: units, Inbox: index, Address: me,
+	}
 }
 
 func imported(asset uint32, units uint64) command.Transition {
@@ -205,7 +212,9 @@ func imported(asset uint32, units uint64) command.Transition {
 }
 
 func withdrawal(asset uint32, units uint64) command.Transition {
-	return command.Transition{Kind: command.Withdraw, Account: alice, Asset: asset, Amount: units, Address: command.Address{19: 0xaf}}
+	return command.Transition{
+		Kind: command.Withdraw, Account: alice, Asset: asset, Amount: units, Address: command.Address{19: 0xaf},
+	}
 }
 
 func (w *world) submit(ts ...command.Transition) { w.open = append(w.open, ts...) }
@@ -224,12 +233,14 @@ func (w *world) seal(ts ...command.Transition) {
 	}
 	var b sealed
 	w.check(state.AscendWithdrawals(w.tree, first, func(x state.Withdrawal) bool {
-		b.withdrawals = append(b.withdrawals, batch.Withdrawal{Index: x.Index, Asset: x.Asset, Address: x.Address, Amount: x.Amount})
+		b.withdrawals = append(b.withdrawals,
+			batch.Withdrawal{Index: x.Index, Asset: x.Asset, Address: x.Address, Amount: x.Amount})
 		return true
 	}))
 	b.Header = batch.Header{
-		Lineage: [16]byte{1}, Number: parent.Header.Number + 1, ParentHash: parent.Hash, PreRoot: parent.Header.PostRoot,
-		InboxFrom: parent.Header.InboxTo, InboxTo: store.Inbox().Next, InboxHash: store.Inbox().Hash,
+		Lineage: [16]byte{1}, Number: parent.Header.Number + 1, ParentHash: parent.Hash,
+		PreRoot: parent.Header.PostRoot, InboxFrom: parent.Header.InboxTo,
+		InboxTo: store.Inbox().Next, InboxHash: store.Inbox().Hash,
 		WithdrawalsRoot: batch.WithdrawalsRoot(b.withdrawals), ProgramVersion: w.program,
 	}
 	b.version, b.Header.PostRoot = w.tree.Seal()
@@ -310,7 +321,8 @@ func (w *world) expect(asset uint32, want, detail string) {
 // expectUnknown checks that a recount says why it cannot tell.
 func (w *world) expectUnknown(reason string) {
 	w.t.Helper()
-	if finding, detail := w.monitor.Recount(w.t.Context()).Verdict(); finding != solvency.Unknown || !strings.Contains(detail, reason) {
+	finding, detail := w.monitor.Recount(w.t.Context()).Verdict()
+	if finding != solvency.Unknown || !strings.Contains(detail, reason) {
 		w.t.Fatalf("%s, %q; want unknown, %q", finding, detail, reason)
 	}
 }

@@ -82,7 +82,8 @@ func (g *generator) checkCluster(ctx context.Context, setup []command.Transition
 func checkEmpty(ctx context.Context, c *client.Client, money *pb.Solvency) error {
 	for _, a := range money.GetAssets() {
 		if a.GetHeld() > 0 { // deposits may wait for an asset that is not registered yet
-			return fmt.Errorf("the cluster is not new: its contract holds money of asset %d; %s", a.GetAsset(), ownCluster)
+			return fmt.Errorf("the cluster is not new: its contract holds money of asset %d; %s",
+				a.GetAsset(), ownCluster)
 		}
 	}
 	assets, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListAssets, &pb.ListAssetsRequest{})

@@ -1,7 +1,7 @@
 package devnet
 
-// A flow imports its balances, so nobody has deposited them, and its tokens are made up. The run gives each asset a real
-// token and funds the contract with it, so that the exchange is solvent and its withdrawals can be claimed.
+// A flow imports its balances, so nobody has deposited them, and its tokens are made up. The run gives each asset a
+// real token and funds the contract with it, so that the exchange is solvent and its withdrawals can be claimed.
 
 import (
 	"context"
@@ -43,8 +43,8 @@ func (x *l1) fund(ctx context.Context, setup []command.Transition) error {
 	return nil
 }
 
-// recordSolvency records a replica's verdict. A shortfall breaks the run even if it has ended, unless the run began with
-// a book, which is its user's to fund.
+// recordSolvency records a replica's verdict. A shortfall breaks the run even if it has ended, unless the run began
+// with a book, which is its user's to fund.
 func (r *run) recordSolvency(s *pb.Solvency) {
 	if s == nil {
 		return

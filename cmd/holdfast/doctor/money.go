@@ -10,8 +10,8 @@ import (
 
 const solvencyKey = "solvency"
 
-// money reports what the first running replica, this one if possible, finds about the contract's money and roles. Only a
-// replica has the state that says what is owed.
+// money reports what the first running replica, this one if possible, finds about the contract's money and roles. Only
+// a replica has the state that says what is owed.
 func (x *examination) money(ctx context.Context) []Finding {
 	if !x.cfg.Anchoring() {
 		return nil

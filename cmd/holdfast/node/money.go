@@ -49,6 +49,7 @@ func newMoney(l1 *manager.L1Config, machine *fsm.Machine, raft *cluster.Node, lo
 		Contract: contract, Changes: layer1.NewChangeWatch(contract),
 		Solvency: solvency.NewMonitor(solvency.Config{
 			Rollup: machine, Client: l1.Client, Contract: l1.Contract, Unregistered: unregistered, Logger: log,
+			Followed: func() uint64 { return machine.Cursor().Follow().Latest.Number },
 		}),
 	}
 }
@@ -83,8 +84,10 @@ func (w writer) money(m *server.Money, c *cursor.Cursor) {
 			"asset", id, "finding", a.Finding.String())
 		w.gauge("solvency_owed_units", "Supply, unclaimed withdrawals and unconsumed deposits of an asset.",
 			float64(a.Owed), "asset", id)
-		w.gauge("solvency_payable_units", "What the contract can really pay of an asset.", float64(a.Payable), "asset", id)
-		w.gauge("solvency_missing_units", "What is owed of an asset and cannot be paid.", float64(a.Missing()), "asset", id)
+		w.gauge("solvency_payable_units", "What the contract can really pay of an asset.",
+			float64(a.Payable), "asset", id)
+		w.gauge("solvency_missing_units", "What is owed of an asset and cannot be paid.",
+			float64(a.Missing()), "asset", id)
 	}
 	changes, err := m.Unreviewed(c)
 	var newest uint64

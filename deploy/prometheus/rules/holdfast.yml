@@ -19,6 +19,7 @@ groups:
       - alert: HoldfastShortfall
         # Each replica compares the contract's money for itself, so any one of them counts.
         expr: max by (job, asset) (holdfast_solvency_asset{finding="shortfall"}) == 1
+        for: 30s # a replica's L1 endpoint may show funds a block later than the import that they cover
         labels: {severity: critical}
         annotations:
           summary: "the contract of {{ $labels.job }} cannot pay all that is owed of asset {{ $labels.asset }}"

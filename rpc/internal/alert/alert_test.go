@@ -61,7 +61,7 @@ func unheard(ms int64) fault { return func(f *Facts) { f.Members.Members[2].Last
 
 func asset(kind pb.SolvencyKind) fault {
 	return func(f *Facts) {
-		f.Consistency.Solvency = &pb.Solvency{Kind: kind, L1Block: 9, Assets: []*pb.AssetSolvency{{Asset: 7, Kind: kind}}}
+		f.Consistency.Solvency = &pb.Solvency{Kind: kind, Assets: []*pb.AssetSolvency{{Asset: 7, Kind: kind}}}
 	}
 }
 
