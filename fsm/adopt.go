@@ -95,12 +95,12 @@ func (r *replica) adoptable(c *command.Adopt) (batch.Header, error) {
 	return h, r.checkDeposits(&h)
 }
 
-// maxSealLeadMs is how far a seal time may be ahead of the log's clock and still be taken for the time of an honest clock.
+// maxSealLeadMs is how far a seal time may be ahead of the log's clock and still count as an honest clock's.
 const maxSealLeadMs = 10 * 60_000
 
 // AwaitsSealTime reports whether a batch is adopted only later, when the log's clock has reached its seal time, so that
-// the times of the batches stay in order. Nothing proves a seal time, so a batch from the far future is adopted at once,
-// and the clock ignores it.
+// the times of the batches stay in order. Nothing proves a seal time, so a batch from the far future is adopted at
+// once, and the clock ignores it.
 func AwaitsSealTime(h *batch.Header, clockMs int64, minVersion uint32) bool {
 	return h.SealTimeMs > clockMs && (minVersion < ProvenBatches || h.SealTimeMs-maxSealLeadMs <= clockMs)
 }

@@ -32,7 +32,7 @@ func TestKindsOfVersion2AtIntake(t *testing.T) {
 		{open(command.Address{9}), state.Accepted},
 		{command.NewTransfer(1, 9, 2, 50), state.Accepted},
 		{command.NewReturn(0, 7, command.Address{7}, command.Address{1}, 50), state.NotSubmittable},
-		{command.Transition{Kind: command.InboxExit, Account: 1, Asset: 2, Address: command.Address{1}}, state.NotSubmittable},
+		{command.Transition{Kind: command.InboxExit, Account: 1, Asset: 2}, state.NotSubmittable},
 	}
 	activate := command.Activate{MinVersion: fsm.Version, ProgramVersion: 2, AtBatch: 2, TimeMs: h.now()}
 	h.must(command.TypeActivate, activate.Append(nil))
@@ -91,15 +91,16 @@ func (h *harness) forge(ts []command.Transition, edit func(*batch.Header)) (batc
 		return j
 	}
 	j := run()
-	head.PostRoot, head.InboxTo, head.InboxHash, head.WithdrawalsRoot = j.PostRoot, j.InboxTo, j.InboxHash, j.WithdrawalsRoot
+	head.PostRoot, head.WithdrawalsRoot = j.PostRoot, j.WithdrawalsRoot
+	head.InboxTo, head.InboxHash = j.InboxTo, j.InboxHash
 	if run().HeaderHash != head.Hash() {
 		h.t.Fatal("the program does not vouch for the header")
 	}
 	return head, payload
 }
 
-// Whatever L1 can finalize, a recovery executes, and so does an adoption once no older replica is left. The cluster then
-// continues on its own clock, and its snapshots and its book can be read.
+// Whatever L1 can finalize, a recovery executes, and so does an adoption once no older replica is left. The cluster
+// then continues on its own clock, and its snapshots and its book can be read.
 func TestReplicasAcceptWhatTheProgramAccepts(t *testing.T) {
 	bid := command.Transition{Kind: command.Place, Market: 1, Account: 1, Price: 1000, Size: 10, ClientID: 7}
 	for name, c := range map[string]struct {

@@ -102,7 +102,8 @@ func (n *Native) auditBook(at uint32, inTrie []uint32, seen map[uint32]uint32) e
 			if o.links[inQueue].prev != before || o.level != i || o.id <= lastID || o.remaining == 0 || n.order(o.id) != j {
 				return fmt.Errorf("order slot %d: %+v", j, *o)
 			}
-			if o.clientID != 0 && n.client(o.account, o.clientID) != j && n.repeated[clientKey{o.account, o.clientID}] == 0 {
+			repeated := n.repeated[clientKey{o.account, o.clientID}] > 0
+			if o.clientID != 0 && n.client(o.account, o.clientID) != j && !repeated {
 				return fmt.Errorf("order %d is not found by client id", o.id)
 			}
 			var c uint64

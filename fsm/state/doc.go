@@ -87,15 +87,15 @@
 //
 //   - Transfer: a positive amount, from one account's available balance to that of another. Either may be account 0.
 //   - OpenAccount: an account with an unused id other than 0, for an address other than zero.
-//   - Return: consumes a deposit that cannot be credited, because its asset is not registered, has another token, or has
-//     too large a supply. It leaves a withdrawal of the amount, unless that is 0, and changes no supply.
+//   - Return: consumes a deposit that cannot be credited, because its asset is not registered, has another token,
+//     or has too large a supply. It leaves a withdrawal of the amount, unless that is 0, and changes no supply.
 //   - InboxExit: consumes an exit request. If the account exists and has the sender's address, its balance of the asset
 //     must have nothing locked, and all of it is withdrawn to the sender. Otherwise the request has no other effect.
 //
 // # L1 queue
 //
-// A rolling hash over the deposits and exit requests identifies the consumed part of the queue. The L1 contract computes
-// the same hash ([InboxHash], [ExitHash], fsm/FORMATS.md).
+// A rolling hash over the deposits and exit requests identifies the consumed part of the queue. The L1 contract
+// computes the same hash ([InboxHash], [ExitHash], fsm/FORMATS.md).
 //
 // # Indexes and hints
 //

@@ -161,7 +161,8 @@ func TestManyOrdersWithOneClientID(t *testing.T) {
 	in := order(alice, command.Bid, 100, 1)
 	in.ClientID = 7
 	n := state.NewNative(1)
-	if err := state.Replay(n, append(exchange(t).payload, slices.Repeat([]command.Transition{in}, 3000)...)); err != nil {
+	payload := append(exchange(t).payload, slices.Repeat([]command.Transition{in}, 3000)...)
+	if err := state.Replay(n, payload); err != nil {
 		t.Fatal(err)
 	}
 	if id, _ := n.ClientOrder(alice, 7); id != 13 || n.Audit() != nil {

@@ -1,7 +1,7 @@
 package models
 
-// Invariant 7: each trade moves the same amount out of one account and into another. Only deposits, imports, withdrawals
-// and exits change the total.
+// Invariant 7: each trade moves the same amount out of one account and into another. Only deposits, imports,
+// withdrawals and exits change the total.
 
 import (
 	"fmt"

@@ -37,7 +37,8 @@ func nextBuild(t *testing.T) string {
 		"fsm/version.go":             {fmt.Sprintf(version, fsm.Version), fmt.Sprintf(version, fsm.Version+1)},
 		"sync/zkvm/guest/version.go": {fmt.Sprint(program, zkvm.NewestVersion), fmt.Sprint(program, nextProgram)},
 		"fsm/state/match.go": {
-			fees, fmt.Sprintf("if e.rules >= %d { e.credit(%d, m.Quote, o.fees) } else { %s }", nextProgram, probeAccount, fees),
+			fees, fmt.Sprintf("if e.rules >= %d { e.credit(%d, m.Quote, o.fees) } else { %s }",
+				nextProgram, probeAccount, fees),
 		},
 	} {
 		path := filepath.Join(src, file)
@@ -128,7 +129,8 @@ func TestRollingUpgrade(t *testing.T) {
 func (c *cluster) activate(r *replica, commands []string, version uint32) {
 	c.t.Helper()
 	early := fmt.Sprintf("holdfast upgrade activate --program %d --endpoints %s", version, r.rpc)
-	if out, err := c.runLine(early); err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
+	out, err := c.runLine(early)
+	if err == nil || !strings.Contains(out, fmt.Sprint("no verifier of version ", version)) {
 		c.t.Errorf("a program version that L1 does not verify: %v\n%s", err, out)
 	}
 	adapter, err := c.contract.Program(c.t.Context(), 1)

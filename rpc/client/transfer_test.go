@@ -25,7 +25,8 @@ func TestTransfersNeedVersion2(t *testing.T) {
 		body := fmt.Sprintf(`{"key":%q,"transition":%s}`, key, transition)
 		return h.post(pb.SequencerService_SubmitOnce_FullMethodName, body)
 	}
-	const toFees, needs = `{"transfer":{"fromAccount":"9","toFees":true,"asset":1,"amount":"5"}}`, "needs program version 2"
+	const toFees = `{"transfer":{"fromAccount":"9","toFees":true,"asset":1,"amount":"5"}}`
+	const needs = "needs program version 2"
 	_, err := s.Submit(ctx, command.NewTransfer(1, 2, 1, 30))
 	if wire.ErrorDetails(err).Reason != wire.ReasonRefused || !strings.Contains(fmt.Sprint(err), needs) {
 		t.Errorf("in Go, under version 1: %v", err)
@@ -36,8 +37,9 @@ func TestTransfersNeedVersion2(t *testing.T) {
 
 	g.seal()
 	activate := command.Activate{MinVersion: fsm.Version, ProgramVersion: 2, AtBatch: 2}
-	if r, refused := g.leader().node.Propose(ctx, command.TypeActivate, activate.Append(nil)); refused != nil || r.Err != nil {
-		t.Fatal(refused, r)
+	r, err := g.leader().node.Propose(ctx, command.TypeActivate, activate.Append(nil))
+	if err != nil || r.Err != nil {
+		t.Fatal(err, r)
 	}
 	mustAccept(t, s, command.Transition{Kind: command.OpenAccount, Account: 9, Address: command.Address{9}})
 	mustAccept(t, s, command.NewTransfer(1, 9, 1, 30))

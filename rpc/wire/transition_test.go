@@ -116,7 +116,9 @@ func drawFunds(t *rapid.T, kind command.Kind, address command.Address) command.T
 		token := command.Address(rapid.SliceOfN(rapid.Byte(), 20, 20).Draw(t, "token"))
 		return command.NewReturn(number, asset, token, address, amount)
 	case command.InboxExit:
-		return command.Transition{Kind: kind, Account: account, Asset: asset, Amount: amount, Inbox: number, Address: address}
+		return command.Transition{
+			Kind: kind, Account: account, Asset: asset, Amount: amount, Inbox: number, Address: address,
+		}
 	default:
 	}
 	flag := rapid.SampledFrom([]command.MarketStatus{0, command.FromFees, command.ToFees}).Draw(t, "fees")
@@ -135,14 +137,14 @@ func TestForgottenAccountIsNotTheFeeAccount(t *testing.T) {
 		return x
 	}
 	withdraw := command.Transition{Kind: command.Withdraw, Asset: 1, Amount: 1, Address: command.Address{1}}
-	named := withdraw
+	named, transfer := withdraw, command.NewTransfer(7, 8, 1, 1)
 	named.Account = 7
 	for want, x := range map[string]command.Transition{
 		"account: must not be 0; for the fee account set from_fees":      withdraw,
 		"account: must be 0 if from_fees is set":                         flagged(named, command.FromFees),
-		"from_account: must not be 0; for the fee account set from_fees": flagged(command.NewTransfer(0, 7, 1, 1), command.ToFees),
+		"from_account: must not be 0; for the fee account set from_fees": command.NewTransfer(0, 7, 1, 1),
 		"to_account: must not be 0; for the fee account set to_fees":     command.NewTransfer(7, 0, 1, 1),
-		"to_account: must be 0 if to_fees is set":                        flagged(command.NewTransfer(7, 8, 1, 1), command.ToFees),
+		"to_account: must be 0 if to_fees is set":                        flagged(transfer, command.ToFees),
 		"to_account: must differ from from_account":                      command.NewTransfer(7, 7, 1, 1),
 	} {
 		_, err := wire.AppendSubmission(nil, &command.Submission{Sequence: 1, Transition: x})

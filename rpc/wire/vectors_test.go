@@ -102,8 +102,8 @@ func vectorBatches() [][]command.Transition {
 	}}
 }
 
-// batchVectors executes the batches, and returns the state after the last one of version 1. A replayer checks every field
-// of their headers.
+// batchVectors executes the batches, and returns the state after the last one of version 1. A replayer checks every
+// field of their headers.
 func batchVectors(t *testing.T) (out []object, last *tree.View) {
 	t.Helper()
 	records, replayer := tree.New(tree.Options{}), fsm.NewReplayer(fsm.Config{})
@@ -289,7 +289,8 @@ func TestVectorsForImplementers(t *testing.T) {
 	batches, view := batchVectors(t)
 	defer view.Close()
 	want := append(must(json.MarshalIndent(object{
-		"batches": batches[:2], "version2": batches[2:], "records": must(recordVectors(view)), "proofs": proofVectors(t, view),
+		"batches": batches[:2], "version2": batches[2:], "records": must(recordVectors(view)),
+		"proofs":    proofVectors(t, view),
 		"envelopes": envelopeVectors(t, must(hex.DecodeString(batches[1]["payload"].(string)))),
 	}, "", " ")), '\n')
 	const file = "../../fsm/vectors.json"

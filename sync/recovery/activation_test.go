@@ -1,7 +1,9 @@
 package recovery_test
 
 import (
+	"math"
 	"testing"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -12,7 +14,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
 
-// A history that began with program version 1 and activated version 2 is recovered from L1, and continues under version 2.
+// A history that began with program version 1 and activated version 2 is recovered from L1, and continues
+// under version 2.
 func TestRecoverAcrossAnActivation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
@@ -43,5 +46,25 @@ func TestRecoverAcrossAnActivation(t *testing.T) {
 	w.check(err)
 	if s := m.Status(); s.Root != last.Header.PostRoot || s.ProgramVersion != 2 || b.Available != 700 {
 		t.Errorf("recovered root %x under program %d, and account 9 has %d", s.Root, s.ProgramVersion, b.Available)
+	}
+}
+
+// Nothing proves a seal time, so L1 may finalize any. The recovered cluster takes neither its clock nor its session ids
+// from one in the far future.
+func TestRecoverABatchFromTheFarFuture(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, da.ProviderArchive, batch.PayloadTransitions)
+	w.ms = math.MaxInt64 - 100 // the time of the seal is the highest
+	last := w.batch(0)
+	w.anchor(1)
+
+	_, dir, err := w.run("latest", "", nil)
+	w.check(err)
+	w.m, w.ms = w.recovered(dir), time.Now().UnixMilli()
+	if s := w.m.Status(); s.Root != last.Header.PostRoot || s.ClockMs > w.ms {
+		t.Fatalf("recovered root %x at time %d, now is %d", s.Root, s.ClockMs, w.ms)
+	}
+	if w.openSession(); w.session < uint64(w.ms) || w.session > math.MaxInt64 {
+		t.Errorf("the first session has the id %d", w.session)
 	}
 }

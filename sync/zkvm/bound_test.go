@@ -87,7 +87,8 @@ func (x *exchange) submit(ts []command.Transition) {
 func (x *exchange) seal() (newest uint64) {
 	x.tb.Helper()
 	for s := x.m.Status(); !s.AllSealed(); s = x.m.Status() {
-		x.apply(command.TypeSeal, command.Seal{Number: s.Batch + 1, TimeMs: x.now(), ProgramVersion: s.ProgramVersion}.Append(nil))
+		seal := command.Seal{Number: s.Batch + 1, TimeMs: x.now(), ProgramVersion: s.ProgramVersion}
+		x.apply(command.TypeSeal, seal.Append(nil))
 	}
 	return x.m.Position().Batch
 }

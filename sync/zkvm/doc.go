@@ -98,6 +98,6 @@
 //
 //	go test ./sync/zkvm -run '^$' -bench Bound -benchtime 1x
 //
-// with the groups that cost most: market orders that sweep a book, cancels, new orders and transfers, of 200,000 accounts
-// that lie far apart in the tree.
+// with the groups that cost most: market orders that sweep a book, cancels, new orders and transfers, of 200,000
+// accounts that lie far apart in the tree.
 package zkvm

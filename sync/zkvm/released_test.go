@@ -93,7 +93,8 @@ func TestVersion2RefusesAnEmptyBatch(t *testing.T) {
 	in := must(guest.DecodeInput(must(zkvm.InputOf(l, l.seal().Header.Number, deployment))))
 	in.Transitions = batch.EncodePayload(nil, nil)
 	_, refusal := guest.Run(in.Append(nil), guest.Host{})
-	if run := must(sp1Program(2).Run(t.Context(), in.Append(nil))); guest.CodeOf(refusal) != guest.CodeInput || run.Status != 1 {
+	run := must(sp1Program(2).Run(t.Context(), in.Append(nil)))
+	if guest.CodeOf(refusal) != guest.CodeInput || run.Status != 1 {
 		t.Errorf("the source says %v, and the program ends with status %d", refusal, run.Status)
 	}
 }

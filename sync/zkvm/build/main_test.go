@@ -25,7 +25,7 @@ func TestCommittedGuestIsWhatTheSourceGives(t *testing.T) {
 			case committed.Commit != "":
 				t.Skip("the newest version is released, so the source is compared with it by results")
 			case runtime.Version() != goVersion:
-				t.Skipf("the guest is built by %s, which would have to be downloaded; this is %s", goVersion, runtime.Version())
+				t.Skipf("the guest needs %s, and this is %s", goVersion, runtime.Version())
 			}
 			program, err := a.compile(t.Context())
 			if err != nil {

@@ -8,18 +8,20 @@ import (
 
 // SP1's prover states the input's length. One that would reach into other memory is refused before anything is read.
 func TestGuestBoundsTheLengthOfItsInput(t *testing.T) {
-	executable, _, err := zkvm.SP1Program(zkvm.ProgramVersion)
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := Load(executable)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, size := range []uint64{1<<30 + 1, 1 << 40, 1 << 63, 1<<64 - 1} {
-		run, err := program.run(t.Context(), host{size: size})
-		if err != nil || run.Status != 1 || len(run.Output) != 0 {
-			t.Errorf("length %d: %+v, %v", size, run, err)
+	for _, version := range zkvm.Versions() {
+		executable, _, err := zkvm.SP1Program(version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		program, err := Load(executable)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, size := range []uint64{1<<30 + 1, 1 << 40, 1 << 63, 1<<64 - 1} {
+			run, err := program.run(t.Context(), host{size: size})
+			if err != nil || run.Status != 1 || len(run.Output) != 0 {
+				t.Errorf("version %d, length %d: %+v, %v", version, size, run, err)
+			}
 		}
 	}
 }

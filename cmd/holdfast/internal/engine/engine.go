@@ -195,7 +195,8 @@ func (e *Engine) withdraw(t *command.Transition) bool {
 func (e *Engine) transfer(t *command.Transition) bool {
 	to := t.Recipient()
 	_, known := e.accounts[to]
-	if t.Amount == 0 || to == t.Account || !known && to != feeAccount || e.ledger.available(t.Account, t.Asset) < t.Amount {
+	if t.Amount == 0 || to == t.Account || !known && to != feeAccount ||
+		e.ledger.available(t.Account, t.Asset) < t.Amount {
 		return false
 	}
 	e.ledger.add(t.Account, t.Asset, -t.Amount)
