@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -24,9 +25,9 @@ import (
 // does not fit, all at once.
 
 const (
-	enqueueTimeout   = 5 * time.Second // then a write is refused as overload
-	markerTimeout    = 5 * time.Second // for one attempt to commit a term marker
-	maxLag           = 1024            // entries between commit and state machine
+	enqueueTimeout   = 5 * time.Second   // then a write is refused as overload
+	markerTimeout    = 5 * time.Second   // for one attempt to commit a term marker
+	maxLag           = membership.MaxLag // entries between commit and state machine
 	maxAppendEntries = 256
 )
 

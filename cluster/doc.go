@@ -39,7 +39,6 @@
 //	reads            readBarriers (read.go)
 //	leadership       leadership (leader.go), handover (transfer.go), leaderWatch, diskWatch
 //	other members    addressBook, linkSet (links.go), statusExchange, rootExchange (roots.go)
-//	membership       healthCheck (health.go), reconfigurer, voterCleanup (cleanup.go), refiller, addressMigration
 //
 // # A submission, and where a replica may die
 //

@@ -144,10 +144,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
 	n.roots.EvaluateAll()
 	var beside sync.WaitGroup
-	cleanup, refills := &voterCleanup{node: n, began: time.Now()}, &refiller{node: n, began: time.Now()}
-	beside.Go(func() { cleanup.run(ctx) })
-	beside.Go(func() { refills.run(ctx) })
-	beside.Go(func() { n.commitAddresses(ctx) })
+	beside.Go(func() { n.members.Maintain(ctx) })
 	beside.Go(func() { ls.watchLease(ctx) })
 	defer beside.Wait()
 	var spec dutySpec

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
@@ -73,8 +74,8 @@ type Node struct {
 	handover    *handover
 	leaderWatch *leaderWatch
 	diskWatch   *diskWatch
-	health      *healthCheck
-	reconfig    *reconfigurer
+	health      *membership.Health
+	members     *membership.Manager
 	roots       *roots.Exchange
 
 	audit   atomic.Pointer[Audit] // this replica's latest audit of the leader's record of L1

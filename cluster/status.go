@@ -84,7 +84,7 @@ func (n *Node) Status() Status {
 		if p.ID == n.cfg.NodeID {
 			continue
 		}
-		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.health.problem(p.ID)}
+		ps := PeerStatus{Peer: p, Voter: slices.Contains(voters, p.ID), Leader: p.ID == s.LeaderID, Problem: n.health.Problem(p.ID)}
 		if h, ok := n.peers.Last(p.ID); ok {
 			ps.Heard, ps.SinceContact = true, time.Since(h.At)
 			ps.Term, ps.LastIndex, ps.AppliedIndex = h.Status.GetTerm(), h.Status.GetLastIndex(), h.Status.GetAppliedIndex()

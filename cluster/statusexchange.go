@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
@@ -42,7 +43,7 @@ func (n *Node) receiveStatus(s *peerv1.NodeStatus) {
 	}
 	n.gate.Observe(s)
 	n.peers.Record(s, n.machine.AppliedIndex())
-	if err := checkVersion(s.GetNode(), n.cfg.Seams.Version, s.GetVersion()); err != nil && s.GetLeader() {
+	if err := membership.CheckVersion(s.GetNode(), n.cfg.Seams.Version, s.GetVersion()); err != nil && s.GetLeader() {
 		n.fatal(err)
 	}
 }
@@ -69,12 +70,8 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	n.receiveStatus(said)
 	n.gate.Wake(before.Status, said)
 	resp := &peerv1.ExchangeResponse{Remembered: n.gate.Remembered(said.GetNode())}
-	resp.Invited, resp.Voter = n.reconfig.invites(said.GetNode())
-	if resp.Invited && said.GetWaiting() { // a former leader may not know that the vote was given back since
-		_, err := n.ConfirmLeadership(ctx)
-		resp.Invited = err == nil
-	}
-	resp.Removed = !said.GetWaiting() && n.reconfig.removed(ctx, said.GetNode())
+	standing := n.members.Standing(ctx, said.GetNode(), said.GetWaiting())
+	resp.Invited, resp.Voter, resp.Removed = standing.Invited, standing.Voter, standing.Removed
 	resp.Status = n.ownStatus() // taken last, so that its commit index covers the change that took the vote
 	return resp, nil
 }

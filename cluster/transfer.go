@@ -109,7 +109,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 				why = "does not answer: " + err.Error()
 			} else {
 				n.receiveStatus(s)
-				why = n.health.absence(id)
+				why = n.health.Absence(id)
 			}
 			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 )
@@ -16,7 +17,9 @@ func (n *Node) wire() {
 	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
 	n.writes = &writeGate{raft: n.raft, book: n.peers.Book, tasks: n.tasks}
 	n.proposer = &proposer{writeGate: n.writes, self: cfg.NodeID, maxBytes: cfg.MaxEntryBytes, machine: n.machine}
-	n.health = &healthCheck{node: n}
+	n.health = &membership.Health{
+		Self: cfg.NodeID, Peers: n.peers, Replication: n.replication, Leads: n.raft.Leads, Own: n.ownStatus,
+	}
 	n.handover = &handover{node: n}
 	n.diskWatch = &diskWatch{node: n}
 	n.commits = &committer{
@@ -28,7 +31,12 @@ func (n *Node) wire() {
 	n.reads = &readBarriers{node: n}
 	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
 	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
-	n.reconfig = &reconfigurer{node: n}
+	n.members = &membership.Manager{
+		Self: cfg.NodeID, Version: cfg.Seams.Version, Interval: cfg.ExchangeInterval,
+		CleanUpAfter: cfg.CleanUpAfter, CleanUpVoters: cfg.CleanUpVoters,
+		Raft: n.raft, Leader: n.proposer, Peers: n.peers, Health: n.health, Applied: n.machine.AppliedIndex,
+		Confirm: n.ConfirmLeadership, OnChange: n.links.Refresh, Logger: n.logger,
+	}
 	n.roots = roots.New(roots.Config{
 		Self: cfg.NodeID, Machine: n.machine, Raft: n.raft, Log: n.proposer, NowMs: n.clock.NowMs, Peers: n.peers,
 		Dir: n.dir, Resign: n.resign, Mutate: cfg.Seams.MutateRoot, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,

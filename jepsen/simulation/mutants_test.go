@@ -83,9 +83,9 @@ var mutants = []mutant{
 	{"heartbeats go on while the disk hangs", "leader.go", map[string]string{
 		"n.replication.Mute()\n\tn.writes.ready.Store(0)": "",
 	}},
-	{"a member is healthy if its status arrives", "health.go", map[string]string{
-		"return n.replication.Silence(id)": "",
-		"!n.replication.KeepsUp(id)":       "false",
+	{"a member is healthy if its status arrives", "internal/membership/health.go", map[string]string{
+		"return hc.Replication.Silence(id)": `return ""`,
+		"!hc.Replication.KeepsUp(id)":       "false",
 	}},
 	{"new addresses are ignored", "internal/peers/moves.go", map[string]string{
 		"err = json.Unmarshal(raw, &b.moved)": "err = json.Unmarshal(raw, new(any))",

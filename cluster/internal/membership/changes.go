@@ -1,0 +1,160 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/hashicorp/raft"
+)
+
+// AddNonvoter invites a replica: it gets a copy of everything and does not vote. seen is the index of the configuration
+// that the caller saw, 0 for the newest. AddNonvoter returns the index of the new configuration, as the other changes
+// do.
+func (m *Manager) AddNonvoter(ctx context.Context, id, addr string, seen uint64) (uint64, error) {
+	if id == "" || addr == "" {
+		return 0, noChange("a member needs a name and an address")
+	}
+	for _, s := range m.Raft.Servers() {
+		switch {
+		case string(s.ID) == id && string(s.Address) == addr && s.Suffrage != raft.Voter:
+			return m.Raft.ConfigIndex(), nil // it is invited already
+		case string(s.ID) == id:
+			return 0, noChange("%s is a member already, at %s: replace it, or remove it first", id, s.Address)
+		case string(s.Address) == addr:
+			return 0, noChange("%s is the address of %s", addr, s.ID)
+		}
+	}
+	return m.commit(ctx, seen, func(prev uint64) raft.IndexFuture {
+		return m.Raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), prev, enqueueTimeout)
+	})
+}
+
+// CatchUp is how far a member is on its way to a vote.
+type CatchUp struct {
+	Heard           bool // since the wait began
+	Applied, Target uint64
+	Installing      bool
+}
+
+// Promote waits until a member has caught up, then gives it its vote. It calls progress now and then, which may be nil.
+func (m *Manager) Promote(
+	ctx context.Context, id string, seen uint64, force bool, progress func(CatchUp),
+) (uint64, error) {
+	s, ok := m.Raft.Servers()[id]
+	if !ok {
+		return 0, noChange("%s is not a member: add it first", id)
+	}
+	if s.Suffrage == raft.Voter {
+		return m.Raft.ConfigIndex(), nil
+	}
+	if err := m.checkSeen(seen); err != nil {
+		return 0, err
+	}
+	if err := m.awaitCaughtUp(ctx, id, progress); err != nil {
+		return 0, err
+	}
+	if err := m.checkQuorum(append(m.Raft.Voters(), id), id); err != nil && !force {
+		return 0, err
+	}
+	return m.commit(ctx, seen, func(prev uint64) raft.IndexFuture {
+		return m.Raft.AddVoter(s.ID, s.Address, prev, enqueueTimeout)
+	})
+}
+
+// Demote takes a member's vote.
+func (m *Manager) Demote(ctx context.Context, id string, seen uint64, force bool) (uint64, error) {
+	s, ok := m.Raft.Servers()[id]
+	switch {
+	case !ok:
+		return 0, noChange("%s is not a member", id)
+	case s.Suffrage != raft.Voter:
+		return m.Raft.ConfigIndex(), nil
+	}
+	if err := m.checkWithout(id, force); err != nil {
+		return 0, err
+	}
+	return m.commit(ctx, seen, func(prev uint64) raft.IndexFuture {
+		return m.Raft.DemoteVoter(s.ID, prev, enqueueTimeout)
+	})
+}
+
+// Remove ends a membership.
+func (m *Manager) Remove(ctx context.Context, id string, seen uint64, force bool) (uint64, error) {
+	s, ok := m.Raft.Servers()[id]
+	if !ok {
+		return 0, noChange("%s is not a member", id)
+	}
+	if h, present := m.Peers.Present(id); present && h.Status.GetInstalling() {
+		return 0, noChange("%s installs a snapshot: wait until it is done, or stop the replica", id)
+	}
+	if s.Suffrage == raft.Voter {
+		if err := m.checkWithout(id, force); err != nil {
+			return 0, err
+		}
+	}
+	return m.commit(ctx, seen, func(prev uint64) raft.IndexFuture {
+		return m.Raft.RemoveServer(s.ID, prev, enqueueTimeout)
+	})
+}
+
+// Replacement names a member and the replica that takes its place: one of another name, or one of the same name with an
+// empty disk.
+type Replacement struct {
+	ID      string // of the member
+	NewID   string // empty for the same
+	NewAddr string // empty for the same
+	Seen    uint64
+	Force   bool
+}
+
+// Replace removes a member, adds the replica that takes its place, waits until that one has caught up, and gives it its
+// vote. A replica of another name gets its vote before the old member goes. Called again with the same arguments after
+// an interruption, Replace resumes where it stopped. An emptied replica comes back as a new member and never with the
+// vote of its name, because it has lost its votes and acks.
+func (m *Manager) Replace(ctx context.Context, r Replacement, progress func(CatchUp)) (uint64, error) {
+	r.NewID = cmp.Or(r.NewID, r.ID)
+	if err := m.checkSeen(r.Seen); err != nil {
+		return 0, err
+	}
+	old, member := m.Raft.Servers()[r.ID]
+	if r.NewAddr == "" {
+		switch p, known := m.Peers.Peer(r.ID); {
+		case member:
+			r.NewAddr = string(old.Address)
+		case known:
+			r.NewAddr = p.Addr
+		default:
+			return 0, noChange("%s is not a member", r.ID)
+		}
+	}
+	if r.NewID != r.ID {
+		return m.replaceByOther(ctx, r, member, progress)
+	}
+	if member && (old.Suffrage == raft.Voter || string(old.Address) != r.NewAddr) {
+		if _, err := m.Remove(ctx, r.ID, 0, r.Force); err != nil {
+			return 0, err
+		}
+	}
+	if _, err := m.AddNonvoter(ctx, r.NewID, r.NewAddr, 0); err != nil {
+		return 0, err
+	}
+	return m.Promote(ctx, r.NewID, 0, r.Force, progress)
+}
+
+// replaceByOther is Replace by a replica of another name.
+func (m *Manager) replaceByOther(
+	ctx context.Context, r Replacement, member bool, progress func(CatchUp),
+) (uint64, error) {
+	if next, ok := m.Raft.Servers()[r.NewID]; !ok {
+		if _, err := m.AddNonvoter(ctx, r.NewID, r.NewAddr, 0); err != nil {
+			return 0, err
+		}
+	} else if string(next.Address) != r.NewAddr {
+		return 0, noChange("%s is a member already, at %s", r.NewID, next.Address)
+	}
+	index, err := m.Promote(ctx, r.NewID, 0, r.Force, progress)
+	if err != nil || !member {
+		return index, err
+	}
+	return m.Remove(ctx, r.ID, 0, r.Force)
+}
