@@ -54,15 +54,20 @@ func (b *addressBook) add(address command.Address, id uint64) {
 
 // find returns the lowest account with an address.
 func (b *addressBook) find(s *state.Native, address command.Address) (id uint64, found bool) {
+	return b.findAfter(s, address, 0)
+}
+
+// findAfter returns the lowest account with an address among those above an id.
+func (b *addressBook) findAfter(s *state.Native, address command.Address, after uint64) (id uint64, found bool) {
 	has := func(id uint64) bool {
 		a, ok := s.Account(id)
-		return ok && a.Address == address
+		return ok && a.Address == address && id > after
 	}
 	lowest, known := b.lowest[address]
 	if !known || has(lowest) {
 		return lowest, known
 	}
-	for other := range b.others[address] { // a rollback removed the lowest
+	for other := range b.others[address] { // the lowest is not wanted, or a rollback removed it
 		if (!found || other < id) && has(other) {
 			id, found = other, true
 		}

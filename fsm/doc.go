@@ -80,6 +80,7 @@
 //	lease.go, checked.go      one sequencer trades, and its claims are compared; deadman.go acts if it has no successor
 //	frames.go                 the bytes of a snapshot; snapshot.go writes them, and restore.go checks and loads them
 //	replayer.go, lineage.go   a state rebuilt from payloads without Raft, and its continuation under a new lineage
+//	mirror.go                 a machine that follows L1 instead of a log, for a watcher
 //	genesis.go                a history that begins with an existing order book
 //	read.go, subscribe.go     reads and events for other goroutines; journal.go and trades.go keep the markets' recent past
 //	version.go                the features that wait for a minimum version

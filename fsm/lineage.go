@@ -144,9 +144,8 @@ func (r *replica) checkStanding(s Standing) error {
 // released one, it replays the batches.
 func (r *replica) ensureVersions(n uint64) error {
 	from, ok := r.versions.atOrBelow(n)
-	i, kept := r.versions.index(n)
 	switch {
-	case kept && uint64(len(r.versions.kept)-i) == r.newestBatch()-n+1:
+	case r.versions.keepsFrom(n):
 		return nil
 	case !ok || !r.sealed.replayable(from.batch+1, r.newestBatch()):
 		return fmt.Errorf("version of batch %d: %w", n, ErrVersionReleased)

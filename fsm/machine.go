@@ -121,11 +121,21 @@ func New(config Config) *Machine {
 
 // Apply applies one committed entry. It returns a *Result.
 func (m *Machine) Apply(log *raft.Log) any {
+	return m.step(log.Index, func(result *Result) error {
+		if log.Type != raft.LogCommand {
+			return nil
+		}
+		return m.applyFrame(log.Data, result)
+	})
+}
+
+// step makes the change of one index, and then tells callbacks and subscribers. An error of apply poisons the machine.
+func (m *Machine) step(index uint64, apply func(*Result) error) *Result {
 	if p := m.poison.Load(); p != nil {
 		return &Result{Err: p}
 	}
 	m.effects = effects{}
-	result, err := m.lockAndApply(log)
+	result, err := m.lockAndApply(index, apply)
 	if err != nil {
 		m.fail(err)
 		return &Result{Err: err}
@@ -152,7 +162,7 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // lockAndApply applies an entry, and turns every error and panic into a poison error.
-func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonError) {
+func (m *Machine) lockAndApply(index uint64, apply func(*Result) error) (result *Result, poison *PoisonError) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	defer func() {
@@ -161,23 +171,21 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 			if !ok {
 				cause = fmt.Errorf("panic: %v", v)
 			}
-			result, poison = nil, &PoisonError{Index: log.Index, Cause: cause, Stack: string(debug.Stack())}
+			result, poison = nil, &PoisonError{Index: index, Cause: cause, Stack: string(debug.Stack())}
 		}
 	}()
-	if log.Index <= m.r.index {
-		return nil, &PoisonError{Index: log.Index, Cause: fmt.Errorf("raft gave index %d after %d", log.Index, m.r.index)}
+	if index <= m.r.index {
+		return nil, &PoisonError{Index: index, Cause: fmt.Errorf("raft gave index %d after %d", index, m.r.index)}
 	}
-	m.r.index = log.Index
+	m.r.index = index
 	before := m.r.cursor.ValidHeads()
 	result = &Result{}
-	if log.Type == raft.LogCommand {
-		if err := m.applyFrame(log.Data, result); err != nil {
-			poison = &PoisonError{Index: log.Index, Cause: err}
-			if p, ok := errors.AsType[*panicError](err); ok {
-				poison.Stack = p.stack
-			}
-			return nil, poison
+	if err := apply(result); err != nil {
+		poison = &PoisonError{Index: index, Cause: err}
+		if p, ok := errors.AsType[*panicError](err); ok {
+			poison.Stack = p.stack
 		}
+		return nil, poison
 	}
 	m.r.followLease()
 	if was, is := &m.published.Load().status.Lease, &m.r.lease; was.Epoch != is.Epoch || was.State != is.State {
@@ -188,7 +196,7 @@ func (m *Machine) lockAndApply(log *raft.Log) (result *Result, poison *PoisonErr
 	if len(m.effects.orders) > 0 {
 		m.journal.Add(BookChanges{Position: result.Position, Orders: m.effects.orders})
 	}
-	if after := m.r.cursor.ValidHeads(); headsMoved(before, after) || m.journal.RolledBack == log.Index {
+	if after := m.r.cursor.ValidHeads(); headsMoved(before, after) || m.journal.RolledBack == index {
 		m.effects.events = append(m.effects.events, HeadsMoved{Heads: after})
 	}
 	for i := range m.effects.events {

@@ -183,6 +183,11 @@ func (r *Reader) AccountOf(address command.Address) (id uint64, found bool) {
 	return r.r.addresses.find(r.r.store, address)
 }
 
+// AccountAfter finds the lowest account above an id that has an L1 address.
+func (r *Reader) AccountAfter(address command.Address, after uint64) (id uint64, found bool) {
+	return r.r.addresses.findAfter(r.r.store, address, after)
+}
+
 // Balance reads an account's balance of an asset; zero if it has none.
 func (r *Reader) Balance(account uint64, asset uint32) state.Balance {
 	return r.r.store.Balance(account, asset)

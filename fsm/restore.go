@@ -44,6 +44,16 @@ func (m *Machine) Restore(in io.ReadCloser) error {
 	if len(r.cuts) > 0 {
 		r.startSealing(true)
 	}
+	m.stats.Restores.Add(1)
+	m.config.Logger.Info("state restored from a snapshot",
+		"index", r.index, "batch", r.newestBatch(), "open_transitions", len(r.open.transitions),
+		"versions", len(r.versions.kept))
+	m.replace(r)
+	return nil
+}
+
+// replace puts another state in place of the present one, and tells the subscribers.
+func (m *Machine) replace(r *replica) {
 	m.mu.Lock()
 	old := m.r
 	m.r, m.journal, m.trades = r, Journal{Floor: r.index}, feed.NewTrades(r.clockMs+1)
@@ -53,13 +63,8 @@ func (m *Machine) Restore(in io.ReadCloser) error {
 	m.publish()
 	m.mu.Unlock()
 	_ = old.cuts.wait() // of a batch that is not sealed here any more
-	m.stats.Restores.Add(1)
-	m.config.Logger.Info("state restored from a snapshot",
-		"index", r.index, "batch", r.newestBatch(), "open_transitions", len(r.open.transitions),
-		"versions", len(r.versions.kept))
 	m.hub.send(Restored{Position: m.Position()})
 	m.progress.reach(r.index)
-	return nil
 }
 
 func closeSnapshot(in io.Closer) error {

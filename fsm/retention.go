@@ -45,6 +45,12 @@ func (s *versionSet) index(n uint64) (int, bool) {
 	return slices.BinarySearchFunc(s.kept, n, func(v keptVersion, n uint64) int { return cmp.Compare(v.batch, n) })
 }
 
+// keepsFrom reports whether the versions of batch n and of all later batches are kept.
+func (s *versionSet) keepsFrom(n uint64) bool {
+	i, kept := s.index(n)
+	return kept && uint64(len(s.kept)-i) == s.newest().batch-n+1
+}
+
 // atOrBelow returns the newest kept version at or below a batch.
 func (s *versionSet) atOrBelow(n uint64) (keptVersion, bool) {
 	i, exact := s.index(n)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/session"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
@@ -62,14 +63,19 @@ func (a *applier) rollBack(c command.Rollback) (refusal, err error) {
 	}
 	r.cursor.RewindInbox(r.base.inbox.Next, r.base.inbox.Hash)
 	r.historyReplaced(record.AppliedTo, EndRollback, fmt.Sprintf("the state was rolled back to batch %d", c.ToBatch))
-	a.journal = Journal{Floor: r.index, RolledBack: r.index}
-	a.trades.RollBack(c.ToBatch)
-	a.stats.Rollbacks.Add(1)
-	r.config.Logger.Warn("state rolled back",
-		"to_batch", record.To, "from_batch", record.From, "removed_transitions", record.AppliedFrom-record.AppliedTo, "reason", c.Reason)
-	a.effects.events = append(a.effects.events, RolledBack{Record: record})
+	a.announceRollback(record)
 	r.retain()
 	return nil, nil
+}
+
+// announceRollback removes what a rollback undid from the markets' recent past, and tells the log and the subscribers.
+func (a *applier) announceRollback(record cursor.RollbackRecord) {
+	a.journal = Journal{Floor: a.r.index, RolledBack: a.r.index}
+	a.trades.RollBack(record.To)
+	a.stats.Rollbacks.Add(1)
+	a.r.config.Logger.Warn("state rolled back", "to_batch", record.To, "from_batch", record.From,
+		"removed_transitions", record.AppliedFrom-record.AppliedTo, "reason", record.Reason)
+	a.effects.events = append(a.effects.events, RolledBack{Record: record})
 }
 
 // removedBy lists the submissions that a rollback to batch n removes.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -15,20 +16,51 @@ var ErrWithdrawalsRoot = errors.New("fsm: the payload's withdrawals have another
 // first is the index of the first one. It checks the whole list against the
 // withdrawals root in the header.
 func Withdrawals(header *batch.Header, payload []byte, first uint64) ([]batch.Withdrawal, error) {
+	all, err := unnumberedWithdrawals(header, payload)
+	if err != nil {
+		return nil, err
+	}
+	if !numberWithdrawals(header, all, first) {
+		return nil, fmt.Errorf("batch %d, first index %d: %w", header.Number, first, ErrWithdrawalsRoot)
+	}
+	return all, nil
+}
+
+// WithdrawalsWith is [Withdrawals] for a caller that knows the index of any one of them. A payload has no indices, so
+// it tries that index at each position until the list has the header's root. Each try hashes the whole list, so fits
+// should reject the withdrawals that cannot be the wanted one. An error of fits ends the search.
+func WithdrawalsWith(
+	header *batch.Header, payload []byte, index uint64, fits func(batch.Withdrawal) (bool, error),
+) ([]batch.Withdrawal, error) {
+	all, err := unnumberedWithdrawals(header, payload)
+	for position := uint64(0); err == nil && position < uint64(len(all)) && position <= index; position++ {
+		var ok bool
+		if ok, err = fits(all[position]); ok && err == nil && numberWithdrawals(header, all, index-position) {
+			return all, nil
+		}
+	}
+	return nil, cmp.Or(err, fmt.Errorf("batch %d with withdrawal %d: %w", header.Number, index, ErrWithdrawalsRoot))
+}
+
+func unnumberedWithdrawals(header *batch.Header, payload []byte) (all []batch.Withdrawal, _ error) {
 	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
 	if err != nil {
 		return nil, fmt.Errorf("withdrawals of batch %d: %w", header.Number, err)
 	}
-	var out []batch.Withdrawal
 	for i := range ts {
 		if t := &ts[i]; t.Withdraws() {
-			out = append(out, batch.Withdrawal{Index: first + uint64(len(out)), Asset: t.Asset, Address: t.Address, Amount: t.Amount})
+			all = append(all, batch.Withdrawal{Asset: t.Asset, Address: t.Address, Amount: t.Amount})
 		}
 	}
-	if batch.WithdrawalsRoot(out) != header.WithdrawalsRoot {
-		return nil, fmt.Errorf("batch %d, first index %d: %w", header.Number, first, ErrWithdrawalsRoot)
+	return all, nil
+}
+
+// numberWithdrawals gives withdrawals their indices, and reports whether they then have the header's root.
+func numberWithdrawals(header *batch.Header, all []batch.Withdrawal, first uint64) bool {
+	for i := range all {
+		all[i].Index = first + uint64(i)
 	}
-	return out, nil
+	return batch.WithdrawalsRoot(all) == header.WithdrawalsRoot
 }
 
 // Withdrawals lists the batch's withdrawals, in order.

@@ -125,6 +125,14 @@ func (v Verdict) apply(c *Cursor, at Context) error {
 // or an operator ends it.
 func (c *Cursor) setVerdict(v Verdict, at Context) {
 	v.Detail = Clip(v.Detail, MaxText)
+	c.storeVerdict(v, at)
+	if c.HaltsOn(v) {
+		c.halt(ScopeAnchoring, v.haltReason(), v.Exit(), at)
+	}
+}
+
+// storeVerdict replaces the last verdict of a pair, and notes a contradiction in the audit trail.
+func (c *Cursor) storeVerdict(v Verdict, at Context) {
 	rec := VerdictRecord{Verdict: v, FirstIndex: at.Index, FirstMs: at.TimeMs, Index: at.Index, TimeMs: at.TimeMs}
 	i, known := slices.BinarySearchFunc(c.verdicts, v.Pair, func(r VerdictRecord, p Pair) int { return int(r.Pair) - int(p) })
 	switch {
@@ -136,12 +144,8 @@ func (c *Cursor) setVerdict(v Verdict, at Context) {
 	default:
 		c.verdicts[i] = rec
 	}
-	if !v.Finding.Stops() {
-		return
-	}
-	c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
-	if c.HaltsOn(v) {
-		c.halt(ScopeAnchoring, v.haltReason(), v.Exit(), at)
+	if v.Finding.Stops() {
+		c.addAudit(at, AuditVerdict, v.Batch, v.Pair.String()+" "+v.Finding.String(), v.Detail)
 	}
 }
 

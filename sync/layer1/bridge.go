@@ -147,6 +147,17 @@ func (c *Contract) Deposit(ctx context.Context, signer Signer, token, account [2
 // Claim has a withdrawal of a verified batch paid to a recipient. Any signer may have
 // it paid to the withdrawal's own account.
 func (c *Contract) Claim(ctx context.Context, signer Signer, header batch.Header, w batch.Withdrawal, p batch.WithdrawalProof, recipient [20]byte) (Receipt, error) {
+	r, err := c.transact(ctx, signer, nil, c.ClaimOrder(header, w, p, recipient).Data)
+	if err != nil {
+		return r, fmt.Errorf("claim withdrawal %d: %w", w.Index, err)
+	}
+	return r, nil
+}
+
+// ClaimOrder is the call that [Contract.Claim] sends.
+func (c *Contract) ClaimOrder(
+	header batch.Header, w batch.Withdrawal, p batch.WithdrawalProof, recipient [20]byte,
+) Order {
 	siblings := make([][32]byte, len(p.Siblings))
 	for i := range p.Siblings {
 		siblings[i] = p.Siblings[i]
@@ -154,11 +165,7 @@ func (c *Contract) Claim(ctx context.Context, signer Signer, header batch.Header
 	data := c.binding.PackClaim(header.Append(nil),
 		contract.Withdrawal{Index: w.Index, Asset: w.Asset, Account: common.Address(w.Address), Amount: w.Amount},
 		contract.WithdrawalProof{Position: p.Position, Count: p.Count, Siblings: siblings}, recipient)
-	r, err := c.transact(ctx, signer, nil, data)
-	if err != nil {
-		return r, fmt.Errorf("claim withdrawal %d: %w", w.Index, err)
-	}
-	return r, nil
+	return Order{Name: "claim", Data: data}
 }
 
 // IsClaimed says whether a withdrawal is paid.

@@ -31,6 +31,11 @@ func (c *Contract) Carrier(ctx context.Context, header batch.Header) (da.Carrier
 	if err != nil {
 		return da.Carrier{}, err
 	}
+	return c.CarrierOf(ctx, event)
+}
+
+// CarrierOf returns the transaction of a commit whose event is known.
+func (c *Contract) CarrierOf(ctx context.Context, event CommitEvent) (da.Carrier, error) {
 	tx, block, err := c.transactionOf(ctx, event)
 	if err != nil {
 		return da.Carrier{}, err

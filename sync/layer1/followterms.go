@@ -11,18 +11,26 @@ import (
 // Record reads the contract at a block as the cursor records it: zero for version 1.
 func (c *Contract) Record(ctx context.Context, at Tag) (cursor.Contract, error) {
 	terms, err := c.Terms(ctx, at)
-	if err != nil || terms.Version == ContractVersion1 {
+	if err != nil {
 		return cursor.Contract{}, err
 	}
-	record := cursor.Contract{
-		Version: terms.Version, Rollup: terms.Rollup, ExitDelayMs: terms.ExitDeadline.Milliseconds(), Frozen: terms.Frozen,
-	}
+	var seen Inspection
 	if terms.Frozen {
-		var seen Inspection
 		seen, err = c.Inspect(ctx, 0, at)
-		record.Verified = seen.State.LastVerified
 	}
-	return record, err
+	return terms.Record(seen.State.LastVerified), err
+}
+
+// Record returns the terms as the cursor records them. verified is the last verified batch at the same block.
+func (t *Terms) Record(verified uint64) cursor.Contract {
+	if t.Version == ContractVersion1 {
+		return cursor.Contract{}
+	}
+	record := cursor.Contract{Version: t.Version, Rollup: t.Rollup, ExitDelayMs: t.ExitDeadline.Milliseconds()}
+	if t.Frozen {
+		record.Frozen, record.Verified = true, verified
+	}
+	return record
 }
 
 // CheckNotFrozen returns an error that wraps [cursor.ErrFrozen] if the contract is frozen. Whatever would continue its

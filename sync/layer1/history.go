@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ethereum/go-ethereum/core/types"
 
@@ -60,6 +61,47 @@ func (c *Contract) History(ctx context.Context, at Tag) (History, error) {
 	return h, nil
 }
 
+// CommitsAfter returns the end of the history at an inspected block: the commits of the batches above n. It searches
+// backwards, and reads the blocks below recent only if the later ones lack a commit.
+func (c *Contract) CommitsAfter(ctx context.Context, seen Inspection, n, recent uint64) ([]CommitEvent, error) {
+	if n >= seen.State.LastCommitted {
+		return nil, nil
+	}
+	commits := make([]CommitEvent, seen.State.LastCommitted-n)
+	missing := len(commits)
+	visit := func(logs []types.Log) (bool, error) {
+		events, err := c.commitsIn(logs)
+		for _, e := range slices.Backward(events) {
+			if e.Number > n && e.Number <= seen.State.LastCommitted && commits[e.Number-n-1].Number == 0 {
+				commits[e.Number-n-1] = e
+				missing--
+			}
+		}
+		return missing == 0, err
+	}
+	created, err := c.createdBlock(ctx, seen.Block)
+	recent = min(max(recent, created, 1), seen.Block.Number+1)
+	for _, q := range []query{{from: recent, to: seen.Block.Number}, {from: created, to: recent - 1}} {
+		if q.newestFirst = true; err == nil && missing > 0 {
+			err = c.search(ctx, q, markReader{of: lastCommit}, visit)
+		}
+	}
+	if err == nil {
+		_, err = c.client.canonical(ctx, seen.Block.Number, seen.Block.Hash)
+	}
+	if err == nil && (missing > 0 || commits[len(commits)-1].HeaderHash != seen.State.LastHash) {
+		c.client.router.rotate() // the endpoint's logs lack an event that its state implies
+		err = ErrNoEvent
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the commits of batches %d to %d: %w", n+1, seen.State.LastCommitted, err)
+	}
+	return commits, nil
+}
+
+// lastCommit is the mark that commits and reverts change.
+func lastCommit(s contract.InspectOutput) mark { return mark{s.State.LastCommitted, s.State.LastHash} }
+
 // historyScan collects the commits of a history in the chain's order.
 type historyScan struct {
 	contract *Contract
@@ -71,9 +113,7 @@ type historyScan struct {
 
 // read fills in the commits from the blocks of q. last is the header hash of the last batch.
 func (w *historyScan) read(ctx context.Context, q query, last [32]byte) error {
-	m := markReader{withoutState: w.scanByHints, of: func(s contract.InspectOutput) mark {
-		return mark{s.State.LastCommitted, s.State.LastHash}
-	}}
+	m := markReader{withoutState: w.scanByHints, of: lastCommit}
 	err := w.contract.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		events, failed := w.contract.commitsIn(logs)
 		for _, e := range events {

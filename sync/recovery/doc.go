@@ -41,6 +41,12 @@
 //
 // A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //
+// # Following L1
+//
+// A [Follower] runs steps 1 to 3 without end, for a watcher. It keeps an [fsm.Mirror] at the newest batch that L1 holds
+// (follower.go), copies each payload into an archive of its own (follower_batches.go), and saves its state there as
+// checkpoints (follower_checkpoints.go). It draws no lineage and sends nothing to L1.
+//
 // # Checkpoints
 //
 // A checkpoint is a Raft snapshot in the archive: chunks named by their SHA-256, and a manifest in JSON, written last. The

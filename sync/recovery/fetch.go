@@ -23,6 +23,13 @@ type Wanted struct {
 	TxHash     [32]byte   // of its commit; zero without an L1
 }
 
+func wantedOf(e layer1.CommitEvent) Wanted {
+	return Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash}
+}
+
+// ownArchive is the source of a batch that came from the archive of the fetcher's set.
+const ownArchive = "archive"
+
 // Fetched is a batch that was fetched.
 type Fetched struct {
 	Header  batch.Header
@@ -34,6 +41,7 @@ type Fetched struct {
 // fetcher gets batches from the archive, and those that the archive lacks from the provider that L1 names.
 type fetcher struct {
 	set      *da.Set
+	other    *da.Archive      // somebody else's archive, which is asked after that of set; nil for none
 	contract *layer1.Contract // nil without an L1
 	reads    atomic.Int64     // bytes of DA
 	refused  func(what string, err error)
@@ -44,7 +52,12 @@ func (f *fetcher) get(ctx context.Context, w Wanted) (Fetched, error) {
 	object, err := f.set.Archive().Load(ctx, w.HeaderHash)
 	if err == nil {
 		f.reads.Add(int64(da.ObjectHead + da.EnvelopeHeaderSize + len(object.Envelope.Data) + 32))
-		return Fetched{Header: object.Header, Content: object.Payload, Source: "archive"}, nil
+		return Fetched{Header: object.Header, Content: object.Payload, Source: ownArchive}, nil
+	}
+	if f.other != nil {
+		if object, err = f.other.Load(ctx, w.HeaderHash); err == nil {
+			return Fetched{Header: object.Header, Content: object.Payload, Source: "another archive"}, nil
+		}
 	}
 	if ctx.Err() != nil {
 		return Fetched{}, ctx.Err()

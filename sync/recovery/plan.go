@@ -103,7 +103,7 @@ func newPlan(c Config, way, target string) *Plan {
 func (p *Plan) want(n uint64) {
 	e := layer1.CommitEvent{PostRoot: p.chain.genesis} // batch 0 has no commit
 	for _, e = range p.history.Commits[:n] {
-		p.chain.wanted = append(p.chain.wanted, Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash})
+		p.chain.wanted = append(p.chain.wanted, wantedOf(e))
 	}
 	p.Report.Batch, p.Report.HeaderHash, p.Report.Root = n, hexOf(e.HeaderHash[:]), hexOf(e.PostRoot[:])
 }
@@ -188,9 +188,15 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 // finalizedCount returns how many batches are committed, and how many are verified, at the finalized block. Both are 0 if the
 // chain has no finalized block yet, or that block has no contract.
 func finalizedCount(ctx context.Context, c *layer1.Contract) (committed, verified uint64, err error) {
+	seen, err := inspectFinalized(ctx, c)
+	return seen.State.LastCommitted, seen.State.LastVerified, err
+}
+
+// inspectFinalized reads the contract at the finalized block. The result is zero if there is no such block or contract.
+func inspectFinalized(ctx context.Context, c *layer1.Contract) (layer1.Inspection, error) {
 	seen, err := c.Inspect(ctx, 0, layer1.Finalized)
 	if errors.Is(err, layer1.ErrNoFinality) || errors.Is(err, layer1.ErrNoContract) {
-		return 0, 0, nil
+		return layer1.Inspection{}, nil
 	}
-	return seen.State.LastCommitted, seen.State.LastVerified, err
+	return seen, err
 }

@@ -1,0 +1,207 @@
+package recovery
+
+// A follower saves its state as checkpoints in its own archive, next to the payloads. That archive has the operator's
+// format, so another follower or a recovery can start from it. A follower starts from somebody else's checkpoint only
+// where payloads are missing, because a checkpoint proves a state but not that its batches were executed correctly.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+)
+
+const (
+	saveEvery = time.Minute // at most
+	saveShare = 20          // saving takes at most one part in so many of the time
+	savesKept = 2
+)
+
+// load loads the newest of the follower's checkpoints that L1 confirms, or else the state at batch 0.
+func (f *Follower) load(ctx context.Context) error {
+	genesis, err := f.config.Contract.GenesisRoot(ctx, f.seen.Block)
+	if err != nil {
+		return err
+	}
+	list, err := NewCheckpoints(f.Archive()).List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, l := range list {
+		if loaded, failed := f.loadCheckpoint(ctx, l); loaded || failed != nil {
+			return failed
+		}
+	}
+	switch {
+	case genesis == [32]byte{}:
+		f.begin(ctx, fsm.NewReplayer(f.config.Machine), "the empty state")
+		return nil
+	case f.config.Book != nil:
+		return f.loadBook(ctx, genesis)
+	}
+	if loaded, failed := f.borrowCheckpoint(ctx, 0); loaded || failed != nil {
+		return failed
+	}
+	return fmt.Errorf("%w, of root %x: name its file (--book), or an archive that has it (--archive)",
+		ErrNoBook, genesis)
+}
+
+func (f *Follower) begin(ctx context.Context, state *fsm.Replayer, from string) {
+	f.mirror.Load(state, f.l1)
+	f.loaded, f.pending, f.saved = true, nil, f.newestHash()
+	f.queue, f.queueRead = nil, [32]byte{}
+	f.log.InfoContext(ctx, "the watcher loaded a state", "from", from, "batch", f.newest())
+}
+
+// newestHash returns the header hash of the mirror's newest batch; zero before the first.
+func (f *Follower) newestHash() (hash [32]byte) {
+	if b, err := f.Machine().SealedHeader(f.newest()); err == nil {
+		hash = b.Hash
+	}
+	return hash
+}
+
+// planFrom returns a plan whose target is the batch of a checkpoint, as L1 holds it.
+func (f *Follower) planFrom(ctx context.Context, l Listed) (p *Plan, err error) {
+	p = newPlan(Config{Set: f.set, Machine: f.config.Machine}, "checkpoint", l.Name)
+	if l.Manifest == nil || l.Manifest.Batch == 0 {
+		p.chain.genesis, err = f.config.Contract.GenesisRoot(ctx, f.seen.Block)
+		return p, err
+	}
+	n := l.Manifest.Batch
+	held, err := f.heldHash(ctx, n)
+	p.chain = headerChain{unknown: n - 1, wanted: []Wanted{{Number: n, HeaderHash: held}}}
+	return p, err
+}
+
+// loadCheckpoint loads one of the follower's checkpoints, if it is intact and L1 confirms it. An error is L1's.
+func (f *Follower) loadCheckpoint(ctx context.Context, l Listed) (loaded bool, _ error) {
+	p, err := f.planFrom(ctx, l)
+	if err != nil {
+		return false, err
+	}
+	var state *fsm.Replayer
+	if err = p.chain.checkStart(l); err == nil {
+		state, err = p.loadStart(ctx, start{batch: l.Manifest.Batch, manifest: l.Manifest})
+	}
+	if err == nil && !state.Keeps(min(f.l1.Finalized, l.Manifest.Batch)) {
+		err = errors.New("it lacks the states of batches that are not finalized")
+	}
+	if err != nil {
+		f.log.WarnContext(ctx, "the replay cannot begin at this state, the next one is tried",
+			"start", l.Name, "error", err)
+		return false, context.Cause(ctx)
+	}
+	f.begin(ctx, state, "checkpoint "+l.Name)
+	return true, nil
+}
+
+// borrowCheckpoint copies and loads the source's oldest checkpoint of a finalized batch from n on, if it has one.
+func (f *Follower) borrowCheckpoint(ctx context.Context, n uint64) (loaded bool, _ error) {
+	if f.config.Source == nil {
+		return false, nil
+	}
+	theirs := NewCheckpoints(f.config.Source)
+	list, err := theirs.List(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, l := range slices.Backward(list) {
+		if m := l.Manifest; m == nil || m.Batch < n || m.Batch > f.l1.Finalized || f.unusable[l.Name] {
+			continue
+		}
+		if loaded, err = f.borrow(ctx, theirs, l); loaded || err != nil {
+			return loaded, err
+		}
+		f.unusable[l.Name] = true
+	}
+	return false, nil
+}
+
+func (f *Follower) borrow(ctx context.Context, theirs *Checkpoints, l Listed) (loaded bool, _ error) {
+	p, err := f.planFrom(ctx, l)
+	if err != nil || p.chain.checkStart(l) != nil {
+		return false, err
+	}
+	in, err := theirs.Open(ctx, l.Manifest)
+	if err != nil {
+		return false, err
+	}
+	m, _, err := NewCheckpoints(f.Archive()).Create(ctx,
+		Source{Snapshot: in, Node: l.Manifest.Node, NowMs: l.Manifest.MadeMs})
+	if err = errors.Join(err, in.Close()); errors.Is(err, ErrDamaged) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	if loaded, err = f.loadCheckpoint(ctx, Listed{Name: m.Name(), Manifest: m}); !loaded || m.isBook() {
+		return loaded, err
+	}
+	f.log.WarnContext(ctx, "payloads are missing, so the watcher continues at a checkpoint", "batch", m.Batch)
+	return true, f.Archive().Put(ctx, pinPrefix+m.Name(), []byte("earlier payloads are missing\n"))
+}
+
+// loadBook imports the book, and archives it as the checkpoint of batch 0.
+func (f *Follower) loadBook(ctx context.Context, root [32]byte) error {
+	state, err := f.config.Book()
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNoBook, err)
+	}
+	if _, got := state.Newest(); got != root {
+		return fmt.Errorf("%w, of root %x: the file is another book, of root %x", ErrNoBook, root, got)
+	}
+	genesis := command.Genesis{ // a replay uses only the state, so the lineage merely names the checkpoint
+		Lineage: [16]byte(root[16:]), PayloadKind: uint8(batch.PayloadTransitions), Limits: command.DefaultLimits(),
+	}
+	if err = f.create(ctx, func(w io.Writer) error { return state.WriteGenesis(w, genesis) }); err != nil {
+		return err
+	}
+	f.begin(ctx, state, "the book")
+	return nil
+}
+
+// create makes a checkpoint of the snapshot that write writes.
+func (f *Follower) create(ctx context.Context, write func(io.Writer) error) error {
+	r, w := io.Pipe()
+	written := make(chan struct{})
+	go func() {
+		defer close(written)
+		_ = w.CloseWithError(write(w)) // the reader gets the error
+	}()
+	_, _, err := NewCheckpoints(f.Archive()).Create(ctx,
+		Source{Snapshot: r, Node: "watcher", NowMs: time.Now().UnixMilli()})
+	err = errors.Join(err, r.Close())
+	<-written // the state must not change while it is read
+	return err
+}
+
+// Save makes a checkpoint, unless the newest one has the present state, and removes older ones.
+func (f *Follower) Save(ctx context.Context) error {
+	began, hash := time.Now(), f.newestHash()
+	defer func() { f.nextSave = time.Now().Add(max(saveEvery, saveShare*time.Since(began))) }()
+	if !f.loaded || hash == f.saved || f.newest() == 0 {
+		return nil
+	}
+	if err := f.create(ctx, f.mirror.Save); err != nil {
+		return fmt.Errorf("save batch %d: %w", f.newest(), err)
+	}
+	f.saved = hash
+	own := NewCheckpoints(f.Archive())
+	list, err := own.List(ctx)
+	for _, l := range list {
+		if l.Manifest != nil && l.Manifest.Batch > f.newest() { // L1 dropped it, and Prune would take it for the newest
+			err = errors.Join(err, f.Archive().Remove(ctx, manifestName(l.Name)))
+		}
+	}
+	if err == nil {
+		_, err = own.Prune(ctx, Retention{Keep: savesKept}, time.Now(), false)
+	}
+	return err
+}

@@ -1,0 +1,52 @@
+package recovery
+
+import (
+	"context"
+	"slices"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// readQueue gives the mirror the entries of the L1 queue that no verified batch has consumed, so that a late exit
+// request raises its alert. The queue's rolling hash shows whether the entries that were read before are still L1's.
+func (f *Follower) readQueue(ctx context.Context) error {
+	first, end, head := f.terms.InboxVerified, f.seen.State.InboxLength, f.seen.Block
+	if f.terms.Version == layer1.ContractVersion1 || f.queueRead == head.Hash {
+		return nil
+	}
+	if f.terms.Frozen { // no deadline matters any more
+		first = end
+	}
+	queue := slices.DeleteFunc(slices.Clone(f.queue), func(e cursor.Deposit) bool { return e.Index < first })
+	floor := uint64(0)
+	if len(queue) > 0 {
+		last := queue[len(queue)-1]
+		held, err := f.config.Contract.InboxAt(ctx, last.Index+1, layer1.AtNumber(head.Number))
+		if err != nil {
+			return err
+		}
+		if floor = min(last.Block.Number, f.l1.Follow.Finalized.Number); held.Hash != last.Hash ||
+			queue[0].Index != first {
+			queue, floor = nil, 0
+		}
+	}
+	if next := first + uint64(len(queue)); next < end {
+		entries, err := f.config.Contract.Deposits(ctx, next, end, floor, head.Number)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			// An alert needs the time that a request has had. This saves reading its block, and leaves out only the
+			// seconds that the entries ahead of it added to its deadline.
+			e.Block.TimeMs = e.DeadlineMs - f.terms.ExitDeadline.Milliseconds()
+			queue = append(queue, e)
+		}
+	}
+	f.queueRead = head.Hash
+	if slices.Equal(queue, f.queue) {
+		return nil
+	}
+	f.queue = queue
+	return f.mirror.Queue(queue)
+}
