@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"path/filepath"
+	"reflect"
 	"strconv"
 	"strings"
 	"testing"
@@ -103,6 +104,7 @@ func TestBridgeByCommand(t *testing.T) {
 		t.Fatalf("%v", listed)
 	}
 	proof := mustRun(t, "withdrawals", "prove", "0", "--endpoints", x.endpoint)
+	x.checkProofsWithoutReplica(t, proof)
 	claimed := mustRun(t, x.on(x.trader, "claim", "0")...)
 	if claimed["batch"] != proof["batch"] || claimed["paid_to"] != addressText(embedded.DevAddress(traderKey)) {
 		t.Errorf("claimed %v, proved %v", claimed, proof)
@@ -116,6 +118,31 @@ func TestBridgeByCommand(t *testing.T) {
 
 	x.rollBack(t)
 	x.checkReleasedWithdrawal(t)
+}
+
+// checkProofsWithoutReplica checks that L1 and the archive give the replica's proof of the first withdrawal.
+func (x *bridgeFixture) checkProofsWithoutReplica(t *testing.T, proof map[string]any) {
+	t.Helper()
+	alone := func(args ...string) []string {
+		return append(args, "--config", x.config, "--endpoints", freeAddress(t))
+	}
+	batch := strconv.Itoa(int(proof["batch"].(float64)))
+	for _, args := range [][]string{
+		alone("withdrawals", "prove", "0"), alone("withdrawals", "prove", "0", "--batch", batch),
+	} {
+		got := mustRun(t, args...)
+		if got["head"] = proof["head"]; !reflect.DeepEqual(got, proof) {
+			t.Errorf("%v gives %v, the replica %v", args, got, proof)
+		}
+	}
+	mustRefuse(t, exitNotFound, "does not hold withdrawal 1", alone("withdrawals", "prove", "1", "--batch", batch)...)
+	mustRefuse(t, exitNotFound, "--archive", "withdrawals", "prove", "0", "--batch", batch, "--endpoints=",
+		"--l1", x.chain.URL(), "--contract", x.contract)
+	all := mustRun(t, alone("claim", "all", "--dry-run", "--account", addressText(embedded.DevAddress(traderKey)))...)
+	if orders := all["orders"].([]any); len(orders) != 1 || orders[0].(map[string]any)["call_data"] == nil {
+		t.Errorf("%v", all)
+	}
+	mustRefuse(t, exitFailed, "version 1, which has no exits", x.on(x.trader, "exit", "request")...)
 }
 
 // checkRangeProofs checks ranges and a best price against L1, from a file and directly.

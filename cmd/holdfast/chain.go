@@ -26,31 +26,36 @@ type chainFlags struct {
 }
 
 func (f *chainFlags) add(c *cobra.Command, contract bool) {
+	f.addNames(c, contract)
+	c.Flags().DurationVar(&f.timeout, "wait", 2*time.Minute, "how long to wait for L1 in all, blocks included")
+}
+
+// addNames adds the flags that name the L1 and the contract.
+func (f *chainFlags) addNames(c *cobra.Command, contract bool) {
 	c.Flags().StringVar(&f.config, "config", "", "a replica's configuration, whose section l1 is used")
 	c.Flags().StringSliceVar(&f.urls, "l1", nil, "L1 JSON-RPC URLs (URL, env:NAME or file:PATH), instead of the configuration's")
 	c.Flags().Uint64Var(&f.chainID, "chain-id", 1337, "with --l1: chain id of the L1")
-	c.Flags().DurationVar(&f.timeout, "wait", 2*time.Minute, "how long to wait for L1 in all, blocks included")
 	if contract {
 		c.Flags().StringVar(&f.contract, "contract", "", "with --l1: address of the contract")
 	}
 }
 
-// open returns a client of the L1, and the contract if needContract is set.
-func (f *chainFlags) open(ctx context.Context, a *app, needContract bool) (*layer1.Client, *layer1.Contract, error) {
+// load returns a configuration whose section l1 names the L1, and the contract if needContract is set.
+func (f *chainFlags) load(a *app, needContract bool) (*config.Config, error) {
 	cfg := &config.Config{}
 	switch {
 	case f.config != "" && (len(f.urls) > 0 || f.contract != ""):
-		return nil, nil, usage("--config names the L1 and the contract already: leave out --l1 and --contract")
+		return nil, usage("--config names the L1 and the contract already: leave out --l1 and --contract")
 	case f.config != "":
 		var err error
 		if cfg, err = a.loadConfig(f.config, nil); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if !cfg.Anchoring() {
-			return nil, nil, usage("%s names no L1: set l1.endpoints there, or use --l1 instead of --config", f.config)
+			return nil, usage("%s names no L1: set l1.endpoints there, or use --l1 instead of --config", f.config)
 		}
 	case len(f.urls) == 0:
-		return nil, nil, usage("name the L1: --config FILE of a replica, or --l1 URL")
+		return nil, usage("name the L1: --config FILE of a replica, or --l1 URL")
 	default:
 		for _, u := range f.urls {
 			cfg.L1.Endpoints = append(cfg.L1.Endpoints, config.Endpoint(u))
@@ -58,8 +63,22 @@ func (f *chainFlags) open(ctx context.Context, a *app, needContract bool) (*laye
 		cfg.L1.ChainID, cfg.L1.Contract = f.chainID, f.contract
 	}
 	if _, err := config.ParseAddress(cfg.L1.Contract); needContract && err != nil {
-		return nil, nil, usage("--contract %v", err)
+		return nil, usage("--contract %v", err)
 	}
+	return cfg, nil
+}
+
+// open returns a client of the L1, and the contract if needContract is set.
+func (f *chainFlags) open(ctx context.Context, a *app, needContract bool) (*layer1.Client, *layer1.Contract, error) {
+	cfg, err := f.load(a, needContract)
+	if err != nil {
+		return nil, nil, err
+	}
+	return openChain(ctx, cfg)
+}
+
+// openChain returns a client of a configuration's L1, and its contract.
+func openChain(ctx context.Context, cfg *config.Config) (*layer1.Client, *layer1.Contract, error) {
 	clientCfg, err := node.L1ClientConfig(cfg)
 	if err != nil {
 		return nil, nil, usage("--l1 or the configuration: %v", err)

@@ -1,12 +1,11 @@
 package main
 
-// Claim signs with a key file, so it is for development. A wallet claims with the proof that `withdrawals prove` prints.
-
 import (
 	"context"
-	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,67 +14,141 @@ import (
 )
 
 func newClaim(a *app) *cobra.Command {
-	var w walletFlags
+	var f payerFlags
 	var batch uint64
-	var to string
 	c := &cobra.Command{
-		Use: "claim WITHDRAWAL", Short: "Claim a withdrawal of a verified batch on L1, for development", Args: exactArgs("WITHDRAWAL"),
-		Long: "Claim asks a replica for the proof of the withdrawal with this index, checks it, and sends it to the contract.\n" +
-			"Any account may claim a withdrawal for the withdrawal's own address. Only that address may name another with --to.",
+		Use: "claim WITHDRAWAL|all", Short: "Have the contract pay a withdrawal of a verified batch",
+		Args: exactArgs("WITHDRAWAL"),
+		Long: `Claim gets the proof of the withdrawal with this index, checks it, and sends it to the contract.
+"all" claims every unpaid withdrawal to the signer's address, or to --address.
+
+The proof comes from the watcher or replica at --endpoints. If none answers, claim reads the
+one batch that --batch names from L1 and its data, or without --batch rebuilds the state.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "all" {
+				if batch != 0 {
+					return usage("--batch names the batch of one withdrawal: give its index instead of \"all\"")
+				}
+				return runAsClaimant(cmd.Context(), a, &f, claimAll)
+			}
 			index, err := withdrawalIndex(args[0])
 			if err != nil {
 				return err
 			}
-			var recipient *[20]byte
-			if to != "" {
-				recipient = new([20]byte)
-				if err := addressFlag("--to", to, recipient); err != nil {
-					return err
-				}
+			if f.address != "" {
+				return usage("--address is only for `holdfast claim all`: a withdrawal names its own address")
 			}
-			return w.run(cmd.Context(), a, func(ctx context.Context, x *wallet) error {
-				claim, err := proveWithdrawal(ctx, a.remote, index, batch)
-				if err != nil {
-					return err
-				}
-				if recipient == nil {
-					recipient = (*[20]byte)(&claim.Withdrawal.Address)
-				}
-				return sendClaim(ctx, a.output, x, &claim, *recipient)
+			return runAsClaimant(cmd.Context(), a, &f, func(ctx context.Context, p *payer) error {
+				return claimOne(ctx, p, index, batch)
 			})
 		},
 	}
-	w.add(c)
-	c.Flags().Uint64Var(&batch, "batch", 0, "batch of the withdrawal, from its receipt; needed only if the replica does not know it")
-	c.Flags().StringVar(&to, "to", "", "address to pay to; by default the withdrawal's own")
+	f.add(c)
+	f.addPayee(c)
+	f.history.addFallback(c)
+	c.Flags().Uint64Var(&batch, "batch", 0, batchOfWithdrawalHelp)
 	return c
 }
 
-func sendClaim(ctx context.Context, out *output, x *wallet, claim *client.Claim, to [20]byte) error {
-	paid, err := x.contract.IsClaimed(ctx, claim.Withdrawal.Index, layer1.Latest)
+// runAsClaimant refuses the submitter's and the prover's account while the cluster manages their nonces.
+func runAsClaimant(ctx context.Context, a *app, f *payerFlags, fn func(context.Context, *payer) error) error {
+	return f.run(ctx, a, func(ctx context.Context, p *payer) error {
+		if role := p.role(); role != "" && !f.dry && !p.Frozen {
+			return usage("this is the %s's key, whose nonces are the cluster's: use an account of your own", role)
+		}
+		return fn(ctx, p)
+	})
+}
+
+func claimOne(ctx context.Context, p *payer, index, batch uint64) error {
+	paid, err := p.contract.IsClaimed(ctx, index, layer1.Latest)
 	if err != nil {
 		return err
 	}
 	if paid {
-		return fmt.Errorf("withdrawal %d: it is paid already", claim.Withdrawal.Index)
+		return fmt.Errorf("withdrawal %d: it is paid already", index)
 	}
-	out.progress("withdrawal %d: %d units of asset %d to %s", claim.Withdrawal.Index, claim.Withdrawal.Amount, claim.Withdrawal.Asset, addressText(to))
-	receipt, err := x.contract.Claim(ctx, x.signer, claim.Header, claim.Withdrawal, claim.Proof, to)
+	claim, err := proveWithdrawal(ctx, p.app, &p.flags.history, &p.flags.chain, index, batch)
 	if err != nil {
 		return err
 	}
-	doc := map[string]any{
-		"index": claim.Withdrawal.Index, "batch": claim.Header.Number, "block": receipt.Block,
-		"transaction": "0x" + hex.EncodeToString(receipt.TxHash[:]), "paid_to": addressText(to),
+	x, err := p.claimPayment(&claim)
+	if err == nil {
+		err = p.send(ctx, &x)
 	}
-	return out.print(doc, func(w io.Writer) {
-		row(w, "withdrawal", claim.Withdrawal.Index)
-		row(w, "batch", claim.Header.Number)
-		row(w, "asset", claim.Withdrawal.Asset)
-		row(w, "amount", claim.Withdrawal.Amount)
-		row(w, "paid to", addressText(to))
-		row(w, "L1 block", receipt.Block)
-		row(w, "transaction", doc["transaction"])
+	if err != nil {
+		return p.explainClaim(err, claim.Header.Number)
+	}
+	return p.app.print(x, func(w io.Writer) {
+		row(w, "withdrawal", index)
+		row(w, "batch", x.Batch)
+		row(w, "asset", x.Asset)
+		row(w, "amount", x.Amount)
+		x.rows(w)
 	})
+}
+
+func claimAll(ctx context.Context, p *payer) error {
+	var payments []payment
+	var waiting int
+	var unproved error // one withdrawal without a proof must not hold up the others
+	err := p.withState(ctx, func(ctx context.Context, c *client.Client) error {
+		withdrawals, err := p.Withdrawals(ctx, c, p.owner)
+		for _, w := range withdrawals {
+			if !p.Claimable(w) {
+				waiting++
+				continue
+			}
+			claim, failed := c.ProveWithdrawal(ctx, w.GetIndex(), w.GetBatch())
+			if failed != nil {
+				unproved = errors.Join(unproved, fmt.Errorf("withdrawal %d: %w", w.GetIndex(), failed))
+				continue
+			}
+			x, failed := p.claimPayment(&claim)
+			if failed != nil {
+				return failed
+			}
+			payments = append(payments, x)
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case len(payments) == 0 && unproved == nil:
+		return notFound("%s has no withdrawal to claim now; %d wait for their batches to be verified",
+			addressText(p.owner), waiting)
+	case waiting > 0:
+		p.app.progress("%d more withdrawals wait for their batches to be verified", waiting)
+	}
+	return errors.Join(unproved, p.explainClaim(p.sendAll(ctx, payments), 0))
+}
+
+func (p *payer) claimPayment(c *client.Claim) (payment, error) {
+	w := c.Withdrawal
+	to, err := p.recipient(w.Address)
+	return payment{
+		Index: &w.Index, Batch: c.Header.Number, Asset: w.Asset, Amount: w.Amount, PaidTo: addressText(to),
+		order: p.contract.ClaimOrder(c.Header, w, c.Proof, to),
+		what:  fmt.Sprintf("withdrawal %d, %d units of asset %d", w.Index, w.Amount, w.Asset),
+	}, err
+}
+
+// explainClaim adds to the contract's refusal of a claim what the user can do. batch is the claim's, or 0.
+func (p *payer) explainClaim(err error, batch uint64) error {
+	switch s := p.State; {
+	case !is[*layer1.RevertError](err):
+		return err
+	case batch > s.LastVerified && p.Frozen:
+		return fmt.Errorf("%w\n  the contract froze before batch %d was verified, "+
+			"so the amount is still in your balance: "+
+			"`holdfast exit withdraw` pays it", err, batch)
+	case batch > s.LastVerified:
+		return fmt.Errorf("%w\n  L1 has verified batch %d: claim again once it has verified batch %d",
+			err, s.LastVerified, batch)
+	case s.PausedSince != 0 && !p.Frozen:
+		end := time.Unix(int64(s.PausedSince), 0).Add(layer1.ClaimsHold).UTC().Format(time.RFC3339)
+		return fmt.Errorf("%w\n  the contract is paused, which holds claims until %s at the latest", err, end)
+	}
+	return err
 }

@@ -30,16 +30,20 @@ func openDAReader(ctx context.Context, a *app, file string) (*daReader, error) {
 	if file == "" {
 		return nil, usage("--config must name a replica's configuration: its sections l1 and da name the L1 and the DA providers")
 	}
-	cfg, err := a.loadConfig(file, nil)
+	cfg, err := (&chainFlags{config: file}).load(a, true)
 	if err != nil {
 		return nil, err
 	}
 	if err = checkArchiveExists(cfg); err != nil {
 		return nil, err
 	}
-	chain := chainFlags{config: file}
-	h := &daReader{}
-	if h.client, h.contract, err = chain.open(ctx, a, true); err != nil {
+	return newDAReader(ctx, cfg)
+}
+
+// newDAReader is openDAReader for a configuration that is loaded.
+func newDAReader(ctx context.Context, cfg *config.Config) (h *daReader, err error) {
+	h = &daReader{}
+	if h.client, h.contract, err = openChain(ctx, cfg); err != nil {
 		return nil, err
 	}
 	final, err := h.client.Block(ctx, layer1.Finalized)

@@ -35,6 +35,7 @@
 //	submission.go  submits one transition; operation.go follows a long operation; record.go reads names of records
 //	chain.go       L1 and its contract; signer.go opens keys, contract_order.go sends a transaction
 //	da_reader.go   batches from L1 and the DA providers, without a replica
+//	history.go     the state without a replica; payer.go sends what gets money out; exit_*.go are `holdfast exit`
 //	args.go        parsers of arguments and flag values
 //	exit.go        the exit status of an error, and the next step that is printed with it
 //

@@ -76,8 +76,10 @@ func helpSections(a *app) []helpSection {
 			newSynchronize(a), newReconcile(a), newDrill(a), newBench(a),
 		}},
 		{"Layers, assets and L1", []*cobra.Command{
-			newAnchor(a), newContract(a), newDA(a), newProof(a), newEvidence(a), newAsset(a), newDeposit(a), newWithdrawals(a), newClaim(a), newReverted(a),
+			newAnchor(a), newContract(a), newDA(a), newProof(a), newEvidence(a), newAsset(a), newDeposit(a),
+			newReverted(a),
 		}},
+		{"Get money out", []*cobra.Command{newWithdrawals(a), newClaim(a), newExit(a), newWatcher(a)}},
 		{"Bring it back", []*cobra.Command{newRecover(a), newCheckpoint(a), newSnapshot(a), newLog(a)}},
 	}
 }

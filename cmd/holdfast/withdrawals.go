@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -59,29 +58,29 @@ func newWithdrawalsList(a *app) *cobra.Command {
 }
 
 func newWithdrawalsProve(a *app) *cobra.Command {
+	var chain chainFlags
+	var history historyFlags
 	var batch uint64
 	c := &cobra.Command{
 		Use: "prove WITHDRAWAL", Short: "Print the arguments of the contract's claim", Args: exactArgs("WITHDRAWAL"),
+		Long: "Prove asks the server at --endpoints. If none answers and the L1 is named, it makes the proof\n" +
+			"from L1 and its data, as `holdfast claim` does.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			index, err := withdrawalIndex(args[0])
 			if err != nil {
 				return err
 			}
-			claim, err := proveWithdrawal(cmd.Context(), a.remote, index, batch)
+			claim, err := proveWithdrawal(cmd.Context(), a, &history, &chain, index, batch)
 			if err != nil {
 				return err
 			}
 			return printClaim(a.output, &claim)
 		},
 	}
-	c.Flags().Uint64Var(&batch, "batch", 0, "batch of the withdrawal, from its receipt; needed only if the replica does not know it")
+	chain.add(c, true)
+	history.addFallback(c)
+	c.Flags().Uint64Var(&batch, "batch", 0, batchOfWithdrawalHelp)
 	return c
-}
-
-func proveWithdrawal(ctx context.Context, rem *remote, index, batch uint64) (client.Claim, error) {
-	return obtain(ctx, rem, func(ctx context.Context, c *client.Client) (client.Claim, error) {
-		return c.ProveWithdrawal(ctx, index, batch)
-	})
 }
 
 func withdrawalIndex(s string) (uint64, error) {

@@ -320,6 +320,9 @@ func (c *Client) FindLeader(ctx context.Context) (id, address string, err error)
 		if callErr != nil {
 			return callErr
 		}
+		if r.GetState() == wire.StateWatcher {
+			return status.Error(codes.FailedPrecondition, wire.WatcherRefusal)
+		}
 		if r.GetLeaderAddress() == "" {
 			return status.Error(codes.Unavailable, "no leader is known")
 		}

@@ -30,6 +30,8 @@ type Config struct {
 	Observe    Observer   // nil for none
 	Logger     *slog.Logger
 
+	// Follower makes this the server of a watcher, which has no Cluster; nil for a replica.
+	Follower Follower
 	// History is the archive from which Follow reads old batches and checkpoints; nil serves only retained batches.
 	History *da.Archive
 	// SubmitLatency reads the histogram that Observe keeps of successful submissions; nil for none.

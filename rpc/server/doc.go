@@ -65,6 +65,7 @@
 //	forward.go              passes a write on to the leader; trace.go passes its span on
 //	read.go                 reads one state, as fresh as the caller asked
 //	readiness.go            says whether the replica is current, or cut off
+//	watcher.go              what a watcher serves, and what takes the place of its cluster
 //	withdrawal_index.go     remembers the batch of each withdrawal, in a file
 //	messages.go             turns the core's values into messages
 //	errors.go               turns errors into a status code, a [wire.Reason] and details; a rejection is a receipt instead

@@ -99,6 +99,11 @@ type admittedCall struct {
 
 // admit identifies the caller, and checks its role.
 func (s *Server) admit(ctx context.Context, method string) (admittedCall, error) {
+	if s.cfg.Follower != nil {
+		if err := checkWatcherServes(method); err != nil {
+			return admittedCall{}, err
+		}
+	}
 	row, known := s.rules[method]
 	e := admittedCall{server: s, method: method, rule: row}
 	if s.cfg.Credentials == nil && !row.audited {

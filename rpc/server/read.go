@@ -24,13 +24,14 @@ type stateReader struct {
 	nodeID  string
 	cluster Cluster
 	machine Machine
+	watcher bool
 	open    *share.Pacer // reads of the open state
 	sealed  *share.Pacer // reads of sealed batches, and other long reads
 }
 
 func newStateReader(cfg *Config) *stateReader {
 	return &stateReader{
-		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine,
+		nodeID: cfg.NodeID, cluster: cfg.Cluster, machine: cfg.Machine, watcher: cfg.Follower != nil,
 		open:   newPacer(aside.Processors(), readShare),
 		sealed: share.NewPacer(share.NewSlots(aside.Spare(), MaxWaitingReads), asideShare*float64(aside.Processors())),
 	}
@@ -187,7 +188,7 @@ func (sr *stateReader) batchOf(head pb.Head, exact uint64) (uint64, error) {
 	if !ok {
 		return 0, &wire.FieldError{Field: "head", Problem: "must be a known value"}
 	}
-	if n == 0 {
+	if n == 0 && !sr.watcher { // a watcher answers from the genesis, against which users exit if no batch is verified
 		return 0, fail(wire.ReasonNotSealed, "no batch has reached %v yet", head)
 	}
 	return n, nil
@@ -219,7 +220,7 @@ func (sr *stateReader) keptAt(head pb.Head, exact uint64) (uint64, error) {
 		return n, err
 	}
 	for _, kept := range slices.Backward(sr.machine.Status().Versions) {
-		if kept > 0 && kept <= n {
+		if (kept > 0 || n == 0) && kept <= n {
 			return kept, nil
 		}
 	}

@@ -63,6 +63,9 @@ type Server struct {
 
 // New makes a server. Zero limits take the defaults of a single node's configuration.
 func New(cfg Config) (*Server, error) {
+	if cfg.Follower != nil {
+		cfg.Cluster = watcherCluster{follower: cfg.Follower, machine: cfg.Machine}
+	}
 	if cfg.Cluster == nil || cfg.Machine == nil || cfg.NodeID == "" {
 		return nil, errors.New("make server: node id, cluster and machine must be given")
 	}

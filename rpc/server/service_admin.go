@@ -62,6 +62,9 @@ func contractProto(c *cursor.Cursor, nowMs int64) *pb.ContractStatus {
 
 // diskProto describes a replica's disk. On a leader, Refuses is also set when other replicas have no room.
 func diskProto(s *cluster.Status) *pb.Disk {
+	if s.State == wire.StateWatcher {
+		return nil
+	}
 	d := &s.Disk
 	return &pb.Disk{
 		Path: d.Path, FreeBytes: d.Free, TotalBytes: d.Total, ReserveBytes: d.Reserve, UsedBytes: d.Used, BudgetBytes: d.Budget,

@@ -26,8 +26,10 @@ func (a *alertService) ListAlerts(ctx context.Context, _ *pb.ListAlertsRequest) 
 	if err := errors.Join(layersErr, verdictsErr, statusErr); err != nil {
 		return nil, err
 	}
-	facts := &alert.Facts{Status: status, Layers: layers, Consistency: verdicts, Members: a.members(ctx)}
-	facts.Outflows = a.cfg.Machine.Cursor().Outflows(a.cfg.Cluster.TimeMs())
+	facts := &alert.Facts{Status: status, Layers: layers, Consistency: verdicts}
+	if a.cfg.Follower == nil { // a watcher has neither members nor limits
+		facts.Members, facts.Outflows = a.members(ctx), a.cfg.Machine.Cursor().Outflows(a.cfg.Cluster.TimeMs())
+	}
 	return &pb.ListAlertsResponse{Alerts: alert.Evaluate(facts)}, nil
 }
 

@@ -110,7 +110,7 @@ func (s *stateService) account(ctx context.Context, req *pb.GetAccountRequest) (
 	}
 	return id, s.cfg.Machine.Read(func(r *fsm.Reader) error {
 		found := false
-		if id, found = r.AccountOf(address); !found {
+		if id, found = r.AccountAfter(address, req.GetAfter()); !found {
 			return fail(wire.ReasonNotFound, "no account has the address %s; a deposit from it opens one", req.GetAddress())
 		}
 		return nil
@@ -258,7 +258,9 @@ func (s *stateService) batch(n uint64) (*pb.Batch, error) {
 		}
 		if rec.Commit != nil {
 			b.CommitTx, b.CommitBlock = hashBytes(rec.Commit.TxHash), rec.Commit.Block.Number
-			b.CommitBlockHash = hashBytes(rec.Commit.Block.Hash)
+			if hash := rec.Commit.Block.Hash; hash != ([32]byte{}) { // a watcher does not know it
+				b.CommitBlockHash = hashBytes(hash)
+			}
 		}
 		if rec.Verify != nil {
 			b.VerifyTx, b.VerifyBlock = hashBytes(rec.Verify.TxHash), rec.Verify.Block.Number

@@ -92,8 +92,8 @@ func (v *verifyService) proveAt(
 		resp.Proof, err = prove(src, keys, span)
 		return err
 	})
-	if err != nil {
-		return nil, err
+	if err != nil || n == 0 { // the genesis has no header
+		return resp, err
 	}
 	hash, err := v.reader.headerHash(n)
 	if err != nil {

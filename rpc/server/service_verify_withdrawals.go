@@ -159,41 +159,22 @@ func (v *verifyService) withdrawalsOf(ctx context.Context, index, n uint64) (bat
 	return header, ws, err
 }
 
-// archivedWithdrawals finds the indices of the withdrawals in an archived batch. Its withdrawals have successive indices, and
-// the state has the record of the one that the caller asked for. So it tries each position where this record fits, until the
-// indices give the withdrawals root in the header.
+// archivedWithdrawals finds the indices of the withdrawals in an archived batch, with the help of the state's record of
+// the one that the caller asked for.
 func (v *verifyService) archivedWithdrawals(
 	ctx context.Context, header *batch.Header, payload []byte, index uint64,
 ) ([]batch.Withdrawal, error) {
-	ts, err := batch.DecodePayload(payload, batch.DefaultLimits())
-	if err != nil {
-		return nil, err
-	}
-	var ws []batch.Withdrawal
-	for i := range ts {
-		if t := &ts[i]; t.Withdraws() {
-			ws = append(ws, batch.Withdrawal{Asset: t.Asset, Address: t.Address, Amount: t.Amount})
-		}
-	}
 	record, err := v.withdrawalRecord(ctx, index)
 	if err != nil {
 		return nil, err
 	}
-	for p := range ws {
-		if w := &ws[p]; uint64(p) > index || w.Asset != record.Asset || w.Address != record.Address || w.Amount != record.Amount {
-			continue
-		}
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-		for k := range ws {
-			ws[k].Index = index - uint64(p) + uint64(k)
-		}
-		if batch.WithdrawalsRoot(ws) == header.WithdrawalsRoot {
-			return ws, nil
-		}
+	ws, err := fsm.WithdrawalsWith(header, payload, index, func(w batch.Withdrawal) (bool, error) {
+		return w.Asset == record.Asset && w.Address == record.Address && w.Amount == record.Amount, context.Cause(ctx)
+	})
+	if errors.Is(err, fsm.ErrWithdrawalsRoot) {
+		err = fail(wire.ReasonNotFound, "batch %d does not hold withdrawal %d", header.Number, index)
 	}
-	return nil, fail(wire.ReasonNotFound, "batch %d does not hold withdrawal %d", header.Number, index)
+	return ws, err
 }
 
 // withdrawalRecord returns the state's record of a withdrawal, which is kept for ever.

@@ -61,6 +61,11 @@
 // recovery, and the flow goes on in a new session. Acknowledged transitions that had not reached L1 are lost with the
 // disks. The report counts them separately, and the audit checks everything else as in other runs.
 //
+// The drill operator-gone has no order flow and one round, on contract 2 in rollup mode. Four traders leave money in
+// balances, resting orders, fees, withdrawals, unverified batches and the L1 queue. Then the replicas and the archive
+// are destroyed. With a new watcher, `holdfast exit` and `holdfast claim` must pay everybody exactly, and empty the
+// contract.
+//
 // On a running cluster only leader-transfer is allowed. Its writes cancel an order that cannot exist, so the book does not
 // change.
 //

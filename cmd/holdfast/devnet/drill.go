@@ -81,6 +81,8 @@ type DrillReport struct {
 	AcknowledgedLost uint64 `json:"acknowledged_lost"`
 	LostBeyondL1     uint64 `json:"lost_beyond_l1"`
 	AnchorsDoubled   uint64 `json:"anchors_doubled"`
+	// Payouts are those of operator-gone. No write follows that fault, so the drill has no times.
+	Payouts []Payout `json:"payouts,omitempty"`
 	// Audited describes the data that the audit compared.
 	Audited  string       `json:"audited"`
 	Timeline []DrillEvent `json:"timeline"`
@@ -110,6 +112,9 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 		Processes: true, Executable: o.Executable, Logger: o.Logger, relays: kind.relays, budget: kind.budget,
 	})
 	d := &drill{run: r, kind: kind, o: o}
+	if kind.whole != nil {
+		return kind.whole(ctx, d, dir)
+	}
 	r.drill = d
 	s, err := r.execute(ctx, dir)
 	if err != nil {
@@ -339,10 +344,16 @@ func (r *DrillReport) WriteTable(w io.Writer) {
 		row(name, "median %.0f ms, p90 %.0f ms, maximum %.0f ms", f.MedianMs, f.P90Ms, f.MaximumMs)
 	}
 	row("drill", "%s, %d rounds, %d replicas", r.Drill, r.Rounds, r.Replicas)
-	times("time to first write", r.TimeToFirstWriteMs)
-	times("time to consistent", r.TimeToConsistentMs)
-	row("acknowledged lost", "%d, of which %d had not reached L1 when all disks were lost", r.AcknowledgedLost, r.LostBeyondL1)
-	row("anchors doubled", "%d", r.AnchorsDoubled)
+	if r.Payouts == nil {
+		times("time to first write", r.TimeToFirstWriteMs)
+		times("time to consistent", r.TimeToConsistentMs)
+		row("acknowledged lost", "%d, of which %d had not reached L1 when all disks were lost",
+			r.AcknowledgedLost, r.LostBeyondL1)
+		row("anchors doubled", "%d", r.AnchorsDoubled)
+	}
+	for _, p := range r.Payouts {
+		row(fmt.Sprintf("%s, asset %d", p.Who, p.Asset), "owed %d, received %d", p.Owed, p.Received)
+	}
 	row("audited", "%s", r.Audited)
 	for _, b := range r.Broken {
 		row("BROKEN", "%s", b)

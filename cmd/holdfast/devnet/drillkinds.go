@@ -29,6 +29,8 @@ type drillKind struct {
 	modes  []pb.CoreMode
 	hold   time.Duration
 	healed string // event in the timeline at its end
+	// whole, if not nil, runs the whole drill, without the order flow and the rounds of the others.
+	whole func(ctx context.Context, d *drill, dir string) (*DrillReport, error)
 	// inject causes the fault and describes it. heal, if not nil, ends the fault. A second call of heal does nothing.
 	inject func(ctx context.Context, d *drill, leader *member) (heal func() error, what string, err error)
 }
@@ -79,6 +81,10 @@ func drillKinds() []drillKind {
 		{
 			name: "core-drift", short: "a bug makes the sequencer's trading core differ", modes: modes, drifts: true,
 			healed: "the operator's `holdfast resume` ended the halt", inject: driftCore,
+		},
+		{
+			name: "operator-gone", whole: operatorGone,
+			short: "the cluster and its archive are gone for good; users exit with a watcher (one round)",
 		},
 	}
 }

@@ -285,6 +285,15 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 }
 
 func (w writer) layers(c *cursor.Cursor, h cursor.Heads, now time.Time) {
+	w.heads(c, h, now)
+	w.verdicts(c)
+	w.cores(c)
+	w.anchors(c, now)
+	w.published(c, h)
+	w.l1Blocks(c.Follow(), now)
+}
+
+func (w writer) heads(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 	w.gauge("applied_sequence", "Accepted transitions in the whole history.", float64(h.Applied))
 	type namedHead struct {
 		name string
@@ -310,11 +319,9 @@ func (w writer) layers(c *cursor.Cursor, h cursor.Heads, now time.Time) {
 		}
 		w.gauge("head_lag_seconds", "Age of the oldest batch that a head has not reached; 0 when level.", age, "head", head.name)
 	}
-	w.verdicts(c)
-	w.cores(c)
-	w.anchors(c, now)
-	w.published(c, h)
-	f := c.Follow()
+}
+
+func (w writer) l1Blocks(f cursor.Follow, now time.Time) {
 	w.gauge("l1_block", "L1 blocks as followed, by level.", float64(f.Latest.Number), "level", "latest")
 	w.gauge("l1_block", "L1 blocks as followed, by level.", float64(f.Safe.Number), "level", "safe")
 	w.gauge("l1_block", "L1 blocks as followed, by level.", float64(f.Finalized.Number), "level", "finalized")

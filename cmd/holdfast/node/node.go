@@ -162,12 +162,7 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	g.Go(func() error { p.layers.warmKZG(log); return nil })
 	g.Go(func() error { return compareGenesis(work, machine, cfg) })
 	g.Go(func() error { followSettings(work, o, machine, api.Ready, log); return nil })
-	g.Go(func() error {
-		if err := grpcServer.Serve(sockets.rpc); !errors.Is(err, grpc.ErrServerStopped) { // the error of a server that was stopped before it began to serve
-			return err
-		}
-		return nil
-	})
+	g.Go(func() error { return serveRPC(grpcServer, sockets.rpc) })
 	g.Go(func() error { return reloadCredentials(work, p.credentials, cfg, log) })
 	g.Go(func() error { return httpAPI.serve(work, sockets.http) })
 	log.Info("replica serves", "rpc", sockets.rpc.Addr().String(), "raft", cfg.Raft.Bind, "tls", cfg.TLS.Given(), "anchoring", cfg.Anchoring(), "executor", cfg.ZKVM.Executor)
@@ -187,6 +182,14 @@ func (p *parts) serve(ctx context.Context, o Options, closeCluster func() error)
 	return errors.Join(fatalCause(ctx), stopErr, g.Wait())
 }
 
+// serveRPC serves until the server is stopped, which may happen before it begins.
+func serveRPC(s *grpc.Server, l net.Listener) error {
+	if err := s.Serve(l); !errors.Is(err, grpc.ErrServerStopped) {
+		return err
+	}
+	return nil
+}
+
 // startManager makes the manager, and has the cluster run its duties and serve its executions.
 func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, raft *cluster.Node, log *slog.Logger) (*manager.Manager, error) {
 	mgr, err := manager.New(managerConfig(o.Config, l, metrics), manager.Parts{
@@ -203,11 +206,17 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 }
 
 func newMachine(log *slog.Logger, feed *cluster.SealFeed, fatal func(error)) *fsm.Machine {
+	c := machineConfig(log)
+	c.OnSeal, c.OnFatal = feed.Add, fatal
+	return fsm.New(c)
+}
+
+func machineConfig(log *slog.Logger) fsm.Config {
 	var seed [8]byte
 	_, _ = rand.Read(seed[:]) // never fails
-	return fsm.New(fsm.Config{
+	return fsm.Config{
 		Seed: binary.BigEndian.Uint64(seed[:]), Hasher: fast.Hash, Parallel: fast.Parallel,
 		Memory: new(fast.Memory).Take, Logger: log, // the logger has the node's name already
-		OnSeal: feed.Add, OnFatal: fatal, Aside: aside.Run,
-	})
+		Aside: aside.Run,
+	}
 }

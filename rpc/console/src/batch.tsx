@@ -7,7 +7,7 @@ export function BatchView({ number }: { number: number }) {
   const { value, error } = useCall<{ batch: Batch }>('StateService/GetBatch', { number: String(number), ...local })
   const batch = value?.batch
   const final = number > 0 && number <= Number(useCall<Layers>('VerifyService/Layers').value?.heads.finalized)
-  const sent = (tx: string, block: string) => tx ? <><code>0x{hex(tx)}</code>{Number(block) ? `, in block ${block}` : ', in no block yet'}</> : final ? 'in a finalized block' : 'not sent yet'
+  const sent = (tx: string, block: string, done = false) => tx ? <><code>0x{hex(tx)}</code>{Number(block) ? `, in block ${block}` : ', in no block yet'}</> : final ? 'in a finalized block' : done ? 'in a block' : 'not sent yet'
   return (
     <>
       <nav class="choice" aria-label="Batches">
@@ -26,9 +26,9 @@ export function BatchView({ number }: { number: number }) {
               <dt>Transitions</dt><dd>{grouped(batch.transitions)}</dd>
               <dt>Sealed</dt><dd>{clock(Number(batch.sealTimeMs))}</dd>
               <dt>Root after it</dt><dd><code>{hex(batch.postRoot)}</code></dd>
-              <dt>Stated by</dt><dd>{batch.reportedBy.join(', ') || 'no replica yet'}</dd>
+              {batch.reportedBy.length || !batch.commitTx ? <><dt>Stated by</dt><dd>{batch.reportedBy.join(', ') || 'no replica yet'}</dd></> : null}
               <dt>Commit on L1</dt><dd class="sent">{sent(batch.commitTx, batch.commitBlock)}</dd>
-              <dt>Verification on L1</dt><dd class="sent">{sent(batch.verifyTx, batch.verifyBlock)}</dd>
+              <dt>Verification on L1</dt><dd class="sent">{sent(batch.verifyTx, batch.verifyBlock, batch.head === 'HEAD_PROVEN')}</dd>
             </dl>
             <details>
               <summary>Check it against L1 and the stored data</summary>

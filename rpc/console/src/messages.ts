@@ -20,9 +20,9 @@ export interface Layers {
 }
 
 export interface Status {
-  id: string, leader: string, ready: boolean, halts: string[], version: string
+  id: string, state: string, leader: string, ready: boolean, halts: string[], version: string
   openBatch: { number: Uint64, transitions: number }
-  contract?: { version: number, rollup: boolean, frozen: boolean, frozenBatch: Uint64 } | null
+  contract?: { version: number, rollup: boolean, frozen: boolean, frozenBatch: Uint64, exitDelayMs: Uint64, pendingExits: Uint64 } | null
 }
 
 export interface Member {

@@ -8,8 +8,8 @@ import { useCall } from './poll'
 import { Replicas } from './replicas'
 import { Throughput } from './throughput'
 import { agrees, short, Verdicts } from './verdicts'
-
-type Mood = 'well' | 'warned' | 'broken' | 'unknown'
+import type { Mood } from './watcher'
+import { Contract, isWatcher, watcherSummary } from './watcher'
 
 /** The state of the cluster in one sentence. */
 function summary(status: Heard<Status>, members: Heard<Members>, layers: Heard<Layers>, consistency?: Consistency): [Mood, string] {
@@ -66,22 +66,25 @@ function Attention({ heard }: { heard: Heard<Alerts> }) {
 
 export function Overview() {
   const status = useCall<Status>('AdminService/Status')
-  const members = useCall<Members>('MembersService/ListMembers')
+  const watcher = isWatcher(status.value) ? status.value : undefined
+  const members = useCall<Members>(watcher ? null : 'MembersService/ListMembers')
   const layers = useCall<Layers>('VerifyService/Layers')
   const consistency = useCall<Consistency>('VerifyService/Consistency', {}, 2000)
   const alerts = useCall<Alerts>('AlertService/ListAlerts')
-  const [mood, text] = summary(status, members, layers, consistency.value)
+  const [mood, text] = watcher && !status.error && !watcher.contract?.frozen && !short(consistency.value)
+    ? watcherSummary(watcher, layers.value, consistency.value, alerts.value)
+    : summary(status, members, layers, consistency.value)
   // The first answer says how many stages the picture has. Anything drawn before it would have to move.
-  const laidOut = layers.value ?? layers.error
+  const laidOut = (layers.value ?? layers.error) && (status.value ?? status.error)
   return (
     <>
       <p class={`summary ${mood}`} role="status"><span key={text}>{text}</span></p>
       {laidOut ? (
         <>
           <Pipeline layers={layers.value} status={status.value} disputed={disputed(consistency.value)} />
-          <Throughput layers={layers.value} />
+          <Throughput layers={layers.value} watcher={!!watcher} />
           <div class="panels">
-            <Replicas members={members} status={status.value} />
+            {watcher ? <Contract status={watcher} /> : <Replicas members={members} status={status.value} />}
             <Verdicts consistency={consistency} />
             <Attention heard={alerts} />
             <Events />

@@ -1,5 +1,6 @@
 import { grouped } from './format'
 import type { Heads, Layers, Status } from './messages'
+import { isWatcher } from './watcher'
 
 // A batch stands in the last stage that it has completed, with all stages before that. Its square gets darker on the way,
 // and moves along a straight line: its place within a stage is the same in each.
@@ -44,6 +45,15 @@ function stages(layers: Layers | undefined, disputed: boolean): Stage[] {
   ]
 }
 
+/** A watcher sees a batch only when L1 has it. */
+function watcherStages({ heads }: Layers): Stage[] {
+  return [
+    { name: 'L1', says: 'The chain holds it, and this watcher got the same root.', head: Number(heads.sealed), shade: 's2' },
+    { name: 'Verified', says: 'The contract pays from its state.', head: Number(heads.proven), shade: 's3' },
+    { name: 'Final', says: 'Nobody can take it back.', head: Number(heads.finalized), shade: 's4' },
+  ]
+}
+
 const places = 8 // squares of one stage, in two rows
 
 interface Square { batch: number, stage: number, shade: string, newest: boolean }
@@ -74,7 +84,8 @@ function squares(all: Stage[]): { squares: Square[], more: number[] } {
 
 /** All batches on their way from the replicas to a final block of L1. */
 export function Pipeline({ layers, status, disputed }: { layers?: Layers, status?: Status, disputed: boolean }) {
-  const all = stages(layers, disputed)
+  const watcher = isWatcher(status)
+  const all = watcher && layers ? watcherStages(layers) : stages(layers, disputed)
   const { squares: drawn, more } = squares(all)
   const open = Number(layers?.heads.sealed) + 1
   const filling = Number(status?.openBatch.transitions) > 0 && drawn.filter(s => s.stage === 0).length < places && layers
@@ -98,7 +109,7 @@ export function Pipeline({ layers, status, disputed }: { layers?: Layers, status
         {filling ? <span key={open} class="square filling" title={`Batch ${open} takes orders`} style={place(open, 0)}>{label(open)}</span> : null}
       </div>
       <p class="open">
-        {status ? `Each square is a batch of orders. Batch ${grouped(BigInt(status.openBatch.number))} is open, with ${grouped(status.openBatch.transitions)} transitions so far.` : ' '}
+        {watcher ? 'Each square is a batch of orders.' : status ? `Each square is a batch of orders. Batch ${grouped(BigInt(status.openBatch.number))} is open, with ${grouped(status.openBatch.transitions)} transitions so far.` : ' '}
         {status?.contract ? ` Contract ${status.contract.version}: ${status.contract.rollup ? 'a rollup, with all data on L1' : 'data may stay off chain'}.` : null}
       </p>
     </section>

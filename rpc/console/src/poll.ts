@@ -46,9 +46,10 @@ export function usePoll<T>(key: string, every: number, ask: (signal: AbortSignal
   return heard.key === key ? heard : {}
 }
 
-/** Polls one method. */
-export function useCall<T>(method: string, request: object = {}, every = 1000): Heard<T> {
-  return usePoll(method + JSON.stringify(request), every, signal => call<T>(method, request, signal))
+/** Polls one method; null for none, where the server does not have it. */
+export function useCall<T>(method: string | null, request: object = {}, every = 1000): Heard<T> {
+  const ask = (signal: AbortSignal) => method ? call<T>(method, request, signal) : new Promise<T>(() => undefined)
+  return usePoll((method ?? '') + JSON.stringify(request), every, ask)
 }
 
 /** Reads the state of this replica, which costs the others nothing. */

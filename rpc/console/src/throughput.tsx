@@ -24,9 +24,9 @@ function rate(looks: Look<Heads>[], to: number, of: 'applied' | 'sealed', over =
   return a && b && b.at > a.at ? Math.max(0, Number(b.value[of]) - Number(a.value[of])) * 1000 / (b.at - a.at) : 0
 }
 
-export function Throughput({ layers }: { layers?: Layers }) {
+export function Throughput({ layers, watcher }: { layers?: Layers, watcher: boolean }) {
   const looks = useLooks(layers?.heads)
-  const latencies = useLooks(useCall<Latency>('AdminService/SubmitLatency').value).slice(-span).map(look => look.value)
+  const latencies = useLooks(useCall<Latency>(watcher ? null : 'AdminService/SubmitLatency').value).slice(-span).map(look => look.value)
   const latency = (share: number) => within(share, latencies.find(l => l.leader === latencies.at(-1)?.leader), latencies.at(-1))
   const newest = looks.length - 1
   const rates = looks.slice(1).map((_, i) => rate(looks, i + 1, 'applied', 3))
@@ -42,14 +42,18 @@ export function Throughput({ layers }: { layers?: Layers }) {
         <dd data-rate>{known ? grouped(Math.round(rate(looks, newest, 'applied'))) : '–'}</dd>
         <svg viewBox={`0 0 ${Math.max(1, rates.length - 1)} 31`} preserveAspectRatio="none" aria-hidden="true"><polyline points={points} /></svg>
       </div>
-      <div>
-        <dt>Latency, median</dt>
-        <dd data-latency>{latency(0.5)}</dd>
-      </div>
-      <div>
-        <dt>Latency, p99</dt>
-        <dd>{latency(0.99)}</dd>
-      </div>
+      {watcher ? null : (
+        <>
+          <div>
+            <dt>Latency, median</dt>
+            <dd data-latency>{latency(0.5)}</dd>
+          </div>
+          <div>
+            <dt>Latency, p99</dt>
+            <dd>{latency(0.99)}</dd>
+          </div>
+        </>
+      )}
       <div>
         <dt>Batches a minute</dt>
         <dd>{known ? grouped(Math.round(rate(looks, newest, 'sealed', kept) * 60)) : '–'}</dd>

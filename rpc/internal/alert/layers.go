@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 var (
@@ -26,6 +27,8 @@ func (f *Facts) verdicts(kinds ...pb.VerdictKind) []*pb.Verdict {
 	})
 }
 
+func (f *Facts) watcher() bool { return f.Status.GetState() == wire.StateWatcher }
+
 func aboutAudit(v *pb.Verdict) bool { return v.GetLayers() == cursor.Audit.String() }
 func aboutCore(v *pb.Verdict) bool  { return v.GetLayers() == cursor.LocalCore.String() }
 
@@ -42,7 +45,7 @@ func divergence(f *Facts, fire fireFunc) {
 		if aboutAudit(v) {
 			continue
 		}
-		if a := fire.verdict(v); !aboutCore(v) { // a core that differs reloads; there is nothing to reconcile
+		if a := fire.verdict(v); !aboutCore(v) && !f.watcher() { // a core reloads, and a watcher cannot reconcile
 			a.Text += ". To see what a reconciliation would do:"
 			a.Command = "holdfast reconcile --dry-run"
 		}

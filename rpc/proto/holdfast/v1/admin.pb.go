@@ -321,7 +321,7 @@ type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of this replica.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Raft's state: "leader", "follower", "candidate" or "shutdown".
+	// Raft's state: "leader", "follower", "candidate" or "shutdown". A watcher says "watcher", and names "l1" as its leader.
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// Raft's term.
 	Term uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`

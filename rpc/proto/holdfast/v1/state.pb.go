@@ -998,7 +998,9 @@ type GetAccountRequest struct {
 	Read *ReadOptions `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
 	// L1 address: 0x and 40 hexadecimal digits. If several accounts have this address, it names the one that receives
 	// deposits.
-	Address       string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
+	Address string `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
+	// With address: only accounts with a higher id count. Pass each answer's id to find all accounts of an address.
+	After         uint64 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1052,6 +1054,13 @@ func (x *GetAccountRequest) GetAddress() string {
 		return x.Address
 	}
 	return ""
+}
+
+func (x *GetAccountRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
 }
 
 // GetAccountResponse is the account.
@@ -2564,11 +2573,12 @@ const file_holdfast_v1_state_proto_rawDesc = "" +
 	"\x13ListMarketsResponse\x12-\n" +
 	"\amarkets\x18\x01 \x03(\v2\x13.holdfast.v1.MarketR\amarkets\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"u\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\x8b\x01\n" +
 	"\x11GetAccountRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\x04R\aaccount\x12,\n" +
 	"\x04read\x18\x02 \x01(\v2\x18.holdfast.v1.ReadOptionsR\x04read\x12\x18\n" +
-	"\aaddress\x18\x03 \x01(\tR\aaddress\"\xa1\x01\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05after\x18\x04 \x01(\x04R\x05after\"\xa1\x01\n" +
 	"\x12GetAccountResponse\x12.\n" +
 	"\aaccount\x18\x01 \x01(\v2\x14.holdfast.v1.AccountR\aaccount\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.holdfast.v1.PositionR\bposition\x12(\n" +

@@ -1,0 +1,210 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// exitStatus is what the contract owes an address. Its fields are those of -o json.
+type exitStatus struct {
+	Address         string `json:"address"`
+	ContractVersion uint32 `json:"contract_version"`
+	Rollup          bool   `json:"rollup"`
+	Frozen          bool   `json:"frozen"`
+	CanFreeze       bool   `json:"can_freeze"`
+	Verified        uint64 `json:"verified"`
+	Committed       uint64 `json:"committed"`
+	Items           []item `json:"items"`
+	// Complete is false if the state could not be read. Items then lacks balances and withdrawals.
+	Complete bool `json:"complete"`
+}
+
+// item is a balance, an unclaimed withdrawal, a deposit that is not credited, or a pending exit request.
+type item struct {
+	Kind       string `json:"kind"`
+	ID         uint64 `json:"id"` // the account of a balance or a request; otherwise the index
+	Asset      uint32 `json:"asset"`
+	Token      string `json:"token"`            // empty if the contract does not list the asset
+	Amount     uint64 `json:"amount"`           // in listed units
+	Tokens     string `json:"tokens,omitempty"` // the same in whole tokens, if the token states its decimals
+	DeadlineMs int64  `json:"deadline_ms,omitempty"`
+	Next       string `json:"next"`
+}
+
+func newExitStatus(a *app) *cobra.Command {
+	var chain chainFlags
+	var history historyFlags
+	c := &cobra.Command{
+		Use: "status ADDRESS", Short: "Show what the contract owes an address, and how to get it",
+		Args: exactArgs("ADDRESS"),
+		Long: `Status lists an address's balances at the last verified batch, its unclaimed withdrawals, its
+deposits that are not credited, and its pending exit requests, each with the next step.
+
+The state comes from the watcher or replica at --endpoints. If none answers, the command
+rebuilds it from L1 and its data.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var address [20]byte
+			if err := addressFlag("ADDRESS", cmp.Or(args[0], "none"), &address); err != nil {
+				return err
+			}
+			return chain.withChain(cmd.Context(), a, true,
+				func(_ context.Context, l1 *layer1.Client, c *layer1.Contract) error {
+					return runExitStatus(cmd.Context(), a, &history, &chain, &wallet{client: l1, contract: c}, address)
+				})
+		},
+	}
+	chain.add(c, true)
+	history.addFallback(c)
+	return c
+}
+
+// runExitStatus prints what L1 alone shows even if the state cannot be read, and then returns that error.
+func runExitStatus(ctx context.Context, a *app, h *historyFlags, chain *chainFlags, x *wallet, address [20]byte) error {
+	r, err := payout.Read(ctx, x.contract)
+	if err != nil {
+		return err
+	}
+	s := exitStatus{Address: addressText(address), Items: []item{}}
+	unread := withVerifiedState(ctx, a, h, chain, x.contract,
+		func(ctx context.Context, c *client.Client, now *payout.Reading) error {
+			r = now
+			return s.addState(ctx, c, r, address)
+		})
+	if err = s.addQueue(ctx, r, address); err == nil {
+		err = s.addTokens(ctx, r, x.client)
+	}
+	if err != nil {
+		return errors.Join(unread, err)
+	}
+	s.ContractVersion, s.Rollup, s.Frozen, s.Complete = r.Version, r.Rollup, r.Frozen, unread == nil
+	s.Verified, s.Committed = r.State.LastVerified, r.State.LastCommitted
+	return errors.Join(a.print(s, s.table), unread)
+}
+
+// addState adds the balances and the withdrawals.
+func (s *exitStatus) addState(ctx context.Context, c *client.Client, r *payout.Reading, address [20]byte) error {
+	balances, err := r.Balances(ctx, c, address)
+	if err != nil {
+		return err
+	}
+	next := "withdraw through the operator, or force it: holdfast exit request"
+	if r.Frozen {
+		next = "holdfast exit withdraw"
+	} else if r.Version == layer1.ContractVersion1 {
+		next = "withdraw through the operator"
+	}
+	for _, b := range balances {
+		s.Items = append(s.Items, item{Kind: "balance", ID: b.Account, Asset: b.Asset, Amount: b.Amount, Next: next})
+	}
+	withdrawals, err := r.Withdrawals(ctx, c, address)
+	for _, w := range withdrawals {
+		if next = fmt.Sprintf("holdfast claim %d", w.GetIndex()); !r.Claimable(w) {
+			next = fmt.Sprintf("wait until batch %d is verified; until then it is part of a balance or a deposit",
+				w.GetBatch())
+		}
+		s.Items = append(s.Items,
+			item{Kind: "withdrawal", ID: w.GetIndex(), Asset: w.GetAsset(), Amount: w.GetAmount(), Next: next})
+	}
+	return err
+}
+
+// addQueue adds the deposits and the exit requests.
+func (s *exitStatus) addQueue(ctx context.Context, r *payout.Reading, address [20]byte) error {
+	queue, err := r.Queue(ctx)
+	if err != nil {
+		return err
+	}
+	deposits, err := r.Deposits(ctx, queue, address)
+	next := "wait until a verified batch credits it"
+	if r.Frozen {
+		next = "holdfast exit refund"
+	} else if r.Version != layer1.ContractVersion1 {
+		next += ", or force it: holdfast exit request"
+	}
+	for _, d := range deposits {
+		s.Items = append(s.Items, item{Kind: "deposit", ID: d.Index, Asset: d.Asset, Amount: d.Amount, Next: next})
+	}
+	for _, e := range queue {
+		if !e.IsExit() || r.Frozen {
+			continue
+		}
+		s.CanFreeze = s.CanFreeze || r.Late(e)
+		if next = "wait: the deadline is " + deadlineText(r, e.DeadlineMs); r.Late(e) {
+			next = "late since " + deadlineText(r, e.DeadlineMs) + ": holdfast exit freeze"
+		}
+		if e.Address == address {
+			s.Items = append(s.Items,
+				item{Kind: "request", ID: e.Account, Asset: e.Asset, DeadlineMs: e.DeadlineMs, Next: next})
+		}
+	}
+	return err
+}
+
+// addTokens names each item's token, and converts its amount to whole tokens.
+func (s *exitStatus) addTokens(ctx context.Context, r *payout.Reading, l1 *layer1.Client) error {
+	units := map[uint32]*big.Int{} // of a whole token; nil if it does not state its decimals
+	for i := range s.Items {
+		x := &s.Items[i]
+		l, listed := r.Listing(x.Asset)
+		if !listed {
+			x.Next = "the contract does not list this asset, and cannot pay it"
+			continue
+		}
+		if _, asked := units[x.Asset]; !asked {
+			decimals, known, err := l1.TokenDecimals(ctx, l.Address, layer1.Latest)
+			if err != nil {
+				return err
+			}
+			if units[x.Asset] = nil; known {
+				units[x.Asset] = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(decimals)), nil)
+			}
+		}
+		if x.Token = tokenText(l.Address); units[x.Asset] != nil && x.Amount > 0 {
+			whole := new(big.Rat).SetFrac(l.Amount(x.Amount), units[x.Asset])
+			digits, _ := whole.FloatPrec()
+			x.Tokens = whole.FloatString(digits)
+		}
+	}
+	return nil
+}
+
+func (s *exitStatus) table(w io.Writer) {
+	contract := []string{fmt.Sprintf("version %d", s.ContractVersion), "its data may be off chain"}
+	if s.Rollup {
+		contract[1] = "all data on L1"
+	}
+	switch {
+	case s.ContractVersion == layer1.ContractVersion1:
+		contract = append(contract, "no exits")
+	case s.Frozen:
+		contract = append(contract, "FROZEN")
+	case s.CanFreeze:
+		contract = append(contract, "an exit request is late, so anybody can freeze it")
+	}
+	row(w, "address", s.Address)
+	row(w, "contract", strings.Join(contract, "; "))
+	row(w, "batches", fmt.Sprintf("%d verified, %d committed", s.Verified, s.Committed))
+	row(w)
+	if len(s.Items) > 0 {
+		row(w, "KIND", "ID", "ASSET", "UNITS", "AMOUNT", "TOKEN", "NEXT")
+	}
+	for _, x := range s.Items {
+		row(w, x.Kind, x.ID, x.Asset, dashZero(x.Amount), orDash(x.Tokens), orDash(x.Token), x.Next)
+	}
+	if !s.Complete {
+		row(w, "balances and withdrawals are not shown, because the state could not be read")
+	} else if len(s.Items) == 0 {
+		row(w, "the contract owes this address nothing at the last verified batch")
+	}
+}

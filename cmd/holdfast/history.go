@@ -1,0 +1,251 @@
+package main
+
+// Without a replica, the state comes from L1 and the DA providers. A command that needs the state asks the server at
+// --endpoints if one answers, and otherwise runs a watcher in its own process. Either way it uses the same API.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+)
+
+// historyFlags name the places of the rollup's data, in addition to those in the configuration of --config.
+type historyFlags struct {
+	beacon               []string
+	altda, archive, book string
+	dir                  string
+}
+
+func (h *historyFlags) add(c *cobra.Command, dirHelp string) {
+	f := c.Flags()
+	f.StringSliceVar(&h.beacon, "beacon", nil, "Beacon API URLs (URL, env:NAME or file:PATH), if the data is in blobs")
+	f.StringVar(&h.altda, "altda", "", "URL of the alt-DA server, if the data is there")
+	f.StringVar(&h.archive, "archive", "",
+		"directory or bucket URL of an archive to read: the operator's, or a watcher's")
+	f.StringVar(&h.book, "book", "", "file of the book that the history began with, if it began with one")
+	f.StringVar(&h.dir, "dir", "", dirHelp)
+}
+
+// addFallback adds the flags to a command that reads the history only if no server answers.
+func (h *historyFlags) addFallback(c *cobra.Command) {
+	h.add(c, "if no server answers: keep the rebuilt state here for the next command (default: a temporary directory)")
+}
+
+// config returns a configuration whose sections l1 and da name the L1, the contract and the data.
+func (h *historyFlags) config(a *app, chain *chainFlags) (*config.Config, error) {
+	cfg, err := chain.load(a, true)
+	if err != nil {
+		return nil, err
+	}
+	if chain.config == "" {
+		cfg.DA = config.Default().DA
+	} else if cfg.DA.Archive = cfg.ArchiveURL(); checkArchiveExists(cfg) != nil {
+		cfg.DA.Archive = "" // it is gone with the cluster
+	}
+	for _, u := range h.beacon {
+		cfg.DA.Beacon = append(cfg.DA.Beacon, config.Endpoint(u))
+	}
+	if h.altda != "" {
+		cfg.DA.AltDA = config.Endpoint(h.altda)
+	}
+	if h.archive != "" {
+		if cfg.DA.Archive, err = archiveFlag(h.archive); err != nil {
+			return nil, err
+		}
+	}
+	providers, err := node.DAConfig(cfg)
+	if providers.ArchiveURL = cfg.ArchiveURL(); err == nil {
+		err = providers.Validate()
+	}
+	if err != nil {
+		return nil, usage("--beacon or --altda: %v", err)
+	}
+	return cfg, nil
+}
+
+// archiveFlag returns the value of da.archive for --archive. A watcher's directory stands for the archive in it.
+func archiveFlag(text string) (string, error) {
+	if strings.Contains(text, "://") {
+		return text, nil
+	}
+	if info, err := os.Stat(text); err != nil || !info.IsDir() {
+		return "", usage("--archive is %q; must be a directory that exists, or the URL of a bucket", text)
+	}
+	if _, err := os.Stat(filepath.Join(text, "archive")); err == nil {
+		text = filepath.Join(text, "archive")
+	}
+	return filepath.Abs(text)
+}
+
+// watcherOptions returns the options of a watcher, without its listeners.
+func (h *historyFlags) watcherOptions(a *app, chain *chainFlags) (node.WatcherOptions, error) {
+	cfg, err := h.config(a, chain)
+	o := node.WatcherOptions{Config: cfg, Dir: h.dir, Version: programVersion()}
+	if err != nil || h.book == "" {
+		return o, err
+	}
+	o.Book = func() (*fsm.Replayer, error) {
+		state, _, failed := readBook(a.output, h.book)
+		return state, failed
+	}
+	if _, err = os.Stat(h.book); err != nil {
+		return o, usage("--book: %v", err)
+	}
+	return o, nil
+}
+
+// probeLimit bounds the wait for a server's status before a command does without the server.
+const probeLimit = 3 * time.Second
+
+// answering returns the endpoints at which a server runs. A refusal counts, so that wrong credentials are reported.
+func (rem *remote) answering(ctx context.Context) (endpoints []string, _ error) {
+	if len(rem.endpoints) == 0 {
+		return nil, nil
+	}
+	c, err := rem.newClient()
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range rem.endpoints {
+		limited, cancel := context.WithTimeout(ctx, min(probeLimit, rem.timeout))
+		_, err = client.AskAt(limited, c, at, pb.NewAdminServiceClient, pb.AdminServiceClient.Status,
+			&pb.StatusRequest{})
+		if cancel(); err == nil || exitCode(err) != exitUnreachable {
+			endpoints = append(endpoints, at)
+		}
+	}
+	*rem.asked = len(endpoints) > 0
+	return endpoints, c.Close()
+}
+
+// withState runs fn with a server that has the state: the one at --endpoints, or else a watcher in this process.
+func (h *historyFlags) withState(ctx context.Context, a *app, chain *chainFlags, fn func(*remote) error) error {
+	up, err := a.answering(ctx)
+	if err != nil {
+		return err
+	}
+	if len(up) > 0 {
+		rem := *a.remote
+		rem.endpoints = up
+		return fn(&rem)
+	}
+	a.progress("no watcher or replica answers at --endpoints: rebuilding the state from L1 and its data")
+	o, err := h.watcherOptions(a, chain)
+	if err != nil {
+		return err
+	}
+	if o.Dir == "" {
+		if o.Dir, err = os.MkdirTemp("", "holdfast-watcher-"); err != nil {
+			return fmt.Errorf("make a directory for the state: %w", err)
+		}
+		defer os.RemoveAll(o.Dir) //nolint:errcheck // temporary
+	}
+	if o.RPC, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0"); err != nil {
+		return fmt.Errorf("start a watcher: %w", err)
+	}
+	o.Poll, o.StateOnly, o.Logger = time.Second, true, slog.New(slog.DiscardHandler)
+	rem := &remote{endpoints: []string{o.RPC.Addr().String()}, timeout: a.timeout, asked: new(bool)}
+	running, stop := context.WithCancelCause(ctx)
+	ended := make(chan error, 1)
+	go func() {
+		failed := node.RunWatcher(running, o)
+		stop(failed)
+		ended <- failed
+	}()
+	if err = awaitRebuild(running, a.output, rem); err == nil {
+		err = fn(rem)
+	}
+	stop(nil)
+	if failed := <-ended; failed != nil && !errors.Is(err, failed) {
+		return errors.Join(err, failed)
+	}
+	return err
+}
+
+// Intervals of a wait for a watcher: between two questions, and between two lines of progress.
+const (
+	watcherPoll   = 50 * time.Millisecond
+	watcherReport = 5 * time.Second
+)
+
+// rebuildStall is for how long a rebuild may fail to read L1 before the command gives up.
+const rebuildStall = 30 * time.Second
+
+// awaitRebuild waits until a watcher has executed all batches that it can get, however long that takes.
+func awaitRebuild(ctx context.Context, out *output, rem *remote) (err error) {
+	c, err := rem.newClient()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	for reported := time.Now(); ; pause(ctx, watcherPoll) {
+		_, behind := client.AskAt(ctx, c, rem.endpoints[0], pb.NewStateServiceClient, pb.StateServiceClient.ListAssets,
+			&pb.ListAssetsRequest{})
+		if behind == nil || ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if time.Since(reported) < watcherReport {
+			continue
+		}
+		reported = time.Now()
+		for _, v := range troubles(ctx, c) {
+			out.progress("at batch %d: %s", v.GetBatch(), v.GetDetail())
+			if v.GetKind() == pb.VerdictKind_VERDICT_KIND_UNKNOWN &&
+				time.Since(time.UnixMilli(v.GetSinceMs())) > rebuildStall {
+				return &exitError{exitUnreachable, fmt.Errorf("the state could not be rebuilt: %s", v.GetDetail())}
+			}
+		}
+	}
+}
+
+// troubles returns a server's verdicts that are not "consistent"; none if it does not answer.
+func troubles(ctx context.Context, c *client.Client) (found []*pb.Verdict) {
+	resp, _ := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Consistency,
+		&pb.ConsistencyRequest{})
+	for _, v := range resp.GetVerdicts() {
+		if v.GetKind() != pb.VerdictKind_VERDICT_KIND_CONSISTENT {
+			found = append(found, v)
+		}
+	}
+	return found
+}
+
+// awaitBatch waits until a server has batch n, for at most limit. A watcher learns of a batch a few seconds after L1.
+// If the batch does not come, the error says why.
+func awaitBatch(ctx context.Context, c *client.Client, n uint64, limit time.Duration) error {
+	for end := time.Now().Add(limit); ; pause(ctx, watcherPoll) {
+		s, err := client.Ask(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
+		if err != nil ||
+			s.GetPosition().GetBatch() >= n && (n > 0 || s.GetReady() || s.GetState() != wire.StateWatcher) {
+			return err
+		}
+		text, code := fmt.Sprintf("the state ends at batch %d, and L1 has verified batch %d",
+			s.GetPosition().GetBatch(), n), exitUnreachable
+		for _, v := range troubles(ctx, c) {
+			text += fmt.Sprintf("\n  batch %d: %s", v.GetBatch(), v.GetDetail())
+			if v.GetKind() == pb.VerdictKind_VERDICT_KIND_MISSING {
+				code = exitNotFound
+			} else if v.GetFatal() {
+				code = exitInconsistent
+			}
+		}
+		if code != exitUnreachable || time.Now().After(end) {
+			return &exitError{code, errors.New(text)}
+		}
+	}
+}

@@ -1,0 +1,263 @@
+// Package payout finds the money that the contract owes an L1 address, and the proofs by which it pays.
+//
+//	r, err := payout.Read(ctx, contract)
+//	balances, err := r.Balances(ctx, state, address) // state is a client of a watcher or a replica
+//	exit, err := r.Exit(ctx, state, balances[0])
+//
+// The last verified batch divides all money in three: withdrawals up to it are claimed, balances under its root exit
+// after a freeze, and deposits that it did not consume are refunded after a freeze.
+//
+// The server that has the state is trusted only to list everything. Roots come from L1, and each proof is verified
+// before it is used.
+package payout
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
+	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// ErrOtherState says that the server's state is not the one that the contract has verified.
+var ErrOtherState = errors.New("the server's state is not the one that L1 has verified")
+
+// Reading is the contract at one block.
+type Reading struct {
+	layer1.Inspection
+	layer1.Terms
+	Listings []layer1.Listing
+
+	contract *layer1.Contract
+}
+
+// Read reads the contract at the latest block.
+func Read(ctx context.Context, c *layer1.Contract) (r *Reading, err error) {
+	r = &Reading{contract: c}
+	if r.Inspection, err = c.Inspect(ctx, 0, layer1.Latest); err != nil {
+		return nil, err
+	}
+	if r.Terms, err = c.Terms(ctx, layer1.AtNumber(r.Block.Number)); err != nil {
+		return nil, err
+	}
+	r.Listings, err = c.Listings(ctx, r.Block)
+	return r, err
+}
+
+// Listing returns how the contract lists an asset. The contract can pay no other assets.
+func (r *Reading) Listing(asset uint32) (_ layer1.Listing, listed bool) {
+	if i := slices.IndexFunc(r.Listings, func(l layer1.Listing) bool { return l.Asset == asset }); i >= 0 {
+		return r.Listings[i], true
+	}
+	return layer1.Listing{}, false
+}
+
+// Queue returns the deposits and exit requests that no verified batch has consumed. Contract 1 does not say which these
+// are, so there the result has only those that no committed batch has consumed.
+func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
+	first := r.InboxVerified
+	if r.Version == layer1.ContractVersion1 {
+		first = r.State.InboxConsumed
+	}
+	if first == r.State.InboxLength {
+		return nil, nil
+	}
+	entries, err := r.contract.Deposits(ctx, first, r.State.InboxLength, 0, r.Block.Number)
+	assets := map[[20]byte]uint32{}
+	for _, l := range r.Listings {
+		assets[l.Address] = l.Asset
+	}
+	for i := range entries {
+		if e := &entries[i]; !e.IsExit() {
+			e.Asset = assets[e.Token]
+		}
+	}
+	return entries, err
+}
+
+// Late reports whether an entry of the queue is an exit request past its deadline.
+func (r *Reading) Late(e cursor.Deposit) bool { return e.IsExit() && r.Block.TimeMs > e.DeadlineMs }
+
+// Deposits returns the deposits of an address in the queue that were not refunded.
+func (r *Reading) Deposits(ctx context.Context, queue []cursor.Deposit, address [20]byte) ([]cursor.Deposit, error) {
+	own := slices.DeleteFunc(slices.Clone(queue),
+		func(e cursor.Deposit) bool { return e.IsExit() || e.Address != address })
+	if !r.Frozen {
+		return own, nil
+	}
+	return unpaid(ctx, own, func(ctx context.Context, e cursor.Deposit) (bool, error) {
+		return r.contract.IsRefunded(ctx, e.Index, layer1.Latest)
+	})
+}
+
+// concurrentReads bounds the requests to L1 at a time.
+const concurrentReads = 8
+
+// unpaid returns the items that the contract has not paid.
+func unpaid[T any](ctx context.Context, items []T, isPaid func(context.Context, T) (bool, error)) ([]T, error) {
+	paid := make([]bool, len(items))
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(concurrentReads)
+	for i := range items {
+		g.Go(func() (err error) {
+			paid[i], err = isPaid(ctx, items[i])
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	var out []T
+	for i := range items {
+		if !paid[i] {
+			out = append(out, items[i])
+		}
+	}
+	return out, nil
+}
+
+// Withdrawals returns the withdrawals to an address that were not claimed. After a freeze it leaves out those of
+// unverified batches, whose amounts are still in the balances.
+func (r *Reading) Withdrawals(ctx context.Context, c *client.Client, address [20]byte) ([]*pb.Withdrawal, error) {
+	const page = 1000
+	var all []*pb.Withdrawal
+	for first, more := uint64(0), true; more; {
+		req := &pb.ListWithdrawalsRequest{Address: address[:], First: first, Limit: page}
+		resp, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.ListWithdrawals, req)
+		if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotSealed {
+			return nil, fmt.Errorf("list the withdrawals: %w", err)
+		}
+		for _, w := range resp.GetWithdrawals() {
+			if first = w.GetIndex() + 1; !r.Frozen || r.Claimable(w) {
+				all = append(all, w)
+			}
+		}
+		more = len(resp.GetWithdrawals()) == page
+	}
+	return unpaid(ctx, all, func(ctx context.Context, w *pb.Withdrawal) (bool, error) {
+		return r.contract.IsClaimed(ctx, w.GetIndex(), layer1.Latest)
+	})
+}
+
+// Claimable reports whether a withdrawal's batch is verified. A server forgets only the numbers of finalized batches.
+func (r *Reading) Claimable(w *pb.Withdrawal) bool { return w.GetBatch() <= r.State.LastVerified }
+
+// Accounts returns the ids of an address's accounts in the server's newest state.
+func Accounts(ctx context.Context, c *client.Client, address [20]byte) (ids []uint64, _ error) {
+	req := &pb.GetAccountRequest{Address: fmt.Sprintf("0x%x", address), Read: newest()}
+	for {
+		resp, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetAccount, req)
+		if err != nil && wire.ErrorDetails(err).Reason != wire.ReasonNotFound {
+			return nil, fmt.Errorf("find the accounts: %w", err)
+		}
+		id := resp.GetAccount().GetId()
+		if id <= req.GetAfter() { // there is no further one, or an older release repeats the first
+			return ids, nil
+		}
+		ids, req.After = append(ids, id), id
+	}
+}
+
+// newest reads the server's newest state. It needs no leader, because the cluster may have lost its majority.
+func newest() *pb.ReadOptions { return &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL} }
+
+// Balance is an account's money in one asset, with the part that its orders lock, in listed units.
+type Balance struct {
+	Account uint64
+	Asset   uint32
+	Amount  uint64
+}
+
+// NewestBalances returns the balances of some accounts in the server's newest state.
+func NewestBalances(ctx context.Context, c *client.Client, accounts []uint64) ([]Balance, error) {
+	return balances(ctx, c, accounts, newest(), nil)
+}
+
+// balances lists the balances that are not zero. root, unless it is nil, is the one that the state must have.
+func balances(
+	ctx context.Context, c *client.Client, accounts []uint64, read *pb.ReadOptions, root []byte,
+) (all []Balance, _ error) {
+	for _, id := range accounts {
+		req := &pb.ListBalancesRequest{Account: id, Read: read}
+		resp, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListBalances, req)
+		if err != nil {
+			return nil, fmt.Errorf("list the balances of account %d: %w", id, err)
+		}
+		if at := resp.GetPosition(); root != nil && !bytes.Equal(at.GetRoot(), root) {
+			return nil, fmt.Errorf("%w: its batch %d has root %x, L1 has %x",
+				ErrOtherState, at.GetBatch(), at.GetRoot(), root)
+		}
+		for _, b := range resp.GetBalances() {
+			if amount := b.GetAvailable() + b.GetLocked(); amount > 0 {
+				all = append(all, Balance{Account: id, Asset: b.GetAsset(), Amount: amount})
+			}
+		}
+	}
+	return all, nil
+}
+
+// Balances returns an address's balances under the last verified root, without those that have exited. Those of the
+// treasury include the fees.
+func (r *Reading) Balances(ctx context.Context, c *client.Client, address [20]byte) ([]Balance, error) {
+	root, err := r.verifiedRoot(ctx)
+	if err != nil || root == [32]byte{} {
+		return nil, err
+	}
+	accounts, err := Accounts(ctx, c, address)
+	if err != nil {
+		return nil, err
+	}
+	if r.Version != layer1.ContractVersion1 && address == r.Treasury {
+		accounts = slices.Insert(accounts, 0, state.FeeAccount)
+	}
+	read := &pb.ReadOptions{
+		Consistency: pb.Consistency_CONSISTENCY_ANCHORED, Head: pb.Head_HEAD_PROVEN, Batch: r.State.LastVerified,
+	}
+	all, err := balances(ctx, c, accounts, read, root[:])
+	if err != nil || !r.Frozen {
+		return all, err
+	}
+	return unpaid(ctx, all, func(ctx context.Context, b Balance) (bool, error) {
+		return r.contract.IsExited(ctx, b.Account, b.Asset, layer1.Latest)
+	})
+}
+
+// verifiedRoot returns the root of the last verified batch, or the genesis root if there is none.
+func (r *Reading) verifiedRoot(ctx context.Context) ([32]byte, error) {
+	switch {
+	case r.Frozen:
+		return r.FrozenRoot, nil
+	case r.State.LastVerified == 0:
+		return r.contract.GenesisRoot(ctx, r.Block)
+	}
+	seen, err := r.contract.Inspect(ctx, r.State.LastVerified, layer1.Latest)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	return r.contract.PostRoot(ctx, seen)
+}
+
+// Exit proves a balance under the frozen root.
+func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance) (layer1.Exit, error) {
+	return layer1.NewExit(r.Terms, b.Account, b.Asset, func(key []byte) (tree.Proof, error) {
+		req := &pb.ProveRequest{
+			Head: pb.Head_HEAD_PROVEN, Batch: r.State.LastVerified,
+			Keys: []*pb.RecordKey{{Record: &pb.RecordKey_Raw{Raw: key}}},
+		}
+		resp, err := client.Ask(ctx, c, pb.NewVerifyServiceClient, pb.VerifyServiceClient.Prove, req)
+		if err != nil {
+			return tree.Proof{}, err
+		}
+		return tree.UnmarshalProof(resp.GetProof().GetEncoding())
+	})
+}
