@@ -44,7 +44,7 @@
 // # Seals
 //
 // A batch is sealed by two commands. Cut closes it: the machine takes its net changes from the native store. One goroutine
-// then applies them to the tree, hashes, encodes the payload and computes the header, while Apply goes on. Seal makes the
+// then applies them to the tree, hashes, encodes the payload and computes the header, while Apply continues. Seal makes the
 // header part of the state. It waits for that goroutine, so the proposer calls [Machine.WaitSealing] first. A Seal without a
 // Cut does both at once.
 //
@@ -75,7 +75,7 @@
 //	cost.go                   the bound of a batch, so that the zkVM executor has the memory for it
 //	retention.go, sealed.go   which tree versions and payloads are kept; the others answer ErrVersionReleased
 //	rollback.go, reverted.go  back to a batch that is not below the finalized one; later submissions answer REVERTED
-//	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is believed
+//	adopt.go, rederive.go     a batch that L1 has and this history does not, executed again before it is trusted
 //	deposits.go               entries of the L1 queue become balances, once each
 //	lease.go, checked.go      one sequencer trades, and its claims are compared; deadman.go acts if it has no successor
 //	frames.go                 the bytes of a snapshot; snapshot.go writes them, and restore.go checks and loads them

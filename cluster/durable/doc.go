@@ -15,7 +15,7 @@
 //
 // # A write, and where it may crash
 //
-//  1. [Write] writes a temporary file beside the target, and syncs it. A crash leaves the old content, and a file for Sweep.
+//  1. [Write] writes a temporary file next to the target, and syncs it. A crash leaves the old content, and a file for Sweep.
 //  2. It renames the temporary file. A reader now finds the new content; a crash leaves the old or the new one.
 //  3. It syncs the directory, and returns. The new content now survives a crash.
 //

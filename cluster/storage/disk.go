@@ -36,7 +36,7 @@ const (
 
 // ErrDiskFull says that the log or a snapshot takes nothing more, shortly before the disk is full. The refused data was not
 // written.
-var ErrDiskFull = errors.New("cluster: too little room on the disk")
+var ErrDiskFull = errors.New("cluster: too little free space on the disk")
 
 // Disk describes the file system of the data directory and the room that the Raft store takes there, in bytes.
 type Disk struct {
@@ -158,12 +158,12 @@ func (g *DiskGuard) refuses(d, before *Disk, where string, err error) string {
 	case err != nil:
 		return fmt.Sprintf("the free space of the disk cannot be read: %v", err)
 	case broken != nil:
-		return fmt.Sprintf("a write failed (%s); it goes on by itself once a trial in %s succeeds", *broken, g.dir)
+		return fmt.Sprintf("a write failed (%s); it resumes by itself once a trial in %s succeeds", *broken, g.dir)
 	case d.Free < line:
-		return fmt.Sprintf("%d MiB are free of %s and %d MiB are kept; it goes on by itself once %d MiB are free",
+		return fmt.Sprintf("%d MiB are free of %s and %d MiB are kept; it resumes by itself once %d MiB are free",
 			d.Free>>20, where, kept>>20, back>>20)
 	case d.Log >= g.logBudget:
-		return fmt.Sprintf("the log holds %d MiB of the %d MiB of disk.log_budget_bytes; it goes on by itself once a snapshot was taken",
+		return fmt.Sprintf("the log holds %d MiB of the %d MiB of disk.log_budget_bytes; it resumes by itself once a snapshot was taken",
 			d.Log>>20, g.logBudget>>20)
 	}
 	return ""

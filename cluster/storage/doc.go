@@ -17,7 +17,7 @@
 //	contiguouslog.go  removes entries that do not continue to the newest snapshot
 //	disklog.go        refuses the entry if the disk is nearly full (disk.go); nothing is written then
 //	watchdog.go       notices a write that hangs
-//	failstop.go       ends the process if the write fails, because it may still take effect
+//	failstop.go       exits if the write fails, because it may still take effect
 //	checksumlog.go    adds a checksum
 //
 // After a crash at any point the log has the whole entry or none of it, and Raft has acknowledged it only if it is synced.
@@ -25,7 +25,7 @@
 //
 // # Why not the stores as they come
 //
-// bbolt crashes on damaged pages (boltcheck.go), raft-wal takes a lost file for a new one, and Raft believes a snapshot's
+// bbolt crashes on damaged pages (boltcheck.go), raft-wal takes a lost file for a new one, and Raft trusts a snapshot's
 // meta.json (snapshotfiles.go). cluster/README.md lists what each of these faults costs.
 //
 // # Data directory
@@ -41,12 +41,12 @@
 //	wal/              the log of the wal store
 //	snapshots/        Raft snapshots, each with a checksum of its meta.json
 //	damaged/          snapshots that could not be restored, when an older one could;
-//	                  refill-N/: stores that were set aside, at most three times
+//	                  refill-N/: stores that were quarantined, at most three times
 //
 // Left-over *.tmp here and among the snapshots are removed at open.
 //
 // Each record of the log carries a checksum. All records are read at open, once and in order, and the log's budget limits
 // how many there are. A record that fails its checksum is reported ([RecordError]) before the replica serves anything, and
-// the stores are set aside. [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a
+// the stores are quarantined. [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a
 // recovered cluster begins with.
 package storage

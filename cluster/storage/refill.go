@@ -82,11 +82,11 @@ func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
 	kept := filepath.Join(d.Path, damagedDir)
 	entries, err := os.ReadDir(kept)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("cluster: set the stores aside: %w", err)
+		return nil, fmt.Errorf("cluster: quarantine the stores: %w", err)
 	}
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), refillPrefix) })
 	if len(entries) >= maxRefills {
-		return nil, fmt.Errorf("%w; the stores were set aside %d times before: look at the disk, remove %s, and start again",
+		return nil, fmt.Errorf("%w; the stores were quarantined %d times before: look at the disk, remove %s, and start again",
 			reason, len(entries), filepath.Join(kept, refillPrefix+"*"))
 	}
 	r := &RefillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, len(entries)+1))}
@@ -107,7 +107,7 @@ func (d *Directory) moveStores(r *RefillRecord) error {
 		}
 	}
 	if err = errors.Join(err, durable.SyncDirectory(to), durable.SyncDirectory(d.Path)); err != nil {
-		return fmt.Errorf("cluster: set the stores aside: %w", err)
+		return fmt.Errorf("cluster: quarantine the stores: %w", err)
 	}
 	if err = d.forgetStores(); err != nil {
 		return err

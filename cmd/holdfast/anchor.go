@@ -194,7 +194,7 @@ func newAnchorOrder(a *app, use, short, long string,
 ) *cobra.Command {
 	var reason string
 	c := &cobra.Command{
-		Use: use + " KIND NONCE", Short: short + " (KIND: commit or verify)", Long: long + "\nThe leader carries the order out, and the audit trail keeps the reason.",
+		Use: use + " KIND NONCE", Short: short + " (KIND: commit or verify)", Long: long + "\nThe leader runs the command, and the audit trail keeps the reason.",
 		Args: exactArgs("KIND", "NONCE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			kind, nonce, err := anchorArgs(args)

@@ -14,11 +14,11 @@ import (
 func newBenchCareless(a *app) *cobra.Command {
 	o := bench.CarelessOptions{Load: bench.SteadyWriter()}
 	c := &cobra.Command{
-		Use: "careless", Short: "Watch the memory of replicas whose clients are careless", Args: noArgs,
+		Use: "careless", Short: "Watch the memory of replicas whose clients misbehave", Args: noArgs,
 		Long: `Careless starts three replicas on this machine, with an L1 in this process, and a
-writer that submits steadily. Beside it come clients that leave requests half
+writer that submits steadily. Next to it run clients that leave requests half
 sent and answers unread, watch and do not read, send lists that are too long,
-connect and leave, open sessions for nothing, ask for large proofs in a crowd,
+connect and leave, open sessions for nothing, ask for many large proofs at once,
 and use one session in two programs; each kind about once a second.
 
 Samples of each replica's memory, goroutines and open files go to --samples, a

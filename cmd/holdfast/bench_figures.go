@@ -92,7 +92,7 @@ func newBenchCodec(a *app) *cobra.Command {
 		Use: "codec", Short: "Measure the bytes and the speed of batches", Args: noArgs,
 		Long: `Codec encodes accepted transitions of a flow as the columns of one batch, packs them with
 each envelope codec, and decodes them again. It prints bytes and nanoseconds per
-transition, beside rows of 96 bytes. The times of the codecs do not include the columns.`,
+transition, compared with rows of 96 bytes. The times of the codecs do not include the columns.`,
 		RunE: figure(a, figures.Codec, &o),
 	}
 	f := c.Flags()
@@ -138,7 +138,7 @@ func newBenchReplicate(a *app) *cobra.Command {
 		Use: "replicate", Short: "Measure commits by replicas on this machine", Args: noArgs,
 		Long: `Replicate starts replicas in this process, which talk over TCP on loopback and sync every
 write. Its callers submit one transition at a time each, without the API; use bench submit
-to include the API. It prints medians of throughput and latency for each log store, beside
+to include the API. It prints medians of throughput and latency for each log store, next to
 the shortest possible commit: two fdatasyncs and a round trip, measured in the same run.
 It executes no batches in the zkVM, and anchors nothing.`,
 		RunE: figure(a, figures.Replicate, &o),
@@ -160,7 +160,7 @@ func newBenchRestore(a *app) *cobra.Command {
 		Use: "restore", Short: "Measure snapshots, restores and a restart", Args: noArgs,
 		Long: `Restore fills a state with about a million records on a replica in this process, and prints
 medians. It measures how fast the snapshot is written, and how fast it is restored with
-every root and digest checked, beside the disk's own rate in the same run. It measures how
+every root and digest checked, compared with the disk's own rate in the same run. It measures how
 long a restart with the snapshot takes, up to the first linearizable read. And it measures
 the peak memory of a snapshot and of a restore, as a ratio to the size of the state.`,
 		RunE: figure(a, figures.Restore, &o),

@@ -259,7 +259,7 @@ func newCheckpointExport(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "export NAME", Short: "Write a checkpoint's snapshot into a file", Args: exactArgs("NAME"),
 		Long: `Export checks each chunk of a checkpoint and writes its snapshot to --out. An
-interrupted export goes on after the last whole chunk when it is run again.`,
+interrupted export resumes after the last whole chunk when it is run again.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out == "" {
 				return usage("--out must name a file")
@@ -311,7 +311,7 @@ func newCheckpointPrune(a *app) *cobra.Command {
 	}
 	c.Flags().StringVar(&file, "config", "", "a replica's configuration, whose archive is pruned")
 	c.Flags().IntVar(&r.Keep, "keep", 3, "how many checkpoints of each lineage to keep, the newest ones")
-	c.Flags().DurationVar(&r.Grace, "grace", time.Hour, "minimum age of a chunk to remove: younger ones may belong to a transfer under way")
+	c.Flags().DurationVar(&r.Grace, "grace", time.Hour, "minimum age of a chunk to remove: younger ones may belong to a transfer in flight")
 	c.Flags().BoolVar(&dry, "dry-run", false, "list what would be removed, and remove nothing")
 	return c
 }

@@ -45,7 +45,7 @@ func newConfigCheck(a *app) *cobra.Command {
 func newConfigPrint(a *app) *cobra.Command {
 	var flags configFlags
 	c := &cobra.Command{
-		Use: "print", Short: "Print the configuration in force, secrets masked", Args: noArgs,
+		Use: "print", Short: "Print the effective configuration, secrets masked", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			cfg, err := a.loadConfig(flags.file, flags.set)
 			if err != nil {

@@ -19,7 +19,7 @@ func newConfigDiff(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "diff", Short: "Show the keys in which the running replicas' configurations differ", Args: noArgs,
 		Long: "Diff compares the configurations that the replicas started with. It leaves out addresses, directories and other\n" +
-			"keys of a host. It ends with status 1 if a key differs, and with 3 if a replica does not answer.",
+			"keys of a host. It exits with status 1 if a key differs, and with 3 if a replica does not answer.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) error {
 				of, silent, err := runningValues(ctx, a.remote, c)

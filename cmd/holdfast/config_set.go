@@ -17,7 +17,7 @@ import (
 func newConfigList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "Show the keys that can be changed while the cluster runs, and their values", Args: noArgs,
-		Long: "List shows each value in force at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
+		Long: "List shows each effective value at the leader, and its source: an operator's `config set`, the cluster's genesis,\n" +
 			"the replica's own file, or the default of a key that no file has.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			resp, err := ask(cmd.Context(), a.remote, pb.NewAdminServiceClient, pb.AdminServiceClient.ListSettings,
@@ -51,7 +51,7 @@ func newConfigSet(a *app) *cobra.Command {
 				return usage("%v", err)
 			}
 			if value == "" {
-				return usage("the value is empty; `holdfast config unset %s` takes a value back", args[0])
+				return usage("the value is empty; `holdfast config unset %s` removes a value", args[0])
 			}
 			return changeSetting(cmd.Context(), a, args[0], value)
 		},
@@ -60,7 +60,7 @@ func newConfigSet(a *app) *cobra.Command {
 
 func newConfigUnset(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "unset KEY", Short: "Take back a value that config set gave", Args: exactArgs("KEY"),
+		Use: "unset KEY", Short: "Remove a value that config set gave", Args: exactArgs("KEY"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkLiveKey(args[0]); err != nil {
 				return err

@@ -14,7 +14,7 @@ func newConsistency(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "consistency", Short: "Show the verdicts about the layers", Args: noArgs,
 		Long: `Consistency shows the last verdict about each pair of layers, and for each asset what the
-rollup owes and what the contract can pay. It ends with status 5 if a batch diverges, is
+rollup owes and what the contract can pay. It exits with status 5 if a batch diverges, is
 foreign or was reverted, if money is missing, or if the contract lists an asset with another
 token or unit than the rollup has. Lag is no inconsistency.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

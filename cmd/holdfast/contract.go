@@ -132,13 +132,13 @@ func newContractRevert(a *app) *cobra.Command {
 	var f orderFlags
 	var from uint64
 	c := &cobra.Command{
-		Use: "revert", Short: "Take back unverified batches (the guardian)", Args: noArgs,
-		Long: `Revert takes back every committed batch from --from on. None of them may be verified.
+		Use: "revert", Short: "Revert unverified batches (the guardian)", Args: noArgs,
+		Long: `Revert removes every committed batch from --from on. None of them may be verified.
 The guardian signs. The cluster then finds its batches reverted, and stops anchoring
-until an operator says how to go on. The command needs L1 alone: no replica has to run.`,
+until an operator says how to continue. The command needs L1 alone: no replica has to run.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == 0 {
-				return usage("--from must name the first batch to take back")
+				return usage("--from must name the first batch to revert")
 			}
 			return f.run(cmd.Context(), a, func(ctx context.Context, x *wallet) (layer1.Order, error) {
 				if from == 1 {
@@ -153,6 +153,6 @@ until an operator says how to go on. The command needs L1 alone: no replica has 
 		},
 	}
 	f.add(c)
-	c.Flags().Uint64Var(&from, "from", 0, "first batch to take back")
+	c.Flags().Uint64Var(&from, "from", 0, "first batch to revert")
 	return c
 }

@@ -33,7 +33,7 @@ func (f *orderFlags) start(ctx context.Context, a *app, fn func(ctx context.Cont
 	f.sign.dry = f.dry
 	return f.chain.withWallet(ctx, a, &f.sign, func(ctx context.Context, x *wallet) error {
 		if role := x.role(); role != "" && !f.dry {
-			a.progress("warning: the cluster also sends from this account, as the %s, and this order may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
+			a.progress("warning: the cluster also sends from this account, as the %s, and this transaction may delay an anchor: give the role that signs here an account of its own (`holdfast init --owner`, `holdfast contract roles`)", role)
 		}
 		return fn(ctx, x)
 	})
@@ -84,7 +84,7 @@ func printSent(out *output, o layer1.Order, r layer1.Receipt) error {
 		Gas   uint64 `json:"gas_used"`
 	}{o.Name, "0x" + hex.EncodeToString(r.TxHash[:]), r.Block, r.GasUsed}
 	return out.print(doc, func(w io.Writer) {
-		row(w, "order", doc.Order)
+		row(w, "call", doc.Order)
 		row(w, "transaction", doc.Tx)
 		row(w, "block", fmt.Sprintf("%d (not final yet: `holdfast contract inspect --level finalized` shows when)", doc.Block))
 		row(w, "gas used", doc.Gas)
@@ -104,7 +104,7 @@ type orderDocument struct {
 func printDryRun(out *output, o layer1.Order, to string, from [20]byte, e cost.Estimate, prices cost.Prices) error {
 	doc := orderDocument{o.Name, to, addressText(from), "0x" + hex.EncodeToString(o.Data), e.Gas, e.Wei(prices).String()}
 	return out.print(doc, func(w io.Writer) {
-		row(w, "order", doc.Order+" (dry run, nothing was sent)")
+		row(w, "call", doc.Order+" (dry run, nothing was sent)")
 		row(w, "from", doc.From)
 		row(w, "to", doc.To)
 		row(w, "gas", doc.Gas)

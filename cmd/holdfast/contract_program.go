@@ -215,7 +215,7 @@ func retireVerifierOrder(ctx context.Context, out *output, x *wallet, version ui
 	return x.contract.RetireVerifierOrder(version, address), nil
 }
 
-// newVersionOrder is a command for an order about a program version.
+// newVersionOrder is a command that calls the contract about a program version.
 func newVersionOrder(
 	a *app, version *uint32, use, short, long string, order func(context.Context, *wallet) (layer1.Order, error),
 ) *cobra.Command {

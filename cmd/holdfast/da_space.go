@@ -30,7 +30,7 @@ func newDASpace(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "space", Short: "Show what the archive holds, how fast it grows, and how long its disk lasts", Args: noArgs,
 		Long: "Space lists the archive, and needs neither L1 nor a replica. In a directory it counts whole blocks of 4 KiB. It says\n" +
-			"how many days the disk lasts once the archive is a day old. `da prune` and `checkpoint prune` make room.",
+			"how many days the disk lasts once the archive is a day old. `da prune` and `checkpoint prune` free space.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if file == "" {
 				return usage("--config must name a replica's configuration: its key da.archive names the archive")

@@ -83,7 +83,7 @@ func addDevnetFlags(c *cobra.Command, o *devnet.Options) {
 	f.Uint64Var(&o.ChainID, "chain-id", 1337, "chain id of --l1")
 	f.StringVar(&o.SubmitterKey, "submitter-key", "", "with --l1: file with a funded development key that deploys and commits")
 	f.StringVar(&o.ProverKey, "prover-key", "", "with --l1: file with another funded development key, which verifies")
-	f.StringVar(&o.DA, "da", "archive", "DA provider beside the archive: blob, calldata or altda; archive for none; calldata by default with --rollup")
+	f.StringVar(&o.DA, "da", "archive", "DA provider in addition to the archive: blob, calldata or altda; archive for none; calldata by default with --rollup")
 	f.StringVar(&o.Proofs, "proofs", config.ProofsExecution, "proofs that finality needs: execution for none, or development for development proofs, which prove nothing, by a prover in this process")
 	f.StringVar(&o.Beacon, "beacon", "", "with --l1 and --da blob: URL of the Beacon API (default: the URL of --l1)")
 	f.StringVar(&o.AltDA, "altda", "", "with --da altda: URL of an alt-DA server (default: a server in this process)")

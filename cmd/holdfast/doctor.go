@@ -18,11 +18,11 @@ type doctorReport struct {
 func newDoctor(a *app) *cobra.Command {
 	var flags configFlags
 	c := &cobra.Command{
-		Use: "doctor", Short: "Check a replica's machine, configuration and peers, and say what to mend first", Args: noArgs,
+		Use: "doctor", Short: "Check a replica's machine, configuration and peers, and say what to fix first", Args: noArgs,
 		Long: `Doctor checks everything that a replica's configuration names, before the replica starts
 or while it runs: disk, ports, certificate, L1 endpoints, contract, accounts, archive, DA
 providers, the other members, their clocks, and differences between configurations.
-It ends with status 0 only if all is well. It lists faults in the order in which to mend
+It exits with status 0 only if all is well. It lists faults in the order in which to fix
 them. --timeout bounds each part.
 
 It writes a small file to the data directory, unless a replica uses that, and an object
@@ -48,7 +48,7 @@ or with --credentials.`,
 			if err = a.print(r, func(w io.Writer) { doctorTable(w, r) }); err != nil || r.Well {
 				return err
 			}
-			return &exitError{exitFailed, fmt.Errorf("%d of %d checks found a fault; mend the first one, then run this again", faults, len(r.Findings))}
+			return &exitError{exitFailed, fmt.Errorf("%d of %d checks found a fault; fix the first one, then run this again", faults, len(r.Findings))}
 		},
 	}
 	flags.add(c)

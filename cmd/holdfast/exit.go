@@ -130,9 +130,9 @@ func nextStep(rem *remote, err error, code int) string {
 	case wire.ReasonUnauthenticated:
 		return "use --credentials with a client certificate of the cluster's authority; `holdfast tls inspect` shows a certificate"
 	case wire.ReasonDiskFull:
-		return "make room, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
+		return "free disk space, or raise disk.budget_bytes; the cluster then takes transitions again by itself (deploy/runbooks/HoldfastDiskFull.md)"
 	case wire.ReasonSessionLimit:
-		return "`holdfast sessions list` shows their owners, and `holdfast sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` makes room"
+		return "`holdfast sessions list` shows their owners, and `holdfast sessions end --idle 1h` ends unused ones; `holdfast config set sessions.max_sessions N` raises the limit"
 	case wire.ReasonBroken:
 		return "the replica's log says why; restart it, and see `holdfast status` of the others"
 	case wire.ReasonUnavailableL1:

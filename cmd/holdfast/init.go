@@ -79,7 +79,7 @@ batch 0. Without this checkpoint a cluster cannot be recovered from L1.`,
 	c.Flags().StringVar(&f.host, "host", "127.0.0.1", "name or address of all replicas, or one for each, separated by commas, with the ports of replica 1")
 	c.Flags().IntVar(&f.basePort, "base-port", 7000, "replica N uses this +N (Raft), +100+N (RPC) and +200+N (HTTP)")
 	c.Flags().StringVar(&f.archive, "archive", "", "URL or directory for payloads and checkpoints, which all replicas must reach (default: a directory in --dir)")
-	c.Flags().BoolVar(&f.once, "once", false, "end with status 0 and change nothing if --dir holds a cluster already")
+	c.Flags().BoolVar(&f.once, "once", false, "exit with status 0 and change nothing if --dir holds a cluster already")
 	c.Flags().BoolVar(&f.tls, "tls", false, "mutual TLS, with a development authority")
 	c.Flags().StringVar(&f.l1, "l1", "", "L1 JSON-RPC URL (URL, env:NAME or file:PATH)")
 	c.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait until the L1 answers")
@@ -270,7 +270,7 @@ func (f *initFlags) writeConfigs(dir string, base config.Config, report *initRep
 			return err
 		}
 		text = fmt.Sprintf("# Replica %s of cluster %s. Keys that are not here have their defaults:\n"+
-			"# `holdfast config print --config FILE` shows every value in force. Relative paths begin at this file's directory.\n%s", c.Node.ID, c.Node.Cluster, text)
+			"# `holdfast config print --config FILE` shows every effective value. Relative paths begin at this file's directory.\n%s", c.Node.ID, c.Node.Cluster, text)
 		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 			return fmt.Errorf("make directory: %w", err)
 		}

@@ -94,7 +94,7 @@ func newMembersList(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "list", Short: "Show the members, their health, and how many may fail", Args: noArgs,
-		Long: "List asks the leader. With --wait it repeats this until every member is healthy, and ends with status 1 if that takes\n" +
+		Long: "List asks the leader. With --wait it repeats this until every member is healthy, and exits with status 1 if that takes\n" +
 			"longer. Use it between two steps of a rolling restart.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			began := time.Now()
@@ -250,7 +250,7 @@ func newMembersReplace(a *app) *cobra.Command {
 and gives it the vote. The new replica is NAME itself with an empty data directory. With --with and
 --address it is another replica, which votes before NAME is removed. Start the new replica with
 raft.join: true. With --address alone NAME itself has moved to that address, and may have kept its
-data. After an interruption run the same command again: it goes on where it stopped.`,
+data. After an interruption run the same command again: it resumes where it stopped.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.id != "" && f.address == "" {
 				return usage("--with needs --address: the Raft address of the replica that replaces %s", args[0])

@@ -33,7 +33,7 @@ func newProveWorker(a *app) *cobra.Command {
 --prover development executes the guest and makes a development proof, which proves
 nothing. Only clusters with zkvm.proofs: development accept it.
 
---sp1 makes Groth16 proofs of SP1 with prover-sp1, which must be beside holdfast or in PATH
+--sp1 makes Groth16 proofs of SP1 with prover-sp1, which must be next to holdfast or in PATH
 (` + "`make prover`" + ` builds it). With --dry-run it runs one waiting batch in SP1's executor,
 prints the batch's cost, gives the job back and ends.
 

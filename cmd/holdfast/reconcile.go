@@ -50,9 +50,9 @@ func newReconcile(a *app) *cobra.Command {
 			"By default it follows the strategy l1_wins. So it adopts a batch from L1 if this cluster sealed that batch, or if L1\n" +
 			"verified it by a proof and an account of consistency.accepted_submitters submitted it. Instead an operator may choose:\n" +
 			"  --accept-foreign  adopt other batches too; a batch whose execution does not give its root is still refused\n" +
-			"  --re-anchor       send the batches unchanged again that the contract's guardian took back\n" +
+			"  --re-anchor       send the batches unchanged again that the contract's guardian reverted\n" +
 			"  --to BATCH        roll the state back to this batch, which must not be older than L1's newest\n\n" +
-			"`holdfast reverted watch` shows the removed transitions until they are acknowledged. Reconcile ends with status 5 if the\ndivergence is still there.",
+			"`holdfast reverted watch` shows the removed transitions until they are acknowledged. Reconcile exits with status 5 if the\ndivergence is still there.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			req, err := f.request()
 			if err != nil {
@@ -75,7 +75,7 @@ func newReconcile(a *app) *cobra.Command {
 	}
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the plan and change nothing")
 	c.Flags().BoolVar(&f.acceptForeign, "accept-foreign", false, "adopt batches from L1 that neither this cluster sealed nor an accepted submitter sent")
-	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian took back")
+	c.Flags().BoolVar(&f.reanchor, "re-anchor", false, "send the batches again that the contract's guardian reverted")
 	c.Flags().StringVar(&f.to, "to", "", "roll the state back to this batch")
 	c.Flags().StringVar(&f.reason, "reason", "", "why; kept in the audit trail")
 	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "how long to wait for the result")

@@ -32,8 +32,8 @@ import (
 
 const recoverHelp = `First look at the plan: --dry-run prints the sources of the state, how much has to be
 read, how long that takes, and which data cannot be recovered. It reads every payload
-that the recovery needs. If one is missing, it names the ways back that remain, and
-ends with status 1. If a recovery is interrupted, run it again: it goes on where it
+that the recovery needs. If one is missing, it names the recoveries that remain, and
+exits with status 1. If a recovery is interrupted, run it again: it resumes where it
 stopped. It makes one new data directory. Give each voter a copy of it, and start
 them all.`
 
@@ -216,7 +216,7 @@ func recoveryError(err error) error {
 
 const takeOverHelp = `
 
-The new cluster goes on under a new lineage. With the guardian's key (--key-file and
+The new cluster continues under a new lineage. With the guardian's key (--key-file and
 the like) the command hands the contract over to it, and waits until that is final.
 From then on the old cluster accepts and anchors nothing. Without the key the new
 cluster waits for the take-over, and the report names the command for it.`
@@ -316,7 +316,7 @@ func newRecoverQuorum(a *app) *cobra.Command {
 	var f recoverFlags
 	var survivor string
 	c := &cobra.Command{
-		Use: "quorum", Short: "Go on with one surviving replica after the majority is lost for good", Args: noArgs,
+		Use: "quorum", Short: "Continue with one surviving replica after the majority is lost for good", Args: noArgs,
 		Long: `Quorum begins a new lineage with every entry in a survivor's log, including entries that
 perhaps were never committed. Entries that only the lost replicas had are lost, and the
 survivor cannot know whether there were any. So use the survivor with the newest log:

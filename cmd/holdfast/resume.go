@@ -16,7 +16,7 @@ func newResume(a *app) *cobra.Command {
 	var scope, reason string
 	c := &cobra.Command{
 		Use: "resume", Short: "End a halt once its cause is removed", Args: noArgs,
-		Long: "Resume lets the cluster go on after a halt. `holdfast status` shows what is halted and why.\n" +
+		Long: "Resume lets the cluster continue after a halt. `holdfast status` shows what is halted and why.\n" +
 			"The cause must be removed first: if it is still there, the cluster halts again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			which, err := parseScopes(scope)
@@ -24,13 +24,13 @@ func newResume(a *app) *cobra.Command {
 				return err
 			}
 			if strings.TrimSpace(reason) == "" {
-				return usage("--reason must say why the cluster may go on; the audit trail keeps it")
+				return usage("--reason must say why the cluster may continue; the audit trail keeps it")
 			}
 			return runResume(cmd.Context(), a, which, reason)
 		},
 	}
-	c.Flags().StringVar(&scope, "scope", "", "part that goes on: intake, anchoring or all")
-	c.Flags().StringVar(&reason, "reason", "", "why the cluster may go on; kept in the audit trail")
+	c.Flags().StringVar(&scope, "scope", "", "part to resume: intake, anchoring or all")
+	c.Flags().StringVar(&reason, "reason", "", "why the cluster may continue; kept in the audit trail")
 	return c
 }
 
@@ -48,7 +48,7 @@ func runResume(ctx context.Context, a *app, which []pb.HaltScope, reason string)
 		}
 		if resp.GetResumed() {
 			ended = true
-			a.progress("%s goes on", nameOf(scope))
+			a.progress("%s is resumed", nameOf(scope))
 		} else {
 			a.progress("%s was not halted", nameOf(scope))
 		}

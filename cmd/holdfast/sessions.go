@@ -83,7 +83,7 @@ func newSessionsEnd(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "end [SESSION]", Short: "End a client's session, or all sessions that the flags select", Args: oneSession,
 		Long: `End closes the session with this number. Without a number it closes every session that --owner and
---idle select. It makes room in a full session table, and needs no session itself. A client whose
+--idle select. It frees slots in a full session table, and needs no session itself. A client whose
 session has ended opens a new one. If the client was still waiting for a receipt, that submission
 has an unknown outcome for it.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -70,7 +70,7 @@ func notSynchronized(ctx context.Context, rem *remote, until string, wait time.D
 			_, _ = fmt.Fprintf(&text, "; duty %s fails: %s", d.GetName(), strings.ReplaceAll(d.GetError(), "\n", "; "))
 		}
 	}
-	return fmt.Errorf("%s; the layers go on by themselves: run this command again to wait longer", text.String())
+	return fmt.Errorf("%s; the layers continue by themselves: run this command again to wait longer", text.String())
 }
 
 // awaitHead waits until all accepted transitions have reached a head, and prints the progress.

@@ -45,7 +45,7 @@ when you interrupt it, or after --count looks. On a terminal each picture replac
 before it. Elsewhere one follows the other. With -o json each is a document on one line.
 
 An alert has the name of its Prometheus rule and of its runbook, deploy/runbooks/NAME.md.
-With --count it ends with status 3 if at the last look no replica answered or none knew a leader.`,
+With --count it exits with status 3 if in the last sample no replica answered or none knew a leader.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if every < minInterval {
 				return usage("--interval is %v; must be at least %v", every, minInterval)

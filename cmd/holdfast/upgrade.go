@@ -49,7 +49,7 @@ func newUpgradeActivate(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "activate", Short: "Raise the minimum version, and switch to another program version at a batch", Args: noArgs,
 		Long: `Activate sets the minimum version, so that older programs no longer serve, and the program
-version that executes from a batch on. It cannot be taken back. Every member must be healthy
+version that executes from a batch on. It cannot be undone. Every member must be healthy
 and run a program that has the version, and the contract must verify the version already
 (` + "`holdfast contract program schedule`" + `). Otherwise activate is refused, and the error names the obstacle.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

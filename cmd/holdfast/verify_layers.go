@@ -23,7 +23,7 @@ func newVerifyLayers(a *app) *cobra.Command {
 		Long: "Layers compares, on the replica that answers, its state with the zkVM's, with DA, with L1,\n" +
 			"with the other replicas' and with the attestations of the trading core. It also counts\n" +
 			"again what the rollup owes, and compares that with what the contract can pay.\n" +
-			"It ends with status 5 where `holdfast consistency` would; lag is no inconsistency.",
+			"It exits with status 5 where `holdfast consistency` would; lag is no inconsistency.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).Verify)
 			if err != nil {
@@ -64,7 +64,7 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: noArgs,
-		Long: "Recoverable asks every DA provider for the newest committed batches. Every recovery needs them, beside a checkpoint or L1.",
+		Long: "Recoverable asks every DA provider for the newest committed batches. Every recovery needs them, in addition to a checkpoint or L1.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
 			if err != nil {

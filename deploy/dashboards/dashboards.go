@@ -114,7 +114,7 @@ func reservePanels() []panel {
 			},
 		},
 		{
-			title: "Room on the disks", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",
+			title: "Free disk space", kind: graph, unit: "bytes", about: "Below its reserve a replica takes no transitions. With a full archive nothing is anchored.",
 			queries: []query{
 				{`holdfast_disk_free_bytes{job="$job"}`, "{{instance}}"},
 				{`holdfast_disk_reserve_bytes{job="$job"}`, "reserve of {{instance}}"},
@@ -240,7 +240,7 @@ func speed() dashboard {
 			},
 			{
 				{
-					title: "Duties under way", kind: graph, unit: "s", about: "How long the step of each duty has been running. A step takes seconds.",
+					title: "Duties in progress", kind: graph, unit: "s", about: "How long the step of each duty has been running. A step takes seconds.",
 					queries: []query{{`max by (duty) (holdfast_duty_step_seconds{job="$job"}) > 1`, "{{duty}}"}},
 				},
 				{
@@ -285,7 +285,7 @@ func cost() dashboard {
 					queries: []query{{`min by (kind) (holdfast_l1_balance_ether{job="$job"})`, "{{kind}}"}},
 				},
 				{
-					title: "Base fee, in gwei", kind: graph, about: "Of the newest L1 block, beside the most that an anchor may pay.",
+					title: "Base fee, in gwei", kind: graph, about: "Of the newest L1 block, next to the most that an anchor may pay.",
 					queries: []query{{`max(holdfast_l1_base_fee_gwei{job="$job"})`, "base fee"}, {`max(holdfast_l1_max_fee_gwei{job="$job"})`, "cap"}},
 				},
 			},

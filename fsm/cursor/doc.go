@@ -30,7 +30,7 @@
 //	Published     a DA provider gave the payload back
 //	Attested      the trading core stated the same checksums. An Intent needs this only where the core is required
 //	Intent        a signed transaction is recorded, and perhaps was never sent. The next leader sends the same bytes
-//	Included      the transaction is in a block. A reorganization ([L1Reorg]) takes it back to pending
+//	Included      the transaction is in a block. A reorganization ([L1Reorg]) makes it pending again
 //	AtDepth       the block is deep enough: the batch is committed. A second transaction, at depth, makes it proven
 //	L1Observed    both blocks are final on L1: the batch is finalized, and the records of older ones go
 //

@@ -12,7 +12,7 @@
 //
 // The program starts itself again as the first process of new PID, mount and network namespaces (namespaces.go). Everything
 // else happens in there, so the kernel removes every process, mount, loop device and interface when that process ends,
-// however it ends. No packet leaves: the namespace has no way out.
+// however it ends. No packet leaves: the namespace has no route to the outside.
 //
 // A host is a network namespace with one interface, a disk (an ext4 file system in a file in memory) and a clock. The
 // interfaces are taps, and this program is the switch between them (network.go): each ordered pair of hosts has a rule that

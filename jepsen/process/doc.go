@@ -1,5 +1,5 @@
 // Package process contains only tests: a cluster of three processes of the holdfast binary, with real TCP and real
-// disks, an L1 in the test's own process, and faults that need no privileges while an order flow goes on. Linux only.
+// disks, an L1 in the test's own process, and faults that need no privileges while an order flow runs. Linux only.
 //
 //	go test ./jepsen/process -v -run TestKillTheLeader    one fault; begin reading there, in faults_test.go
 //	make runbooks                                         the procedures
@@ -46,7 +46,7 @@
 //     with the books of every replica.
 //   - All replicas state the same root for each batch, which is the payload
 //     chain's and L1's.
-//   - While the faults go on, a linearizable read at any replica sees every write
+//   - During the faults, a linearizable read at any replica sees every write
 //     that was acknowledged before the read began.
 //
 // # Figures

@@ -13,14 +13,14 @@
 //
 //   - Submit the setup first, and then the flow in its order, through one session. The flow then does not depend on the
 //     cluster's answers or their timing. It uses client order ids throughout, so it needs no id from the server.
-//   - Use a flow from one goroutine. [Split] makes several flows that may run side by side, on the same markets.
+//   - Use a flow from one goroutine. [Split] makes several flows that may run concurrently, on the same markets.
 //
 // # The generator
 //
 // Everything is integer arithmetic over SplitMix64 (Steele, Lea and Flood, 2014), one stream per flow, so that a seed
 // and options fix every transition; a test pins the hash of the default flow's first transitions. Per transition:
 //
-//   - 41 % are cancels of a recent order that the flow still believes live. How far back is drawn from a heavy tail:
+//   - 41 % are cancels of a recent order that the flow assumes to be live. How far back is drawn from a heavy tail:
 //     a power of two with probability falling by half each time, times a uniform. Some of these orders have
 //     traded in the meantime, as at a real market: the cluster rejects their cancels as unknown orders.
 //   - 3 % are amends of such an order: two thirds shrink it to half, a third move it to a new price.
@@ -37,7 +37,7 @@
 //     1000), 30 % anything up to 2048.
 //   - A quarter of the accounts have no self-trade prevention, the others cancel the newest; fill-or-kill orders
 //     have none.
-//   - When Live orders are believed live, the oldest is cancelled, so that the book does not grow without end.
+//   - When Live orders are assumed live, the oldest is cancelled, so that the book does not grow without end.
 //
 // Setup registers the quote asset (id 1, 6 decimals) and a base asset per market (id 1+market, 8 decimals), creates the
 // markets (tick 0.01 quote, lot 0.0001 base, fees 1 and 5 bp), imports accounts 1 to Accounts, funds each in every

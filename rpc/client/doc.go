@@ -15,7 +15,7 @@
 //     concurrently.
 //   - After [ErrUnknownOutcome], submit the same transition next: the session gives it the same number, and its first receipt
 //     comes back. Another transition gets an [*UnsettledError].
-//   - To go on after a restart, keep [Session.State] for [Client.ResumeSession]. A standby uses
+//   - To continue after a restart, keep [Session.State] for [Client.ResumeSession]. A standby uses
 //     [Client.TakeOverSession]. After [ErrTakenOver], stop submitting.
 //   - Compare proofs with L1 by an endpoint of your own ([Config].L1). A replica's own statement is no evidence.
 //

@@ -108,7 +108,7 @@ type L1 interface {
 	Anchored(ctx context.Context, batch uint64) (Anchored, error)
 }
 
-// Anchors carries out operators' orders about pending anchors, on the leader only.
+// Anchors carries out operators' commands about pending anchors, on the leader only.
 type Anchors interface {
 	RetryAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error
 	CancelAnchor(ctx context.Context, kind cursor.Kind, nonce uint64, reason string) error

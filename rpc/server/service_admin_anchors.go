@@ -57,7 +57,7 @@ func (a *adminService) CancelAnchor(ctx context.Context, req *pb.CancelAnchorReq
 	return &pb.CancelAnchorResponse{Anchor: a.anchorAt(kind, req.GetNonce())}, nil
 }
 
-// checkAnchorOrder refuses an operator's order if this replica does not anchor, or if no
+// checkAnchorOrder refuses an operator's command if this replica does not anchor, or if no
 // such anchor is in flight.
 func (a *adminService) checkAnchorOrder(kind cursor.Kind, nonce uint64) error {
 	switch {
@@ -70,7 +70,7 @@ func (a *adminService) checkAnchorOrder(kind cursor.Kind, nonce uint64) error {
 	}
 }
 
-// parseAnchorOrder checks the kind and the reason of an operator's order.
+// parseAnchorOrder checks the kind and the reason of an operator's command.
 func parseAnchorOrder(kind pb.AnchorKind, reason string) (cursor.Kind, error) {
 	if n := len(reason); strings.TrimSpace(reason) == "" || n > command.MaxReason {
 		return 0, &wire.FieldError{Field: "reason", Problem: fmt.Sprintf("has %d bytes; must have 1 to %d and say something", n, command.MaxReason)}

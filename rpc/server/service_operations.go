@@ -39,7 +39,7 @@ type operationsService struct {
 // requireOperations returns this replica's Operations, or refuses if it has none.
 func (o *operationsService) requireOperations() (Operations, error) {
 	if o.cfg.Operations == nil {
-		return nil, fail(wire.ReasonRefused, "this replica has no layers beside its own state")
+		return nil, fail(wire.ReasonRefused, "this replica has no layers other than its own state")
 	}
 	return o.cfg.Operations, nil
 }
@@ -159,7 +159,7 @@ func (o *operationsService) Reconcile(req *pb.ReconcileRequest, out grpc.ServerS
 	return out.Send(&pb.ReconcileResponse{Result: reconciledProto(done)})
 }
 
-// parseReconcileOrder reads and checks an operator's order to reconcile.
+// parseReconcileOrder reads and checks an operator's command to reconcile.
 func parseReconcileOrder(ctx context.Context, req *pb.ReconcileRequest) (reconcile.Order, error) {
 	who := cmp.Or(callerOf(ctx).who, "operator")
 	order := reconcile.Order{

@@ -11,14 +11,14 @@ export interface Anchor { chainId: bigint, batch: bigint, newest: bigint, header
 
 const inspect = '0xd1089980'
 const headerBytes = 274
-const patience = 30_000 // ms
+const requestTimeout = 30_000 // ms
 
 /** A big-endian number. */
 export const number = (bytes: Uint8Array) => BigInt(`0x0${bytesToHex(bytes)}`)
 
 async function ask(url: string, method: string, params: unknown[]): Promise<string> {
   const response = await fetch(url, {
-    method: 'POST', headers: { 'Content-Type': 'application/json' }, signal: AbortSignal.timeout(patience),
+    method: 'POST', headers: { 'Content-Type': 'application/json' }, signal: AbortSignal.timeout(requestTimeout),
     body: JSON.stringify({ jsonrpc: '2.0', id: 1, method, params }),
   }).catch((cause: unknown) => {
     throw new Error('the L1 endpoint does not answer, or does not allow calls from this page (CORS)', { cause })

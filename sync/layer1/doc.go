@@ -27,7 +27,7 @@
 // # How an anchor survives a crash
 //
 // The manager signs a transaction and records it in the cursor, with its bytes, as an intent. Then it confirms its leadership
-// (the fence), and sends. It reads the anchors in flight from the cursor alone, so every replica can go on from there. The
+// (the fence), and sends. It reads the anchors in flight from the cursor alone, so every replica can continue from there. The
 // leader may die at any point:
 //
 //   - Before the intent is recorded, nothing was sent.

@@ -41,7 +41,7 @@ const ReorgExit = "compare the finalized block with sources that you trust; if a
 	"and recover it from L1 as a new lineage (`holdfast recover l1`)"
 
 // AnotherChainExit tells an operator how to end a halt for an [AnotherChainError].
-const AnotherChainExit = "if the endpoint is the wrong one, correct l1.endpoints and restart the replicas: anchoring goes on by itself; " +
+const AnotherChainExit = "if the endpoint is the wrong one, correct l1.endpoints and restart the replicas: anchoring resumes by itself; " +
 	"if a development chain lost its data, restore that; if it is gone for good, carry the book to a new contract: " +
 	"`holdfast book export`, then `holdfast init --book`"
 

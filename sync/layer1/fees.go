@@ -68,7 +68,7 @@ type TipError struct {
 
 func (e *TipError) Error() string {
 	return fmt.Sprintf("an L1 endpoint suggests a tip of %s wei per gas, recent blocks paid %s at most: that is paid instead; "+
-		"if it goes on, use another endpoint", e.Suggested, e.Paid)
+		"if it continues, use another endpoint", e.Suggested, e.Paid)
 }
 
 // paidTip returns the highest tip that recent blocks paid, by eth_feeHistory, and at least usualTip. It is nil if the node has no

@@ -116,7 +116,7 @@ type LeftOutError struct {
 
 func (e *LeftOutError) Error() string {
 	return fmt.Sprintf("L1 nonce %d: attempt %d with a tip of %s wei per gas was accepted, is shown nowhere and in no block: "+
-		"its fees rise; if that does not help, use another endpoint beside this one", e.Nonce, e.Attempts, e.Tip)
+		"its fees rise; if that does not help, use another endpoint in addition to this one", e.Nonce, e.Attempts, e.Tip)
 }
 
 // forgotten says whether the node has none of an anchor's attempts.

@@ -280,7 +280,7 @@ func (c *Client) market(ctx context.Context) (baseFee, tip *big.Int, doubt *TipE
 	}
 	if paid != nil && tip.Cmp(new(big.Int).Lsh(paid, 1)) > 0 {
 		doubt = &TipError{Suggested: tip, Paid: paid}
-		c.router.log.Warn("L1 endpoint suggests a tip that is not believed", "suggested_wei", tip.String(), "paid_wei", paid.String())
+		c.router.log.Warn("L1 endpoint suggests an implausible tip", "suggested_wei", tip.String(), "paid_wei", paid.String())
 		tip = paid
 	}
 	return b.BaseFee, tip, doubt, nil

@@ -249,7 +249,7 @@ func (a *Anchorer) haltIfSuperseded(ctx context.Context, seen layer1.Inspection)
 		return nil
 	}
 	err := fmt.Errorf("%w: contract %x has %x, this cluster is %x", ErrSuperseded, a.l1.config.Contract, seen.State.Lineage, lineage)
-	exit := "stop this cluster: another one goes on in its place"
+	exit := "stop this cluster: another one has taken its place"
 	if cur := a.parts.Machine.Cursor(); cur.Epoch().Counter == 0 { // it never had the contract: it was recovered
 		last, _ := cur.Batch(cur.Heads().Committed)
 		exit = fmt.Sprintf("have the contract's guardian hand it over: `holdfast contract take-over --lineage %x --last %d --header-hash %x`",

@@ -1,6 +1,6 @@
 package manager
 
-// What must hold here: the anchor duty does an operator's order between two of its steps, and the order is in the audit
+// What must hold here: the anchor duty runs an operator's command between two of its steps, and the command is in the audit
 // trail before it is done.
 
 import (
@@ -23,7 +23,7 @@ func (e *OrderRefusedError) Error() string { return e.Reason + "; " + e.Exit }
 // ErrNotAnchoring says that this replica runs no anchor duty: it does not lead, or has no L1.
 var ErrNotAnchoring = errors.New("this replica does not anchor")
 
-// order is an operator's order about an anchor.
+// order is an operator's command about an anchor.
 type order struct {
 	kind   cursor.Kind
 	nonce  uint64
@@ -67,11 +67,11 @@ func (a *Anchorer) carryOut(ctx context.Context, o order) error {
 	if o.cancel {
 		what, act = "cancel", a.sender(o.kind).Cancel
 	}
-	a.log.WarnContext(ctx, "an operator orders an anchor's retry or cancellation", slog.String("what", what), slog.String("kind", o.kind.String()),
+	a.log.WarnContext(ctx, "an operator retries or cancels an anchor", slog.String("what", what), slog.String("kind", o.kind.String()),
 		slog.Uint64("nonce", o.nonce), slog.String("reason", o.reason))
 	err = a.record(ctx, cursor.Ordered{Kind: o.kind, Account: anchor.Account, Nonce: o.nonce, Cancel: o.cancel, Reason: clip(o.reason, cursor.MaxText)})
 	if err != nil {
-		return fmt.Errorf("record the order: %w", err)
+		return fmt.Errorf("record the command: %w", err)
 	}
 	err = act(ctx, o.nonce)
 	switch {
@@ -107,7 +107,7 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 	case !o.cancel && (cancelled || a.Stale):
 		return a, &OrderRefusedError{
 			Reason: fmt.Sprintf("the content at nonce %d was rolled back or cancelled and never goes out again", o.nonce),
-			Exit:   "its batches are anchored again without an order, unless they were rolled back",
+			Exit:   "its batches are anchored again automatically, unless they were rolled back",
 		}
 	case !o.cancel && cur.Halted(command.ScopeAnchoring):
 		return a, &OrderRefusedError{Reason: "anchoring is halted", Exit: "`holdfast status` says why, `holdfast resume --scope anchoring --reason WHY` ends it"}
@@ -119,7 +119,7 @@ func anchorOfOrder(cur *cursor.Cursor, o order) (cursor.Anchor, error) {
 func refuseSettled(a cursor.Anchor) error {
 	if a.Status == cursor.StatusFailed {
 		return &OrderRefusedError{
-			Reason: fmt.Sprintf("nonce %d is used, and the anchor failed: %s", a.Nonce, a.Reason), Exit: "its batches are anchored again without an order",
+			Reason: fmt.Sprintf("nonce %d is used, and the anchor failed: %s", a.Nonce, a.Reason), Exit: "its batches are anchored again automatically",
 		}
 	}
 	return &OrderRefusedError{

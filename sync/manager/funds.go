@@ -142,5 +142,5 @@ func (a *Anchorer) checkBudget(ctx context.Context) error {
 	if spent.Cmp(budget) < 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s of %s wei; anchoring goes on as the day goes by, or after `holdfast config set l1.daily_budget_gwei GWEI`", ErrBudget, spent, budget)
+	return fmt.Errorf("%w: %s of %s wei; anchoring resumes as older costs leave the 24-hour window, or after `holdfast config set l1.daily_budget_gwei GWEI`", ErrBudget, spent, budget)
 }

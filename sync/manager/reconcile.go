@@ -300,7 +300,7 @@ func (r *reconciler) recordHeld(ctx context.Context, cur *cursor.Cursor, plan cu
 // errLayersBehind says that the zkVM or the archive do not have an adopted batch yet.
 var errLayersBehind = errors.New("the adopted batches are being executed and published")
 
-// decideOn has the reconcile duty decide by an operator's order, and begin the plan if there is one.
+// decideOn has the reconcile duty decide by an operator's command, and begin the plan if there is one.
 func (r *reconciler) decideOn(ctx context.Context, order reconcile.Order, progress Progress) (Reconciled, error) {
 	told := make(chan func(), 64)
 	tell := func(stage string, done, total uint64, text string) {

@@ -42,7 +42,7 @@ type L1 struct {
 	Passed bool
 }
 
-// Order is an operator's order. At most one of AcceptForeign, Reanchor and To is set.
+// Order is an operator's command. At most one of AcceptForeign, Reanchor and To is set.
 type Order struct {
 	Who, Reason   string
 	AcceptForeign bool    // adopt L1's batches although no rule vouches for them
@@ -91,13 +91,13 @@ type Decision struct {
 
 // Exits of the decisions that a duty may not make.
 const (
-	exitForeign  = "have the contract's guardian take it back (`holdfast contract revert --from %d`), or `holdfast reconcile --accept-foreign --reason WHY`"
-	exitRevert   = "have the contract's guardian take it back: `holdfast contract revert --from %d`"
+	exitForeign  = "have the contract's guardian revert it (`holdfast contract revert --from %d`), or `holdfast reconcile --accept-foreign --reason WHY`"
+	exitRevert   = "have the contract's guardian revert it: `holdfast contract revert --from %d`"
 	exitPassed   = "`holdfast reconcile --to %d --reason WHY`: what was accepted since is in `holdfast reverted watch`, and goes out again when it is submitted again"
-	exitReverted = "`holdfast reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast reconcile --to BATCH --reason WHY` takes the state back to one that L1 holds or a later one"
+	exitReverted = "`holdfast reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast reconcile --to BATCH --reason WHY` rolls the state back to one that L1 holds or a later one"
 	exitChoose   = "`holdfast reconcile --dry-run` shows the plan, `holdfast reconcile` carries it out"
 	exitFinal    = "L1 contradicts what it had finalized: stop the cluster and recover it from L1 (`holdfast recover l1`)"
-	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server), or have the contract's guardian take the batch back: `holdfast contract revert --from %d`"
+	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server), or have the contract's guardian revert the batch: `holdfast contract revert --from %d`"
 )
 
 // MaxAdopted is how many batches one plan adopts at most; the next plan adopts those beyond them.

@@ -21,7 +21,7 @@
 //
 // # How a recovery runs
 //
-// A run keeps its progress in a work directory beside its target, and may be interrupted in any step:
+// A run keeps its progress in a work directory next to its target, and may be interrupted in any step:
 //
 //  1. The plan lists the header hashes up to the target (chain.go), and the states at which the replay may begin (start.go):
 //     checkpoints of those batches, the newest first, and then batch 0. Only a checkpoint's newest sealed version is used,
@@ -30,8 +30,8 @@
 //  2. The run loads the first intact start. The report names damaged sources, which are left as they are.
 //  3. The replay fetches each later payload from any provider that has it intact, and executes it (replay.go). The result must
 //     give the batch's header, each header must name its parent, and the last hash must be the contract's. If a payload is
-//     missing, the error names the ways back that remain. The replay saves its state at intervals (workdir.go), and a second
-//     run goes on from there.
+//     missing, the error names the recoveries that remain. The replay saves its state at intervals (workdir.go), and a second
+//     run resumes from there.
 //  4. The run draws a new lineage, and saves it. With the guardian's signer it hands the contract to that lineage, naming the
 //     newest batch, and waits until that is final (takeover.go). A second run keeps the lineage if it has the contract.
 //  5. The run writes the data directory and its report, and removes the work directory (run.go).
@@ -58,10 +58,10 @@
 //	pins/<name of a checkpoint>
 //	pruned/<batch, 20 digits>-<header hash>
 //
-// So an interrupted transfer goes on where it was, and a checkpoint writes only the chunks that the archive lacks. It reads
+// So an interrupted transfer resumes where it stopped, and a checkpoint writes only the chunks that the archive lacks. It reads
 // those that are there, and writes damaged ones again.
 //
-// Any number of processes may make and read checkpoints of an archive at the same time, for example a node and a command beside
+// Any number of processes may make and read checkpoints of an archive at the same time, for example a node and a command next to
 // it. None of them can prune meanwhile (da.Archive.Hold). An object store has no such lock. There a checkpoint that is made
 // during pruning may lack a chunk in the end. Then the writer or the pruner, whichever finishes last, removes it, and the next
 // checkpoint replaces it. A reader of a checkpoint that is pruned finds a chunk missing. Clusters may share a bucket, because
@@ -73,7 +73,7 @@
 // pins these checkpoints, so that [Checkpoints.Prune] keeps them even if all newer ones are ahead of L1. It also leaves a
 // [PruneMark], by which the replicas tell a pruned payload from a lost one.
 //
-// # Why not restore a checkpoint and go on
+// # Why not restore a checkpoint and continue
 //
 // A checkpoint may be behind L1, or hold batches that L1 never got. And a replica of the old cluster may return: under the same
 // lineage it could still anchor.

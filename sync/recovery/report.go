@@ -188,8 +188,8 @@ func hexOf(b []byte) string { return hex.EncodeToString(b) }
 // belowL1 tells an operator what to do when the recovered batch n is below L1's last one.
 func (r *Report) belowL1(n uint64) string {
 	if n < r.Verified {
-		return fmt.Sprintf("L1 has verified batch %d, so no cluster can go on from batch %d: recover to batch %d or later, or use the recovered state only for reading",
+		return fmt.Sprintf("L1 has verified batch %d, so no cluster can continue from batch %d: recover to batch %d or later, or use the recovered state only for reading",
 			r.Verified, n, r.Verified)
 	}
-	return fmt.Sprintf("have the guardian take back L1's batches from %d on: `holdfast contract revert --from %d`", n+1, n+1)
+	return fmt.Sprintf("have the guardian revert L1's batches from %d on: `holdfast contract revert --from %d`", n+1, n+1)
 }

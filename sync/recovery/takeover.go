@@ -64,11 +64,11 @@ func (t *takeOver) inspect(ctx context.Context) (layer1.Inspection, error) {
 	case last > n && t.planned.LastCommitted > n:
 		return now, fmt.Errorf("%w: L1 is at batch %d, recovered is %d: %s", ErrBelowL1, last, n, t.report.belowL1(t.report.Batch))
 	case last > n:
-		return now, fmt.Errorf("%w: an anchor of the lost cluster has landed and brought batch %d: recover again, which goes on from here", ErrMoved, last)
+		return now, fmt.Errorf("%w: an anchor of the lost cluster has landed and brought batch %d: recover again, which resumes from here", ErrMoved, last)
 	case last < n:
 		return now, fmt.Errorf("%w: the guardian took batches %d to %d back: recover again", ErrMoved, last+1, n)
 	case now.State.Lineage != t.planned.Lineage && now.State.Lineage != t.lineage:
-		return now, fmt.Errorf("%w: another recovery of this cluster has taken the contract over, as lineage %x: recover again if this one is to go on", ErrMoved, now.State.Lineage)
+		return now, fmt.Errorf("%w: another recovery of this cluster has taken the contract over, as lineage %x: recover again if this one should continue", ErrMoved, now.State.Lineage)
 	}
 	return now, nil
 }

@@ -94,7 +94,7 @@
 // rest. When the machine or the container runs out of memory, the kernel ends executors before all other processes.
 //
 // Below the minimum version fsm.BoundedBatches a batch may need more. Such an execution fails, and is begun again
-// with LargeMemoryBytes once no other execution is under way. A batch is never in two processes at a time. Measured by
+// with LargeMemoryBytes once no other execution is in flight. A batch is never in two processes at a time. Measured by
 //
 //	go test ./sync/zkvm -run '^$' -bench Bound -benchtime 1x
 //

@@ -87,7 +87,7 @@ func Beside(ctx context.Context, env Env, o BesideOptions, show func(*BesideRepo
 		for i, c := range chosen {
 			env.Progress("round %d of %d: %s", round+1, o.Rounds, c.name)
 			if err = r.Rows[i].add(ctx, writer, c); err != nil {
-				return errors.Join(fmt.Errorf("measure beside %s: %w", c.name, err), writer.rig.failure())
+				return errors.Join(fmt.Errorf("measure with %s: %w", c.name, err), writer.rig.failure())
 			}
 		}
 	}

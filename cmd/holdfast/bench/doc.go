@@ -2,7 +2,7 @@
 //
 //	holdfast bench submit --replicas 3   # Submit: throughput and latency of a generated order flow
 //	holdfast bench duties                # Duties: the same with and without the leader's duties
-//	holdfast bench beside                # Beside: one writer's latency beside crowds of other clients
+//	holdfast bench beside                # Beside: one writer's latency under background load
 //	holdfast bench careless              # Careless: the replicas' memory while clients misbehave
 //
 // Package figures measures the parts below the API.

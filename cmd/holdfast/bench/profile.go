@@ -41,7 +41,7 @@ func (r *rig) processorTime() (*processorTime, error) {
 	}
 	var self unix.Rusage
 	if err := unix.Getrusage(unix.RUSAGE_SELF, &self); err != nil {
-		return nil, fmt.Errorf("read processor time: %w", err)
+		return nil, fmt.Errorf("read CPU time: %w", err)
 	}
 	t := &processorTime{client: time.Duration(self.Utime.Nano() + self.Stime.Nano())}
 	for _, e := range r.cluster.Replicas() {

@@ -264,7 +264,7 @@ type Tolerance struct {
 type L1 struct {
 	// Endpoints are JSON-RPC URLs, the preferred one first.
 	Endpoints []Endpoint `yaml:"endpoints"`
-	// Quorum is how many of the endpoints must report the same block; with 1 the replica believes the first that answers.
+	// Quorum is how many of the endpoints must report the same block; with 1 the replica trusts the first that answers.
 	Quorum int `yaml:"quorum"`
 	// ChainID is the chain id that the endpoints must have.
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`
@@ -306,7 +306,7 @@ type L1 struct {
 
 // DA says where payloads are kept.
 type DA struct {
-	// Primary is the provider that keeps envelopes beside the archive: "blob", "calldata" or "altda"; "archive" for none.
+	// Primary is the provider that keeps envelopes in addition to the archive: "blob", "calldata" or "altda"; "archive" for none.
 	Primary string `yaml:"primary"`
 	// Archive is the URL of a blob bucket, or a directory. It must be the same for every replica. A single replica may leave
 	// it empty for a directory in its data directory.
@@ -363,7 +363,7 @@ type ZKVM struct {
 	// Lease is how long a prover keeps a job without reporting.
 	Lease time.Duration `yaml:"lease"`
 	// MaxInputsBytes bounds the inputs that this replica keeps on its disk for batches that wait for a prover. At this limit
-	// no batch is executed until a proof makes room, and intake slows down. 0 for no limit.
+	// no batch is executed until a proof frees space, and intake slows down. 0 for no limit.
 	MaxInputsBytes uint64 `yaml:"max_inputs_bytes"`
 	// CacheDir is the directory of the compiled program, which makes a start faster. Replicas on one machine may share it.
 	// Empty for the directory cache in node.data_dir.
@@ -394,7 +394,7 @@ type Core struct {
 
 // Risk holds settings that are risky and must be chosen explicitly.
 type Risk struct {
-	// ShallowDeposits allows a deposit_depth above 0. A reorganization of L1 may then take back deposits that accounts have
+	// ShallowDeposits allows a deposit_depth above 0. A reorganization of L1 may then remove deposits that accounts have
 	// traded with, and the cluster rolls back everything since.
 	ShallowDeposits bool `yaml:"shallow_deposits"`
 	// DepositDepth is how many blocks must follow the block of a deposit before the cluster credits it; 0 to wait until L1

@@ -27,7 +27,7 @@ func (d *decoder) retired(key, value ast.Node, path string) bool {
 	case known && now == "":
 		d.warn(d.at(key, path, "has no effect: remove it"))
 	case known && d.given[now]:
-		d.warn(d.at(key, path, "has no effect beside "+now+", its new name: remove it"))
+		d.warn(d.at(key, path, "has no effect next to "+now+", its new name: remove it"))
 	case known:
 		d.warn(d.at(key, path, "is now "+now+": rename it"))
 		d.value(value, valueAt(d.config, now), now)

@@ -84,7 +84,7 @@ func (c *Config) validatePeers(v *validator) {
 		return
 	}
 	if c.Raft.Join && len(peers) < 2 {
-		v.fault("raft.peers", "must hold a member of the cluster beside this replica, because raft.join is set")
+		v.fault("raft.peers", "must hold a member of the cluster other than this replica, because raft.join is set")
 	} else if !c.Raft.Join && !slices.Contains([]int{1, 3, 5}, len(peers)) {
 		v.fault("raft.peers", fmt.Sprintf("has %d replicas; a cluster starts with 1, 3 or 5", len(peers)))
 	}

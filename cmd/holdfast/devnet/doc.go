@@ -31,7 +31,7 @@
 //
 // # Drills
 //
-// A drill is a run whose replicas are processes. While the flow goes on, the drill causes the same fault again and again.
+// A drill is a run whose replicas are processes. While the flow runs, the drill causes the same fault again and again.
 // Each round begins when all layers agree. It ends when every batch that was sealed at the end of the fault is final on
 // every replica, and no checker finds a difference. The time to the first write is measured by a client, from the fault to
 // a receipt. The audit at the end is the same as for other runs.
@@ -58,7 +58,7 @@
 // overlap, and that L1 has no disputed order, except in a block after the operator's decision.
 //
 // A lost cluster takes no write before it is recovered. So the time to the first write is then the time of the whole
-// recovery, and the flow goes on in a new session. Acknowledged transitions that had not reached L1 are lost with the
+// recovery, and the flow continues in a new session. Acknowledged transitions that had not reached L1 are lost with the
 // disks. The report counts them separately, and the audit checks everything else as in other runs.
 //
 // The drill operator-gone has no order flow and one round, on contract 2 in rollup mode. Four traders leave money in

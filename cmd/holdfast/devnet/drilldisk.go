@@ -46,14 +46,14 @@ func diskFull(ctx context.Context, d *drill, leader *member) (heal func() error,
 	if err != nil {
 		return heal, "", err
 	}
-	d.event("no replica has room: %s", message)
+	d.event("no replica has free space: %s", message)
 	for _, m := range followers {
 		if err = emptyDisk(m); err != nil {
 			return heal, "", err
 		}
 	}
 	d.faulted = time.Now()
-	return heal, "all but " + leader.config.Node.ID + " have room again", nil
+	return heal, "all but " + leader.config.Node.ID + " have free space again", nil
 }
 
 // ballast returns the path of the ballast. The budget counts it like a snapshot that was set aside.
@@ -89,7 +89,7 @@ func (d *drill) hasRoom(ctx context.Context, m *member, room bool) error {
 		st, err := d.status(ctx, m.config.RPC.Bind)
 		disk := st.GetDisk() // a leader also refuses for the disks of others, so its own free space counts too
 		if err == nil && ((disk.GetRefuses() == "") != room || (disk.GetFreeBytes() >= drillReserve) != room) {
-			return fmt.Errorf("%s does not report whether it has room (want %v)", m.config.Node.ID, room)
+			return fmt.Errorf("%s does not report whether it has free space (want %v)", m.config.Node.ID, room)
 		}
 		return err
 	})
@@ -108,7 +108,7 @@ func (d *drill) refusedSession(ctx context.Context, m *member) (string, error) {
 		return err
 	})
 	if wire.ErrorDetails(err).Reason != wire.ReasonDiskFull {
-		return "", fmt.Errorf("%s has no room, but does not refuse a write for that reason: %w", m.config.Node.ID, errors.Join(errNotRefused, err))
+		return "", fmt.Errorf("%s has no free space, but does not refuse a write for that reason: %w", m.config.Node.ID, errors.Join(errNotRefused, err))
 	}
 	return status.Convert(err).Message(), nil
 }

@@ -59,8 +59,8 @@ func drillKinds() []drillKind {
 		{name: "l1-outage", short: "no endpoint of the L1 answers", hold: longHold, healed: "L1 answers again", inject: l1Outage},
 		{name: "l1-reorg", short: "the newest L1 blocks are replaced by others", inject: l1Reorg},
 		{
-			name: "disk-full", short: "no disk has room, then all disks but the leader's",
-			movesLeader: true, budget: true, hold: shortHold, healed: "there is room again", inject: diskFull,
+			name: "disk-full", short: "every disk is full, then only the leader's",
+			movesLeader: true, budget: true, hold: shortHold, healed: "there is free space again", inject: diskFull,
 		},
 		{
 			name: "disk-failing", short: "every write of the leader to a file fails", movesLeader: true, hold: shortHold,

@@ -190,7 +190,7 @@ func (x *examination) self() []Finding {
 		out = append(out, wrong(own.id, exit, "%s", reason))
 	}
 	if why := s.GetDisk().GetRefuses(); why != "" {
-		out = append(out, wrong(own.id, "make room on its disk", "it refuses transitions: %s", why))
+		out = append(out, wrong(own.id, "free space on its disk", "it refuses transitions: %s", why))
 	}
 	if len(out) == 0 && !s.GetReady() {
 		out = append(out, note(own.id, "it runs, but has not caught up yet"))

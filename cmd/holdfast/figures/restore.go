@@ -76,7 +76,7 @@ func (r *RestoreReport) WriteTable(w io.Writer) {
 	line(w, "restarted", fmt.Sprintf("%.2f s", r.RestartMs/1e3), fmt.Sprintf("to the first linearizable read, %d transitions replayed", r.Replayed))
 	line(w, "state in memory", fmt.Sprintf("%.0f MB", float64(r.StateBytes)/1e6))
 	line(w, "peak, snapshot", fmt.Sprintf("%.2f of it", r.WritePeak))
-	line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "beside the state that it replaces")
+	line(w, "peak, restore", fmt.Sprintf("%.2f of it", r.RestorePeak), "in addition to the state that it replaces")
 }
 
 // singleReplica is a cluster of one replica, which may restart.

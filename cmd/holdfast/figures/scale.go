@@ -83,7 +83,7 @@ func (r *ScaleReport) WriteTable(w io.Writer) {
 	line(w, "records", fmt.Sprint(r.Records), fmt.Sprintf("%d accounts, %d resting orders, %d markets; %d sessions, %d batches kept", r.Accounts, r.Orders, r.Markets, r.Sessions, r.Batches))
 	line(w, "book imported", whole(r.ImportSeconds))
 	line(w, "transition", fmt.Sprintf("%.1f us", r.TransitionNanos/1e3))
-	line(w, "intake stands still", fmt.Sprintf("%.2f + %.2f ms", r.CutMs, r.SealMs), fmt.Sprintf("at cut and seal; %.0f ms of hashing beside it", r.SealingMs))
+	line(w, "intake stalls", fmt.Sprintf("%.2f + %.2f ms", r.CutMs, r.SealMs), fmt.Sprintf("at cut and seal; %.0f ms of concurrent hashing", r.SealingMs))
 	line(w, "proof", fmt.Sprintf("%.1f us", r.ProveNanos/1e3), fmt.Sprintf("%.0f bytes", r.ProofBytes))
 	line(w, "memory", fmt.Sprintf("%d MB", r.StateBytes/1e6), fmt.Sprintf("%.0f bytes a record, %.0f of them the tree; peak %d MB", float64(r.StateBytes)/n, float64(r.TreeBytes)/n, r.PeakBytes/1e6))
 	line(w, "garbage collection", fmt.Sprintf("%.0f ms", r.GCMs), fmt.Sprintf("with a pause of %.2f ms", r.GCPauseMs))

@@ -6,13 +6,13 @@
 //		// the API serves; r has the state machine and the Raft node
 //	}})
 //
-// The package's example runs this. To learn the code, read [Run] from top to bottom, beside the story below.
+// The package's example runs this. To learn the code, read [Run] from top to bottom, along with the steps below.
 //
 // # Duties of the caller
 //
 //   - Pass a valid configuration, such as one from config.Load, and a logger.
 //   - End the context to stop the replica, and wait for Run. Run owns the parts that it starts, and waits for them.
-//   - End the process if Run returns an error. The next start goes on from the data directory.
+//   - Exit if Run returns an error. The next start resumes from the data directory.
 //   - Call [LimitHeap] first if the process runs only one replica. Run itself raises GOMAXPROCS for the whole process.
 //
 // # A start
@@ -27,7 +27,7 @@
 //  5. The Raft node (package cluster). It opens the data directory, binds its port and restores the newest snapshot. From here
 //     on the replica votes and applies entries.
 //  6. The manager (package sync/manager). The Raft node runs the manager's duties whenever this replica leads.
-//  7. The gRPC API and HTTP, and beside them the consistency checker and the watchers of settings and certificates. Run logs
+//  7. The gRPC API and HTTP, and concurrently the consistency checker and the watchers of settings and certificates. Run logs
 //     "replica serves" and calls Options.Ready. There may be no leader yet.
 //
 // Two steps wait for an election. A leader that finds no history asks bootstrap.go how to begin: with a new genesis, with the
@@ -43,7 +43,7 @@
 //
 //  1. The Raft node closes, within node.shutdown_timeout. A leader first hands over leadership, while the API still answers.
 //     Pending writes get their outcome.
-//  2. The state machine waits for a seal that is under way.
+//  2. The state machine waits for a seal that is in progress.
 //  3. The gRPC API drains for half a second at most. Then it cuts off the remaining calls.
 //  4. HTTP and the background work end, and the last spans go to the collector of traces.
 //  5. The other layers and the sockets close.

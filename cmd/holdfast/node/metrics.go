@@ -225,7 +225,7 @@ func (w writer) raft(s cluster.Status) {
 		if p.Voter && alive {
 			reachable++
 		}
-		w.flag("raft_peer_reachable", "Whether a peer counts for a majority: the leader replicates to it, and its disk has room.", alive, "peer", p.ID)
+		w.flag("raft_peer_reachable", "Whether a peer counts for a majority: the leader replicates to it, and its disk has free space.", alive, "peer", p.ID)
 		w.gauge("raft_peer_lag_entries", "Entries that a peer is behind this replica's commit index.", float64(p.Lag), "peer", p.ID)
 	}
 	w.gauge("raft_failure_tolerance", "Replicas that may fail before writes stop.", float64(max(0, reachable-voters/2-1)))
@@ -366,7 +366,7 @@ func (w writer) deposits(c *cursor.Cursor, credited uint64, now time.Time) {
 	w.gauge("rollbacks_unread", "Rollbacks whose removed transitions the sequencer has not acknowledged.",
 		float64(uint64(len(c.Rollbacks()))-c.RevertedAcknowledged()))
 	_, reconciling := c.Reconciling()
-	w.flag("reconciling", "Whether a reconciliation with L1 is under way.", reconciling)
+	w.flag("reconciling", "Whether a reconciliation with L1 is in progress.", reconciling)
 }
 
 func (w writer) verdicts(c *cursor.Cursor) {

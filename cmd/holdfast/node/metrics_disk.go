@@ -18,7 +18,7 @@ func (w writer) disk(s *cluster.Status) {
 	w.gauge("raft_log_budget_bytes", "Limit of raft_log_bytes.", float64(d.LogBudget))
 	w.gauge("raft_log_write_slowest_seconds", "Slowest of the latest synced writes to the log.", d.SlowestWrite.Seconds())
 	w.gauge("raft_commit_stalled_seconds", "How long this leader has committed none of the waiting entries; 0 when none waits.", s.Stalled.Seconds())
-	w.flag("disk_refusing", "Whether this replica refuses transitions because its disk, or on a leader the disks of too many voters, lack room.", s.NoRoom != "")
+	w.flag("disk_refusing", "Whether this replica refuses transitions because its disk, or on a leader the disks of too many voters, lack free space.", s.NoRoom != "")
 }
 
 // archiveSpace caches the free space of the archive's file system. That is often a network file system, which may hang for

@@ -16,7 +16,7 @@ func (m *metrics) proved(took time.Duration) { m.proving.Observe(took.Seconds())
 
 // proofs reports the leader's prover queue. The queue is empty on other replicas and under the execution policy.
 func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
-	w.gauge("proof_policy", "1 for the policy in force: execution, or the proof system that finality needs.", 1, "policy", policy)
+	w.gauge("proof_policy", "1 for the effective policy: execution, or the proof system that finality needs.", 1, "policy", policy)
 	s, _ := m.Prover.ProofQueue()
 	held, oldest := 0, 0.0
 	for i := range s.Waiting {
@@ -43,5 +43,5 @@ func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
 	}
 	inputs, bytes := m.Prover.ProofInputs()
 	w.gauge("proof_inputs", "Inputs that this replica keeps for provers.", float64(inputs))
-	w.gauge("proof_inputs_bytes", "Size of these inputs; at zkvm.max_inputs_bytes no batch is executed until a proof makes room.", float64(bytes))
+	w.gauge("proof_inputs_bytes", "Size of these inputs; at zkvm.max_inputs_bytes no batch is executed until a proof frees some.", float64(bytes))
 }

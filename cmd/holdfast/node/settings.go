@@ -48,7 +48,7 @@ func followSettings(ctx context.Context, o Options, m *fsm.Machine, ready func(c
 func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 	differs := func(key string, configured, inForce any) {
 		if configured != inForce {
-			log.Warn("configured limit is not in force: the cluster's value goes over it", "setting", key, "configured", configured, "in_force", inForce)
+			log.Warn("configured limit has no effect: the cluster's value overrides it", "setting", key, "configured", configured, "in_force", inForce)
 		}
 	}
 	genesis, standard := m.Status().Genesis, config.Default()

@@ -37,7 +37,7 @@ func FindSP1() (string, error) {
 	}
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fmt.Errorf("%s is neither beside holdfast nor in PATH; `make prover` builds it", name)
+		return "", fmt.Errorf("%s is neither next to holdfast nor in PATH; `make prover` builds it", name)
 	}
 	return path, nil
 }

@@ -8,13 +8,13 @@
 // # Duties of the caller
 //
 //   - Call [Tracer.Submitted] for each group of submissions that has its outcome. The Tracer chooses the groups to trace.
-//   - Run [Tracer.Follow] beside it. Without that a trace has only its first span.
+//   - Run [Tracer.Follow] concurrently. Without that a trace has only its first span.
 //   - Shut down the provider of [Export] at the end, so that the last spans reach the collector.
 //
 // # How a trace is made
 //
 // A trace has the span "submit", and below it one span for each head that the submission's batch reaches. Heads are replicated,
-// so the replica that took a submission completes its trace even if another one leads by then. The traces under way end with
+// so the replica that took a submission completes its trace even if another one leads by then. The traces in flight end with
 // the process.
 //
 // # Why not pass a span along

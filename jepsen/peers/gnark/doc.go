@@ -1,4 +1,4 @@
-// Package gnark holds Holdfast's verifiers beside gnark's. It has tests alone, and is a module of its own, so that gnark
+// Package gnark compares Holdfast's verifiers with gnark's. It has tests alone, and is a module of its own, so that gnark
 // never reaches Holdfast's dependencies.
 //
 // gnark reads every operator's key, and takes and refuses what package proof does. TestExport compiles the contracts

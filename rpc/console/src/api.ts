@@ -11,7 +11,7 @@ export class CallError extends Error {
 /** The code of calls that no replica answered. */
 export const unreachable = 'unreachable'
 
-const patience = 5000 // ms for the answer to a call, or for the beginning of a stream
+const callTimeout = 5000 // ms for the answer to a call, or for the beginning of a stream
 
 interface Failure { code?: string, message?: string }
 
@@ -38,7 +38,7 @@ async function refusal(response: Response): Promise<CallError> {
 
 /** Calls a method and returns its answer. A poll gives its signal, and soon asks again; a single call waits a minute. */
 export async function call<T>(method: string, request: object, signal?: AbortSignal): Promise<T> {
-  const limit = signal ? AbortSignal.any([signal, AbortSignal.timeout(patience)]) : AbortSignal.timeout(60_000)
+  const limit = signal ? AbortSignal.any([signal, AbortSignal.timeout(callTimeout)]) : AbortSignal.timeout(60_000)
   const response = await post(method, 'application/json', JSON.stringify(request), limit)
   try {
     return await response.json() as T
@@ -65,7 +65,7 @@ function envelope(message: object): ArrayBuffer {
  */
 export async function* watch<T>(method: string, request: object, signal: AbortSignal, begun: () => void): AsyncGenerator<T> {
   const begin = new AbortController()
-  const late = setTimeout(() => { begin.abort() }, patience)
+  const late = setTimeout(() => { begin.abort() }, callTimeout)
   const response = await post(method, 'application/connect+json', envelope(request), AbortSignal.any([signal, begin.signal]))
   clearTimeout(late)
   begun()

@@ -11,7 +11,7 @@ const titles: Record<string, string> = {
   epoch: 'A new leader took over anchoring',
   rollback: 'Batches were rolled back',
   reorg: 'L1 was reorganized',
-  taken_back: 'L1 took batches back',
+  taken_back: 'L1 reverted batches',
   halt: 'Halt',
   resume: 'Halt ended',
   quarantine: 'Replica quarantined',

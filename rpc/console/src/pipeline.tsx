@@ -41,7 +41,7 @@ function stages(layers: Layers | undefined, disputed: boolean): Stage[] {
     { name: 'zkVM', says: proofs ? 'A second run agreed; a proof follows.' : 'A second run agreed: executed, not proven.', head: executed, shade: 's2' },
     ...core,
     { name: 'L1', says: onL1('The chain holds its fingerprint.'), head: committed, shade: 's3' },
-    { name: 'Final', says: onL1('Nobody can take it back.'), head: Math.min(committed, n('finalized')), shade: 's4' },
+    { name: 'Final', says: onL1('Nobody can revert it.'), head: Math.min(committed, n('finalized')), shade: 's4' },
   ]
 }
 

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { call, CallError } from './api'
 
-/** What was last heard. After a failure the value before it stays, beside the error. */
+/** What was last heard. After a failure the value before it stays, next to the error. */
 export interface Heard<T> { value?: T, error?: CallError }
 
 /** Whether anybody can see the page; the replicas are left alone while nobody does. */

@@ -21,8 +21,8 @@ export function tolerance(members: Members): string {
   if (members.healthyVoters <= members.voters / 2) return 'No healthy majority: writes stop.'
   switch (members.failureTolerance) {
     case 0: return members.voters > 1 ? 'If one more fails, writes stop.' : 'If this one fails, writes stop.'
-    case 1: return 'One may fail, and trading goes on.'
-    default: return `${members.failureTolerance} may fail, and trading goes on.`
+    case 1: return 'One may fail, and trading continues.'
+    default: return `${members.failureTolerance} may fail, and trading continues.`
   }
 }
 

@@ -9,7 +9,7 @@
 //
 // # Duties of the caller
 //
-//   - Keep the payload's size beside the packed bytes. [Decode] returns exactly that many bytes and has then used the whole
+//   - Keep the payload's size with the packed bytes. [Decode] returns exactly that many bytes and has then used the whole
 //     input, or it returns an error that wraps [ErrMalformed].
 //   - Before Decode, compare a size from an untrusted source with a limit. Decode takes that much memory, at most 32 MiB more
 //     for its models, and time in proportion.

@@ -8,7 +8,7 @@ import "math/big"
 const (
 	dayMs      = 24 * 60 * 60 * 1000
 	hourMs     = dayMs / 24
-	togetherMs = 5 * 60 * 1000 // spendings within this time are kept as one
+	togetherMs = 5 * 60 * 1000 // expenses less than five minutes apart are merged, which bounds a day's list
 	// MostDays is the upper limit of Days.
 	MostDays = 3650
 )

@@ -1,6 +1,6 @@
 // Package embedded runs an Ethereum L1 inside the process, for devnets, drills and tests: go-ethereum with a real JSON-RPC
 // endpoint over HTTP on the loopback interface. Unlike a public L1, it offers blocks on demand, side branches, reorganizations
-// of any depth, a chain that stands still, and an endpoint that refuses, hangs or swallows answers.
+// of any depth, a chain that stalls, and an endpoint that refuses, hangs or swallows answers.
 //
 //	chain, err := embedded.Start(ctx, embedded.Config{}) // clients ask chain.URL()
 //	old, err := chain.Mine(3)
@@ -20,6 +20,6 @@
 // wall clock. The tags safe and finalized trail the head by fixed numbers of blocks. Until the chain is long enough, the
 // endpoint answers them with an error, as a real node does before the first finality.
 //
-// Beside JSON-RPC it serves the part of the Beacon API by which a reader gets the blobs of its own blocks: genesis,
+// In addition to JSON-RPC it serves the part of the Beacon API by which a reader gets the blobs of its own blocks: genesis,
 // specification (slots of one second) and /eth/v1/beacon/blobs/{slot}, for Config.BlobRetention blocks.
 package embedded

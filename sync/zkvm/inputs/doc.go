@@ -24,7 +24,7 @@
 // # Limit
 //
 // Provers may be away for days. Once the files of the batches before one have reached the limit, [Store.Save] returns [ErrFull]
-// for that batch, and it is not executed until a proof makes room. The input of the oldest batch without a proof is always taken,
+// for that batch, and it is not executed until a proof frees space. The input of the oldest batch without a proof is always taken,
 // even if later ones came first. Inputs that fill such gaps may take the files beyond the limit: to at most twice the limit, and
 // one input more for each that is saved at the same time.
 //

@@ -3,8 +3,8 @@ package rv64im
 // Op is an operation of RV64IM. Operations on a constant are those on a register, with Instruction.Constant set.
 type Op uint8
 
-// The operations. Invalid stands for every word that is no instruction of RV64IM. Keep their order: code tells
-// groups of operations apart by comparing with the first and the last of a group.
+// The operations. Invalid stands for every word that is not an RV64IM instruction. Do not rearrange them: the code
+// recognizes a group, such as the loads, as the range from its first constant to its last.
 const (
 	Invalid Op = iota
 	AUIPC

@@ -922,7 +922,7 @@ type HaltRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The activity to stop.
 	Scope HaltScope `protobuf:"varint,1,opt,name=scope,proto3,enum=holdfast.v1.HaltScope" json:"scope,omitempty"`
-	// The reason, for the audit trail; also shown beside the halt. 1 to 512 bytes.
+	// The reason, for the audit trail; also shown with the halt. 1 to 512 bytes.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1741,7 +1741,7 @@ func (*ConfigRequest) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_admin_proto_rawDescGZIP(), []int{20}
 }
 
-// ConfigResponse is the configuration in force.
+// ConfigResponse is the effective configuration.
 type ConfigResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As YAML, in the form of the configuration file.
@@ -2259,7 +2259,7 @@ type Setting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as "sessions.max_sessions".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The value in force.
+	// The effective value.
 	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
 	// Where the value is from: "operator" (ChangeSetting), "genesis", or "file" for each replica's own configuration.
 	Source        string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`

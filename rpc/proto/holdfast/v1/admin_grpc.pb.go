@@ -56,7 +56,7 @@ type AdminServiceClient interface {
 	// CancelAnchor has the leader replace a pending anchor with a transaction that only uses up its nonce. The leader sends
 	// its batches again at a later nonce, unless anchoring is halted. A follower forwards it.
 	CancelAnchor(ctx context.Context, in *CancelAnchorRequest, opts ...grpc.CallOption) (*CancelAnchorResponse, error)
-	// Config reports the configuration in force on this replica, secrets masked.
+	// Config reports the effective configuration on this replica, secrets masked.
 	Config(ctx context.Context, in *ConfigRequest, opts ...grpc.CallOption) (*ConfigResponse, error)
 	// ListSessions lists clients' sessions as this replica knows them, by number.
 	ListSessions(ctx context.Context, in *ListSessionsRequest, opts ...grpc.CallOption) (*ListSessionsResponse, error)
@@ -244,7 +244,7 @@ type AdminServiceServer interface {
 	// CancelAnchor has the leader replace a pending anchor with a transaction that only uses up its nonce. The leader sends
 	// its batches again at a later nonce, unless anchoring is halted. A follower forwards it.
 	CancelAnchor(context.Context, *CancelAnchorRequest) (*CancelAnchorResponse, error)
-	// Config reports the configuration in force on this replica, secrets masked.
+	// Config reports the effective configuration on this replica, secrets masked.
 	Config(context.Context, *ConfigRequest) (*ConfigResponse, error)
 	// ListSessions lists clients' sessions as this replica knows them, by number.
 	ListSessions(context.Context, *ListSessionsRequest) (*ListSessionsResponse, error)

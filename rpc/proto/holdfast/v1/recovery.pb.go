@@ -407,7 +407,7 @@ type CheckpointStatusResponse struct {
 	MarkSequence uint64 `protobuf:"varint,3,opt,name=mark_sequence,json=markSequence,proto3" json:"mark_sequence,omitempty"`
 	// When it was written, in milliseconds since the Unix epoch.
 	MarkMs int64 `protobuf:"varint,4,opt,name=mark_ms,json=markMs,proto3" json:"mark_ms,omitempty"`
-	// Snapshots that could not be restored when this replica started, and were set aside.
+	// Snapshots that could not be restored when this replica started, and were quarantined.
 	DamagedSnapshots []string `protobuf:"bytes,5,rep,name=damaged_snapshots,json=damagedSnapshots,proto3" json:"damaged_snapshots,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

@@ -946,7 +946,7 @@ func (x *SubmitOneResponse) GetFinality() *Finality {
 	return nil
 }
 
-// SubmitSharedRequest is calls that are under way at the same time.
+// SubmitSharedRequest is calls that are in flight at the same time.
 type SubmitSharedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At least one call, at most 1024.

@@ -39,7 +39,7 @@ const (
 	VerdictKind_VERDICT_KIND_DIVERGENT VerdictKind = 5
 	// L1 has a batch for which this cluster recorded no intent.
 	VerdictKind_VERDICT_KIND_FOREIGN VerdictKind = 6
-	// L1 took a batch back.
+	// L1 reverted a batch.
 	VerdictKind_VERDICT_KIND_REVERTED VerdictKind = 7
 	// A layer could not be read.
 	VerdictKind_VERDICT_KIND_UNKNOWN VerdictKind = 8
