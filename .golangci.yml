@@ -97,6 +97,29 @@ linters:
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: imports go downward}
             - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
+        cluster-parts:
+          # The parts of a node meet only in package cluster. The compiler keeps them from importing that.
+          list-mode: lax
+          files: ["**/cluster/internal/*/*.go"]
+          allow:
+            - github.com/holdfast-rollup/holdfast/cluster/internal/peers
+            - github.com/holdfast-rollup/holdfast/cluster/internal/task
+          deny:
+            - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: declare the interface that you need and let Node wire it}
+        cluster-base:
+          list-mode: lax
+          files:
+            - "**/cluster/internal/logclock/*.go"
+            - "**/cluster/internal/peers/*.go"
+            - "**/cluster/internal/transport/*.go"
+          allow:
+            - github.com/holdfast-rollup/holdfast/cluster/internal/task
+          deny:
+            - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: imports go downward}
+        cluster-leaves:
+          files: ["**/cluster/internal/task/*.go", "**/cluster/storage/*.go", "**/cluster/mtls/*.go", "**/cluster/durable/*.go"]
+          deny:
+            - {pkg: github.com/holdfast-rollup/holdfast/cluster/internal, desc: imports go downward}
         sync:
           files: ["**/sync/**/*.go", "!**/sync/layer1/*.go", "!**/sync/layer1/**/*.go", "!$test"]
           deny:

@@ -21,7 +21,7 @@ import (
 // other replicas are silent.
 
 var (
-	// ErrHistoryExists says that a new history would stand beside an old one.
+	// ErrHistoryExists says that a new history would coexist with an old one.
 	ErrHistoryExists = errors.New("cluster: there is a history that these replicas do not hold")
 	// ErrWaitForVoters says that the leader begins no history before more voters have
 	// answered.
@@ -33,39 +33,38 @@ type Beginning struct {
 	Index   uint64   // that the leader's state machine has applied
 	Empty   []string // voters that answered and hold no history either
 	Holding []string // voters that hold a history, of some lineage
-	Silent  []string // voters that have not answered within peers.MaxStatusAge
+	Silent  []string // voters that have not answered within five seconds
 }
 
 // beginInterval is how often a leader that waits looks at the voters.
 const beginInterval = time.Second
 
 // begin asks Config.Begin whether a new history may begin here. It reports whether an old
-// one was restored instead. ErrHistoryExists ends the process, because only an operator
-// can decide how to go on.
+// one was restored instead. ErrHistoryExists exits the process, because only an operator
+// can decide how to continue.
 func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
-	n := ls.node
-	if n.cfg.Begin == nil {
+	if ls.cfg.Begin == nil {
 		return false, nil
 	}
 	said := ""
 	for {
-		write, err := n.cfg.Begin(ctx, ls.beginning())
+		write, err := ls.cfg.Begin(ctx, ls.beginning())
 		switch {
 		case errors.Is(err, ErrWaitForVoters):
 			if said != err.Error() {
 				said = err.Error()
-				n.logger.WarnContext(ctx, "no history is begun yet", slog.Any("error", err))
+				ls.logger.WarnContext(ctx, "no history is begun yet", slog.Any("error", err))
 			}
 			task.Sleep(ctx, beginInterval)
 			if ctx.Err() != nil {
 				return false, context.Cause(ctx)
 			}
-			if n.machine.Position().Lineage != ([16]byte{}) {
+			if ls.machine.Position().Lineage != ([16]byte{}) {
 				return true, nil // a history arrived through the log meanwhile
 			}
 			continue
 		case errors.Is(err, ErrHistoryExists):
-			n.fatal(err)
+			ls.fatal(err)
 			return false, err
 		case err != nil:
 			return false, err
@@ -77,13 +76,12 @@ func (ls *leadership) begin(ctx context.Context) (restored bool, err error) {
 }
 
 func (ls *leadership) beginning() Beginning {
-	n := ls.node
-	b := Beginning{Index: n.machine.AppliedIndex()}
-	for _, id := range n.raft.Voters() {
-		if id == n.cfg.NodeID {
+	b := Beginning{Index: ls.machine.AppliedIndex()}
+	for _, id := range ls.raft.Voters() {
+		if id == ls.cfg.NodeID {
 			continue
 		}
-		heard, ok := n.peers.Recent(id)
+		heard, ok := ls.peers.Recent(id)
 		switch {
 		case !ok:
 			b.Silent = append(b.Silent, id)
@@ -99,8 +97,7 @@ func (ls *leadership) beginning() Beginning {
 // restore replaces the state of the whole group by a recovered one: Raft installs it on
 // every replica.
 func (ls *leadership) restore(ctx context.Context, write func(io.Writer) error) (err error) {
-	n := ls.node
-	f, err := os.CreateTemp(n.cfg.DataDir, "recovered.*"+durable.Suffix)
+	f, err := os.CreateTemp(ls.cfg.DataDir, "recovered.*"+durable.Suffix)
 	if err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)
 	}
@@ -117,16 +114,16 @@ func (ls *leadership) restore(ctx context.Context, write func(io.Writer) error) 
 	}
 	done := make(chan error, 1)
 	go func() {
-		done <- n.raft.Restore(&raft.SnapshotMeta{Version: 1, Size: size}, f, 0)
+		done <- ls.raft.Restore(&raft.SnapshotMeta{Version: 1, Size: size}, f, 0)
 	}()
 	select {
 	case err = <-done:
-	case <-n.tasks.Done():
+	case <-ls.tasks.Done():
 		return ErrClosed
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: restore: %w", err)
 	}
-	n.logger.InfoContext(ctx, "a recovered history was restored", slog.Int64("bytes", size))
+	ls.logger.InfoContext(ctx, "a recovered history was restored", slog.Int64("bytes", size))
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 // Checkpoint takes a snapshot and opens it. If nothing was applied since the newest
 // snapshot, it opens that one. The snapshot goes into this node's directory like any
-// other, and the state machine goes on meanwhile. The caller closes the content,
+// other, and the state machine keeps running meanwhile. The caller closes the content,
 // which stays readable however many snapshots follow.
 func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if n.tasks.Closing() {
@@ -43,6 +43,6 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	return meta, content, nil
 }
 
-// Damaged returns the paths of the snapshots and stores that were set aside when
+// Damaged returns the paths of the snapshots and stores that were quarantined when
 // this node started.
 func (n *Node) Damaged() []string { return n.damaged }

@@ -72,7 +72,7 @@ type Config struct {
 	Genesis command.Genesis
 
 	// Begin, if set, tells a leader without a history how to begin one. It returns nil for a new history, or a function
-	// that writes a recovered one. ErrHistoryExists ends the process. After any other error, such as ErrWaitForVoters,
+	// that writes a recovered one. ErrHistoryExists exits the process. After any other error, such as ErrWaitForVoters,
 	// the leader calls it again.
 	Begin func(ctx context.Context, b Beginning) (write func(io.Writer) error, err error)
 
@@ -102,7 +102,7 @@ type Config struct {
 	ExchangeInterval time.Duration // default 500 ms, status between peers
 	DiskHangLimit    time.Duration // default 3 s
 	CloseTimeout     time.Duration // default 3 s, for the leadership transfer at Close
-	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stand still;
+	// TransferIdleLimit is how long the transfer of a snapshot, or of any other message of Raft's, may stall;
 	// default 30 s.
 	TransferIdleLimit time.Duration
 	StallLimit        time.Duration // default 10 s; a leader that commits none of the waiting entries for so long hands over
@@ -111,7 +111,7 @@ type Config struct {
 	// DiskReserve is the free space in bytes below which no transitions are taken; default 256 MiB.
 	// The last quarter of it is kept for votes and terms.
 	DiskReserve uint64
-	// DiskBudget limits the room that the log, the stable store and snapshots take together; 0 for no limit but the
+	// DiskBudget limits the space that the log, the stable store and snapshots take together; 0 for no limit but the
 	// file system's. Files that never shrink may keep them above it.
 	DiskBudget uint64
 	// LogBudget limits the bytes of the entries in the log; default 1 GiB. At half of it the replica takes a snapshot
@@ -120,7 +120,7 @@ type Config struct {
 
 	// Seals carries the state machine's seals; nil switches root exchange off.
 	Seals *SealFeed
-	// OnFatal must end the process. It must not be nil.
+	// OnFatal must exit the process. It must not be nil.
 	OnFatal func(error)
 
 	// Listener, if set, is used instead of listening on Bind.
@@ -145,7 +145,7 @@ type Seams struct {
 	DialPeer func(id, addr string) (peerv1.PeerServiceClient, error)
 	// WrapLogStore puts a faulty layer around the log store.
 	WrapLogStore func(raft.LogStore) raft.LogStore
-	// Space says how much room there is, instead of DataDir's file system.
+	// Space says how much free space there is, instead of DataDir's file system.
 	Space func() (free, total uint64, err error)
 	// Clock is this replica's wall clock, instead of the host's.
 	Clock func() time.Time
@@ -253,7 +253,7 @@ func (c Config) validatePeers() []error {
 	var errs []error
 	switch n := len(c.Peers); {
 	case c.Join && n < 2:
-		errs = append(errs, errors.New("cluster: a node that joins must know a member beside itself"))
+		errs = append(errs, errors.New("cluster: a node that joins must know a member other than itself"))
 	case c.CleanUpAfter < 0 || c.CleanUpVoters < 1:
 		errs = append(errs, fmt.Errorf("cluster: clean up after %v, down to %d voters: the time must not be negative, and a voter must stay", c.CleanUpAfter, c.CleanUpVoters))
 	case !c.Join && n != 1 && n != 3 && n != 5:

@@ -82,7 +82,7 @@ func TestNoRoomRefusesWritesAndReturns(t *testing.T) {
 			return err
 		}
 		full, ok := errors.AsType[*DiskError](submit())
-		if !ok || full.RetryAfter <= 0 || !strings.Contains(full.Reason, "1 of 3 voters have room") {
+		if !ok || full.RetryAfter <= 0 || !strings.Contains(full.Reason, "1 of 3 voters have free disk space") {
 			t.Fatalf("the followers have no room, and a write gets %v", full)
 		}
 		if _, err := leader.node.Propose(t.Context(), command.TypeSessionOpen, nil); !errors.Is(err, full) && !isDisk(err) {
@@ -227,7 +227,7 @@ func TestLogBudget(t *testing.T) {
 			if _, _, err := leader.node.Submit(t.Context(), subs, nil); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(diskInterval)
+			time.Sleep(time.Second / 2)
 			most = max(most, leader.node.Status().Disk.Log)
 		}
 		for _, r := range g.replicas {
@@ -247,7 +247,7 @@ func TestLogBudget(t *testing.T) {
 type slowSnapshots struct{ raft.SnapshotStore }
 
 func (s slowSnapshots) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, configured uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	time.Sleep(3 * trimPause)
+	time.Sleep(30 * time.Second)
 	return s.SnapshotStore.Create(version, index, term, c, configured, trans)
 }
 
@@ -262,7 +262,7 @@ func TestTheLogIsCutShortOnce(t *testing.T) {
 		})
 		node := g.leader().node
 		usual := node.raft.ReloadableConfig()
-		for sequence := uint64(0); node.raft.ReloadableConfig() == usual; time.Sleep(diskInterval) {
+		for sequence := uint64(0); node.raft.ReloadableConfig() == usual; time.Sleep(time.Second / 2) {
 			subs := make([]command.Submission, 500)
 			for i := range subs {
 				sequence++
@@ -272,7 +272,7 @@ func TestTheLogIsCutShortOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(10 * trimPause)
+		time.Sleep(100 * time.Second)
 		if now := node.raft.ReloadableConfig(); now != usual {
 			t.Errorf("%+v has become %+v", usual, now)
 		}

@@ -12,7 +12,7 @@
 //
 //   - Pass [SealFeed.Add] to the state machine as its seal callback, and the
 //     feed in [Config.Seals], or replicas do not exchange roots.
-//   - End the process in OnFatal. Any goroutine may call it, more than once, and it
+//   - Exit the process in OnFatal. Any goroutine may call it, more than once, and it
 //     must not block for long. The node is of no use afterwards: after a
 //     [storage.StoreError] it acknowledges nothing and does not vote.
 //   - After an [UnknownOutcomeError], retry with the same session and sequence, and
@@ -32,13 +32,21 @@
 // leader's duties in a context that ends with leadership. There is no second
 // election and no second term: Raft's term is the only one. Package [storage] has the directory and the stores.
 //
-// Node holds the shared resources, and each job belongs to one of its parts:
+// The parts with a safety argument of their own are packages under internal/. None of them knows Node, which connects
+// them (wire.go); ARCHITECTURE.md has the diagram. Each has its argument in its package comment:
 //
-//	open, close      opener (open.go), shutdown (close.go)
-//	writes           intake, committer (submit.go), proposer (propose.go), logClock
-//	reads            readBarriers (read.go)
-//	leadership       leadership (leader.go), handover (transfer.go), leaderWatch, diskWatch
-//	other members    addressBook, linkSet (links.go), statusExchange, rootExchange (roots.go)
+//	transport    handshake and wire format, and the safeguards around Raft's messages
+//	peers        addresses, clients and statuses of the other replicas
+//	admission    whether this replica may take part: empty disks, older copies, clones, forks
+//	membership   health, and changes of Raft's configuration
+//	roots        the comparison of state roots
+//	readindex    linearizable reads, and the confirmation of leadership
+//	failover     fast elections after the leader's process has died
+//	logclock     the log's time
+//	diskwatch    full and slow disks
+//
+// This package keeps the write path (writegate.go, intake.go, submit.go, propose.go) and leadership (leader.go,
+// begin.go, transfer.go, lease.go).
 //
 // # A submission, and where a replica may die
 //
@@ -47,8 +55,8 @@
 //     unknown.
 //   - It dies after a majority has the entry on disk: the entry is committed, and the next leader applies it. The
 //     caller repeats session and sequence, and gets the first receipt.
-//   - A follower dies: the others go on. It reads its log at the start, and gets the rest from the leader. If its log
-//     or its votes are damaged, it takes part only when that is safe (see package admission).
+//   - A follower dies: the others continue. It reads its log at the start, and gets the rest from the leader. If its
+//     log or its votes are damaged, it takes part only when that is safe (see package admission).
 //
 // # Outcomes
 //
@@ -66,92 +74,42 @@
 //
 // # Disks
 //
-// A replica looks at the room of its data directory twice a second, and after every 8 MiB that it writes.
-// [Config.DiskReserve], [Config.DiskBudget] and [Config.LogBudget] set the limits. Below the reserve a leader refuses
-// transitions with a [DiskError], which says which room is short, and hands leadership to a voter that has room, if a
-// majority has. A leader with room refuses transitions while too few voters have room, because its new entries would
-// not be committed. Reads and the commands of its duties go on.
+// [Config.DiskReserve], [Config.DiskBudget] and [Config.LogBudget] set the limits. Below the reserve, here or on too
+// many voters, a leader refuses transitions with a [DiskError]; reads and the commands of its duties continue. Below a
+// quarter of the reserve, plus 64 MiB with the wal store, neither the log nor a snapshot grows: the rest is for terms
+// and votes. A replica also refuses transitions when its log reaches the budget, and after a failed write until a trial
+// write succeeds. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
 //
-// Below a quarter of the reserve neither the log nor a snapshot takes a byte: the rest is for terms and votes. With the
-// wal store this limit is 64 MiB higher, the size of the log's next file. A replica begins a snapshot only if one of
-// the size of the newest would fit. After a failed write it refuses transitions until a trial write succeeds, whatever
-// room the file system reports. Every refusal ends by itself, once the free space exceeds the reserve by a quarter.
-//
-// At half of the log's budget, a replica takes a snapshot and keeps only the newest entries, as many as fit into a
-// quarter of the budget. At the whole budget it refuses transitions. Up to half of the budget the leader keeps the
-// entries that a member needs while it restores a snapshot.
-//
-// A leader hands over as well when a write to its log took [Config.DiskSlowLimit] or longer in each of four polls, or
-// when it has committed none of the waiting entries for [Config.StallLimit]. It hands over to a voter whose disk has
-// room and is not slow, and stays if there is none. A connection ends when no byte of a message moves for
-// [Config.TransferIdleLimit].
+// A leader steps down if its disk is full, if its writes keep taking [Config.DiskSlowLimit], or if it commits nothing
+// for [Config.StallLimit], provided that another voter is better placed. Heartbeats continue while a write hangs, so
+// nobody else would be elected: after [Config.DiskHangLimit] the watchdog stops them and calls OnFatal.
 //
 // # Time
 //
-// The state machine's time is the newest timestamp in the log, and never goes back. The leader makes every timestamp
-// ([Node.TimeMs]): it counts on from the log's time by its monotonic clock, and steers towards the median of the
-// voters' wall clocks, which the voters report to each other. A log that is behind runs up to 288 times faster, a day
-// in five minutes, and one that is ahead at half speed. L1's blocks are a further source: if L1 contradicts the voters'
-// clocks, the log's time decides between them.
-//
-// The sequencer's lease is not timed by the log, but by the leader's monotonic clock, from the start of its term on.
-// The leader proposes its expiry, the steps of its dead man's switch, and the credit of deposits that its holder
-// ignores.
+// Every timestamp in the log comes from [Node.TimeMs], which follows the median of the voters' clocks. The sequencer's
+// lease is not timed by the log, but by the leader's monotonic clock, from the start of its term. The leader proposes
+// its expiry, the steps of its dead man's switch, and the credit of deposits that its holder ignores.
 //
 // # Transfers
 //
-// Leadership goes only to a voter that answers this leader's AppendEntries, keeps up, and has room. Writes wait while
-// the voter takes the log's end and is elected, three election timeouts at most, and go on here if it is not
+// Leadership goes only to a voter that answers this leader's AppendEntries, keeps up, and has free disk space. Writes
+// wait while the voter catches up and is elected, three election timeouts at most, and continue here if it is not
 // ([TransferError]). Raft's own transfer refuses writes for as long as a dead voter does not answer, and is not used.
-//
-// # Reads
-//
-// [Node.ReadBarrier] follows the ReadIndex scheme (Ongaro's thesis, section
-// 6.4), with a confirmation of our own. Raft's VerifyLeader counts a heartbeat
-// answer that was sent before the call, and so can succeed on a leader that has
-// been replaced. Here the leader, whose term T has a committed term marker,
-// takes its commit index and then asks the voters for their current term. A
-// voter raises its term before it votes. If a majority, the leader included, is
-// still at a term <= T after the question was asked, no leader of a later term
-// had been elected when it was asked, and the commit index covers every write
-// that was acknowledged and every state that was read before. Reads that arrive
-// while a round runs share the next one; an index is never used for a second
-// attempt.
 //
 // # Membership
 //
-// Raft's newest configuration names the members. [Config.Peers] only begins it, and tells a node that joins where to
-// find it. The exchange of statuses and roots, and the liveness connections, follow it.
-//
-// A change names the configuration index that its caller saw. Unless it is forced, a change leaves a majority of voters
-// that answer. No change removes a replica that installs a snapshot. A member is healthy if the leader replicates to it
-// and its disk has room, whatever its status says. The leader tells a removed replica that it is no member, and the
-// replica then calls no other. [Readdress] lets members find each other that have all moved. A node gets a vote after a
-// short round of catching up (Ongaro's thesis, section 4.2.1). Replicas whose state machines are more than one version
-// apart do not work together.
+// Raft's latest configuration names the members. [Config.Peers] only bootstraps it, and tells a joining node where to
+// find it. An empty or damaged replica is demoted, resynced and promoted by the leader; with [Config.Join] the operator
+// decides when ([Node.AddNonvoter], [Node.Replace]). [Readdress] lets members find each other after all have moved.
 //
 // # Timeouts
 //
-// A short heartbeat timeout finds a dead leader soon, but also deposes one that is only busy. So dead processes are
-// found in another way than all other failures.
-//
-// A dead process: its kernel closes its connections and refuses new ones. Each node holds an idle liveness connection
-// to every other (leaderwatch.go). When the leader's breaks, the node dials again; if it is refused, it asks the other
-// voters whether they are refused as well. If a majority of all voters is, the one with the longest log (then the
-// smallest id) sends itself Raft's TimeoutNow and is elected. That takes a few round trips and the election's three
-// small synced writes, and no timer. A single node with a broken path to the leader starts no election.
-//
-// Everything else (a host that is gone, a partition, a paused process) is
-// noticed by Raft's own timers: a follower starts an election when a timer,
-// drawn from [H, 2H], finds the last contact older than H, and with pre-vote
-// the others refuse until their own timers say the same: about 2.1 H in the
-// median, 3 H at most. H = 300 ms is for hosts whose processors are all taken.
-// Stalls of a disk do not delay heartbeats: the leader sends them from
-// goroutines of their own, at intervals of H/10 to H/5, and followers answer
-// them beside the log writes.
-//
-// Heartbeats also go on while a write to the log hangs, so no other replica would ever be elected. When a write takes
-// longer than [Config.DiskHangLimit], the watchdog ends the heartbeats and calls OnFatal.
+// A dead process is detected without a timer (package failover). A lost host, a partition or a paused process is
+// noticed by Raft: a follower starts an election when a timer, drawn from [H, 2H], finds the last contact older than
+// the heartbeat timeout H, and with pre-vote the others refuse until their own timers agree. That takes about 2.1 H in
+// the median, and 3 H at most. H = 300 ms allows for hosts whose CPUs are saturated. Disk stalls do not delay
+// heartbeats: the leader sends them from separate goroutines, every H/10 to H/5, and followers answer them concurrently
+// with log writes. A connection is closed when a message stalls for [Config.TransferIdleLimit].
 //
 // # Audits
 //
@@ -160,17 +118,18 @@
 //
 // # Why not plain hashicorp/raft
 //
-// Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read (see
-// Reads). Its transfer of leadership stops writes while the target is dead (see Transfers). Its replication and its
-// stores can lose or invent an acknowledged write when disks or networks fail; README.md lists those faults.
+// Its own parts would be simpler. But VerifyLeader can confirm a replaced leader, which then serves a stale read
+// (package readindex). Its transfer of leadership stops writes while the target is dead (see Transfers). Its
+// replication and its stores can lose or invent an acknowledged write when disks or networks fail; README.md lists
+// those faults.
 //
 // # What it assumes
 //
 //   - fsync is durable, and a vote that was written stays written. A replica
-//     that restarts with empty, damaged or older stores has forgotten its votes. It takes no
+//     that restarts with empty, damaged or older stores has lost its votes. It takes no
 //     Raft message until that is safe (see package admission).
 //   - The network may lose, delay, reorder and duplicate; clocks may differ.
-//     Safety never depends on a clock, and the log's time on no single one (see Time).
+//     Safety never depends on a clock, and the log's time on no single one (package logclock).
 //   - A plaintext listener trusts every process that reaches it. So plaintext is refused
 //     beyond loopback unless the configuration allows it.
 //     With [Config.TLS] every connection is mutual TLS (package mtls), and a
@@ -196,10 +155,10 @@
 //     (TestAFailedWriteThatTookEffectEndsTheProcess, TestAVoteIsOnDiskWholeOrNotAtAll).
 //   - Raft accepts that a compaction deletes less than it asked for, and sends a snapshot when
 //     an entry is gone (TestAFollowerThatRestoresSlowlyCatchesUp).
-//   - bbolt leaves a file as it was when it finds no room, and goes on when there is some
+//   - bbolt leaves a file as it was when it finds no free space, and continues when there is some
 //     (TestBoltGoesOnAfterItFoundNoRoom). raft-boltdb commits a transaction when it opens, which
 //     makes a half-written one durable (TestRaftBoltCommitsWhenItOpens).
-//   - raft-wal takes the room of a whole segment at once (TestRaftWALTakesASegmentAtOnce), and
+//   - raft-wal allocates a whole segment at once (TestRaftWALTakesASegmentAtOnce), and
 //     returns ErrSealed from the first failure to make one on
 //     (TestALogThatCannotRotateEndsTheProcess).
 //   - raft-wal still reads deleted entries from its newest file, so that a follower often needs no

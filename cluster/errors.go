@@ -72,12 +72,16 @@ func (e *UnknownOutcomeError) Error() string {
 
 func (e *UnknownOutcomeError) Unwrap() error { return e.Cause }
 
-// DiskError says that transitions are refused because this replica's disk, or the disks of too many voters, lack room.
-// Nothing was applied.
+// DiskError says that transitions are refused because this replica's disk, or the disks of too many voters, lack free
+// space. Nothing was applied.
 type DiskError struct {
 	Node       string // that refuses
-	Reason     string // which room is short, and when transitions are taken again
+	Reason     string // which limit is reached, and when transitions are taken again
 	RetryAfter time.Duration
+}
+
+func newDiskError(node, reason string) *DiskError {
+	return &DiskError{Node: node, Reason: reason, RetryAfter: time.Second}
 }
 
 func (e *DiskError) Error() string {

@@ -9,13 +9,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
-// At most one tenure exists in this process at any time: the next begins only after everything that the one before
-// started has returned. A tenure takes writes only after its term marker has been applied here, so every entry of
-// earlier terms has been too.
+// A tenure is one leadership term of this replica. At most one exists in this process at any time: the next begins only
+// after everything that the one before started has returned. A tenure takes writes only after its term marker has been
+// applied here, so every entry of earlier terms has been too.
 
 const (
 	markerBackoff = 10 * time.Millisecond
@@ -31,7 +33,19 @@ type dutySpec struct {
 
 // leadership turns each term that this replica wins into a tenure, in which it takes writes and runs the duties.
 type leadership struct {
-	node      *Node
+	cfg      *Config
+	raft     *consensus
+	machine  Machine
+	writes   *writeGate
+	proposer *proposer
+	clock    *logclock.Clock
+	peers    *peers.Set
+	// background runs the node's own work of a leader, concurrently with the duties, until its context is cancelled.
+	background func(context.Context)
+	tasks      *task.Group
+	logger     *slog.Logger
+	fatal      func(error)
+
 	notify    chan bool
 	duties    chan dutySpec
 	hasDuties atomic.Bool
@@ -53,22 +67,21 @@ func (n *Node) RunDuties(duties func(ctx context.Context, term uint64) error, li
 // only hints: state and term are read again each time, since `true` after
 // `true` means lost and regained.
 func (ls *leadership) run() {
-	n := ls.node
 	hint := make(chan struct{}, 1)
-	n.tasks.Go(func() {
+	ls.tasks.Go(func() {
 		for {
 			select {
 			case <-ls.notify:
 				task.Signal(hint)
-			case <-n.tasks.Done():
+			case <-ls.tasks.Done():
 				return
 			}
 		}
 	})
 	var t *tenure
 	for {
-		term := n.raft.CurrentTerm()
-		leads := n.raft.LeadsIn(term)
+		term := ls.raft.CurrentTerm()
+		leads := ls.raft.LeadsIn(term)
 		if t != nil && (!leads || t.term != term) {
 			ls.endTenure(t)
 			t = nil
@@ -79,7 +92,7 @@ func (ls *leadership) run() {
 		}
 		select {
 		case <-hint:
-		case <-n.tasks.Done():
+		case <-ls.tasks.Done():
 			if t != nil {
 				ls.endTenure(t)
 			}
@@ -95,9 +108,9 @@ type tenure struct {
 }
 
 func (ls *leadership) beginTenure(term uint64) *tenure {
-	ctx, cancel := context.WithCancel(ls.node.tasks.Context())
+	ctx, cancel := context.WithCancel(ls.tasks.Context())
 	t := &tenure{term: term, cancel: cancel, done: make(chan struct{})}
-	ls.node.tasks.Go(func() {
+	ls.tasks.Go(func() {
 		defer close(t.done)
 		ls.lead(ctx, term)
 	})
@@ -105,9 +118,9 @@ func (ls *leadership) beginTenure(term uint64) *tenure {
 }
 
 // endTenure ends a tenure, and waits until nothing of it runs any more, so that duties never overlap across terms. Once
-// the duties' limit has passed it calls OnFatal, and goes on waiting.
+// the duties' limit has passed it calls OnFatal, and keeps waiting.
 func (ls *leadership) endTenure(t *tenure) {
-	ls.node.writes.ready.Store(0)
+	ls.writes.ready.Store(0)
 	t.cancel()
 	limit := defaultDutyLimit
 	if d := ls.dutyLimit.Load(); d > 0 {
@@ -117,36 +130,33 @@ func (ls *leadership) endTenure(t *tenure) {
 	case <-t.done:
 		return
 	case <-time.After(limit):
-		ls.node.fatal(fmt.Errorf("%w: term %d, waited %v", ErrDutyWedged, t.term, limit))
+		ls.fatal(fmt.Errorf("%w: term %d, waited %v", ErrDutyWedged, t.term, limit))
 	}
 	<-t.done
 }
 
 // lead runs one leadership, from the term marker to the end of its duties.
 func (ls *leadership) lead(ctx context.Context, term uint64) {
-	n := ls.node
 	for {
 		err := ls.openTerm(ctx, term)
 		if err == nil {
 			break
 		}
-		n.logger.WarnContext(ctx, "not taken over yet", slog.Uint64("term", term), slog.Any("error", err))
+		ls.logger.WarnContext(ctx, "not taken over yet", slog.Uint64("term", term), slog.Any("error", err))
 		task.Sleep(ctx, markerBackoff)
 		if ctx.Err() != nil {
 			return
 		}
 	}
-	n.writes.ready.Store(term)
+	ls.writes.ready.Store(term)
 	if ctx.Err() != nil { // endTenure may have cleared it before
-		n.writes.ready.CompareAndSwap(term, 0)
+		ls.writes.ready.CompareAndSwap(term, 0)
 		return
 	}
-	n.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
-	n.roots.EvaluateAll()
-	var beside sync.WaitGroup
-	beside.Go(func() { n.members.Maintain(ctx) })
-	beside.Go(func() { ls.watchLease(ctx) })
-	defer beside.Wait()
+	ls.logger.InfoContext(ctx, "leading", slog.Uint64("term", term))
+	var background sync.WaitGroup
+	background.Go(func() { ls.background(ctx) })
+	defer background.Wait()
 	var spec dutySpec
 	select {
 	case spec = <-ls.duties:
@@ -161,7 +171,7 @@ func (ls *leadership) lead(ctx context.Context, term uint64) {
 			<-ctx.Done()
 			return
 		}
-		n.logger.ErrorContext(ctx, "leader duties failed", slog.Uint64("term", term), slog.Any("error", err))
+		ls.logger.ErrorContext(ctx, "leader duties failed", slog.Uint64("term", term), slog.Any("error", err))
 		task.Sleep(ctx, dutyBackoff)
 	}
 }
@@ -176,22 +186,21 @@ func (ls *leadership) openTerm(ctx context.Context, term uint64) error {
 
 // commitMarker commits a term marker in exactly this term. It tries again for as long as this node leads in the term.
 func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
-	n := ls.node
 	for {
 		// The log's time is known only once all its entries are applied, and this marker commits them. So the marker
 		// leaves the time as it is.
-		marker := command.TermMarker{TermHint: term, Node: n.cfg.NodeID, TimeMs: n.machine.Status().ClockMs}
+		marker := command.TermMarker{TermHint: term, Node: ls.cfg.NodeID, TimeMs: ls.machine.Status().ClockMs}
 		attempt, cancel := context.WithTimeout(ctx, markerTimeout)
-		result, err := n.proposer.propose(attempt, command.TypeTermMarker, marker.Append(nil))
+		result, err := ls.proposer.propose(attempt, command.TypeTermMarker, marker.Append(nil))
 		cancel()
 		switch {
 		case err == nil && result.Err != nil:
 			return fmt.Errorf("cluster: term marker refused: %w", result.Err)
-		case err == nil && n.raft.CurrentTerm() != term:
-			return n.writes.NotLeader()
+		case err == nil && ls.raft.CurrentTerm() != term:
+			return ls.writes.NotLeader()
 		case err == nil:
 			return nil
-		case ctx.Err() != nil || !n.raft.LeadsIn(term):
+		case ctx.Err() != nil || !ls.raft.LeadsIn(term):
 			return err
 		}
 		task.Sleep(ctx, markerBackoff)
@@ -200,18 +209,17 @@ func (ls *leadership) commitMarker(ctx context.Context, term uint64) error {
 
 // ensureGenesis starts the cluster's history if it has none.
 func (ls *leadership) ensureGenesis(ctx context.Context) error {
-	n := ls.node
-	if n.machine.Position().Lineage != ([16]byte{}) {
+	if ls.machine.Position().Lineage != ([16]byte{}) {
 		return nil
 	}
 	if restored, err := ls.begin(ctx); restored || err != nil {
 		return err
 	}
-	g := n.cfg.Genesis
+	g := ls.cfg.Genesis
 	_, _ = rand.Read(g.Lineage[:]) // never fails
-	n.clock.AwaitVoters(ctx, n.peers.PresenceTimeout())
-	g.TimeMs = n.TimeMs()
-	result, err := n.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))
+	ls.clock.AwaitVoters(ctx, ls.peers.PresenceTimeout())
+	g.TimeMs = ls.clock.NowMs()
+	result, err := ls.proposer.propose(ctx, command.TypeGenesis, g.Append(nil))
 	if err != nil {
 		return fmt.Errorf("cluster: genesis: %w", err)
 	}
@@ -221,10 +229,18 @@ func (ls *leadership) ensureGenesis(ctx context.Context) error {
 	return nil
 }
 
-// diskHung gives leadership up. Raft's own goroutine waits for the disk, and its heartbeats would go on until the
-// process has ended.
-func (ls *leadership) diskHung(err error) {
-	n := ls.node
+// leaderBackground is the node's own work during a leadership term.
+func (n *Node) leaderBackground(ctx context.Context) {
+	n.roots.EvaluateAll()
+	var loops sync.WaitGroup
+	loops.Go(func() { n.members.Maintain(ctx) })
+	loops.Go(func() { n.watchLease(ctx) })
+	loops.Wait()
+}
+
+// diskHung gives up leadership. Raft's main goroutine is blocked on the disk, and its heartbeats would continue until
+// the process has exited.
+func (n *Node) diskHung(err error) {
 	n.replication.Mute()
 	n.writes.ready.Store(0)
 	n.fatal(err)

@@ -39,8 +39,7 @@ type leaseTimers struct {
 }
 
 // watchLease runs the timers until ctx ends.
-func (ls *leadership) watchLease(ctx context.Context) {
-	n := ls.node
+func (n *Node) watchLease(ctx context.Context) {
 	var timers leaseTimers
 	for ctx.Err() == nil {
 		status := n.machine.Status()

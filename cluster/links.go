@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
@@ -15,6 +16,9 @@ const membersInterval = 100 * time.Millisecond
 // lineagePause is the time between two attempts to reach the configured peers.
 const lineagePause = 250 * time.Millisecond
 
+// livenessTimeout bounds the dial of a liveness connection.
+const livenessTimeout = time.Second
+
 // link starts what this replica runs for another member until ctx is cancelled: the status exchange, the root exchange,
 // and a liveness connection.
 func (n *Node) link(ctx context.Context, p Peer) {
@@ -23,7 +27,7 @@ func (n *Node) link(ctx context.Context, p Peer) {
 		n.roots.Link(ctx, p.ID)
 	}
 	if n.mux != nil {
-		n.tasks.Go(func() { n.leaderWatch.watchPeer(ctx, p) })
+		n.tasks.Go(func() { n.failover.Watch(ctx, p, n.holdLiveness) })
 	}
 }
 
@@ -40,6 +44,18 @@ func (n *Node) pollStatus(ctx context.Context, id string) {
 		}
 		return err
 	})
+}
+
+// holdLiveness opens a liveness connection to a member, and returns when it breaks.
+func (n *Node) holdLiveness(ctx context.Context, p Peer) error {
+	dial, cancel := context.WithTimeout(ctx, livenessTimeout)
+	conn, err := n.id.Dial(dial, transport.KindLiveness, p.Addr)
+	cancel()
+	if err == nil {
+		transport.HoldOpen(ctx, conn)
+	}
+	n.links.ObserveDial(p.ID, errors.Is(err, transport.ErrNotMember))
+	return err
 }
 
 // followMembers keeps everything that depends on the membership up to date, until the node closes.
@@ -71,7 +87,7 @@ func (n *Node) probeLineage() {
 			if member, _ := n.peers.Peer(p.ID); p.ID == n.cfg.NodeID || member.Addr == p.Addr {
 				continue // a link does it
 			}
-			ctx, cancel := context.WithTimeout(n.tasks.Context(), livenessDial)
+			ctx, cancel := context.WithTimeout(n.tasks.Context(), livenessTimeout)
 			if conn, err := n.id.Dial(ctx, transport.KindLiveness, p.Addr); err == nil {
 				_ = conn.Close()
 			}

@@ -13,9 +13,12 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/admission"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/diskwatch"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/failover"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
@@ -38,8 +41,8 @@ type Machine interface {
 	SnapshotIndex(content io.Reader) (uint64, error)
 }
 
-// Node is one open replica. It owns the resources and the parts, and connects them (wire.go). No part refers back to
-// it.
+// Node is one open replica. It owns the resources and the parts, and connects them (wire.go). No part has a pointer
+// back to it.
 type Node struct {
 	cfg     Config
 	logger  *slog.Logger
@@ -64,19 +67,19 @@ type Node struct {
 	leaderHints chan bool // Raft's NotifyCh
 
 	// Parts, which wire makes once Raft runs.
-	clock       *logclock.Clock
-	links       *peers.Links
-	writes      *writeGate
-	proposer    *proposer
-	commits     *committer
-	reads       *readBarriers
-	leadership  *leadership
-	handover    *handover
-	leaderWatch *leaderWatch
-	diskWatch   *diskWatch
-	health      *membership.Health
-	members     *membership.Manager
-	roots       *roots.Exchange
+	clock      *logclock.Clock
+	links      *peers.Links
+	writes     *writeGate
+	proposer   *proposer
+	commits    *committer
+	reads      *readindex.Reader
+	leadership *leadership
+	handover   *handover
+	failover   *failover.Detector
+	diskWatch  *diskwatch.Watch
+	health     *membership.Health
+	members    *membership.Manager
+	roots      *roots.Exchange
 
 	audit   atomic.Pointer[Audit] // this replica's latest audit of the leader's record of L1
 	execute atomic.Pointer[ExecuteFunc]

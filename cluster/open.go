@@ -154,7 +154,7 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	n.network.Attach(r, n.stores.Config)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {
-		n.logger.Error("snapshot could not be restored, it is set aside and an older one was taken",
+		n.logger.Error("snapshot could not be restored, it is quarantined and an older one is used",
 			slog.String("path", path))
 	}
 	return nil

@@ -1,11 +1,16 @@
 package cluster
 
 import (
+	"context"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
-// peerServer serves the peer service for its node.
+// peerServer is the node's side of the peer service. It passes each call to the part that serves it.
 type peerServer struct {
 	peerv1.UnimplementedPeerServiceServer
 	node *Node
@@ -25,4 +30,31 @@ func (n *Node) dialPeer(id, addr string) (peers.Conn, error) {
 		return peers.Conn{}, err
 	}
 	return peers.Conn{PeerServiceClient: peerv1.NewPeerServiceClient(conn), Closer: conn}, nil
+}
+
+// ConfirmTerm serves the peer service. A replica that may have lost a vote does not report its term.
+func (s *peerServer) ConfirmTerm(context.Context, *peerv1.ConfirmTermRequest) (*peerv1.ConfirmTermResponse, error) {
+	if err := s.node.gate.MayConfirm(); err != nil {
+		return nil, status.Error(codes.FailedPrecondition, err.Error())
+	}
+	return &peerv1.ConfirmTermResponse{Term: s.node.raft.CurrentTerm()}, nil
+}
+
+// ReadIndex serves the peer service.
+func (s *peerServer) ReadIndex(ctx context.Context, _ *peerv1.ReadIndexRequest) (*peerv1.ReadIndexResponse, error) {
+	r, err := s.node.reads.Confirm(ctx)
+	if err != nil {
+		return nil, status.Error(codes.Unavailable, err.Error())
+	}
+	return &peerv1.ReadIndexResponse{Index: r.Commit, Term: r.Term}, nil
+}
+
+// LeaderGone serves the peer service.
+func (s *peerServer) LeaderGone(ctx context.Context, q *peerv1.LeaderGoneRequest) (*peerv1.LeaderGoneResponse, error) {
+	return s.node.failover.LeaderGone(ctx, q), nil
+}
+
+// ReportRoot serves the peer service.
+func (s *peerServer) ReportRoot(_ context.Context, req *peerv1.ReportRootRequest) (*peerv1.ReportRootResponse, error) {
+	return s.node.roots.Report(req)
 }

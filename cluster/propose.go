@@ -34,8 +34,8 @@ func (n *Node) Propose(ctx context.Context, t command.Type, body []byte) (*fsm.R
 	if !n.writes.accepting() {
 		return nil, n.writes.refusal()
 	}
-	if e := n.diskWatch.room(); e != nil && (t == command.TypeSessionOpen || n.disk.Status().Full) {
-		return nil, e // the duties' small commands may use the reserve, down to its floor
+	if why := n.diskWatch.Refusal(); why != "" && (t == command.TypeSessionOpen || n.disk.Status().Full) {
+		return nil, newDiskError(n.cfg.NodeID, why) // the duties may use the reserve, down to its floor
 	}
 	return n.proposer.propose(ctx, t, body)
 }

@@ -96,42 +96,6 @@ func TestConfirmationSurvivesTheStaleReadSchedule(t *testing.T) {
 	})
 }
 
-// Concurrent reads share a round, and a read never takes part in a round that began before it.
-func TestRoundsBeginAfterTheCall(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var began atomic.Int64
-		gate := make(chan struct{})
-		r := &rounds[int64]{timeout: time.Second, spawn: func(f func()) { go f() }}
-		r.run = func(context.Context) (int64, error) {
-			v := began.Add(1)
-			<-gate
-			return v, nil
-		}
-		got := make(chan int64, 101)
-		ask := func() {
-			v, err := r.do(t.Context())
-			if err != nil {
-				t.Error(err)
-			}
-			got <- v
-		}
-		go ask()
-		synctest.Wait()
-		for range 100 {
-			go ask()
-		}
-		synctest.Wait()
-		close(gate)
-		counts := map[int64]int{}
-		for range 101 {
-			counts[<-got]++
-		}
-		if counts[1] != 1 || counts[2] != 100 || began.Load() != 2 {
-			t.Fatalf("rounds %v, %d begun", counts, began.Load())
-		}
-	})
-}
-
 // Reads on any replica are linearizable while leadership moves. A read sees every write that was acknowledged, or seen by
 // another read, before it began.
 func TestReadsAreLinearizableWhileLeadershipMoves(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
-	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
@@ -33,11 +32,6 @@ func (n *Node) Roots(batch uint64) map[string]Root { return n.roots.Claims(batch
 
 // MajorityRoot returns the root that a majority of the voters stated for the newest seal of a batch, if there is one.
 func (n *Node) MajorityRoot(batch uint64) (Root, bool) { return n.roots.Majority(batch) }
-
-// ReportRoot serves the peer service.
-func (s *peerServer) ReportRoot(_ context.Context, req *peerv1.ReportRootRequest) (*peerv1.ReportRootResponse, error) {
-	return s.node.roots.Report(req)
-}
 
 // resign makes a quarantined node refuse writes for good, and transfers leadership if it leads.
 func (n *Node) resign(ctx context.Context, successor string) error {

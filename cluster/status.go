@@ -46,11 +46,11 @@ type Status struct {
 	SinceLeader  time.Duration // since the last contact with a leader, 0 on the leader
 	LastWrite    time.Duration // of the last write to the log
 	Disk         storage.Disk
-	NoRoom       string        // why no transitions are taken here for want of room on this disk or others; empty if they are
+	NoRoom       string        // why transitions are refused for lack of disk space, here or on other voters
 	Stalled      time.Duration // how long this leader has committed none of the waiting entries
 	Clock        Clock
 	Quarantined  bool
-	Memory       string // what is wrong with the promises of this replica or of another; empty if nothing is
+	Memory       string // describes lost durable state, a clone or a fork; empty if there is none
 	InFlight     int64  // admitted transitions without an outcome
 	Slowed       string // why this node, which leads, slows intake; empty if it does not
 	SlowedTotal  uint64 // transitions refused for that, since the start
@@ -66,11 +66,8 @@ func (n *Node) Status() Status {
 		Quarantined: n.writes.quarantined.Load(), InFlight: n.commits.admitted.Load(),
 	}
 	s.Memory = n.gate.Problem()
-	s.Disk, s.Stalled = n.disk.Status(), time.Duration(n.diskWatch.stalledFor.Load())
-	s.Disk.SlowestWrite = time.Duration(n.diskWatch.slowestUs.Load()) * time.Microsecond
-	if e := n.diskWatch.room(); e != nil {
-		s.NoRoom = e.Reason
-	}
+	s.Disk, s.Stalled, s.NoRoom = n.disk.Status(), n.diskWatch.Stalled(), n.diskWatch.Refusal()
+	s.Disk.SlowestWrite = n.diskWatch.SlowestWrite()
 	if s.SlowedTotal = n.commits.intake.refused.Load(); s.Accepting {
 		s.Slowed = n.commits.intake.behind(backlogOf(n.machine.Cursor()))
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // Replicas tell each other their status at a fixed interval (links.go), and whenever one needs a fresh answer. These
-// exchanges also carry the promises that the two have recorded of each other.
+// exchanges also carry the votes and acks that the two have recorded of each other.
 
 // ownStatus returns this replica's status.
 func (n *Node) ownStatus() *peerv1.NodeStatus {
@@ -28,15 +28,15 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		Installing:     n.stores.Config.Installing(),
 		Version:        n.cfg.Seams.Version,
 		DiskRefuses:    n.disk.Refuses(),
-		SlowestWriteUs: n.diskWatch.slowestUs.Load(),
+		SlowestWriteUs: uint64(n.diskWatch.SlowestWrite().Microseconds()),
 		WallClockMs:    n.clock.WallMs(),
 	}
 	n.gate.Describe(s)
 	return s
 }
 
-// receiveStatus takes a peer's status. If the peer leads and its version is more than one away from this replica's,
-// this replica's process ends.
+// receiveStatus passes on a peer's status. If the peer leads and its version is more than one away from this replica's,
+// this replica's process exits.
 func (n *Node) receiveStatus(s *peerv1.NodeStatus) {
 	if s.GetUnproven() { // the process may be another one than the member's
 		return
@@ -48,7 +48,7 @@ func (n *Node) receiveStatus(s *peerv1.NodeStatus) {
 	}
 }
 
-// exchangeStatus exchanges statuses with another replica, and the promises that each has recorded of the other.
+// exchangeStatus exchanges statuses with another replica, and the votes and acks that each has recorded of the other.
 func (n *Node) exchangeStatus(ctx context.Context, id string, client *peers.Conn) (*peerv1.ExchangeResponse, error) {
 	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: n.ownStatus(), Remembered: n.gate.Remembered(id)})
 	if err != nil {
@@ -72,6 +72,6 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	resp := &peerv1.ExchangeResponse{Remembered: n.gate.Remembered(said.GetNode())}
 	standing := n.members.Standing(ctx, said.GetNode(), said.GetWaiting())
 	resp.Invited, resp.Voter, resp.Removed = standing.Invited, standing.Voter, standing.Removed
-	resp.Status = n.ownStatus() // taken last, so that its commit index covers the change that took the vote
+	resp.Status = n.ownStatus() // taken last, so that its commit index covers the change that demoted the caller
 	return resp, nil
 }

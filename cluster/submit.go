@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-rollup/holdfast/cluster/internal/diskwatch"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/fsm"
@@ -76,7 +77,7 @@ type committer struct {
 	proposer *proposer
 	intake   *intake
 	clock    *logclock.Clock
-	diskFull func() *DiskError
+	disk     *diskwatch.Watch
 	tasks    *task.Group
 
 	mu         sync.Mutex // guards the fields up to closed; nothing blocks under it
@@ -165,8 +166,8 @@ func (cm *committer) admit(subs, acks int) error {
 	if !cm.writes.accepting() {
 		return cm.writes.NotLeader()
 	}
-	if e := cm.diskFull(); e != nil {
-		return e
+	if why := cm.disk.Refusal(); why != "" {
+		return newDiskError(cm.cfg.NodeID, why)
 	}
 	if lag := cm.lag(); lag > maxLag {
 		return &OverloadError{RetryAfter: cm.proposer.retryAfter(), Reason: "the state machine lags behind the log"}

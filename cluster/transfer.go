@@ -11,8 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
@@ -21,19 +20,19 @@ import (
 
 // Raft's own transfer refuses every write until the follower has answered, and a dead follower never answers. This
 // transfer begins only if the follower answers now. Writes wait meanwhile instead of being refused, for a bounded time.
-// If leadership stays, they go on here.
+// If leadership stays, they continue here.
 //
 // A follower wins the election that it is told to hold only if its log ends where this leader's does. So writes wait
 // until the follower has the whole log, and then until it has been elected.
 
 const (
-	// probeLimit is how long a voter has at least to answer a question about its status.
-	probeLimit = 250 * time.Millisecond
+	// probeTimeout is the minimum time that a voter gets to report its status.
+	probeTimeout = 250 * time.Millisecond
 	// probePause is the time between two questions about the follower's progress.
 	probePause = time.Millisecond
 )
 
-// TransferError says why leadership stays where it is. Writes go on here.
+// TransferError says why leadership stays where it is. Writes continue here.
 type TransferError struct {
 	To   string   // empty if any voter would have done
 	Why  string   // why that voter does not take over
@@ -50,17 +49,33 @@ func (e *TransferError) Error() string {
 
 // handover transfers leadership, and holds writes back meanwhile.
 type handover struct {
-	node *Node
+	self            Peer
+	electionTimeout time.Duration
+	raft            *consensus
+	writes          *writeGate
+	peers           *peers.Set
+	health          *membership.Health
+	replication     Wire
+	ownStatus       func() *peerv1.NodeStatus
+	receiveStatus   func(*peerv1.NodeStatus)
+	tasks           *task.Group
 }
 
 // TransferLeadership hands leadership to a voter, to the most up to date one if to is empty. It returns nil once this
-// node no longer leads, and a [TransferError] if it goes on leading.
+// node no longer leads, and a [TransferError] if it remains the leader.
 func (n *Node) TransferLeadership(ctx context.Context, to string) error {
-	term := n.raft.CurrentTerm()
-	if n.raft.State() != raft.Leader {
-		return n.writes.NotLeader()
+	return n.handover.transfer(ctx, to)
+}
+
+// Yield hands leadership to the voter with the longest log among those with a healthy disk, and logs why.
+func (n *Node) Yield(ctx context.Context, why string) error { return n.diskWatch.Yield(ctx, why) }
+
+func (ho *handover) transfer(ctx context.Context, to string) error {
+	term := ho.raft.CurrentTerm()
+	if !ho.raft.Leads() {
+		return ho.writes.NotLeader()
 	}
-	able, unable := n.handover.successors(ctx)
+	able, unable := ho.successors(ctx)
 	if to != "" {
 		if why, voter := unable[to]; why != "" || !voter {
 			return &TransferError{To: to, Why: cmp.Or(why, "no other voter has this name"), Able: able}
@@ -70,8 +85,8 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	}
 	var why []string
 	for i, id := range able {
-		err := n.handover.transferTo(ctx, id, term)
-		if err == nil || !n.raft.LeadsIn(term) {
+		err := ho.transferTo(ctx, id, term)
+		if err == nil || !ho.raft.LeadsIn(term) {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -92,26 +107,26 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // successors asks all other voters for their status. It returns those that could lead now, the longest log first.
 // unable says of each voter why it could not lead; the text is empty if it could.
 func (ho *handover) successors(ctx context.Context) (able []string, unable map[string]string) {
-	n := ho.node
 	unable = map[string]string{}
 	last := map[string]uint64{}
-	limit := min(max(probeLimit, n.cfg.ElectionTimeout), peers.ExchangeTimeout) // slow hosts are given long election timeouts
-	var mu sync.Mutex                                                           // guards both maps
+	// Slow hosts are configured with long election timeouts.
+	timeout := min(max(probeTimeout, ho.electionTimeout), peers.ExchangeTimeout)
+	var mu sync.Mutex // guards both maps
 	var asked sync.WaitGroup
-	for _, id := range n.raft.Voters() {
-		if id == n.cfg.NodeID {
+	for _, id := range ho.raft.Voters() {
+		if id == ho.self.ID {
 			continue
 		}
 		asked.Go(func() {
-			s, err := ho.askNow(ctx, id, limit)
+			s, err := ho.askNow(ctx, id, timeout)
 			why := ""
 			if err != nil {
 				why = "does not answer: " + err.Error()
 			} else {
-				n.receiveStatus(s)
-				why = n.health.Absence(id)
+				ho.receiveStatus(s)
+				why = ho.health.Absence(id)
 			}
-			if end := n.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
+			if end := ho.raft.LastIndex(); why == "" && s.GetLastIndex()+maxLag < end {
 				why = fmt.Sprintf("is %d entries behind", end-s.GetLastIndex())
 			}
 			mu.Lock()
@@ -128,8 +143,7 @@ func (ho *handover) successors(ctx context.Context) (able []string, unable map[s
 
 // transferTo has one follower elected, and returns nil once this node does not lead any more.
 func (ho *handover) transferTo(ctx context.Context, id string, term uint64) error {
-	n := ho.node
-	release, err := n.writes.hold()
+	release, err := ho.writes.hold()
 	if err != nil {
 		return err
 	}
@@ -138,13 +152,13 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 		return err
 	}
 	told := make(chan error, 1)
-	go func() { told <- transport.TimeoutNow(n.replication, n.self(), n.raft.Servers()[id]) }() // bounded by Raft's transport
-	limit := 2 * n.cfg.ElectionTimeout
-	elected := time.NewTimer(limit)
+	go func() { told <- transport.TimeoutNow(ho.replication, ho.self, ho.raft.Servers()[id]) }()
+	timeout := 2 * ho.electionTimeout
+	elected := time.NewTimer(timeout)
 	defer elected.Stop()
 	look := time.NewTicker(probePause)
 	defer look.Stop()
-	for n.raft.LeadsIn(term) {
+	for ho.raft.LeadsIn(term) {
 		select {
 		case err := <-told:
 			if err != nil {
@@ -153,46 +167,46 @@ func (ho *handover) transferTo(ctx context.Context, id string, term uint64) erro
 			told = nil
 		case <-look.C:
 		case <-elected.C:
-			if s, err := ho.askNow(ctx, id, probeLimit); err == nil && s.GetTerm() > term {
+			if s, err := ho.askNow(ctx, id, probeTimeout); err == nil && s.GetTerm() > term {
 				return nil // Raft's goroutine here, which waits for a slow disk, will learn of it
 			}
-			return fmt.Errorf("%s was not elected within %v", id, limit)
-		case <-n.tasks.Done():
+			return fmt.Errorf("%s was not elected within %v", id, timeout)
+		case <-ho.tasks.Done():
 			return ErrClosed
 		}
 	}
 	return nil
 }
 
-// awaitLogEnd waits until a follower has this leader's whole log. For half of the time limit it also waits until that
+// awaitLogEnd waits until a follower has this leader's whole log. For half of the timeout it also waits until that
 // log is committed, so that no caller's outcome stays unknown. Raft's last index lacks an entry that is still being
 // written, so the entries in flight count too.
 func (ho *handover) awaitLogEnd(ctx context.Context, id string) error {
-	n := ho.node
-	limit := n.cfg.ElectionTimeout
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	timeout := ho.electionTimeout
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for began := time.Now(); ; {
-		s, err := ho.askNow(ctx, id, limit)
-		idle := n.writes.idle()
-		end := n.raft.LastIndex()
-		if err == nil && s.GetLastIndex() >= end && (idle && n.raft.CommitIndex() >= end || time.Since(began) > limit/2) {
+		s, err := ho.askNow(ctx, id, timeout)
+		idle := ho.writes.idle()
+		end := ho.raft.LastIndex()
+		if err == nil && s.GetLastIndex() >= end &&
+			(idle && ho.raft.CommitIndex() >= end || time.Since(began) > timeout/2) {
 			return nil
 		}
 		if task.Sleep(ctx, probePause); ctx.Err() != nil {
-			return fmt.Errorf("%s did not catch up with the log within %v", id, limit)
+			return fmt.Errorf("%s did not catch up with the log within %v", id, timeout)
 		}
 	}
 }
 
 // askNow asks a member for its status.
-func (ho *handover) askNow(ctx context.Context, id string, limit time.Duration) (*peerv1.NodeStatus, error) {
-	client, err := ho.node.peers.Client(id)
+func (ho *handover) askNow(ctx context.Context, id string, timeout time.Duration) (*peerv1.NodeStatus, error) {
+	client, err := ho.peers.Client(id)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.node.ownStatus()})
+	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: ho.ownStatus()})
 	return resp.GetStatus(), err
 }

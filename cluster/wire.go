@@ -1,36 +1,56 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/diskwatch"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/failover"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/logclock"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/readindex"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/roots"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 )
 
 // wire makes the node's parts, each after those that it uses. Raft runs already, but the admission gate is still
 // closed.
 func (n *Node) wire() {
 	cfg := &n.cfg
-	n.clock = logclock.New(cfg.NodeID, cfg.Seams.Clock, n.raft.Voters, func() int64 { return n.machine.Status().ClockMs })
+	appliedMs := func() int64 { return n.machine.Status().ClockMs }
+	n.clock = logclock.New(cfg.NodeID, cfg.Seams.Clock, n.raft.Voters, appliedMs)
 	n.links = peers.NewLinks(n.peers, n.raft, n.tasks, n.logger, n.link)
 	n.writes = &writeGate{raft: n.raft, book: n.peers.Book, tasks: n.tasks}
 	n.proposer = &proposer{writeGate: n.writes, self: cfg.NodeID, maxBytes: cfg.MaxEntryBytes, machine: n.machine}
 	n.health = &membership.Health{
 		Self: cfg.NodeID, Peers: n.peers, Replication: n.replication, Leads: n.raft.Leads, Own: n.ownStatus,
 	}
-	n.handover = &handover{node: n}
-	n.diskWatch = &diskWatch{node: n}
+	n.handover = &handover{
+		self: n.self(), electionTimeout: cfg.ElectionTimeout, raft: n.raft, writes: n.writes, peers: n.peers,
+		health: n.health, replication: n.replication, ownStatus: n.ownStatus, receiveStatus: n.receiveStatus,
+		tasks: n.tasks,
+	}
+	n.diskWatch = diskwatch.New(diskwatch.Config{
+		Self: cfg.NodeID, SlowLimit: cfg.DiskSlowLimit, StallLimit: cfg.StallLimit, Disk: n.disk,
+		Writes: n.stores.Writes, Raft: n.raft, Peers: n.peers, Transfer: n.TransferLeadership,
+		Tasks: n.tasks, Logger: n.logger,
+	})
+	n.wireLeader()
+}
+
+// wireLeader makes the parts that serve requests and act as the leader.
+func (n *Node) wireLeader() {
+	cfg := &n.cfg
 	n.commits = &committer{
 		cfg: cfg, raft: n.raft, machine: n.machine, writes: n.writes, proposer: n.proposer, intake: newIntake(n.cfg),
-		clock: n.clock, diskFull: n.diskWatch.room, tasks: n.tasks,
+		clock: n.clock, disk: n.diskWatch, tasks: n.tasks,
 		wake: make(chan struct{}, 1), grown: make(chan struct{}, 1),
 		handedOver: make(chan *pendingEntry, maxPendingEntries),
 	}
-	n.reads = &readBarriers{node: n}
-	n.reads.confirm = &rounds[readIndex]{run: n.reads.runConfirm, timeout: readRoundTimeout, spawn: n.tasks.Go}
-	n.reads.remote = &rounds[readIndex]{run: n.reads.runRemote, timeout: readRoundTimeout, spawn: n.tasks.Go}
+	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.peers, n.tasks)
 	n.members = &membership.Manager{
 		Self: cfg.NodeID, Version: cfg.Seams.Version, Interval: cfg.ExchangeInterval,
 		CleanUpAfter: cfg.CleanUpAfter, CleanUpVoters: cfg.CleanUpVoters,
@@ -41,8 +61,22 @@ func (n *Node) wire() {
 		Self: cfg.NodeID, Machine: n.machine, Raft: n.raft, Log: n.proposer, NowMs: n.clock.NowMs, Peers: n.peers,
 		Dir: n.dir, Resign: n.resign, Mutate: cfg.Seams.MutateRoot, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
 	})
-	n.leaderWatch = &leaderWatch{node: n}
-	n.leadership = &leadership{node: n, notify: n.leaderHints, duties: make(chan dutySpec, 1)}
+	n.failover = &failover.Detector{
+		Self: cfg.NodeID, HeartbeatTimeout: cfg.HeartbeatTimeout, Raft: n.raft, Peers: n.peers,
+		Tasks: n.tasks, Logger: n.logger,
+		Refuses: func(ctx context.Context, addr string) bool { // a simulated network has no hosts to ask
+			return n.mux != nil && peers.RefusesConnections(ctx, addr)
+		},
+		Campaign: func() error {
+			self := raft.Server{ID: raft.ServerID(cfg.NodeID), Address: raft.ServerAddress(n.self().Addr)}
+			return transport.TimeoutNow(n.network, n.self(), self)
+		},
+	}
+	n.leadership = &leadership{
+		cfg: cfg, raft: n.raft, machine: n.machine, writes: n.writes, proposer: n.proposer, clock: n.clock,
+		peers: n.peers, background: n.leaderBackground, tasks: n.tasks, logger: n.logger, fatal: n.fatal,
+		notify: n.leaderHints, duties: make(chan dutySpec, 1),
+	}
 }
 
 // start starts the goroutines that run concurrently with Raft.
@@ -60,8 +94,8 @@ func (n *Node) start() {
 	n.tasks.Go(n.commits.run)
 	n.tasks.Go(n.commits.settle)
 	n.tasks.Go(n.lineage.Persist)
-	n.tasks.Go(func() { n.stores.Writes.Run(ctx, n.cfg.DiskHangLimit, n.leadership.diskHung) })
-	n.tasks.Go(n.diskWatch.run)
+	n.tasks.Go(func() { n.stores.Writes.Run(ctx, n.cfg.DiskHangLimit, n.diskHung) })
+	n.tasks.Go(n.diskWatch.Run)
 	n.tasks.Go(func() { n.clock.WatchSkew(ctx, n.logger) })
 	n.tasks.Go(func() { n.peers.ReportMismatch(ctx, n.logger, n.raft.LeaderID) })
 	n.tasks.Go(func() {

@@ -69,13 +69,13 @@ var mutants = []mutant{
 		"return &MovedError{Path: path}": "",
 	}},
 	{"Raft's own transfer is used", "transfer.go", map[string]string{
-		"able, unable := n.handover.successors(ctx)": `if s, ok := n.servers()[to]; ok {
-			if err := n.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
+		"able, unable := ho.successors(ctx)": `if s, ok := ho.raft.Servers()[to]; ok {
+			if err := ho.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
 				return &TransferError{To: to, Why: err.Error()}
 			}
 			return nil
 		}
-		able, unable := n.handover.successors(ctx)`,
+		able, unable := ho.successors(ctx)`,
 	}},
 	{"the leader stamps its own clock", "internal/logclock/logclock.go", map[string]string{
 		"return c.advance(time.Now()) / int64(time.Millisecond)": "return c.WallMs()",
@@ -113,7 +113,7 @@ var coreMutants = []coreMutant{
 	{mutant: without("other sessions trade", "commands.go", "r.lease.excludes(s):", "false:")},
 	{mutant: without("a rollback does not end the lease", "lease.go", "r.endLease(cause, detail)", "")},
 	{mutant: without("a submission does not renew the lease", "commands.go", "r.lease.Renewed = r.index", "")},
-	{mutant: mutant{"the lease never expires", "leader.go", map[string]string{"ls.watchLease(": "func(context.Context) {}("}}},
+	{mutant: mutant{"the lease never expires", "leader.go", map[string]string{"n.watchLease(": "func(context.Context) {}("}}},
 	{mutant: without("claims are not compared", "checked.go", " && c.Orders == sums.Orders", "")},
 	{mutant: without("a disputed transition is not undone", "checked.go", "return r.undo(before)", "")},
 	{mutant: without("another writer does not end a checked lease", "checked.go",

@@ -1,4 +1,4 @@
-package cluster
+package readindex
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 // A caller only ever gets the result of a round that began after the call.
 
 // rounds shares the runs of one question among concurrent callers. At most one
-// run is under way at a time, and a caller that arrives during a run takes part
+// run is in flight at a time, and a caller that arrives during a run takes part
 // in the next one.
 type rounds[T any] struct {
 	run     func(ctx context.Context) (T, error)

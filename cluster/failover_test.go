@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"sync"
@@ -24,7 +25,7 @@ func TestVigilSucceedsADeadLeader(t *testing.T) {
 			g := newTCP(t, n, func(c *Config) { c.HeartbeatTimeout = 4 * time.Minute })
 			first := g.leader()
 			for _, r := range g.followers(first) {
-				eventually(t, r.id+" to follow", func() bool { return r.node.leaderWatch.leads(first.id) })
+				eventually(t, r.id+" to follow", func() bool { return r.node.raft.LeaderID() == first.id })
 			}
 			g.awaitEqual()
 			g.crash(first)
@@ -45,21 +46,26 @@ func TestVigilOfOneDeposesNobody(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := closed.Addr().String()
-	if err := closed.Close(); err != nil {
+	if err = closed.Close(); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a closed port to refuse", func() bool { return peers.RefusesConnections(t.Context(), addr) })
 	l := g.leader()
-	if peers.RefusesConnections(t.Context(), l.cfg.Bind) {
-		t.Fatal("a replica that runs was called gone")
-	}
 	f, term := g.followers(l)[0], l.node.Term()
-	eventually(t, f.id+" to follow", func() bool { return f.node.leaderWatch.leads(l.id) })
-	f.node.leaderWatch.campaignIfGone(Peer{ID: l.id, Addr: addr})
+	eventually(t, f.id+" to follow", func() bool { return f.node.raft.LeaderID() == l.id })
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	dials := 0
+	f.node.failover.Watch(ctx, Peer{ID: l.id, Addr: addr}, func(context.Context, Peer) error {
+		if dials++; dials > 1 { // it has consulted the other follower
+			cancel()
+		}
+		return nil
+	})
 	if state := f.node.raft.State(); state != raft.Follower {
 		t.Errorf("%s is a %v", f.id, state)
 	}
-	if _, _, err := l.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil); err != nil || l.node.Term() != term {
+	if _, _, err = l.node.Submit(t.Context(), []command.Submission{submission(1, 1)}, nil); err != nil || l.node.Term() != term {
 		t.Errorf("term %d became %d: %v", term, l.node.Term(), err)
 	}
 }

@@ -1,0 +1,299 @@
+// Package diskwatch turns the state of the replicas' disks into decisions: refuse writes, compact the log, or step
+// down.
+//
+//	w := diskwatch.New(cfg)
+//	go w.Run()
+//	if why := w.Refusal(); why != "" { ... } // before each write
+//
+// A leader refuses transitions while its own disk is short of space, or while the voters that have space are no
+// majority: its new entries would not be committed. It transfers leadership when its disk stays full or slow, or when
+// it commits nothing. At half of the log's budget, any replica takes a snapshot and keeps a shorter tail.
+//
+// # Why it is safe
+//
+// No decision here can lose a write. A refusal comes before the proposal, so it is definite; a transfer is an ordinary
+// election; and Raft compacts only entries that a snapshot covers. The hard limits that keep space for terms and votes
+// are in package storage, and do not depend on this one. What could go wrong is flapping. So a condition must last for
+// several polls, attempts are ten seconds apart, and a leader stays unless the successor is clearly better: it has
+// space, a majority without this leader has space, and its writes take less than half of the limit.
+package diskwatch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+const (
+	pollInterval = 500 * time.Millisecond
+	// slowPolls is the number of consecutive polls with a slow write after which a disk counts as slow.
+	slowPolls = 4
+	// fullPolls is the number of consecutive polls without free space after which a leader steps down. By then it has
+	// heard whether the others have space.
+	fullPolls = 4
+	// peakWindow is the number of polls for which the slowest write is remembered.
+	peakWindow = 10
+	// yieldPause is the pause after an attempt to transfer leadership.
+	yieldPause   = 10 * time.Second
+	yieldTimeout = 3 * time.Second
+	// compactPause is the pause after a snapshot that was taken because of the log's size.
+	compactPause = 10 * time.Second
+	minTrailing  = 128
+)
+
+var errNoSuccessor = errors.New("cluster: no other voter reports a disk that has free space and is not slow")
+
+// Raft is what a watch needs of the consensus instance.
+type Raft interface {
+	Leads() bool
+	Voters() []string
+	CurrentTerm() uint64
+	CommitIndex() uint64
+	LastIndex() uint64
+	Snapshot() raft.SnapshotFuture
+	ReloadableConfig() raft.ReloadableConfig
+	ReloadConfig(raft.ReloadableConfig) error
+}
+
+// Config is what a watch is made of. cluster.Config explains the limits.
+type Config struct {
+	Self                  string
+	SlowLimit, StallLimit time.Duration
+	Disk                  *storage.DiskGuard // nil in memory
+	Writes                *storage.WriteWatch
+	Raft                  Raft
+	Peers                 *peers.Set
+	Transfer              func(ctx context.Context, to string) error // of leadership
+	Tasks                 *task.Group
+	Logger                *slog.Logger
+}
+
+// Watch polls the disk. Its exported methods may be called concurrently with Run.
+type Watch struct {
+	cfg        Config
+	refusal    atomic.Pointer[string] // as of the last poll
+	slowest    atomic.Int64           // of the recent writes to the log, in nanoseconds
+	stalledFor atomic.Int64           // in nanoseconds
+	compacting atomic.Bool            // a snapshot with a shorter tail is in progress
+
+	// Used by Run only.
+	peaks     []time.Duration // the slowest write of each recent poll
+	slow      int             // consecutive polls with a slow write
+	full      int             // consecutive polls without free space
+	yielded   time.Time       // of the last attempt to transfer leadership
+	compacted time.Time
+	stalled   stall
+}
+
+// New returns a watch that has not polled yet.
+func New(cfg Config) *Watch {
+	w := &Watch{cfg: cfg}
+	w.refusal.Store(new(""))
+	return w
+}
+
+// SlowestWrite returns the duration of the slowest recent write to the log.
+func (w *Watch) SlowestWrite() time.Duration { return time.Duration(w.slowest.Load()) }
+
+// Stalled returns for how long this leader has had entries to commit, and has committed none.
+func (w *Watch) Stalled() time.Duration { return time.Duration(w.stalledFor.Load()) }
+
+// Refusal says why transitions are refused for lack of disk space; it is empty if they are not.
+func (w *Watch) Refusal() string {
+	return cmp.Or(w.cfg.Disk.Refuses(), *w.refusal.Load()) // the disk may have filled since the last poll
+}
+
+// Run polls the disk until the tasks are cancelled.
+func (w *Watch) Run() {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	for {
+		w.poll(time.Now())
+		select {
+		case <-tick.C:
+		case <-w.cfg.Tasks.Done():
+			return
+		}
+	}
+}
+
+func (w *Watch) poll(now time.Time) {
+	d := w.cfg.Disk.Look()
+	switch { // only changes are logged; the reason itself has figures that change all the time
+	case d.Refuses != "" && w.full == 0:
+		w.cfg.Logger.Error("no transitions are taken: not enough free disk space", slog.String("why", d.Refuses))
+	case d.Refuses == "" && w.full > 0:
+		w.cfg.Logger.Info("there is free disk space for transitions again", slog.Uint64("free_bytes", d.Free))
+	}
+	if w.full++; d.Refuses == "" {
+		w.full = 0
+	}
+	w.measure()
+	w.compact(d, now)
+	w.refusal.Store(new(cmp.Or(d.Refuses, w.quorumShortage())))
+	if why := w.whyYield(d, now); why != "" && now.Sub(w.yielded) >= yieldPause {
+		err := w.Yield(w.cfg.Tasks.Context(), why)
+		if errors.Is(err, errNoSuccessor) {
+			return
+		}
+		if w.yielded = now; err != nil {
+			w.cfg.Logger.Warn("leadership was not handed over", slog.String("why", why), slog.Any("error", err))
+		}
+	}
+}
+
+// measure records the slowest write since the last poll.
+func (w *Watch) measure() {
+	ended := w.cfg.Writes.Peak()
+	switch {
+	case ended >= w.cfg.SlowLimit:
+		w.slow++
+	case ended > 0: // a write in flight does not count: Raft cannot step down before it returns
+		w.slow = 0
+	}
+	w.peaks = append(w.peaks, max(ended, w.cfg.Writes.Running()))
+	if len(w.peaks) > peakWindow {
+		w.peaks = slices.Delete(w.peaks, 0, 1)
+	}
+	w.slowest.Store(int64(slices.Max(w.peaks)))
+}
+
+// whyYield says why this leader should step down. It is empty if it should not, or if this replica does not lead.
+func (w *Watch) whyYield(d storage.Disk, now time.Time) string {
+	r := w.cfg.Raft
+	if !r.Leads() {
+		w.stalled = stall{}
+		w.stalledFor.Store(0)
+		return ""
+	}
+	idle := w.stalled.look(r.CurrentTerm(), r.CommitIndex(), r.LastIndex(), now)
+	w.stalledFor.Store(int64(idle))
+	switch {
+	case w.full >= fullPolls:
+		return d.Refuses
+	case w.slow >= slowPolls:
+		return fmt.Sprintf("writes to its log take %v", slices.Max(w.peaks))
+	case idle >= w.cfg.StallLimit:
+		return fmt.Sprintf("nothing was committed for %v", idle)
+	}
+	return ""
+}
+
+// stall measures for how long a leader has held entries without committing any of them.
+type stall struct {
+	term, commit uint64
+	since        time.Time // zero if no entry waits
+}
+
+func (s *stall) look(term, commit, last uint64, now time.Time) time.Duration {
+	if last <= commit {
+		*s = stall{term: term, commit: commit}
+		return 0
+	}
+	if s.since.IsZero() || s.term != term || s.commit != commit {
+		*s = stall{term: term, commit: commit, since: now}
+	}
+	return now.Sub(s.since)
+}
+
+// quorumShortage says why a leader with free space refuses transitions: some voters report a full disk, and those with
+// space are no majority. Silent voters count as neither. It is empty otherwise.
+func (w *Watch) quorumShortage() string {
+	if !w.cfg.Raft.Leads() {
+		return ""
+	}
+	voters, withSpace, full := w.cfg.Raft.Voters(), 0, ""
+	for _, id := range voters {
+		if s, ok := w.cfg.Peers.Recent(id); id == w.cfg.Self || ok && s.GetDiskRefuses() == "" {
+			withSpace++
+		} else if ok {
+			full = fmt.Sprintf("%s has none: %s", id, s.GetDiskRefuses())
+		}
+	}
+	if full == "" || withSpace >= peers.Quorum(len(voters)) {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d voters have free disk space; %s", withSpace, len(voters), full)
+}
+
+// bestSuccessor returns the voter with the longest log among those that have free space, a disk that is not slow, and
+// no snapshot to install. It is empty if there is none, or if so few other voters have space that their leader would
+// refuse transitions too.
+func (w *Watch) bestSuccessor() (best string) {
+	voters := w.cfg.Raft.Voters()
+	withSpace, longest := 0, uint64(0)
+	for _, id := range voters {
+		s, ok := w.cfg.Peers.Recent(id)
+		if id == w.cfg.Self || !ok || s.GetDiskRefuses() != "" {
+			continue
+		}
+		withSpace++
+		slow := time.Duration(s.GetSlowestWriteUs())*time.Microsecond >= w.cfg.SlowLimit/2
+		if !slow && !s.GetInstalling() && s.GetLastIndex() >= longest {
+			best, longest = id, s.GetLastIndex()
+		}
+	}
+	if withSpace < peers.Quorum(len(voters)) {
+		return ""
+	}
+	return best
+}
+
+// Yield transfers leadership to the best successor, and logs why.
+func (w *Watch) Yield(ctx context.Context, why string) error {
+	to := w.bestSuccessor()
+	if to == "" {
+		return errNoSuccessor
+	}
+	w.cfg.Logger.WarnContext(ctx, "handing leadership over", slog.String("to", to), slog.String("why", why))
+	ctx, cancel := context.WithTimeout(ctx, yieldTimeout)
+	defer cancel()
+	return w.cfg.Transfer(ctx, to)
+}
+
+// compact takes a snapshot once the log has reached half of its budget. It keeps as many of the latest entries as fit
+// into a quarter of the budget, but at least minTrailing.
+func (w *Watch) compact(d storage.Disk, now time.Time) {
+	if w.cfg.Disk == nil || d.Log < d.LogBudget/2 || now.Sub(w.compacted) < compactPause {
+		return
+	}
+	if !w.compacting.CompareAndSwap(false, true) {
+		return // Raft's configuration has the short tail until that snapshot is done
+	}
+	w.compacted = now
+	r := w.cfg.Raft
+	usual := r.ReloadableConfig()
+	short := usual
+	short.TrailingLogs = min(usual.TrailingLogs, max(minTrailing, w.cfg.Disk.EntriesWithin(d.LogBudget/4)))
+	if err := r.ReloadConfig(short); err != nil {
+		w.compacting.Store(false)
+		w.cfg.Logger.Error("the log's length was not changed", slog.Any("error", err))
+		return
+	}
+	w.cfg.Logger.Info("the log is compacted to its budget",
+		slog.Uint64("log_bytes", d.Log), slog.Uint64("trailing_entries", short.TrailingLogs))
+	future := r.Snapshot()
+	go func() { // never waited for: Raft drops futures when it shuts down
+		defer w.compacting.Store(false)
+		err := future.Error()
+		if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			err = nil
+		}
+		restored := r.ReloadableConfig() // its timeouts may have changed meanwhile
+		restored.TrailingLogs = usual.TrailingLogs
+		if err = errors.Join(err, r.ReloadConfig(restored)); err != nil && !w.cfg.Tasks.Closing() {
+			w.cfg.Logger.Error("the log was not compacted to its budget", slog.Any("error", err))
+		}
+	}()
+}

@@ -1,0 +1,74 @@
+package diskwatch
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+	"github.com/holdfast-rollup/holdfast/cluster/storage"
+)
+
+// leader is the Raft of a leader of a, b and c, with a number of entries that it never commits.
+type leader struct {
+	Raft
+	waiting uint64
+}
+
+func (leader) Leads() bool         { return true }
+func (leader) Voters() []string    { return []string{"a", "b", "c"} }
+func (leader) CurrentTerm() uint64 { return 1 }
+func (leader) CommitIndex() uint64 { return 0 }
+func (l leader) LastIndex() uint64 { return l.waiting }
+
+// A leader refuses writes that could not be committed, and steps down only for a better voter, once per pause.
+func TestDecisionsOfALeader(t *testing.T) {
+	const reserve = 1 << 30
+	fit, full := &peerv1.NodeStatus{LastIndex: 1}, &peerv1.NodeStatus{DiskRefuses: "full"}
+	slow := &peerv1.NodeStatus{LastIndex: 2, SlowestWriteUs: 600_000}
+	for name, c := range map[string]struct {
+		free, waiting uint64
+		b, c          *peerv1.NodeStatus
+		refuses       bool
+		transfers     string // within 15 s
+	}{
+		"all is well":            {2 * reserve, 0, fit, fit, false, ""},
+		"one follower is full":   {2 * reserve, 0, fit, full, false, ""},
+		"both followers are":     {2 * reserve, 0, full, full, true, ""},
+		"the leader is full":     {reserve - 1, 0, fit, slow, true, "bb"},
+		"and a follower too":     {reserve - 1, 0, fit, full, true, ""},
+		"and the others slow":    {reserve - 1, 0, slow, slow, true, ""},
+		"the leader has stalled": {2 * reserve, 1, slow, fit, false, "c"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			set := peers.NewSet(peers.NewBook("a", []peers.Peer{{ID: "b"}, {ID: "c"}}), 0, nil)
+			space := func() (free, total uint64, err error) { return c.free, 10 * reserve, nil }
+			disk := storage.Config{DiskReserve: reserve, LogBudget: 1 << 20, Seams: storage.Seams{Space: space}}
+			transfers := ""
+			w := New(Config{
+				Self: "a", SlowLimit: time.Second, StallLimit: 10 * time.Second, Raft: leader{waiting: c.waiting},
+				Disk: storage.NewDiskGuard(disk), Writes: &storage.WriteWatch{}, Peers: set,
+				Tasks: task.NewGroup(t.Context()), Logger: slog.New(slog.DiscardHandler),
+				Transfer: func(_ context.Context, to string) error { transfers += to; return nil },
+			})
+			for range 30 {
+				for id, reported := range map[string]*peerv1.NodeStatus{"b": c.b, "c": c.c} {
+					s := proto.CloneOf(reported)
+					s.Node = id
+					set.Record(s, 0)
+				}
+				w.poll(time.Now())
+				time.Sleep(pollInterval)
+			}
+			if (w.Refusal() != "") != c.refuses || transfers != c.transfers {
+				t.Errorf("%s: refusal %q, transfers to %q", name, w.Refusal(), transfers)
+			}
+		})
+	}
+}

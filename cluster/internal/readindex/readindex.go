@@ -1,0 +1,164 @@
+// Package readindex finds the log index that a linearizable read must wait for, and confirms leadership.
+//
+//	reader := readindex.New("node1", r, leader, set, tasks)
+//	index, err := reader.Index(ctx)   // on any replica; read once index.Commit is applied
+//	index, err = reader.Confirm(ctx)  // on the leader, before an effect outside the cluster
+//
+// It follows the ReadIndex scheme (Ongaro's thesis, section 6.4), with its own confirmation. hashicorp/raft's
+// VerifyLeader counts heartbeat responses that were sent before the call, and so can succeed on a leader that has been
+// replaced.
+//
+// # Why it is safe
+//
+// The leader of term T has committed a term marker, so its commit index covers all earlier terms. It reads that index,
+// and then asks the voters for their current term. A voter raises its term before it votes. If a majority, the leader
+// included, is still at a term of at most T after the question was sent, no later leader had been elected at that time.
+// So the index covers every write that was acknowledged, and every state that was read, before the call. A voter that
+// may have lost its vote does not answer (package admission). No clock is involved.
+//
+// Concurrent reads share a round, but only one that begins after they arrived. An index is never reused for a retry.
+package readindex
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+)
+
+// roundTimeout bounds one round of confirmation.
+const roundTimeout = time.Second
+
+// Index is a commit index that a quorum has confirmed, and the term of its leader.
+type Index struct{ Commit, Term uint64 }
+
+// Raft is what a reader needs of the consensus instance.
+type Raft interface {
+	Leads() bool
+	LeadsIn(term uint64) bool
+	LeaderID() string
+	CurrentTerm() uint64
+	CommitIndex() uint64
+	Voters() []string
+}
+
+// Leader tells whether this replica has finished taking over.
+type Leader interface {
+	// ReadyTerm returns the term whose marker this leader has applied, or 0.
+	ReadyTerm() uint64
+	// NotLeader returns the error that sends a caller to the leader.
+	NotLeader() error
+}
+
+// Reader obtains read indexes. It is safe for concurrent use.
+type Reader struct {
+	self    string
+	raft    Raft
+	leader  Leader
+	peers   *peers.Set
+	tasks   *task.Group
+	confirm *rounds[Index] // of this replica as the leader
+	remote  *rounds[Index] // asked of the leader
+}
+
+// New returns the reader of replica self.
+func New(self string, r Raft, leader Leader, set *peers.Set, tasks *task.Group) *Reader {
+	rd := &Reader{self: self, raft: r, leader: leader, peers: set, tasks: tasks}
+	rd.confirm = &rounds[Index]{run: rd.runConfirm, timeout: roundTimeout, spawn: tasks.Go}
+	rd.remote = &rounds[Index]{run: rd.runRemote, timeout: roundTimeout, spawn: tasks.Go}
+	return rd
+}
+
+// Confirm has a quorum confirm that this replica was the leader after the call began.
+func (rd *Reader) Confirm(ctx context.Context) (Index, error) { return rd.confirm.do(ctx) }
+
+// Index makes one attempt to get a read index, from this replica or from the leader.
+func (rd *Reader) Index(ctx context.Context) (Index, error) {
+	if rd.raft.Leads() {
+		return rd.confirm.do(ctx)
+	}
+	return rd.remote.do(ctx)
+}
+
+// runRemote asks the leader for an index, once.
+func (rd *Reader) runRemote(ctx context.Context) (Index, error) {
+	id := rd.raft.LeaderID()
+	if id == "" || id == rd.self {
+		return Index{}, rd.leader.NotLeader()
+	}
+	client, err := rd.peers.Client(id)
+	if err != nil {
+		return Index{}, err
+	}
+	resp, err := client.ReadIndex(ctx, &peerv1.ReadIndexRequest{Node: rd.self})
+	if err != nil {
+		return Index{}, fmt.Errorf("cluster: read index from %s: %w", id, err)
+	}
+	return Index{Commit: resp.GetIndex(), Term: resp.GetTerm()}, nil
+}
+
+// runConfirm runs one round of confirmation on the leader.
+func (rd *Reader) runConfirm(ctx context.Context) (Index, error) {
+	term := rd.leader.ReadyTerm()
+	if term == 0 || !rd.raft.LeadsIn(term) {
+		return Index{}, rd.leader.NotLeader()
+	}
+	// The index is taken before the question. So it covers every entry that was
+	// committed, and could be seen, before this round began.
+	r := Index{Commit: rd.raft.CommitIndex(), Term: term}
+	voters := rd.raft.Voters()
+	need, left := peers.Quorum(len(voters)), len(voters)
+	answers := make(chan error, len(voters))
+	for _, id := range voters {
+		if id == rd.self {
+			need, left = need-1, left-1
+			continue
+		}
+		rd.tasks.Go(func() { answers <- rd.askTerm(ctx, id, term) })
+	}
+	var errs []error
+	for need > 0 {
+		if left < need {
+			return Index{}, notConfirmed(append(errs, rd.leader.NotLeader()))
+		}
+		select {
+		case err := <-answers:
+			left--
+			if err == nil {
+				need--
+			} else {
+				errs = append(errs, err)
+			}
+		case <-ctx.Done():
+			return Index{}, notConfirmed(append(errs, context.Cause(ctx)))
+		}
+	}
+	if rd.raft.CurrentTerm() != term {
+		return Index{}, rd.leader.NotLeader()
+	}
+	return r, nil
+}
+
+// askTerm asks a voter for its term, and returns nil if that is at most term.
+func (rd *Reader) askTerm(ctx context.Context, id string, term uint64) error {
+	client, err := rd.peers.Client(id)
+	if err != nil {
+		return err
+	}
+	resp, err := client.ConfirmTerm(ctx, &peerv1.ConfirmTermRequest{Node: rd.self, Term: term})
+	if err != nil {
+		return fmt.Errorf("cluster: confirm term with %s: %w", id, err)
+	}
+	if resp.GetTerm() > term {
+		return fmt.Errorf("cluster: %s is at term %d, beyond %d", id, resp.GetTerm(), term)
+	}
+	return nil
+}
+
+func notConfirmed(causes []error) error {
+	return fmt.Errorf("cluster: leadership not confirmed: %w", errors.Join(causes...))
+}

@@ -1,0 +1,112 @@
+package readindex
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
+	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
+)
+
+var errNotLeader = errors.New("not the leader")
+
+// leader believes that it leads five voters in term 5.
+type leader struct {
+	Raft
+	ready  uint64
+	commit atomic.Uint64
+}
+
+func (*leader) LeadsIn(term uint64) bool { return term == 5 }
+func (*leader) CurrentTerm() uint64      { return 5 }
+func (*leader) Voters() []string         { return []string{"a", "b", "c", "d", "e"} }
+func (*leader) NotLeader() error         { return errNotLeader }
+func (l *leader) CommitIndex() uint64    { return l.commit.Load() }
+func (l *leader) ReadyTerm() uint64      { return l.ready }
+
+// voter reports a term, or is silent if that is a dash. The leader commits another entry meanwhile.
+type voter struct {
+	peerv1.PeerServiceClient
+	term   byte
+	leader *leader
+}
+
+func (v voter) ConfirmTerm(
+	ctx context.Context, _ *peerv1.ConfirmTermRequest, _ ...grpc.CallOption,
+) (*peerv1.ConfirmTermResponse, error) {
+	if v.leader.commit.Add(1); v.term == '-' {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return &peerv1.ConfirmTermResponse{Term: uint64(v.term - '0')}, nil
+}
+
+// A leader is confirmed only if it has taken over, and a majority has reached no later term. The index is from before
+// the question.
+func TestConfirmationNeedsAMajority(t *testing.T) {
+	for _, c := range []struct {
+		terms     string // of b to e
+		ready     uint64
+		confirmed bool
+	}{
+		{"5555", 5, true}, {"45--", 5, true}, {"5566", 5, true},
+		{"5---", 5, false}, {"5666", 5, false}, {"5555", 0, false}, {"4444", 4, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l, tasks := &leader{ready: c.ready}, task.NewGroup(t.Context())
+			l.commit.Store(70)
+			book := peers.NewBook("a", []peers.Peer{{ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}})
+			set := peers.NewSet(book, time.Second, func(id, _ string) (peers.Conn, error) {
+				return peers.Conn{PeerServiceClient: voter{term: c.terms[id[0]-'b'], leader: l}}, nil
+			})
+			got, err := New("a", l, l, set, tasks).Confirm(t.Context())
+			if (err == nil) != c.confirmed || err == nil && got != (Index{Commit: 70, Term: 5}) {
+				t.Errorf("%+v: %+v, %v", c, got, err)
+			}
+			<-tasks.Wait()
+		})
+	}
+}
+
+// Concurrent reads share a round, and a read never takes part in a round that began before it.
+func TestRoundsBeginAfterTheCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var began atomic.Int64
+		gate := make(chan struct{})
+		r := &rounds[int64]{timeout: time.Second, spawn: func(f func()) { go f() }}
+		r.run = func(context.Context) (int64, error) {
+			v := began.Add(1)
+			<-gate
+			return v, nil
+		}
+		got := make(chan int64, 101)
+		ask := func() {
+			v, err := r.do(t.Context())
+			if err != nil {
+				t.Error(err)
+			}
+			got <- v
+		}
+		go ask()
+		synctest.Wait()
+		for range 100 {
+			go ask()
+		}
+		synctest.Wait()
+		close(gate)
+		counts := map[int64]int{}
+		for range 101 {
+			counts[<-got]++
+		}
+		if counts[1] != 1 || counts[2] != 100 || began.Load() != 2 {
+			t.Fatalf("rounds %v, %d begun", counts, began.Load())
+		}
+	})
+}
