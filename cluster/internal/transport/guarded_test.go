@@ -191,10 +191,10 @@ type fakeGuard struct {
 func (g *fakeGuard) Excluded() bool                           { return g.excluded }
 func (g *fakeGuard) MayVote() error                           { return g.vote }
 func (g *fakeGuard) MayFollow(string, bool) error             { return g.follow }
-func (g *fakeGuard) NoteLogEnd(id string, term, index uint64) { g.note("log", id, term, index) }
-func (g *fakeGuard) NoteVote(id string, term uint64)          { g.note("vote", id, term) }
+func (g *fakeGuard) NoteLogEnd(id string, term, index uint64) { g.note([]any{"log", id, term, index}) }
+func (g *fakeGuard) NoteVote(id string, term uint64)          { g.note([]any{"vote", id, term}) }
 
-func (g *fakeGuard) note(what ...any) {
+func (g *fakeGuard) note(what []any) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.noted = append(g.noted, fmt.Sprint(what))
