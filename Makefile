@@ -51,7 +51,7 @@ prover: ## bin/prover-sp1, which proves batches with SP1; needs Rust and protoc 
 test-prover: ## the program in SP1 itself: its key, its executor, real proofs; installs what it needs
 	.ci/test-prover
 
-test-profiles: ## the suite of sync/layer1 through each make of endpoint, or through PROFILES=
+test-profiles: ## the suite of sync/layer1 through the profile of each L1 client and provider, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)
 
 release: ## dist/: static binaries, SBOMs, Debian packages and checksums of VERSION=v1.2.3
@@ -71,7 +71,7 @@ soak-deploy: build ## two hours of a steady load under Prometheus, recorded in b
 	.ci/deploy/soak bin/holdfast bin/soak 7260
 	.ci/deploy/soak-report bin/soak
 
-runbooks: ## every procedure of deploy/runbooks, by its own commands, on clusters of processes; rolling upgrades from the release, and to the next version
+runbooks: ## every procedure of deploy/runbooks, by running its commands, on clusters of processes; rolling upgrades from the release, and to the next version
 	HOLDFAST_RUNBOOKS=1 $(GO) test -count 1 -v -timeout 40m \
 		-run 'Bootstrap|Lost|Disputed|Corrupted|Migration|Rolling|Replace|RotateKeys|ProofsAndBack' ./jepsen/process
 
@@ -82,10 +82,10 @@ properties: ## the packages with property tests, with CASES new cases of each; a
 soak: ## simulated clusters under faults for SOAKTIME, from SEED= or a random seed on; prints each seed (cluster/README.md)
 	$(GO) test -count 1 -v -timeout 0 -run '^TestSoak$$' ./jepsen/simulation -soak '$(SOAKTIME)' -seed '$(or $(SEED),0)'
 
-mutants: ## takes out each safeguard of cluster/README.md and of an anchor, and prints the first seed of the simulation that flags it
+mutants: ## removes each safeguard of cluster/README.md and of an anchor, and prints the first seed of the simulation that flags it
 	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/simulation -mutants
 
-jepsen: build ## faults on hosts of its own, by SEED= and for DURATION= (jepsen/README.md); needs root
+jepsen: build ## faults on isolated hosts, by SEED= and for DURATION= (jepsen/README.md); needs root
 	$(GO) build -o bin/jepsen-hosts ./jepsen/hosts
 	./bin/jepsen-hosts -seed '$(or $(SEED),0)' -duration '$(DURATION)' -replicas '$(REPLICAS)' -pause '$(PAUSE)' -faults '$(FAULTS)'
 
@@ -110,13 +110,13 @@ bench: build ## every figure of this tree, as ratios within one run where there 
 	HOLDFAST_FAILOVER_ROUNDS=20 $(GO) test -count 1 -v -run Failover -timeout 20m ./jepsen/process
 	./bin/holdfast devnet --processes --speed max --duration 60s --drain 3m
 
-bench-compare: ## Go benchmarks beside those of REV (ten runs, turn by turn, benchstat); BENCH= and PKGS= choose
+bench-compare: ## Go benchmarks against those of REV (ten alternating runs, benchstat); BENCH= and PKGS= choose
 	@BENCH='$(BENCH)' .ci/bench-compare '$(REV)' '$(PKGS)'
 
-gas: ## what the contract's calls cost, against their goals
+gas: ## what the contract's calls cost, against their budgets
 	@$(GO) test -count 1 -v -run '^TestGas$$' ./sync/layer1/contract | grep -v -e '^===' -e '^---'
 
-peers: ## etcd, raft stores, trees and codecs beside Holdfast in one run; writes jepsen/peers/RESULTS.md (PEERS_FLAGS=-short for a look)
+peers: ## etcd, raft stores, trees and codecs against Holdfast in one run; writes jepsen/peers/RESULTS.md (PEERS_FLAGS=-short for a look)
 	cd jepsen/peers && $(GO) run -mod=mod . -o RESULTS.md $(PEERS_FLAGS)
 
 lint: ## golangci-lint and buf, pinned in .tools/go.mod

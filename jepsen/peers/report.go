@@ -45,7 +45,7 @@ func (r *report) writeFile(path string) (err error) {
 func (r *report) write(w io.Writer) error {
 	var b strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	line("# Holdfast and its peers, side by side\n")
+	line("# Holdfast compared with its peers\n")
 	line("Written by `go run . %s` in `jepsen/peers`; `doc.go` there says what is compared and how. Absolute figures are this", strings.Join(r.settings.args, " "))
 	line("machine's at that moment; the ratios are of one run, contenders taking turns.\n")
 	if r.settings.short {
@@ -53,7 +53,7 @@ func (r *report) write(w io.Writer) error {
 	}
 	m := r.machine
 	line("| machine | |\n| --- | --- |")
-	line("| processor | %s, %d cores |", m.cpu, m.cores)
+	line("| CPU | %s, %d cores |", m.cpu, m.cores)
 	line("| memory | %s |", m.memory)
 	line("| kernel, filesystem | %s, %s |", m.kernel, m.filesystem)
 	line("| Go | %s |", goVersion())
@@ -70,7 +70,7 @@ func (r *report) write(w io.Writer) error {
 	if r.codecs != nil {
 		r.codecs.write(line)
 	}
-	r.goals(line)
+	r.writeAlone(line)
 	if len(r.missing) > 0 {
 		line("\n## Left out\n")
 		for _, what := range r.missing {
@@ -131,7 +131,7 @@ func (r *replicationResults) write(line func(string, ...any)) {
 		line("| %s | %.0f | %.0f | %s | %.1f | %.1f | %d / %d | %d of %d | %d |", s.flow, s.Seconds, s.PerSecond, ratio(s.PerSecond, most), s.Latency.P50, s.Latency.P99,
 			s.LagHalfway, s.Lag, s.Finalized, s.Sealed, s.AcknowledgedLost)
 	}
-	line("\n**Commit latency at one client**, beside the floor 2 x fdatasync + round trip that the same run measured:\n")
+	line("\n**Commit latency at one client**, against the floor 2 x fdatasync + round trip that the same run measured:\n")
 	line("| log store | p50 ms | floor ms | p50 / floor |\n| --- | --: | --: | --: |")
 	for _, name := range logStores() {
 		all := *r.floors[name]

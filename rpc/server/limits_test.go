@@ -123,7 +123,7 @@ func limitsOf(t *testing.T) []limitRow {
 			_, err := pageSize("limit", uint32(n))
 			return reason(err)
 		}},
-		{"Proofs and ranges that wait for the processor", MaxWaitingReads, "", "", false, "OVERLOADED", false, tryReads},
+		{"Proofs and ranges that wait for CPU time", MaxWaitingReads, "", "", false, "OVERLOADED", false, tryReads},
 		{"Messages of one identity in a second; each call in SubmitShared counts as one", maxRate, "", "rpc.max_rate", false, "OVERLOADED", false, func(t *testing.T, n int) string {
 			t.Helper()
 			var err error
@@ -162,7 +162,7 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Unanswered requests and unread answers of one identity or host", CallerHeldBytes, "bytes", "", false, "closed", false, tryHeld(1)},
 		{"Time for a request to arrive whole", int(RequestPatience / time.Second), "seconds", "", false, "closed", false, tryStalls(unfinishedRequests()...)},
 		{"Time for an answer to be read", int(AnswerPatience / time.Second), "seconds", "", false, "closed", false, tryStalls(unreadAnswers()...)},
-		{"Transitions in flight of one identity: three quarters of the room that others leave", s.inFlight.most * 3 / 4, "", "raft.max_in_flight", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
+		{"Transitions in flight of one identity: three quarters of the remaining capacity", s.inFlight.most * 3 / 4, "", "raft.max_in_flight", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
 			f := newInFlight(s.inFlight.most)
 			return reason(repeatUntilError(n, func() error { return f.admit(caller{who: "client/a", proven: true}, 1) }))
 		}},
@@ -567,11 +567,11 @@ func writeRows(page *strings.Builder, rows []limitRow) {
 
 const pageHead = `# Limits of the API
 
-Ordinary clients stay below each limit. Beyond it the replica answers quickly and goes on. The answer is an error with a
+Ordinary clients stay below each limit. Beyond it the replica answers quickly and keeps serving. The answer is an error with a
 [reason](README.md#errors), the status of a receipt, or the end of the connection, which frees its memory. A test
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
-[Figures](../jepsen/FIGURES.md#beside-other-clients) has the latency and the memory of replicas beside careless clients.
+[Figures](../jepsen/FIGURES.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
 
 ` + tableHead
 
@@ -582,15 +582,15 @@ most of them in many sessions gets no further session for a minute.
 Beyond a limit of bytes the replica closes the connection that has held the most for the longest time. Fair shares need TLS:
 without identities, limits apply to each host, and each connection has its own turn.
 
-## Shares of the processor
+## CPU shares
 
-Work beside the order flow waits for its share, and identities take turns. So a crowd slows itself down, and not the orders.
+Work other than orders waits for its share, and identities take turns. So background load slows only itself.
 
 | work | gets |
 | --- | --- |
-| Watches of all kinds, and Follow in the two newest batches | an eighth of the processors; a watcher that had to wait gets its news in one piece |
+| Watches of all kinds, and Follow in the two newest batches | an eighth of the CPUs; a watcher that had to wait gets its updates in one message |
 | Reads of the open state | the state's lock for an eighth of the time |
-| Proofs and reads of sealed batches; snapshots and older batches of Follow | a sixteenth of the processors, in threads that make way for orders |
+| Proofs and reads of sealed batches; snapshots and older batches of Follow | a sixteenth of the CPUs, in low-priority threads |
 | Reads of L1 and the archive | two calls of each method at a time, in such threads |
 | Snapshots and checkpoints | one at a time, in such threads |
 | Requests above 256 KiB | 31 MB a second |

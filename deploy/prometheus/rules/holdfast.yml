@@ -2,7 +2,7 @@
 #
 # What the cursor knows (heads, verdicts, halts, anchors) is replicated: every replica exports the same, but one
 # that is behind or cut off exports old values. So rules about wrong states take the worst replica, and rules about
-# things that stand still take the freshest one.
+# stalls take the freshest one.
 groups:
   - name: holdfast-consistency
     rules:
@@ -13,7 +13,7 @@ groups:
           summary: "{{ $labels.layers }} is {{ $labels.finding }}"
           description: >-
             The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of
-            ours, or that L1 took back. This is not lag. Run `holdfast consistency`: the detail names the batch and
+            ours, or that L1 reverted. This is not lag. Run `holdfast consistency`: the detail names the batch and
             what ends it. Do not restart or delete anything before the evidence is copied.
           runbook_url: deploy/runbooks/HoldfastDivergence.md
       - alert: HoldfastShortfall
@@ -72,7 +72,7 @@ groups:
         expr: holdfast_promises_in_doubt > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} and the other replicas remember different promises"
+          summary: "{{ $labels.instance }} and the other replicas disagree about its votes or acknowledgements"
           description: >-
             Its data directory is an older copy, another process runs on a copy, or its leader lacks committed entries.
             `holdfast members list` says which. Delete no data directory before you know.
@@ -84,7 +84,7 @@ groups:
           summary: "{{ $labels.job }} accepts no transitions: intake is halted"
           description: >-
             An operator halted it, no majority of the replicas agrees on a root, or the contract on L1 shows another
-            history. `holdfast status` shows the reason and the exit that ends it.
+            history. `holdfast status` shows the reason and the remedy.
           runbook_url: deploy/runbooks/HoldfastIntakeHalted.md
       - alert: HoldfastLeaseEnded
         # Only the leader's view counts, because a replica that is cut off exports an old state.
@@ -104,7 +104,7 @@ groups:
           summary: "{{ $labels.job }} anchors nothing on L1: anchoring is halted"
           description: >-
             An operator halted it, or the checker found something that forbids anchoring. Orders are still taken.
-            `holdfast status` shows the reason and the exit that ends it.
+            `holdfast status` shows the reason and the remedy.
           runbook_url: deploy/runbooks/HoldfastAnchoringHalted.md
       - alert: HoldfastRollback
         expr: sum by (job, instance) (increase(holdfast_rollbacks_total[15m])) > 0
@@ -112,7 +112,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rolled back to an earlier batch"
           description: >-
-            Acknowledged transitions were taken back by an explicit rollback; their sessions answer REVERTED. Make sure
+            An explicit rollback reverted acknowledged transitions; their sessions answer REVERTED. Make sure
             that somebody meant it, and that the clients submit again what they still want.
           runbook_url: deploy/runbooks/HoldfastRollback.md
       - alert: HoldfastChecksStopped
@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: "no replica of {{ $labels.job }} compares the layers"
           description: >-
-            The consistency checker makes no rounds, so a divergence would not be seen. Look at the replicas'
+            The consistency checker does not run, so a divergence would not be seen. Look at the replicas'
             logs, then restart them one after another.
           runbook_url: deploy/runbooks/HoldfastChecksStopped.md
       - alert: HoldfastAuditDisagreement
@@ -136,8 +136,8 @@ groups:
           summary: "replicas of {{ $labels.job }} see another L1 than the leader recorded"
           description: >-
             A replica's own L1 endpoints contradict the blocks, inclusions or contract that the leader recorded. Some
-            endpoint is wrong or on another chain. `holdfast consistency` names whose: what it made the cluster believe
-            must not be trusted until that is found out.
+            endpoint is wrong or on another chain. `holdfast consistency` names the replica. Do not trust what the
+            cluster recorded from L1 until you have found that endpoint.
           runbook_url: deploy/runbooks/HoldfastAuditDisagreement.md
       - alert: HoldfastCoreMissing
         # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
@@ -168,10 +168,10 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.layers }} of {{ $labels.job }}: a batch's payload is nowhere it should be"
+          summary: "{{ $labels.layers }} of {{ $labels.job }}: a batch's payload is missing"
           description: >-
-            Every provider that was asked answered, and none gives the payload of a batch back. It is no divergence, but
-            a cluster that were lost now could not be brought back beyond that batch. `holdfast consistency` names it.
+            Every provider that was asked answered, and none returned the payload of a batch. It is no divergence, but
+            a lost cluster could not be recovered beyond that batch. `holdfast consistency` names it.
           runbook_url: deploy/runbooks/HoldfastDataMissing.md
       - alert: HoldfastVerificationSlow
         expr: min by (job) (holdfast_check_seconds / holdfast_check_interval_seconds) > 1
@@ -214,7 +214,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "the {{ $labels.head }} head of {{ $labels.job }} stands still"
+          summary: "the {{ $labels.head }} head of {{ $labels.job }} has stalled"
           description: >-
             The oldest batch that the {{ $labels.head }} head has not reached is {{ $value | humanizeDuration }} old and
             the head does not move. `holdfast status` shows which duty fails; HoldfastDutyFailing, HoldfastL1Stalled and
@@ -235,10 +235,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of its most records"
+          summary: "The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of its record limit"
           description: >-
-            At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals go
-            on. Raise `state.max_records` if the replicas have the memory.
+            At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals
+            continue. Raise `state.max_records` if the replicas have the memory.
           runbook_url: deploy/runbooks/HoldfastStateFilling.md
       - alert: HoldfastWithdrawalsHigh
         expr: >-
@@ -306,7 +306,7 @@ groups:
           summary: "the {{ $labels.head }} head of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
           description: >-
             The head moves, but more slowly than batches are sealed. Compare holdfast_head_lag_batches over the last
-            hour: if it grows, the layer needs more room or the flow less.
+            hour: if it grows, add capacity to the layer or lower the load.
           runbook_url: deploy/runbooks/HoldfastHeadLagging.md
       - alert: HoldfastDutyFailing
         expr: holdfast_duty_failures >= 5 and on (job, instance) holdfast_raft_accepting == 1
@@ -315,8 +315,8 @@ groups:
         annotations:
           summary: "duty {{ $labels.duty }} on {{ $labels.instance }} failed {{ $value }} times in a row"
           description: >-
-            The leader cannot {{ $labels.duty }}. It tries again for ever, so nothing is lost, but the head behind this
-            duty stands still. The error is in its log.
+            The leader cannot {{ $labels.duty }}. It retries without limit, so nothing is lost, but the head behind this
+            duty stalls. The error is in its log.
           runbook_url: deploy/runbooks/HoldfastDutyFailing.md
       - alert: HoldfastExecutionFailing
         expr: max by (job) (holdfast_execution_failures) >= 2
@@ -336,8 +336,8 @@ groups:
         annotations:
           summary: "duty {{ $labels.duty }} on {{ $labels.instance }} has been in one step for {{ $value | humanizeDuration }}"
           description: >-
-            A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stands still.
-            After an hour the leader hands over by itself, and ends if the step does not return then.
+            A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stalls.
+            After an hour the leader hands over by itself, and exits if the step does not return then.
           runbook_url: deploy/runbooks/HoldfastDutyHangs.md
       - alert: HoldfastProofsWaiting
         # A proof by a real prover may take an hour; while batches wait for one, the proven head is this alert's matter.
@@ -354,7 +354,7 @@ groups:
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: provers hand in proofs that do not hold"
+          summary: "{{ $labels.job }}: provers submit invalid proofs"
           description: >-
             A prover runs another program or version than zkvm.program names, is broken, or is hostile. Its proofs are
             refused and it waits longer each time; others get its batches. `holdfast proof queue` names it.
@@ -367,8 +367,8 @@ groups:
         annotations:
           summary: "a deposit of {{ $labels.job }} has waited {{ $value | humanizeDuration }} to be credited"
           description: >-
-            The L1 queue has one order: a deposit that cannot be credited keeps those behind it waiting. Nothing is
-            lost. The duty credit says why, if it is the deposit; otherwise L1's finality stands still.
+            The L1 queue is first in, first out: a deposit that cannot be credited blocks later ones. Nothing is
+            lost. The duty credit says why, if it is the deposit; otherwise L1's finality has stalled.
           runbook_url: deploy/runbooks/HoldfastDepositsWaiting.md
       - alert: HoldfastExitRequestLate
         expr: >-
@@ -424,7 +424,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: >-
             The replica's HTTP address cannot be scraped: the process is gone, hangs, or is cut off. Its log says why
-            it ended. It catches up by itself once it runs again.
+            it exited. It catches up by itself once it runs again.
           runbook_url: deploy/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastReplicaBehind
         expr: >-
@@ -435,7 +435,7 @@ groups:
           summary: "replica {{ $labels.peer }} is {{ $value }} entries behind the leader"
           description: >-
             It is down, or applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds)
-            and processor. It does not count towards a safe restart of another replica until it has caught up.
+            and CPU. It does not count towards a safe restart of another replica until it has caught up.
           runbook_url: deploy/runbooks/HoldfastReplicaBehind.md
       - alert: HoldfastClockSkewed
         expr: >-
@@ -447,18 +447,18 @@ groups:
           summary: "{{ $labels.instance }}: a clock is off by {{ $value | humanizeDuration }}"
           description: >-
             This replica's clock differs from the other voters', or the log's time differs from all of theirs. The log
-            follows no single clock: writes, batches and sessions go on. Set the clock right before it leads alone.
+            follows no single clock: writes, batches and sessions continue. Correct the clock before it leads alone.
           runbook_url: deploy/runbooks/HoldfastClockSkewed.md
       - alert: HoldfastDiskFull
         expr: holdfast_disk_refusing == 1
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no transitions: there is no room on a disk"
+          summary: "{{ $labels.instance }} takes no transitions: a disk is full"
           description: >-
             Free space is below disk.reserve_bytes on this replica or, if it leads, on so many voters that nothing could be
-            committed. Clients get DISK_FULL, reads go on. `holdfast status` says what is short. It ends by itself when
-            there is room again.
+            committed. Clients get DISK_FULL, reads continue. `holdfast status` names the limit. It ends by itself when
+            space is free again.
           runbook_url: deploy/runbooks/HoldfastDiskFull.md
       - alert: HoldfastDiskFilling
         # Below twice the reserve, or there within a day at the pace of the last six hours. A replica that has run for less
@@ -475,11 +475,11 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} is filling"
           description: >-
-            Soon it takes no transitions any more. Make room or enlarge the file system before that: `holdfast status`
+            Soon it takes no transitions any more. Free some space or enlarge the file system before that: `holdfast status`
             shows what the Raft store takes, the rest is the archive's or others'.
           runbook_url: deploy/runbooks/HoldfastDiskFilling.md
       - alert: HoldfastArchiveFilling
-        # As HoldfastDiskFilling, for an archive in a directory. A bucket does not tell its room.
+        # As HoldfastDiskFilling, for an archive in a directory. A bucket reports no free space.
         expr: >-
           min by (job) (
             holdfast_archive_free_bytes < 2 * holdfast_disk_reserve_bytes
@@ -496,7 +496,7 @@ groups:
           summary: "the archive of {{ $labels.job }} is full, or will be soon: {{ $value | humanize1024 }}B are left"
           description: >-
             The cluster anchors no batch that it cannot archive, and writes no checkpoint. Enlarge the file system of
-            da.archive, or make room on it. Do not remove batches: a recovery needs them.
+            da.archive, or free space on it. Do not remove batches: a recovery needs them.
           runbook_url: deploy/runbooks/HoldfastArchiveFilling.md
       - alert: HoldfastDiskSlow
         expr: holdfast_raft_log_write_slowest_seconds > 0.5 or holdfast_raft_commit_stalled_seconds > 5
@@ -507,7 +507,7 @@ groups:
           description: >-
             Writes to the log took longer than half a second, or a leader has had entries for five seconds of which none
             was committed. A leader with a slow disk hands over to a replica whose disk is not slow, if there is one; one
-            whose write does not return within disk.hang_limit ends.
+            whose write does not return within disk.hang_limit exits.
           runbook_url: deploy/runbooks/HoldfastDiskSlow.md
 
   - name: holdfast-l1
@@ -523,7 +523,7 @@ groups:
           summary: "{{ $labels.job }} sees no new L1 block"
           description: >-
             The newest L1 block followed is old, or none was ever seen. Orders are taken, sealed and executed; nothing
-            is anchored. Ask the endpoints for their block number: either they are down or behind, or L1 itself stands.
+            is anchored. Ask the endpoints for their block number: either they are down or behind, or L1 has stalled.
           runbook_url: deploy/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastSingleCopy
         expr: max by (job) (holdfast_da_single_copy_batches) > 0
@@ -532,8 +532,8 @@ groups:
         annotations:
           summary: "{{ $value }} recent batches of {{ $labels.job }} are left at one DA provider"
           description: >-
-            Every other provider was asked and does not give the batch's content back. What the archive lost is archived
-            again by itself; what the primary lost stands in the archive alone. Find out why the provider lost it.
+            Every other provider was asked and does not return the batch's payload. What the archive lost is archived
+            again by itself; what the primary lost is only in the archive. Find out why the provider lost it.
           runbook_url: deploy/runbooks/HoldfastSingleCopy.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
@@ -562,7 +562,7 @@ groups:
         annotations:
           summary: "L1's base fee is above the fee cap of {{ $labels.job }}: nothing new is anchored"
           description: >-
-            Orders are taken, sealed and executed. Anchoring goes on by itself when L1 is cheaper. If that takes too long,
+            Orders are taken, sealed and executed. Anchoring resumes by itself when L1 is cheaper. If that takes too long,
             raise l1.max_fee_gwei on every replica.
           runbook_url: deploy/runbooks/HoldfastL1FeeCapReached.md
       - alert: HoldfastL1KeyUsedElsewhere
@@ -572,7 +572,7 @@ groups:
           summary: "somebody else sends transactions with an L1 key of {{ $labels.job }}"
           description: >-
             L1 includes a transaction of the submitter's or prover's account that this cluster did not sign. Another
-            program uses the key, or it was stolen. Find out which, and replace the key.
+            process uses the key, or it was stolen. Find out which, and replace the key.
           runbook_url: deploy/runbooks/HoldfastL1KeyUsedElsewhere.md
       - alert: HoldfastL1FundsLow
         # An empty account spends nothing, so it has no pace. It counts as empty below 200,000 gas at the fee cap.
@@ -610,15 +610,15 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: >-
-            When it does, the replica's connections end and it is out of the cluster. Put a new certificate into its
-            tls.directory: it is taken within tls.reload_interval, without a restart.
+            When it does, the replica's connections close and it is out of the cluster. Put a new certificate into its
+            tls.directory: it is loaded within tls.reload_interval, without a restart.
           runbook_url: deploy/runbooks/HoldfastCertificateExpiring.md
       - alert: HoldfastCertificateReloadFailing
         expr: holdfast_tls_reload_failing == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not take the new files of its tls.directory"
+          summary: "{{ $labels.instance }} cannot load the new files of its tls.directory"
           description: >-
             The old certificate stays in use until it expires, and would not survive a restart. The replica's log says
             what is wrong with the new files.

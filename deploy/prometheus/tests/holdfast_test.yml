@@ -20,7 +20,7 @@ tests:
           - exp_labels: {job: holdfast, layers: local_zkvm, finding: divergent, severity: critical}
             exp_annotations:
               summary: "local_zkvm is divergent"
-              description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 took back. This is not lag. Run `holdfast consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
+              description: "The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of ours, or that L1 reverted. This is not lag. Run `holdfast consistency`: the detail names the batch and what ends it. Do not restart or delete anything before the evidence is copied."
               runbook_url: deploy/runbooks/HoldfastDivergence.md
 
   - name: one replica's finding about an asset is enough, and a listing may precede its registration by seconds
@@ -253,7 +253,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastChecksStopped",alertstate="firing",job="holdfast-b",severity="critical"}', value: 1}
 
-  - name: a head that stands still, at its own patience
+  - name: a head that stalls, at its own threshold
     interval: 15s
     input_series:
       # executed stands at 10 while batches are sealed; published moves; finalized is as far behind as L1 always is
@@ -271,11 +271,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: holdfast, head: executed, severity: critical}
             exp_annotations:
-              summary: "the executed head of holdfast stands still"
+              summary: "the executed head of holdfast has stalled"
               description: "The oldest batch that the executed head has not reached is 5m 0s old and the head does not move. `holdfast status` shows which duty fails; HoldfastDutyFailing, HoldfastL1Stalled and HoldfastAnchoringHalted name the usual causes."
               runbook_url: deploy/runbooks/HoldfastHeadStalled.md
 
-  - name: anchored heads stand still only where an L1 is configured
+  - name: anchored heads stall only where an L1 is configured
     interval: 15s
     input_series:
       - {series: 'holdfast_head_batch{job="holdfast-a",instance="n1",head="committed"}', values: '3x80'}
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {job: holdfast, instance: n1, duty: anchor, severity: warning}
             exp_annotations:
               summary: "duty anchor on n1 failed 9 times in a row"
-              description: "The leader cannot anchor. It tries again for ever, so nothing is lost, but the head behind this duty stands still. The error is in its log."
+              description: "The leader cannot anchor. It retries without limit, so nothing is lost, but the head behind this duty stalls. The error is in its log."
               runbook_url: deploy/runbooks/HoldfastDutyFailing.md
 
   - name: an election is no alert, a missing leader is
@@ -419,7 +419,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastDutyHangs",alertstate="firing",duty="anchor",instance="n1",job="holdfast",severity="warning"}', value: 1}
 
-  - name: a disk that is full, fills or is slow; not one that has room, shrinks slowly or was slow once
+  - name: a disk that is full, fills or is slow; not one that has space, shrinks slowly or was slow once
     interval: 15s
     input_series:
       - {series: 'holdfast_disk_refusing{job="holdfast",instance="full"}', values: '1x2000'}
@@ -449,7 +449,7 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastDiskSlow",alertstate="firing",instance="slow",job="holdfast",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastDiskSlow",alertstate="firing",instance="stalls",job="holdfast",severity="warning"}', value: 1}
 
-  - name: an L1 that stands still or was never seen; not one replica that is behind, and not where none is configured
+  - name: an L1 that stalls or was never seen; not one replica that is behind, and not where none is configured
     interval: 15s
     input_series:
       - {series: 'holdfast_l1_block_age_seconds{job="stands",instance="n1"}', values: '0+15x40'}
@@ -604,7 +604,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastProofsWaiting",alertstate="firing",job="holdfast-a",severity="warning"}', value: 1}
 
-  - name: the proven head stands still, and no batch waits for a prover
+  - name: the proven head stalls, and no batch waits for a prover
     interval: 1m
     input_series:
       - {series: 'holdfast_proof_queue_batches{job="holdfast",instance="n1"}', values: '0x30'}
@@ -683,7 +683,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastSealStalled",alertstate="firing",job="stands",severity="critical"}', value: 1}
 
-  - name: sessions, the fee cap and the keys; each beside a cluster that is well
+  - name: sessions, the fee cap and the keys; each next to a healthy cluster
     interval: 1m
     input_series:
       - {series: 'holdfast_sessions{job="full",instance="n1"}', values: '60000x30'}
@@ -721,7 +721,7 @@ tests:
     promql_expr_test:
       - {expr: 'ALERTS{alertname=~"HoldfastDiskFilling|HoldfastQuorumAtRisk"}', eval_time: 80m, exp_samples: []}
 
-  - name: an archive that is full or fills; not one that has room, nor one that was watched for minutes
+  - name: an archive that is full or fills; not one that has space, nor one that was watched for minutes
     interval: 1m
     input_series:
       - {series: 'holdfast_archive_free_bytes{job="full",instance="n1"}', values: '0x200'}
