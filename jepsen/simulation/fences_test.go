@@ -27,6 +27,7 @@ func anchorMutants() []mutant {
 			"err = m.record(ctx, cursor.Replaced{", "err = func(any, any) error { return nil }(ctx, cursor.Replaced{"),
 		edit("a proof is not verified", "sync/manager/prove.go",
 			"err = p.proofs.Verifier.Verify(", "err = func(...any) error { return nil }("),
+		edit("a pending anchor does not count as live", "fsm/cursor/anchors.go", "return !last.Cancel", "return last.Cancel"),
 	}
 	for _, c := range []struct{ name, file, code string }{
 		{"contract 1", "bindings.go", contract.HoldfastMetaData.Bin},
