@@ -115,6 +115,8 @@ func claimAll(ctx context.Context, p *payer) error {
 	switch {
 	case err != nil:
 		return err
+	case len(payments) == 0 && unproved == nil && waiting == 0:
+		return notFound("%s has no unclaimed withdrawal", addressText(p.owner))
 	case len(payments) == 0 && unproved == nil:
 		return notFound("%s has no withdrawal to claim now; %d wait for their batches to be verified",
 			addressText(p.owner), waiting)

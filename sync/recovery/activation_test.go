@@ -35,6 +35,7 @@ func TestRecoverAcrossAnActivation(t *testing.T) {
 		command.NewTransfer(1, 9, 2, 700))
 	last := w.batch(20)
 	w.anchor(3)
+	w.follow(t.TempDir(), w.archive).reaches(3, 0)
 
 	_, dir, err := w.run("latest", "", nil)
 	w.check(err)
@@ -57,6 +58,10 @@ func TestRecoverABatchFromTheFarFuture(t *testing.T) {
 	w.ms = math.MaxInt64 - 100 // the time of the seal is the highest
 	last := w.batch(0)
 	w.anchor(1)
+	f := w.follow(t.TempDir(), w.archive)
+	if f.reaches(1, 0); f.Machine().Status().ClockMs > time.Now().UnixMilli() {
+		t.Errorf("a follower's clock is at %d", f.Machine().Status().ClockMs)
+	}
 
 	_, dir, err := w.run("latest", "", nil)
 	w.check(err)

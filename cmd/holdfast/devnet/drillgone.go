@@ -123,11 +123,12 @@ func (g *goneDrill) startWatcher(ctx context.Context) error {
 		}
 		return failed
 	})
-	if heads := status.GetHeads(); err == nil {
-		g.event("a new watcher has executed %d batches from L1, of which %d are verified",
-			heads.GetSealed(), heads.GetProven())
+	if err != nil {
+		return err
 	}
-	return err
+	g.event("a new watcher has executed %d batches from L1, of which %d are verified",
+		status.GetHeads().GetSealed(), status.GetHeads().GetProven())
+	return g.awaitAlert(ctx, "HoldfastContractChanged") // the prover's role was taken away to stop verification
 }
 
 // onL1 returns a command line with the flags that name the L1, the contract and the server.

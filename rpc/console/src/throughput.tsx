@@ -36,7 +36,7 @@ export function Throughput({ layers, watcher }: { layers?: Layers, watcher: bool
   const anchored = layers?.l1Configured ?? false
   const known = newest > 0
   return (
-    <dl class="figures" aria-label="Throughput">
+    <dl class={watcher ? 'figures few' : 'figures'} aria-label="Throughput">
       <div>
         <dt>Transitions a second</dt>
         <dd data-rate>{known ? grouped(Math.round(rate(looks, newest, 'applied'))) : '–'}</dd>
