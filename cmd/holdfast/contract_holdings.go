@@ -202,7 +202,7 @@ func (d *holdingDocument) text(source string) string {
 	case !d.Open:
 		text += "; takes no deposits"
 	}
-	if d.Problem != "" {
+	if d.Listed && d.Problem != "" {
 		text += "; " + d.Problem
 	}
 	return text

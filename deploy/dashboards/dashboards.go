@@ -12,7 +12,7 @@ func yesNo() map[int]string { return map[int]string{0: "no", 1: "yes"} }
 func moneyPanels() []panel {
 	found := func(finding string) []query {
 		assets := `max by (asset) (holdfast_solvency_asset{job="$job",finding=~"` + finding + `"})`
-		return []query{{`count(` + assets + `) or vector(0)`, ""}}
+		return []query{{`sum(` + assets + `) or vector(0)`, ""}}
 	}
 	none := map[int]string{0: "none"}
 	return []panel{

@@ -65,6 +65,9 @@ func checkSummary(t *testing.T, s *Summary) {
 	if len(s.Broken) > 0 || !s.RootsEqual || s.Divergences != 0 || s.AcknowledgedLost != 0 || s.AnchorsDuplicated != 0 || !s.Drained {
 		t.Errorf("does not hold: %s", b)
 	}
+	if s.Solvency != "solvent" {
+		t.Errorf("the flow's balances are not funded: %s", b)
+	}
 	if s.TransitionsAcked == 0 || s.BatchesSealed == 0 || s.TransitionsAcked != s.TransitionsAccepted+s.TransitionsRejected {
 		t.Errorf("did too little: %s", b)
 	}

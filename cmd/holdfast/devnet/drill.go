@@ -19,6 +19,7 @@ import (
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/solvency"
 )
 
 // DrillOptions describe a drill.
@@ -122,6 +123,9 @@ func Drill(ctx context.Context, o DrillOptions) (rep *DrillReport, err error) {
 	}
 	if !s.Drained { // a drill is about recovering in time
 		s.Broken = append(s.Broken, "not everything sealed became final in time")
+	}
+	if s.Solvency != solvency.Solvent.String() {
+		s.Broken = append(s.Broken, "the verdict about the contract's money is "+s.Solvency)
 	}
 	return d.report(s), nil
 }

@@ -80,8 +80,10 @@ func (w writer) money(m *server.Money, c *cursor.Cursor) {
 	for i := range report.Assets {
 		a := &report.Assets[i]
 		id := strconv.FormatUint(uint64(a.ID), 10)
-		w.gauge("solvency_asset", "Always 1; the finding about an asset is in the label.", 1,
-			"asset", id, "finding", a.Finding.String())
+		for _, f := range solvency.Findings() {
+			w.flag("solvency_asset", "Whether this is the finding about an asset.", f == a.Finding,
+				"asset", id, "finding", f.String())
+		}
 		w.gauge("solvency_owed_units", "Supply, unclaimed withdrawals and unconsumed deposits of an asset.",
 			float64(a.Owed), "asset", id)
 		w.gauge("solvency_payable_units", "What the contract can really pay of an asset.",
