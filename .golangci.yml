@@ -139,6 +139,29 @@ linters:
             - {pkg: github.com/holdfast-rollup/holdfast/cmd, desc: imports go downward}
             - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: imports go downward}
             - {pkg: github.com/ethereum, desc: only sync/layer1 speaks to L1}
+        test-only:
+          # Production code imports no test support. The allowed packages of jepsen/ ship with devnet, drill and bench.
+          list-mode: lax
+          files:
+            - $all
+            - "!$test"
+            - "!**/jepsen/**"
+            - "!**/fsm/state/internal/**"
+            - "!**/sync/layer1/counterpart/**"
+            - "!**/sync/zkvm/proof/specimen/**"
+          allow:
+            - github.com/holdfast-rollup/holdfast/jepsen/harness
+            - github.com/holdfast-rollup/holdfast/jepsen/loopback
+            - github.com/holdfast-rollup/holdfast/jepsen/models
+            - github.com/holdfast-rollup/holdfast/jepsen/relay
+            - github.com/holdfast-rollup/holdfast/jepsen/workload
+          deny:
+            - {pkg: github.com/holdfast-rollup/holdfast/fsm/state/internal/flow, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/jepsen, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/counterpart, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/sync/layer1/quirk, desc: only for tests}
+            - {pkg: github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen, desc: only for tests}
         jepsen:
           # The models are independent of what they check.
           files: ["**/jepsen/**/*.go", "!**/jepsen/simulation/*.go", "!**/jepsen/groups/*.go"]
@@ -155,7 +178,7 @@ linters:
         - pattern: ^time\.(Now|Since|Until|After|Sleep|NewTimer|NewTicker|Tick|AfterFunc)$
           msg: the pure core reads no clock; time comes in as an argument
         - pattern: ^rand\..*$
-          msg: the pure core draws no lots
+          msg: the pure core uses no randomness
         - pattern: ^state\.(Apply|Replay|ReplayEach)$
           msg: these have the rules of version 1; use the state.Rules of the batch
     funlen:
@@ -190,7 +213,7 @@ linters:
   exclusions:
     generated: strict
     rules:
-      # Where the clock and lots are forbidden: the pure core and the machine. Everywhere else they are arguments by custom, not by rule.
+      # Where the clock and randomness are forbidden: the pure core and the machine. Everywhere else they are arguments by custom, not by rule.
       - path-except: ^fsm/
         linters: [forbidigo]
       - path: _test\.go
