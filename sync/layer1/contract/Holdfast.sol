@@ -441,6 +441,8 @@ contract Holdfast2 {
         if (headers.length == 0) revert NothingToCommit();
         if (headers.length != refs.length) revert ReferencesMismatch(headers.length, refs.length);
         Tip memory t = tip;
+        // The fields that are not set below begin at zero.
+        // slither-disable-next-line uninitialized-local
         Walk memory w;
         w.number = t.lastCommitted;
         w.inbox = t.inboxConsumed;
@@ -610,6 +612,8 @@ contract Holdfast2 {
     /// The root and the inbox position after a committed batch, from its header `h`.
     /// Number 0 stands for the genesis, whose header is empty.
     function _stateAfter(uint64 number, bytes calldata h) private view returns (bytes32 root, uint64 inbox) {
+        // A batch's number is no balance or time; it only shares a struct with one.
+        // slither-disable-next-line incorrect-equality
         if (number == 0) {
             if (h.length != 0) revert HeaderLength(h.length);
             return (genesisRoot, 0);
@@ -678,6 +682,8 @@ contract Holdfast2 {
     }
 
     function _journal(bytes32 hash, bytes calldata h) private view returns (bytes memory) {
+        // The slices have fixed lengths.
+        // slither-disable-next-line encode-packed-collision
         return abi.encodePacked(
             hash, h[57:154], h[174:254], h[17:25], uint64(block.chainid), address(this), h[270:274]
         );
@@ -824,6 +830,8 @@ contract Holdfast2 {
     }
 
     /// Takes `amount` of a token from the caller, of which all must arrive.
+    // The callers hold the lock, so no payment or other deposit changes the balance in between.
+    // slither-disable-next-line reentrancy-balance
     function _collect(address token, uint256 amount) private {
         uint256 before = IERC20(token).balanceOf(address(this));
         _pay(token, abi.encodeCall(IERC20.transferFrom, (msg.sender, address(this), amount)));
@@ -873,6 +881,8 @@ contract Holdfast2 {
         tokens[asset].held = t.held - units;
         uint256 amount = uint256(units) * 10 ** uint256(t.scale);
         if (t.token == address(0)) {
+            // _checkRecipient has made sure that the recipient is owed this, or named by who is.
+            // slither-disable-next-line arbitrary-send-eth
             (bool ok, bytes memory reason) = recipient.call{value: amount}("");
             if (!ok) _failTransfer(address(0), reason);
         } else {
@@ -1010,35 +1020,35 @@ contract Holdfast2 {
     function _checkRecord(bytes memory key, bytes memory value, bytes calldata path) private view {
         if (path.length % 33 != 0) revert PathMalformed();
         bytes32 bits = bytes32(key);
-        bytes32 node = _commitment(
-            0xffff,
-            bytes32(key.length << 248) | bits >> 8,
-            bytes32((0x100 | value.length) << 240) | bytes32(value) >> 16
-        );
-        uint256 below = 248;
-        // The offsets are below the path's length, and labels below 248.
-        unchecked {
-            for (uint256 offset = 0; offset < path.length; offset += 33) {
-                uint256 label = uint256(_word(path, offset)) >> 248;
-                if (label >= below) revert PathMalformed();
-                below = label;
-                bytes32 sibling = _word(path, offset + 1);
-                bool right = uint256(bits << label) >> 255 == 1;
-                node = right ? _commitment(label, sibling, node) : _commitment(label, node, sibling);
-            }
-        }
-        if (node != frozenRoot) revert ProofInvalid(frozenRoot, node);
-    }
-
-    /// The label in 2 bytes, then the first 30 of the SHA-256 of two words.
-    function _commitment(uint256 label, bytes32 first, bytes32 second) private view returns (bytes32 c) {
+        bytes32 first = bytes32(key.length << 248) | bits >> 8;
+        bytes32 second = bytes32((0x100 | value.length) << 240) | bytes32(value) >> 16;
+        bytes32 node;
+        bool falling = true;
+        // By hand, because an exit pays for some 50 branches.
         assembly ("memory-safe") {
+            // The label in 2 bytes, then the first 30 of the SHA-256 of the scratch space.
+            function labelled(label) -> c {
+                // The precompile fails only if it runs out of gas.
+                if iszero(staticcall(gas(), 2, 0, 64, 0, 32)) { revert(0, 0) }
+                c := or(shl(240, label), shr(16, mload(0)))
+            }
             mstore(0, first)
             mstore(32, second)
-            // The precompile fails only if it runs out of gas.
-            if iszero(staticcall(gas(), 2, 0, 64, 0, 32)) { revert(0, 0) }
-            c := or(shl(240, label), shr(16, mload(0)))
+            node := labelled(0xffff)
+            let below := 248
+            let end := add(path.offset, path.length)
+            for { let p := path.offset } lt(p, end) { p := add(p, 33) } {
+                let label := byte(0, calldataload(p))
+                falling := and(falling, lt(label, below))
+                below := label
+                let side := and(shr(250, shl(label, bits)), 32) // the key's bit, as an offset
+                mstore(side, node)
+                mstore(sub(32, side), calldataload(add(p, 1)))
+                node := labelled(label)
+            }
         }
+        if (!falling) revert PathMalformed();
+        if (node != frozenRoot) revert ProofInvalid(frozenRoot, node);
     }
 
     // ---- programs ----
@@ -1137,6 +1147,7 @@ contract Holdfast2 {
 
     /// First step: the owner names its successor, or takes the offer back by
     /// naming nobody.
+    // slither-disable-next-line missing-zero-check
     function transferOwnership(address next) external onlyOwner {
         pendingOwner = next;
         emit OwnershipOffered(owner, next);

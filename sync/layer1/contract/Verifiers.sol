@@ -171,6 +171,8 @@ interface IGroth16Verifier {
 /// Checks proofs under one key, for the verifiers below. It reverts if the key has a
 /// different number of inputs.
 contract Groth16Verifier is IGroth16Verifier, Groth16 {
+    // The base's key is private, and the argument's name is part of the ABI.
+    // slither-disable-next-line shadowing-local
     constructor(uint256[] memory key) Groth16(key) {}
 
     function verifyProof(uint256[8] calldata proof, uint256[2] calldata input) external view {
@@ -267,6 +269,8 @@ contract RiscZeroVerifier is IRiscZeroVerifier, ProofLayout {
     }
 
     /// Reads the word as a little-endian number.
+    // It is called by verify, which slither cannot analyze.
+    // slither-disable-next-line dead-code
     function _reverse(bytes32 word) private pure returns (uint256 out) {
         for (uint256 i = 0; i < 32; i++) out |= uint256(uint8(word[i])) << (8 * i);
     }
@@ -277,6 +281,8 @@ contract RiscZeroVerifier is IRiscZeroVerifier, ProofLayout {
 contract DevelopmentVerifier is ISP1Verifier, Groth16, ProofLayout, DevelopmentOnly {
     bytes4 public immutable selector;
 
+    // The base's key is private, and the argument's name is part of the ABI.
+    // slither-disable-next-line shadowing-local
     constructor(uint256[] memory key, bytes4 selector_) Groth16(key) {
         selector = selector_;
     }

@@ -1,8 +1,11 @@
 package contract_test
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"testing"
@@ -59,7 +62,13 @@ func TestArtifactAndBindingsAgree(t *testing.T) {
 	if !strings.HasPrefix(a.Version, pkg.DevDependencies["solc"]+"+") {
 		t.Errorf("artifact by solc %s, package.json pins %s", a.Version, pkg.DevDependencies["solc"])
 	}
+	second := readArtifact(t, "Holdfast2.json")
+	maps.Copy(a.Contracts, second.Contracts)
+	if second.Version != a.Version {
+		t.Errorf("artifacts by solc %s and %s", a.Version, second.Version)
+	}
 	bound := map[string]*bind.MetaData{
+		"Holdfast.sol:Holdfast2":              &contract.Holdfast2MetaData,
 		"Holdfast.sol:Holdfast":               &contract.HoldfastMetaData,
 		"Verifiers.sol:ExecutionOnlyVerifier": &contract.ExecutionOnlyVerifierMetaData,
 		"Verifiers.sol:SP1Adapter":            &contract.SP1AdapterMetaData,
@@ -87,6 +96,14 @@ func TestArtifactAndBindingsAgree(t *testing.T) {
 		if canonical(t, c.ABI) != canonical(t, []byte(meta.ABI)) {
 			t.Errorf("%s: ABI of bindings and artifact differ", name)
 		}
+	}
+}
+
+// Version 1 is released: its code stays that of the commit that the artifact names.
+func TestVersion1IsUnchanged(t *testing.T) {
+	const released = "f2523a927c3309f27cdc522176609d41c6803c35a4af37a6b470054d60a24705"
+	if got := fmt.Sprintf("%x", sha256.Sum256([]byte(contract.HoldfastMetaData.Bin))); got != released {
+		t.Errorf("the creation code of version 1 has the hash %s", got)
 	}
 }
 

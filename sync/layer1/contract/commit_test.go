@@ -22,8 +22,11 @@ import (
 
 // Invariant 3: the contract takes a batch only on top of its predecessor. It stores and emits the hash that it computes from
 // the header. The journal that it checks proofs against equals the guest's, byte for byte.
-func TestCommitAndVerify(t *testing.T) {
-	w := newWorld(t, 0)
+func TestCommitAndVerify(t *testing.T) { eachVersion(t, testCommitAndVerify) }
+
+func testCommitAndVerify(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	hs := w.tip.run(3, 1)
 	receipt := w.commit(hs...)
 	committed := events(receipt, w.binding.UnpackBatchCommittedEvent)
@@ -64,8 +67,11 @@ func TestCommitAndVerify(t *testing.T) {
 
 // The contract accepts several batches in several blobs, as package da lays them out. It refuses the same call if the
 // transaction does not carry the blobs.
-func TestBlobTransaction(t *testing.T) {
-	w := newWorld(t, 0)
+func TestBlobTransaction(t *testing.T) { eachVersion(t, testBlobTransaction) }
+
+func testBlobTransaction(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	var envelopes []da.Envelope
 	for _, size := range []int{40_000, da.BlobCapacity - 40_000 - 2*da.EnvelopeHeaderSize, 7, da.BlobCapacity} {
 		envelopes = append(envelopes, da.Envelope{Codec: 1, Size: uint32(size), Data: bytes.Repeat([]byte{3}, size)})
@@ -97,8 +103,11 @@ func TestBlobTransaction(t *testing.T) {
 }
 
 // The contract accepts envelopes in call data, behind the call's arguments.
-func TestCalldataTransaction(t *testing.T) {
-	w := newWorld(t, 0)
+func TestCalldataTransaction(t *testing.T) { eachVersion(t, testCalldataTransaction) }
+
+func testCalldataTransaction(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	var envelopes []da.Envelope
 	for _, size := range []int{1000, 1, 31_000} {
 		envelopes = append(envelopes, da.Envelope{Codec: 1, Size: uint32(size), Data: bytes.Repeat([]byte{3}, size)})
@@ -130,8 +139,11 @@ func packRefs(refs []cursor.Ref) []contract.DaRef {
 
 // A revert takes back only unverified batches, and emits an event for each. Afterwards the contract accepts other batches, with
 // other withdrawals and deposits, at the same numbers.
-func TestRevertAndRecommit(t *testing.T) {
-	w := newWorld(t, 0)
+func TestRevertAndRecommit(t *testing.T) { eachVersion(t, testRevertAndRecommit) }
+
+func testRevertAndRecommit(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(2))
 	rolled := state.InboxHash([32]byte{}, 0, [20]byte{}, [20]byte(addr(w.stranger)), 2e8)
@@ -169,7 +181,7 @@ func TestRevertAndRecommit(t *testing.T) {
 	w.verify(w.headers...)
 	w.claim(w.owner, fresh, ws, 0)
 	// The first batch can be reverted too, which empties the chain of batches.
-	w = newWorld(t, 0)
+	w = newWorld(t, on, 0)
 	w.commit(w.tip.run(2, 1)...)
 	w.do(w.guardian, w.binding.PackRevertBatches(1, nil))
 	if s := w.inspect(0).State; s.LastCommitted != 0 || s.LastHash != [32]byte{} || s.LastRoot != genesisRoot {
@@ -181,8 +193,11 @@ func TestRevertAndRecommit(t *testing.T) {
 
 // After a take-over, the contract refuses pending transactions of the old lineage, even once the new lineage has the same epoch
 // counter. The new lineage counts epochs anew, and the old one never returns.
-func TestTakeOver(t *testing.T) {
-	w := newWorld(t, 0)
+func TestTakeOver(t *testing.T) { eachVersion(t, testTakeOver) }
+
+func testTakeOver(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.commit(w.tip.run(2, 1)...)
 	pending := w.packCommit(w.tip.run(1, 1)...)
 	fresh := [16]byte{9}
@@ -203,14 +218,17 @@ func TestTakeOver(t *testing.T) {
 	w.do(w.guardian, w.binding.PackTakeOver([16]byte{8}, 3, w.tip.hash))
 	w.refuse("back to one that only a take-over named", w.guardian, w.binding.PackTakeOver(fresh, 3, w.tip.hash), &contract.HoldfastLineageReused{Lineage: fresh})
 	// The guardian may name a lineage before the first commit. That commit must then have this lineage.
-	w = newWorld(t, 0)
+	w = newWorld(t, on, 0)
 	w.do(w.guardian, w.binding.PackTakeOver(fresh, 0, [32]byte{}))
 	w.refuse("a first commit of another lineage", w.submitter, w.packCommit(w.tip.run(1, 1)...), &contract.HoldfastLineageMismatch{Registered: fresh, Given: lineage})
 }
 
 // The epoch never falls within a lineage.
-func TestEpoch(t *testing.T) {
-	w := newWorld(t, 0)
+func TestEpoch(t *testing.T) { eachVersion(t, testEpoch) }
+
+func testEpoch(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	for i, counter := range []uint64{3, 3, 8} {
 		h := w.tip.next(1)
 		receipt := w.do(w.submitter, w.binding.PackCommitBatches(counter, packed(h), archived(h)))
@@ -223,8 +241,11 @@ func TestEpoch(t *testing.T) {
 }
 
 // Go and the contract compute the same header hash, journal, rolling hash and withdrawals root.
-func TestVectors(t *testing.T) {
-	w := newWorld(t, 0)
+func TestVectors(t *testing.T) { eachVersion(t, testVectors) }
+
+func testVectors(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	var rolled [32]byte
 	rapid.Check(t, func(rt *rapid.T) {

@@ -9,16 +9,20 @@
 //
 // # After a change of the sources
 //
-// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins compiles them to Holdfast.json (ABI, creation
-// and runtime code, settings), and abigen makes bindings.go from that. All are committed, so a build needs only Go. Run "make
-// generate" to make the latter two anew (it needs Node); CI checks that this changes nothing. "make gas" prints the gas of the
-// calls.
+// Holdfast.sol and Verifiers.sol are the sources. The solc that package.json pins compiles them to Holdfast.json and
+// Holdfast2.json (ABI, creation and runtime code, settings), and abigen makes the bindings from those. All are committed, so a
+// build needs only Go. Run "make generate" to make them anew (it needs Node); CI checks that this changes nothing. "make gas"
+// prints the gas of the calls.
+//
+// The source is version 2 of the contract. The code of version 1 is pinned in Holdfast.json, and never compiled again.
+// [Holdfast] creates version 1, and binds what both versions have. [Holdfast2] creates version 2, and binds what it adds.
 //
 // # What the contract promises
 //
 // Batch numbers run from 1 without gaps. Every batch's parent hash and pre-root
 // are the header hash and post-root of the batch before it, its lineage is the
-// registered one, and the epoch never falls within a lineage. Headers come as the
+// registered one, and the epoch never falls within a lineage, except that version 2
+// resets it for a new submitter. Headers come as the
 // 274 bytes of package batch. The contract stores only the header's SHA-256. A
 // caller that verifies, claims or reverts sends the header again, and the contract
 // checks it against that hash. From the header it rebuilds the journal (package

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto/kzg4844"
 
@@ -14,8 +15,11 @@ import (
 )
 
 // Each call stays within its gas goal. "make gas" prints the table, and README.md has a copy.
-func TestGas(t *testing.T) {
-	w := newWorld(t, 0)
+func TestGas(t *testing.T) { eachVersion(t, testGas) }
+
+func testGas(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	g := &gasTable{t: t}
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1000))
@@ -61,7 +65,31 @@ func TestGas(t *testing.T) {
 	g.row("claim of 1000, ether, first of its word", w.claim(w.stranger, h, ws, 0), 90_000)
 	g.row("claim of 1000, ether", w.claim(w.stranger, h, ws, 3), 90_000)
 	g.row("claim of 1000, token", w.claim(w.stranger, h, ws, 1), 90_000)
-	g.print()
+	if on == 2 {
+		g.exits()
+	}
+	g.print(on)
+}
+
+// exits measures among 2^22 accounts with two balances each. Each payment is the dearest of its kind: the first exit of its
+// asset, to an address that has nothing yet.
+func (g *gasTable) exits() {
+	const account = 1<<32 + 12345
+	l := crowd(g.t, account, 22, false)
+	w := newWorld(g.t, 2, 0, func(c *creation) { c.root = l.tree.Root() })
+	w.listTokens()
+	w.fund(assetETH, 0, 5000)
+	w.fund(assetToken, 0, 5000)
+	w.depositETH(w.stranger, common.Address{0xd1}, wei(assetETH, 5))
+	g.row("requestExit", w.do(w.stranger, calls.RequestExitOrder(account, assetETH).Data), 0)
+	w.later(exitDeadline + day)
+	g.row("freeze", w.do(w.stranger, calls.FreezeOrder(1, nil).Data), 0)
+	for _, asset := range []uint32{assetETH, assetToken} {
+		e := w.proveExit(l, account, asset)
+		name := map[uint32]string{assetETH: "ether", assetToken: "token"}[asset]
+		g.row("exit among 4 million accounts, "+name, w.do(w.stranger, calls.ExitOrder(e, e.Holder).Data), 150_000)
+	}
+	g.row("refund, ether", w.do(w.stranger, w.added.PackRefund(0, common.Address{}, common.Address{0xd1}, 5, common.Address{0xd1})), 0)
 }
 
 type gasTable struct {
@@ -83,11 +111,11 @@ func (g *gasTable) figure(name string, used uint64, goal int) {
 	g.rows = append(g.rows, gasLine(name, fmt.Sprint(used), limit))
 }
 
-func (g *gasTable) print() {
+func (g *gasTable) print(version int) {
 	if !testing.Verbose() {
 		return
 	}
-	if _, err := os.Stdout.WriteString(gasLine("call", "gas", "goal") + strings.Join(g.rows, "")); err != nil {
+	if _, err := os.Stdout.WriteString(gasLine(fmt.Sprint("call, version ", version), "gas", "goal") + strings.Join(g.rows, "")); err != nil {
 		g.t.Error(err)
 	}
 }

@@ -12,8 +12,11 @@ import (
 
 // Invariants 3 and 5: for any sequence of calls, numbers and roots form one chain, and verified batches stay. The contract
 // accepts a call exactly if the model does. One chain serves all runs, so each run goes on where the last one ended.
-func TestNumberAndRootSequence(t *testing.T) {
-	w := newWorld(t, 0)
+func TestNumberAndRootSequence(t *testing.T) { eachVersion(t, testNumberAndRootSequence) }
+
+func testNumberAndRootSequence(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	m := &model{w: w, lineage: lineage, used: map[[16]byte]bool{}, inbox: [][32]byte{{}}}
 	rapid.Check(t, func(rt *rapid.T) {

@@ -83,7 +83,7 @@ func (w *world) ask(adapter common.Address, journal, p []byte) (bool, uint64) {
 // Through our adapters, a verifier with each real key accepts the real proof. It refuses the same altered proofs as package
 // proof does.
 func TestRealProofsThroughAdapters(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newWorld(t, 2, 0)
 	keys, err := proof.NewRegistry(chainID, append(specimen.Keys(t), develop.Key())...)
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +123,7 @@ func TestExportedVerifiers(t *testing.T) {
 	if len(code) != len(all) {
 		t.Errorf("%d contracts for %d keys", len(code), len(all))
 	}
-	w := newWorld(t, 0)
+	w := newWorld(t, 2, 0)
 	for _, s := range all {
 		tryProofs(t, w, keys, s, w.adapter(s, w.deploy(common.FromHex(code[string(s.System)+" "+s.Name]))))
 	}
@@ -178,7 +178,12 @@ func tryProofs(t *testing.T, w *world, keys *proof.Registry, s specimen.Specimen
 // With the development key on the contract, only a batch's own proof verifies it. The contract rebuilds the proven statement
 // from the stored header hash.
 func TestDevelopmentProofsVerifyBatches(t *testing.T) {
-	w := newWorld(t, 0)
+	eachVersion(t, testDevelopmentProofsVerifyBatches)
+}
+
+func testDevelopmentProofsVerifyBatches(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	program := develop.Program([32]byte{0xfe, 1})
 	selector := develop.Selector()
 	verifier := w.deploy(append(common.FromHex(contract.DevelopmentVerifierMetaData.Bin),

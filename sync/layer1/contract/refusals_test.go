@@ -1,7 +1,9 @@
 package contract_test
 
 import (
+	"fmt"
 	"math/big"
+	"slices"
 	"testing"
 
 	"github.com/ethereum/go-ethereum/common"
@@ -12,8 +14,11 @@ import (
 )
 
 // Every refusal of the contract has its own error, with data. Every error of the contract has a case here.
-func TestRefusals(t *testing.T) {
-	w := newWorld(t, 100)
+func TestRefusals(t *testing.T) { eachVersion(t, testRefusals) }
+
+func testRefusals(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 100)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1))
 	for _, group := range []func(*world){
@@ -219,7 +224,7 @@ func refuseDeposits(w *world) {
 	for mode, want := range map[uint8]any{
 		modeRefusing:  &contract.HoldfastTransferFailed{Token: token.address},
 		modeGarbled:   &contract.HoldfastTransferFailed{Token: token.address},
-		modeReverting: &contract.HoldfastTransferFailed{Token: token.address},
+		modeReverting: w.transferFailed(token.address, "reverting"),
 		modeTaxing:    &contract.HoldfastTransferIncomplete{Expected: units(1), Received: new(big.Int).Sub(units(1), big.NewInt(1))},
 	} {
 		token.send(w.owner, "setMode", mode)
@@ -300,7 +305,7 @@ func refuseClaims(w *world) {
 	w.refuse("of more", w.owner, b.PackClaim(header, more, p, x.Account), &contract.HoldfastProofInvalid{Expected: h.WithdrawalsRoot, Given: batch.WithdrawalsRoot(forgedWs)})
 	w.refuse("of an asset that is not listed", w.owner, w.packClaim(h, ws, 1), &contract.HoldfastAssetUnknown{Asset: 9})
 	w.refuse("of more than came in", w.owner, w.packClaim(h, ws, 2), &contract.HoldfastHeldTooLittle{Asset: assetETH, Held: 1e8, Amount: 1e8 + 1})
-	w.refuse("to an account that takes none", w.owner, w.packClaim(h, ws, 3), &contract.HoldfastTransferFailed{})
+	w.refuse("to an account that takes none", w.owner, w.packClaim(h, ws, 3), w.transferFailed(common.Address{}, "refuses"))
 	w.claim(w.owner, h, ws, 0)
 	w.refuse("twice", w.owner, w.packClaim(h, ws, 0), &contract.HoldfastAlreadyClaimed{Index: 300})
 }
@@ -386,19 +391,40 @@ func refusePaused(w *world) {
 }
 
 // The constructor refuses the zero address.
-func TestConstructorRefusesZero(t *testing.T) {
-	w := newWorld(t, 0)
-	good := []common.Address{addr(w.owner), addr(w.submitter), addr(w.prover), addr(w.guardian), w.verifier}
-	for i := range good {
-		args := append([]common.Address(nil), good...)
-		args[i] = common.Address{}
-		_, err := w.create(append(common.FromHex(contract.HoldfastMetaData.Bin), w.binding.PackConstructor(args[0], args[1], args[2], args[3], genesisRoot, programVersion, args[4], 0)...))
-		if err == nil {
-			t.Errorf("argument %d may be zero", i)
-			continue
-		}
-		if _, is := decodeRevert(t, w.binding.UnpackError, err).(*contract.HoldfastZeroAddress); !is {
-			t.Errorf("argument %d: %v", i, err)
-		}
+func TestConstructorRefusesZero(t *testing.T) { eachVersion(t, testConstructorRefusesZero) }
+
+func testConstructorRefusesZero(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
+	for i, edit := range []func(*creation){
+		func(c *creation) { c.owner = common.Address{} },
+		func(c *creation) { c.submitter = common.Address{} },
+		func(c *creation) { c.prover = common.Address{} },
+		func(c *creation) { c.guardian = common.Address{} },
+		func(c *creation) { c.verifier = common.Address{} },
+	} {
+		w.refuseCreation(fmt.Sprint("argument ", i), edit, &contract.HoldfastZeroAddress{})
 	}
+}
+
+func (w *world) refuseCreation(name string, edit func(*creation), want any) {
+	w.t.Helper()
+	c := w.creation
+	edit(&c)
+	_, err := w.create(w.creationCode(c))
+	if err == nil {
+		w.t.Errorf("%s: created", name)
+	} else if got := decodeRevert(w.t, w.unpackError, err); text(got) != text(want) {
+		w.t.Errorf("%s: got %s, want %s", name, text(got), text(want))
+	}
+}
+
+// transferFailed is the error for a token or a recipient that reverts with a reason, which version 1 drops.
+func (w *world) transferFailed(token common.Address, reason string) any {
+	if w.version == 1 {
+		return &contract.HoldfastTransferFailed{Token: token}
+	}
+	encoded := slices.Concat(crypto.Keccak256([]byte("Error(string)"))[:4], common.LeftPadBytes([]byte{32}, 32),
+		common.LeftPadBytes([]byte{byte(len(reason))}, 32), common.RightPadBytes([]byte(reason), 32))
+	return &contract.Holdfast2TransferReverted{Token: token, Reason: encoded}
 }

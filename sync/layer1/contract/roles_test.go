@@ -12,8 +12,11 @@ import (
 )
 
 // The owner sets the roles. Ownership moves in two steps, and the owner can withdraw an offer.
-func TestRoles(t *testing.T) {
-	w := newWorld(t, 0)
+func TestRoles(t *testing.T) { eachVersion(t, testRoles) }
+
+func testRoles(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	b := w.binding
 	w.do(w.owner, b.PackSetRoles(addr(w.stranger), addr(w.prover), addr(w.guardian)))
 	h := w.tip.next(1)
@@ -33,8 +36,11 @@ func TestRoles(t *testing.T) {
 }
 
 // Every event of the contract is emitted by some call, with the right arguments.
-func TestEvents(t *testing.T) {
-	w := newWorld(t, 50)
+func TestEvents(t *testing.T) { eachVersion(t, testEvents) }
+
+func testEvents(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 50)
 	b := w.binding
 	parsed, err := contract.HoldfastMetaData.ParseABI()
 	if err != nil {
@@ -115,8 +121,11 @@ func TestEvents(t *testing.T) {
 
 // A program version takes effect only after the delay, and ends at once when it is retired. Then the contract commits and
 // verifies no batch of that version, and its batches can be reverted.
-func TestPrograms(t *testing.T) {
-	w := newWorld(t, 1000)
+func TestPrograms(t *testing.T) { eachVersion(t, testPrograms) }
+
+func testPrograms(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 1000)
 	receipt := w.do(w.owner, w.binding.PackScheduleProgram(8, w.verifier))
 	es := events(receipt, w.binding.UnpackProgramScheduledEvent)
 	h := w.tip.next(1, func(h *batch.Header) { h.ProgramVersion = 8 })
@@ -142,8 +151,11 @@ func TestPrograms(t *testing.T) {
 }
 
 // A pause holds claims back for at most seven days, so the guardian cannot withhold verified withdrawals.
-func TestPauseDoesNotKeepFunds(t *testing.T) {
-	w := newWorld(t, 0)
+func TestPauseDoesNotKeepFunds(t *testing.T) { eachVersion(t, testPauseDoesNotKeepFunds) }
+
+func testPauseDoesNotKeepFunds(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1))
 	ws := []batch.Withdrawal{{Index: 0, Asset: assetETH, Address: [20]byte(addr(w.stranger)), Amount: 5}}

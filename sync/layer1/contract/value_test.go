@@ -165,8 +165,11 @@ func (w *world) claim(key *ecdsa.PrivateKey, h batch.Header, ws []batch.Withdraw
 // Invariant 7: value is conserved under any deposits, funding and claims, in ether, a standard token and a non-standard one.
 // For each asset, the contract holds the amount that came in less the amount that it paid, and never pays more than came in. It
 // pays a withdrawal once, to the withdrawal's account. Funding adds no entry to the queue.
-func TestValueConserved(t *testing.T) {
-	w := newWorld(t, 0)
+func TestValueConserved(t *testing.T) { eachVersion(t, testValueConserved) }
+
+func testValueConserved(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	b := &bank{w: w, held: map[uint32]uint64{}, funded: map[uint32]uint64{}, paid: map[common.Address]map[uint32]uint64{}, claimed: map[uint64]bool{}}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -338,8 +341,11 @@ func (w *world) balance(asset uint32, account common.Address) *big.Int {
 
 // Funding pays for the balances of the book that the history began with, to the last unit and no further, also while deposits
 // are closed. The listings and the events show the funded amounts.
-func TestBooksBalancesAreFunded(t *testing.T) {
-	w := newWorld(t, 0)
+func TestBooksBalancesAreFunded(t *testing.T) { eachVersion(t, testBooksBalancesAreFunded) }
+
+func testBooksBalancesAreFunded(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	to := common.Address{0xad}
 	var ws []batch.Withdrawal
@@ -386,8 +392,11 @@ func (w *world) fund(asset uint32, before, n uint64) *types.Receipt {
 }
 
 // If a token begins to misbehave after deposits, a failed claim stays claimable, and is paid once the token works again.
-func TestClaimSurvivesItsToken(t *testing.T) {
-	w := newWorld(t, 0)
+func TestClaimSurvivesItsToken(t *testing.T) { eachVersion(t, testClaimSurvivesItsToken) }
+
+func testClaimSurvivesItsToken(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	token := w.tokens[assetToken]
 	w.depositToken(assetToken, w.stranger, addr(w.stranger), units(10))
@@ -396,7 +405,11 @@ func TestClaimSurvivesItsToken(t *testing.T) {
 	ws := []batch.Withdrawal{{Index: 0, Asset: assetToken, Address: [20]byte(to), Amount: 4}}
 	for _, mode := range []uint8{modeRefusing, modeGarbled, modeReverting} {
 		token.send(w.owner, "setMode", mode)
-		w.refuse("while the token fails", w.owner, w.packClaim(h, ws, 0), &contract.HoldfastTransferFailed{Token: token.address})
+		var want any = &contract.HoldfastTransferFailed{Token: token.address}
+		if mode == modeReverting {
+			want = w.transferFailed(token.address, "reverting")
+		}
+		w.refuse("while the token fails", w.owner, w.packClaim(h, ws, 0), want)
 	}
 	// A fee that the token keeps is the recipient's loss, not the other depositors'.
 	token.send(w.owner, "setMode", modeTaxing)
@@ -408,8 +421,11 @@ func TestClaimSurvivesItsToken(t *testing.T) {
 
 // The contract pays verified withdrawals even after their program is retired, their lineage replaced or their token's deposits
 // closed. One transaction may claim several.
-func TestVerifiedIsPaidWhateverComes(t *testing.T) {
-	w := newWorld(t, 0)
+func TestVerifiedIsPaidWhateverComes(t *testing.T) { eachVersion(t, testVerifiedIsPaidWhateverComes) }
+
+func testVerifiedIsPaidWhateverComes(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1))
 	to := common.Address{0xae}
@@ -425,8 +441,11 @@ func TestVerifiedIsPaidWhateverComes(t *testing.T) {
 }
 
 // The account of a withdrawal may have it paid elsewhere: an account that cannot take ether is not locked out.
-func TestClaimToAnotherRecipient(t *testing.T) {
-	w := newWorld(t, 0)
+func TestClaimToAnotherRecipient(t *testing.T) { eachVersion(t, testClaimToAnotherRecipient) }
+
+func testClaimToAnotherRecipient(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1))
 	account := w.fixture("TestRecipient")
@@ -448,7 +467,7 @@ func TestClaimToAnotherRecipient(t *testing.T) {
 
 // The contract accepts a withdrawal's proof exactly if package batch does.
 func FuzzClaimProof(f *testing.F) {
-	w := newWorld(f, 0)
+	w := newWorld(f, 2, 0)
 	w.listTokens()
 	w.depositETH(w.stranger, addr(w.stranger), ether(1))
 	rows := map[int][]batch.Withdrawal{}

@@ -95,8 +95,11 @@ func (w *world) adapters(verifier common.Address) map[string]struct {
 
 // The contract rebuilds a proof's journal from the committed header, for this chain and this contract. The adapter passes the
 // journal to SP1, or its SHA-256 to RISC Zero, with the program key. It accepts only one selector.
-func TestProofAdapters(t *testing.T) {
-	w := newWorld(t, 0)
+func TestProofAdapters(t *testing.T) { eachVersion(t, testProofAdapters) }
+
+func testProofAdapters(t *testing.T, on int) {
+	t.Helper()
+	w := newWorld(t, on, 0)
 	verifier := w.fixture("TestVerifier").address
 	version := uint32(8)
 	for name, a := range w.adapters(verifier) {
@@ -130,7 +133,7 @@ func TestProofAdapters(t *testing.T) {
 
 // An adapter's constructor refuses a verifier without code, and the selector of receipts that prove nothing.
 func TestAdapterConstruction(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newWorld(t, 2, 0)
 	verifier := w.fixture("TestVerifier").address
 	nobody := addr(w.stranger)
 	sp1, zero := contract.NewSP1Adapter(), contract.NewRiscZeroAdapter()

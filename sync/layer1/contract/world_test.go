@@ -36,25 +36,31 @@ const (
 	chainID        = 1337
 	programVersion = 7
 	epoch          = 5
+	day            = 24 * time.Hour
+	exitDeadline   = 14 * day
 )
 
 var (
 	lineage     = [16]byte{1, 2, 3}
 	genesisRoot = [32]byte{0xee, 1}
+	treasury    = common.Address{0xfe, 0xe5}
 )
 
 // world is one simulated chain with the contract on it.
 type world struct {
 	t        testing.TB
 	backend  *simulated.Backend
+	version  int
 	binding  *contract.Holdfast
+	added    *contract.Holdfast2 // what version 2 adds
 	address  common.Address
 	verifier common.Address
 	owner, submitter, prover, guardian,
 	stranger *ecdsa.PrivateKey
-	epoch   uint64      // the epoch that world.commit uses
-	created common.Hash // the transaction that created the contract
-	tip     tip
+	epoch    uint64      // the epoch that world.commit uses
+	created  common.Hash // the transaction that created the contract
+	creation creation
+	tip      tip
 
 	headers []batch.Header // the headers that world.commit has committed, by number
 	tokens  map[uint32]*fixture
@@ -73,10 +79,45 @@ func addr(k *ecdsa.PrivateKey) common.Address { return crypto.PubkeyToAddress(k.
 
 func ether(n int64) *big.Int { return new(big.Int).Mul(big.NewInt(n), big.NewInt(params.Ether)) }
 
-func newWorld(tb testing.TB, programDelay uint64) *world {
+// eachVersion runs a test against both versions of the contract.
+func eachVersion(t *testing.T, test func(t *testing.T, version int)) {
+	t.Helper()
+	for version := 1; version <= 2; version++ {
+		t.Run(fmt.Sprint("version ", version), func(t *testing.T) { test(t, version) })
+	}
+}
+
+// creation has the arguments of the constructor.
+type creation struct {
+	owner, submitter, prover, guardian, verifier common.Address
+
+	root    [32]byte
+	program uint32
+	delay   uint64
+	options contract.Holdfast2Options
+}
+
+func (w *world) creationCode(c creation) []byte {
+	if w.version == 1 {
+		return append(common.FromHex(contract.HoldfastMetaData.Bin),
+			w.binding.PackConstructor(c.owner, c.submitter, c.prover, c.guardian, c.root, c.program, c.verifier, c.delay)...)
+	}
+	return append(common.FromHex(contract.Holdfast2MetaData.Bin),
+		w.added.PackConstructor(c.owner, c.submitter, c.prover, c.guardian, c.root, c.program, c.verifier, c.delay, c.options)...)
+}
+
+// unpackError decodes the errors of both versions.
+func (w *world) unpackError(raw []byte) (any, error) {
+	if decoded, err := w.binding.UnpackError(raw); err == nil {
+		return decoded, nil
+	}
+	return w.added.UnpackError(raw)
+}
+
+func newWorld(tb testing.TB, version int, programDelay uint64, edits ...func(*creation)) *world {
 	tb.Helper()
 	w := &world{
-		t: tb, binding: contract.NewHoldfast(), epoch: epoch,
+		t: tb, version: version, added: contract.NewHoldfast2(), binding: contract.NewHoldfast(), epoch: epoch,
 		owner: newKey("owner"), submitter: newKey("submitter"), prover: newKey("prover"),
 		guardian: newKey("guardian"), stranger: newKey("stranger"),
 	}
@@ -91,10 +132,17 @@ func newWorld(tb testing.TB, programDelay uint64) *world {
 		}
 	})
 	w.verifier = w.deploy(common.FromHex(contract.ExecutionOnlyVerifierMetaData.Bin))
-	creation := w.transact(w.owner, nil, append(common.FromHex(contract.HoldfastMetaData.Bin), w.binding.PackConstructor(
-		addr(w.owner), addr(w.submitter), addr(w.prover), addr(w.guardian), genesisRoot, programVersion, w.verifier, programDelay)...), sent{})
-	w.address, w.created = creation.ContractAddress, creation.TxHash
-	w.tip.root = genesisRoot
+	w.creation = creation{
+		owner: addr(w.owner), submitter: addr(w.submitter), prover: addr(w.prover), guardian: addr(w.guardian),
+		verifier: w.verifier, root: genesisRoot, program: programVersion, delay: programDelay,
+		options: contract.Holdfast2Options{ExitDeadline: uint32(exitDeadline / time.Second), Treasury: treasury},
+	}
+	for _, edit := range edits {
+		edit(&w.creation)
+	}
+	receipt := w.transact(w.owner, nil, w.creationCode(w.creation), sent{})
+	w.address, w.created = receipt.ContractAddress, receipt.TxHash
+	w.tip.root = w.creation.root
 	return w
 }
 
@@ -209,7 +257,7 @@ func (w *world) try(key *ecdsa.PrivateKey, data []byte, with ...sent) any {
 	if err == nil {
 		return nil
 	}
-	return decodeRevert(w.t, w.binding.UnpackError, err)
+	return decodeRevert(w.t, w.unpackError, err)
 }
 
 // refuse asserts that a call reverts with exactly this custom error.
