@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -36,7 +37,8 @@ checkpoint. Orders get new ids in the same priority. Sessions, withdrawals and t
 queue stay behind with the old history. Collected fees go to the account of --fees-to.
 
 A frozen contract pays its book out itself, and a snapshot may be older than the freeze.
-So for a history on contract 2, name the L1 with --config or --l1.`,
+So for a history on contract 2, name the L1 with --config or --l1. Export then also says
+how much the contract holds beyond the book: withdrawals that nobody has claimed.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" || to == "" {
 				return usage("--file must name a snapshot and --out a new file")
@@ -58,6 +60,7 @@ So for a history on contract 2, name the L1 with --config or --l1.`,
 			if err != nil {
 				return err
 			}
+			warnOfUnclaimed(cmd.Context(), a, &chain, imported)
 			doc := exportDocument{at.Batch, hex.EncodeToString(at.Root[:]), bookDocumentOf(imported)}
 			return a.print(doc, func(w io.Writer) {
 				row(w, "exported", fmt.Sprintf("batch %d with root %s", doc.Batch, doc.AtRoot))
@@ -97,6 +100,36 @@ func checkNotFrozen(ctx context.Context, a *app, chain *chainFlags, snapshot str
 		}
 		return err
 	})
+}
+
+// warnOfUnclaimed says what stays behind in the old contract. The book is written, so a failure is a warning too.
+func warnOfUnclaimed(ctx context.Context, a *app, chain *chainFlags, imported fsm.Imported) {
+	const advice = "only the old contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs"
+	if chain.config == "" && len(chain.urls) == 0 {
+		a.progress("warning: unclaimed withdrawals are not in the book, and %s; with --config, L1 is asked for them", advice)
+		return
+	}
+	err := chain.withChain(ctx, a, true, func(ctx context.Context, l1 *layer1.Client, c *layer1.Contract) error {
+		head, err := l1.Block(ctx, layer1.Latest)
+		if err != nil {
+			return err
+		}
+		listings, err := c.Listings(ctx, head)
+		for _, l := range listings {
+			beyond := l.Held
+			if i := slices.IndexFunc(imported.Assets, func(x fsm.ImportedAsset) bool { return x.ID == l.Asset }); i >= 0 {
+				beyond -= min(beyond, imported.Assets[i].Supply)
+			}
+			if beyond > 0 {
+				a.progress("warning: %d units of asset %d are unclaimed withdrawals or queued deposits, which are not in the book; %s",
+					beyond, l.Asset, advice)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		a.progress("warning: L1 does not say whether withdrawals are unclaimed: %v", err)
+	}
 }
 
 // exportBook removes the file again if it cannot write the whole book.

@@ -11,7 +11,8 @@ import (
 func newContract(a *app) *cobra.Command {
 	return group("contract", "Deploy the contract, inspect it, or act in one of its roles",
 		newContractDeploy(a), newContractVerifier(a), newContractInspect(a), newContractRoles(a), newContractPause(a), newContractUnpause(a),
-		newContractTakeOver(a), newContractRevert(a), newContractListToken(a), newContractDeposits(a), newContractFund(a), newContractProgram(a))
+		newContractTakeOver(a), newContractRevert(a), newContractListToken(a), newContractDeposits(a), newContractFund(a), newContractProgram(a),
+		newContractSweep(a))
 }
 
 // newPlainOrder is a command for an order without parameters.

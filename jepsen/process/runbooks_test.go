@@ -21,6 +21,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/sync/child"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -236,18 +237,66 @@ func TestL1Migration(t *testing.T) {
 	c.conclude(l)
 }
 
+// depositAndWithdraw leaves 1,000 units of ether in the contract, whose deposits it closes: 5 in an unclaimed withdrawal, 300 in
+// an order of a halted market, and the rest available. It returns a reader of the payee's balance in wei.
+func (c *cluster) depositAndWithdraw(l *load) (payee func() (int64, error)) {
+	c.t.Helper()
+	const at, account = " --config cluster/node1/holdfast.yaml --endpoints 127.0.0.1:7101", 1 << 32
+	c.key("owner", 2)
+	c.key("trader", 3)
+	c.key("treasury", 4)
+	c.runBlock([]string{
+		"holdfast asset register --asset 100 --token eth --decimals 9 --endpoints 127.0.0.1:7101",
+		"holdfast contract list-token --asset 100 --token eth --scale 9 --key-file keys/owner" + at,
+		"holdfast deposit 1000 --asset 100 --key-file keys/trader --wait-account 2m" + at,
+		"holdfast contract deposits close --asset 100 --key-file keys/owner" + at,
+	})
+	to := command.Address{0xbe, 0xef}
+	s, err := l.client.OpenSession(c.t.Context(), "trader")
+	must(c.t, err)
+	for _, t := range []command.Transition{
+		{Kind: command.CreateMarket, Market: 100, Asset: 100, Quote: quoteAsset, Tick: 1e9, Lot: 1},
+		{Kind: command.Place, Market: 100, Account: account, Side: command.Ask, Price: 1e9, Size: 300},
+		{Kind: command.UpdateMarket, Market: 100, Status: command.Halted},
+		{Kind: command.Withdraw, Account: account, Asset: 100, Amount: 5, Address: to},
+	} {
+		if r, failed := s.Submit(c.t.Context(), t); failed != nil || r.GetCode() != 0 {
+			c.t.Fatalf("%+v: %v, %v", t, r, failed)
+		}
+	}
+	return func() (int64, error) {
+		l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{c.l1.URL()}, ChainID: c.l1.ChainID()})
+		if err != nil {
+			return 0, err
+		}
+		defer l1.Close()
+		wei, err := l1.Balance(c.t.Context(), to, layer1.Latest)
+		if err != nil {
+			return 0, err
+		}
+		return wei.Int64(), nil
+	}
+}
+
 // By deploy/runbooks/contract-migration.md a new cluster under a new contract continues the old cluster's order book, with
-// every market unchanged. It anchors only on the new contract.
+// every market unchanged. The tokens move to the new contract, and no withdrawal stays unpaid in the old one.
 func TestContractMigration(t *testing.T) {
 	skipWithoutRunbooks(t)
-	page := runbook(t, "contract-migration.md", 4)
-	halt, export, begin, after := page[0], page[1], page[2], page[3]
+	page := runbook(t, "contract-migration.md", 5)
+	halt, export, sweep, begin, after := page[0], page[1], page[2], page[3], page[4]
 	c, l := finalizedCluster(t)
 	exchange := checkModel(t, c.anchoredChain(), l.histories())
+	payee := c.depositAndWithdraw(l)
 	c.runBlock(halt)
 	out, err := c.runLine("holdfast checkpoint list -o json --config cluster/node1/holdfast.yaml")
 	must(t, err)
 	c.runBlock(adapted(c.replicas[0], export, "CHECKPOINT", regexp.MustCompile(`"name": "([^"]+)"`).FindStringSubmatch(out)[1]))
+	c.expectOutput(strings.Replace(export[1], "book.txt", "again.txt", 1), "5 units of asset 100 are unclaimed")
+	c.runBlock(sweep)
+	c.expectOutput(sweep[1], "995 units swept, 0 left") // a second run takes nothing more
+	if paid, failed := payee(); failed != nil || paid != 5e9 {
+		t.Errorf("the unclaimed withdrawal paid %d wei, %v", paid, failed)
+	}
 	for _, r := range c.replicas {
 		c.stop(r)
 		r.process = nil // for good
@@ -261,6 +310,12 @@ func TestContractMigration(t *testing.T) {
 	next.runBlock(after)
 	if next.contract.Address() == c.contract.Address() {
 		t.Error("the contract is the old one")
+	}
+	if token, failed := next.contract.Token(t.Context(), 100, layer1.Latest); failed != nil || token.Held != 995 {
+		t.Errorf("the new contract holds %d of 995 units, %v", token.Held, failed)
+	}
+	if out, err = next.runLine(strings.ReplaceAll(sweep[1], "cluster/", "next/")); err == nil || !strings.Contains(out, "name the old contract") {
+		t.Errorf("a sweep of the new cluster: %v: %s", err, out)
 	}
 	next.checkBooks(exchange, l)
 	w := newWriter(next, l)
