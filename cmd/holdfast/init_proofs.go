@@ -57,7 +57,8 @@ func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	}
 	if !f.real() {
 		if len(f.keys) > 0 || f.version != "" || f.programKey != "" || f.verifier != "" {
-			return usage("--proof-key, --proof-version, a key in --program and --verifier need --proofs sp1, risc0 or ziren")
+			return usage("--proof-key, --proof-version, --verifier, and a --program that is none of the versions %d, "+
+				"need --proofs sp1, risc0 or ziren", zkvm.Versions())
 		}
 		if l1 != "" && !layer1.IsDevelopmentChain(chainID) {
 			return usage("chain %d is not a development chain: --proofs %s is for 1337 and 31337 only; name a proof system", chainID, f.system)
@@ -72,18 +73,21 @@ func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	case contract != "" && (f.version != "" || f.verifier != ""):
 		return usage("--proof-version and --verifier are for a contract that init deploys: use them with --l1 and without --contract")
 	}
+	if _, err := (config.Program{Key: f.programKey}).Hash(); err != nil {
+		return usage("--program %v, and none of the versions %d", err, zkvm.Versions())
+	}
 	return addressFlag("--verifier", f.verifier, new([20]byte))
 }
 
 // parseProgram reads --program. This build knows each released version's key for SP1, and no other keys.
 func (f *policyFlags) parseProgram() error {
 	number, key, both := strings.Cut(f.program, ":")
-	if !both && strings.Trim(number, "0123456789") != "" {
-		number, key = "", number
-	}
 	named, err := parseProgramVersion(number)
-	if err != nil {
+	if err != nil && both {
 		return err
+	}
+	if err != nil {
+		key = number
 	}
 	if key == "" && named != 0 && f.real() {
 		if f.system != string(proof.SP1) {
@@ -93,12 +97,7 @@ func (f *policyFlags) parseProgram() error {
 			return usage("--program: %v", err)
 		}
 	}
-	var hash [32]byte
-	if key != "" {
-		if hash, err = (config.Program{Key: key}).Hash(); err != nil {
-			return usage("--program %v", err)
-		}
-	}
+	hash, _ := (config.Program{Key: key}).Hash() // validate reports a malformed key
 	f.programKey, f.versionNamed = key, named != 0
 	f.programVersion, err = programVersionFor(named, hash)
 	return err
