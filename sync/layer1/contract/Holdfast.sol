@@ -364,11 +364,6 @@ contract Holdfast2 {
         _;
     }
 
-    modifier whenFrozen() {
-        if (!tip.frozen) revert IsNotFrozen();
-        _;
-    }
-
     /// A freeze ends the effect of a pause, because the owner who could end it may be gone.
     modifier whenNotPaused() {
         if (tip.pausedSince != 0 && !tip.frozen) revert IsPaused();
@@ -972,7 +967,9 @@ contract Holdfast2 {
 
     /// After a freeze, pays an account's balance of an asset, once, with the part that
     /// resting orders have locked. The recipient is chosen as in `claim`.
-    function exit(Exit calldata e, address recipient) external whenFrozen locked {
+    function exit(Exit calldata e, address recipient) external locked {
+        // Only a freeze sets the root, which the proofs read anyway: an exit does not pay to read the tip.
+        if (frozenRoot == 0 && !tip.frozen) revert IsNotFrozen();
         _checkRecipient(e.holder, recipient);
         if (isExited[e.account][e.asset]) revert AlreadyExited(e.account, e.asset);
         if (e.account != 0) {
@@ -992,11 +989,8 @@ contract Holdfast2 {
 
     /// After a freeze, pays a deposit that no verified batch consumed back to the account
     /// that it was for, once. The arguments are those of its Deposited event.
-    function refund(uint64 index, address token, address account, uint64 amount, address recipient)
-        external
-        whenFrozen
-        locked
-    {
+    function refund(uint64 index, address token, address account, uint64 amount, address recipient) external locked {
+        if (!tip.frozen) revert IsNotFrozen();
         _checkRecipient(account, recipient);
         if (index < inboxVerified) revert AlreadyConsumed(index, inboxVerified);
         if (_depositHash(index, token, account, amount) != inboxHashes[index + 1]) revert DepositMismatch(index);
