@@ -133,7 +133,7 @@ func limitsOf(t *testing.T) []limitRow {
 			})
 			return reason(err)
 		}},
-		{"Fills that are kept for watchers", s.cfg.FillHistory, "", "rpc.fill_history", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
+		{"Fills that are kept for subscribers", s.cfg.FillHistory, "", "rpc.fill_history", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
 			h := newFillLog(1 << 16)
 			h.begin(0)
 			first := h.base
@@ -145,7 +145,7 @@ func limitsOf(t *testing.T) []limitRow {
 		{"Candles of a second, one for each market and batch that traded in it", feed.MaxPieces, "", "", false, oldestGo, true, tryCandles(feed.SecondMs, 0)},
 		{"Candles of a minute before those, of all markets", feed.MaxPieces, "", "", false, oldestGo, true, tryCandles(feed.MinuteMs, feed.MaxPieces)},
 		{"Changes of orders that any watch of a book can resume over; a command counts 16 more", fsm.MaxBookChanges, "", "", false, "a snapshot", true, tryJournal},
-		{"Levels and orders of the updates that are kept for watchers of books", bookHistory, "", "", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
+		{"Levels and orders of the updates that are kept for subscribers of books", bookHistory, "", "", false, "TOO_SLOW", true, func(_ *testing.T, n int) string {
 			l := newBookLog()
 			b := l.add(bookCopy{}, 0, nil)
 			first := b.base
@@ -572,6 +572,7 @@ Ordinary clients stay below each limit. Beyond it the replica answers quickly an
 goes through this page row by row. It is written by ` + "`go test ./rpc/server -run TestLimitsPage -write`" + `.
 
 [Figures](../jepsen/FIGURES.md#under-background-load) has the latency and memory of replicas under misbehaving clients.
+A watcher has the same limits, and [some of its own](EXITS.md#limits).
 
 ` + tableHead
 
@@ -588,7 +589,7 @@ Work other than orders waits for its share, and identities take turns. So backgr
 
 | work | gets |
 | --- | --- |
-| Watches of all kinds, and Follow in the two newest batches | an eighth of the CPUs; a watcher that had to wait gets its updates in one message |
+| Watches of all kinds, and Follow in the two newest batches | an eighth of the CPUs; a subscriber that had to wait gets its updates in one message |
 | Reads of the open state | the state's lock for an eighth of the time |
 | Proofs and reads of sealed batches; snapshots and older batches of Follow | a sixteenth of the CPUs, in low-priority threads |
 | Reads of L1 and the archive | two calls of each method at a time, in such threads |
