@@ -29,6 +29,11 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	case <-n.tasks.Done():
 		return nil, nil, ErrClosed
 	}
+	return n.NewestSnapshot()
+}
+
+// NewestSnapshot opens the newest snapshot on the disk, without taking one. The caller closes the reader.
+func (n *Node) NewestSnapshot() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	newest, err := n.stores.NewestSnapshot()
 	if err != nil {
 		return nil, nil, err

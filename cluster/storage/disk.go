@@ -58,8 +58,9 @@ type Disk struct {
 
 // FileSystem describes the file system that holds a directory.
 type FileSystem struct {
-	Free, Total uint64 // bytes; Free is the room for a process without privileges
-	Unfit       string // why a log should not be kept there; empty if nothing is known against it
+	Free, Total        uint64 // bytes; Free is the room for a process without privileges
+	Unfit              string // why a log should not be kept there; empty if nothing is known against it
+	FreeInodes, Inodes uint64 // both 0 if the file system has no fixed number of them
 }
 
 // DiskGuard knows how much room there is. A nil guard sets no limits.

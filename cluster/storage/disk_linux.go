@@ -13,7 +13,7 @@ func FileSystemOf(dir string) (FileSystem, error) {
 		return FileSystem{}, fmt.Errorf("cluster: ask for free space: %w", err)
 	}
 	size := uint64(max(s.Bsize, 0))
-	out := FileSystem{Free: s.Bavail * size, Total: s.Blocks * size}
+	out := FileSystem{Free: s.Bavail * size, Total: s.Blocks * size, FreeInodes: s.Ffree, Inodes: s.Files}
 	switch uint32(s.Type) { // some are negative where the field has 32 bits
 	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC:
 		out.Unfit = "is in memory: a restart of the host loses it"

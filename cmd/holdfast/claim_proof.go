@@ -60,12 +60,12 @@ func proveFromBatch(
 	ctx context.Context, a *app, h *historyFlags, chain *chainFlags, index, number uint64,
 ) (claim client.Claim, err error) {
 	a.progress("reading batch %d from L1 and its data", number)
-	cfg, err := h.config(a, chain)
+	cfg, err := h.config(ctx, a, chain)
 	if err != nil {
 		return claim, err
 	}
 	if cfg.DA.Archive == "" { // the providers need an archive, so they get the watcher's, or an empty one
-		if cfg.DA.Archive, err = archiveFlag(h.dir); err != nil {
+		if cfg.DA.Archive, err = archiveFlag(ctx, h.dir); err != nil {
 			if cfg.DA.Archive, err = os.MkdirTemp("", "holdfast-archive-"); err != nil {
 				return claim, fmt.Errorf("make an empty archive: %w", err)
 			}

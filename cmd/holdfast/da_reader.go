@@ -34,7 +34,7 @@ func openDAReader(ctx context.Context, a *app, file string) (*daReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = checkArchiveExists(cfg); err != nil {
+	if err = checkArchiveExists(ctx, cfg); err != nil {
 		return nil, err
 	}
 	return newDAReader(ctx, cfg)
@@ -64,12 +64,15 @@ func newDAReader(ctx context.Context, cfg *config.Config) (h *daReader, err erro
 }
 
 // checkArchiveExists refuses an archive directory that does not exist, because opening the archive would create it.
-func checkArchiveExists(cfg *config.Config) error {
+func checkArchiveExists(ctx context.Context, cfg *config.Config) error {
 	dir := cfg.ArchiveDirectory()
 	if dir == "" {
 		return nil
 	}
-	if _, err := os.Stat(dir); err != nil {
+	if _, err := da.InDirectory(ctx, dir, os.Stat); err != nil {
+		if !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("da.archive: %s: %w", dir, err)
+		}
 		return notFound("da.archive: %w; mount it, or if it is lost, make an empty directory: payloads then come from the providers that L1 names", err)
 	}
 	return nil
@@ -115,7 +118,7 @@ func refsOf(header batch.Header, event layer1.CommitEvent) []cursor.Ref {
 
 // openArchive opens the archive alone, without an L1.
 func openArchive(ctx context.Context, cfg *config.Config) (*da.Set, error) {
-	if err := checkArchiveExists(cfg); err != nil {
+	if err := checkArchiveExists(ctx, cfg); err != nil {
 		return nil, err
 	}
 	providers, err := node.DAConfig(cfg)

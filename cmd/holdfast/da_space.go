@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -21,8 +22,9 @@ const blockBytes = 4096
 type spaceReport struct {
 	recovery.Space
 
-	FreeBytes *uint64 `json:"free_bytes,omitempty"`
-	DaysLeft  *uint64 `json:"days_left,omitempty"`
+	FreeBytes  *uint64 `json:"free_bytes,omitempty"`
+	FreeInodes *uint64 `json:"free_inodes,omitempty"`
+	DaysLeft   *uint64 `json:"days_left,omitempty"`
 }
 
 func newDASpace(a *app) *cobra.Command {
@@ -64,13 +66,19 @@ func archiveSpace(ctx context.Context, a *app, file string) (_ *spaceReport, err
 	if r.Space, err = recovery.MeasureSpace(ctx, set.Archive(), blockBytes, time.Now()); err != nil {
 		return nil, err
 	}
-	disk, err := storage.FileSystemOf(dir)
+	disk, err := da.InDirectory(ctx, dir, storage.FileSystemOf)
 	if err != nil || disk.Total == math.MaxInt64 { // the platform does not say
 		return r, err
 	}
 	r.FreeBytes = &disk.Free
+	if disk.Inodes > 0 {
+		r.FreeInodes = &disk.FreeInodes
+	}
 	if r.WholeDay && r.LastDay.Bytes > 0 {
 		r.DaysLeft = new(disk.Free / uint64(r.LastDay.Bytes))
+		if r.FreeInodes != nil {
+			*r.DaysLeft = min(*r.DaysLeft, disk.FreeInodes/uint64(r.LastDay.Objects))
+		}
 	}
 	return r, nil
 }
@@ -82,7 +90,11 @@ func (r *spaceReport) table(w io.Writer) {
 	row(w, "checkpoints", r.Checkpoints.Objects, r.Checkpoints.Bytes)
 	row(w, "other", r.Other.Objects, r.Other.Bytes)
 	if r.FreeBytes != nil {
-		row(w, "free", "-", *r.FreeBytes)
+		var files any = "-"
+		if r.FreeInodes != nil {
+			files = *r.FreeInodes
+		}
+		row(w, "free", files, *r.FreeBytes)
 	}
 	if r.DaysLeft != nil {
 		row(w)

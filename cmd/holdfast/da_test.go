@@ -47,7 +47,7 @@ func TestDAAndBatchEvidence(t *testing.T) {
 	mustRefuse(t, exitNotFound, "asked for 998 to 999", "da", "check", "--from", "998", "--to", "999", "--config", x.config)
 
 	// A provider with a damaged payload counts as failed, and the other provider still holds the batch.
-	objects, err := filepath.Glob(filepath.Join(x.archive, "*.batch"))
+	objects, err := filepath.Glob(filepath.Join(x.archive, "*", "*.batch"))
 	if err != nil || len(objects) == 0 {
 		t.Fatalf("%v %v", objects, err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
 // historyFlags name the places of the rollup's data, in addition to those in the configuration of --config.
@@ -47,14 +48,14 @@ func (h *historyFlags) addFallback(c *cobra.Command) {
 }
 
 // config returns a configuration whose sections l1 and da name the L1, the contract and the data.
-func (h *historyFlags) config(a *app, chain *chainFlags) (*config.Config, error) {
+func (h *historyFlags) config(ctx context.Context, a *app, chain *chainFlags) (*config.Config, error) {
 	cfg, err := chain.load(a, true)
 	if err != nil {
 		return nil, err
 	}
 	if chain.config == "" {
 		cfg.DA = config.Default().DA
-	} else if cfg.DA.Archive = cfg.ArchiveURL(); checkArchiveExists(cfg) != nil {
+	} else if cfg.DA.Archive = cfg.ArchiveURL(); checkArchiveExists(ctx, cfg) != nil {
 		cfg.DA.Archive = "" // it is gone with the cluster
 	}
 	for _, u := range h.beacon {
@@ -64,7 +65,7 @@ func (h *historyFlags) config(a *app, chain *chainFlags) (*config.Config, error)
 		cfg.DA.AltDA = config.Endpoint(h.altda)
 	}
 	if h.archive != "" {
-		if cfg.DA.Archive, err = archiveFlag(h.archive); err != nil {
+		if cfg.DA.Archive, err = archiveFlag(ctx, h.archive); err != nil {
 			return nil, err
 		}
 	}
@@ -79,22 +80,24 @@ func (h *historyFlags) config(a *app, chain *chainFlags) (*config.Config, error)
 }
 
 // archiveFlag returns the value of da.archive for --archive. A watcher's directory stands for the archive in it.
-func archiveFlag(text string) (string, error) {
+func archiveFlag(ctx context.Context, text string) (string, error) {
 	if strings.Contains(text, "://") {
 		return text, nil
 	}
-	if info, err := os.Stat(text); err != nil || !info.IsDir() {
+	if info, err := da.InDirectory(ctx, text, os.Stat); errors.Is(err, da.ErrUnreachable) {
+		return "", fmt.Errorf("--archive %s: %w", text, err)
+	} else if err != nil || !info.IsDir() {
 		return "", usage("--archive is %q; must be a directory that exists, or the URL of a bucket", text)
 	}
-	if _, err := os.Stat(filepath.Join(text, "archive")); err == nil {
+	if _, err := da.InDirectory(ctx, filepath.Join(text, "archive"), os.Stat); err == nil {
 		text = filepath.Join(text, "archive")
 	}
 	return filepath.Abs(text)
 }
 
 // watcherOptions returns the options of a watcher, without its listeners.
-func (h *historyFlags) watcherOptions(a *app, chain *chainFlags) (node.WatcherOptions, error) {
-	cfg, err := h.config(a, chain)
+func (h *historyFlags) watcherOptions(ctx context.Context, a *app, chain *chainFlags) (node.WatcherOptions, error) {
+	cfg, err := h.config(ctx, a, chain)
 	o := node.WatcherOptions{Config: cfg, Dir: h.dir, Version: programVersion()}
 	if err != nil || h.book == "" {
 		return o, err
@@ -145,7 +148,7 @@ func (h *historyFlags) withState(ctx context.Context, a *app, chain *chainFlags,
 		return fn(&rem)
 	}
 	a.progress("no watcher or replica answers at --endpoints: rebuilding the state from L1 and its data")
-	o, err := h.watcherOptions(a, chain)
+	o, err := h.watcherOptions(ctx, a, chain)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -83,8 +84,11 @@ func (f *initFlags) writeBook(ctx context.Context, dir string, b *initialBook, b
 
 // write puts the book into the configuration's archive, and makes each replica's data directory from it.
 func (b *initialBook) write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
-	if err = os.MkdirAll(base.DA.Archive, 0o750); err != nil {
-		return fmt.Errorf("make the archive: %w", err)
+	if dir := base.ArchiveDirectory(); dir != "" {
+		create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
+		if _, err = da.InDirectory(ctx, dir, create); err != nil {
+			return fmt.Errorf("make the archive: %w", err)
+		}
 	}
 	set, err := openArchive(ctx, base)
 	if err != nil {

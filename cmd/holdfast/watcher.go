@@ -42,7 +42,7 @@ It runs until it is interrupted. The next start continues from --dir.`,
 }
 
 func runWatcher(ctx context.Context, a *app, f *watcherFlags) error {
-	o, err := f.history.watcherOptions(a, &f.chain)
+	o, err := f.history.watcherOptions(ctx, a, &f.chain)
 	switch {
 	case err != nil:
 		return err

@@ -139,7 +139,7 @@ func layerIncidents() []incident {
 		options: options{env: []string{"HOLDFAST_DA_CENSUS_INTERVAL=0s"}}, // the census would archive the few batches again
 		cause: func(w *watched) func() {
 			w.awaitHeads("a finalized batch", func(h *pb.Heads) bool { return h.GetFinalized() > 0 })
-			lost, err := filepath.Glob(filepath.Join(w.home, "archive", "*.batch"))
+			lost, err := filepath.Glob(filepath.Join(w.home, "archive", "*", "*.batch"))
 			must(w.t, err)
 			rename := func(from, to string) {
 				for _, name := range lost {

@@ -5,14 +5,24 @@ package da
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+const (
+	// altTimeout gives a put seven minutes. Celestia's server needs up to one, and EigenDA's proxy makes three attempts
+	// of two.
+	altTimeout = 70 * time.Second
+	// altLostAfter is how long the server's reading side may lag behind a put.
+	altLostAfter = 10 * time.Minute
 )
 
 // AltDAConfig says which server to use and how.
@@ -25,7 +35,8 @@ type AltDAConfig struct {
 	Codec Codec
 	// LimitBytes is the size of the largest payload that is published or read; 0 means DefaultLimitBytes.
 	LimitBytes int
-	Web        WebOptions
+	// Web has the timeouts and retries. A Timeout of 0 means 70 s here.
+	Web WebOptions
 }
 
 // Validate reports everything that is wrong with the configuration.
@@ -52,6 +63,7 @@ func NewAltDA(config AltDAConfig) (*AltDA, error) {
 	if err := config.Validate(); err != nil {
 		return nil, fmt.Errorf("da: alt-DA configuration: %w", err)
 	}
+	config.Web.Timeout = cmp.Or(config.Web.Timeout, altTimeout)
 	w, err := newWeb(config.URL, config.Web)
 	if err != nil {
 		return nil, fmt.Errorf("da: alt-DA server is %w", err)
@@ -66,28 +78,62 @@ func (p *AltDA) ID() ProviderID { return ProviderAltDA }
 // Name implements Fetcher.
 func (p *AltDA) Name() string { return ProviderAltDA.String() }
 
-// Publish stores the payload that header names on the server, reads it back, and returns its reference. A generic server may
-// store the same batch several times, under several commitments.
+// Publish stores the payload that header names on the server, reads it back, and returns its reference. A generic
+// server stores the batch again at each call, and charges for it: to retry, use an [Upload].
 func (p *AltDA) Publish(ctx context.Context, header batch.Header, payload []byte) (cursor.Ref, error) {
+	u, err := p.NewUpload(header, payload)
+	if err != nil {
+		return cursor.Ref{}, err
+	}
+	return u.Publish(ctx)
+}
+
+// Upload is one batch on its way to the server. It keeps the packed envelope and the server's commitment between
+// attempts, so a retry neither packs nor pays again. It must not be used concurrently.
+type Upload struct {
+	server   *AltDA
+	header   batch.Header
+	envelope Envelope
+	ref      cursor.Ref
+	stored   time.Time // when the server accepted the put; zero before
+}
+
+// NewUpload packs the payload that header names. It sends nothing yet.
+func (p *AltDA) NewUpload(header batch.Header, payload []byte) (*Upload, error) {
 	if len(payload) > p.config.LimitBytes {
-		return cursor.Ref{}, fmt.Errorf("%w: payload of %d bytes, the limit is %d", ErrTooLarge, len(payload), p.config.LimitBytes)
+		return nil, fmt.Errorf("%w: payload of %d bytes, the limit is %d",
+			ErrTooLarge, len(payload), p.config.LimitBytes)
 	}
 	if err := checkPayload(header, payload); err != nil {
-		return cursor.Ref{}, err
+		return nil, err
 	}
 	e, err := Pack(p.config.Codec, payload)
 	if err != nil {
-		return cursor.Ref{}, err
+		return nil, err
 	}
-	ref, err := p.put(ctx, e)
-	if err != nil {
-		return cursor.Ref{}, fmt.Errorf("da: put batch %d: %w", header.Number, err)
-	}
-	if _, err := p.Fetch(ctx, ref, header); err != nil {
-		return cursor.Ref{}, fmt.Errorf("da: read batch %d back: %w", header.Number, err)
-	}
-	return ref, nil
+	return &Upload{server: p, header: header, envelope: e}, nil
 }
+
+// Publish puts the envelope unless the server has accepted it already, reads it back, and returns its reference. It
+// puts the envelope again only after the server has answered, ten minutes or more after the put, that it is absent.
+func (u *Upload) Publish(ctx context.Context) (_ cursor.Ref, err error) {
+	if u.stored.IsZero() {
+		if u.ref, err = u.server.put(ctx, u.envelope); err != nil {
+			return cursor.Ref{}, fmt.Errorf("da: put batch %d: %w", u.header.Number, err)
+		}
+		u.stored = time.Now()
+	}
+	if _, err = u.server.Fetch(ctx, u.ref, u.header); err != nil {
+		if errors.Is(err, ErrAbsent) && time.Since(u.stored) >= altLostAfter {
+			u.stored = time.Time{}
+		}
+		return cursor.Ref{}, fmt.Errorf("da: read batch %d back: %w", u.header.Number, err)
+	}
+	return u.ref, nil
+}
+
+// Stored returns when the server accepted the put; zero if it has not.
+func (u *Upload) Stored() time.Time { return u.stored }
 
 // Restore stores a committed batch again that the server has lost, so that ref is valid again. The error is ErrAbsent if the same
 // commitment cannot be reached. That is so for every generic server, because it makes a new one.
@@ -118,7 +164,8 @@ func (p *AltDA) put(ctx context.Context, e Envelope) (cursor.Ref, error) {
 	if p.config.Generic {
 		path = "/put"
 	}
-	err := p.web.do(ctx, request{method: http.MethodPost, path: path, body: encoded}, func(_ string, body io.Reader) error {
+	put := request{method: http.MethodPost, path: path, body: encoded, paid: p.config.Generic}
+	err := p.web.do(ctx, put, func(_ string, body io.Reader) error {
 		if !p.config.Generic {
 			return nil
 		}

@@ -9,18 +9,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
-	"os"
-	"path/filepath"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	"gocloud.dev/blob"
-	"gocloud.dev/blob/fileblob" // file:// is the default archive
 	"gocloud.dev/gcerrors"
 
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -31,23 +26,23 @@ const DefaultLimitBytes = 64 << 20
 
 func limitOr(limit int) int { return cmp.Or(limit, DefaultLimitBytes) }
 
-const defaultArchiveTimeout = 2 * time.Minute
-
 // ArchiveOptions configure an archive. The zero value stores raw payloads of at most DefaultLimitBytes.
 type ArchiveOptions struct {
 	Codec      Codec
 	LimitBytes int // largest payload in bytes that is written or read; 0 = DefaultLimitBytes
-	// Timeout of reading or writing one object; 0 means two minutes. Object stores' clients have none of their own.
+	// Timeout of one call to the store; 0 means 30 s. Each 128 KiB of an object add a second.
 	Timeout time.Duration
+	// Lazy makes OpenArchive return without contacting the store. The first call that reaches the store opens it.
+	Lazy bool
 }
 
 // Archive is the provider on a bucket. Its objects are named by header hash and are self-describing.
 type Archive struct {
-	bucket  *blob.Bucket
+	store   store
 	codec   Codec
 	limit   int
-	timeout time.Duration
-	dir     string // directory of a bucket on a file system that OpenArchive opened, else empty
+	dir     string      // directory of a bucket on a file system that OpenArchive opened, else empty
+	sharded atomic.Bool // see Shard
 }
 
 // OpenArchive opens the bucket at rawURL, for example file:///var/lib/holdfast/archive. A directory is created if it
@@ -57,61 +52,55 @@ func OpenArchive(ctx context.Context, rawURL string, options ArchiveOptions) (*A
 	if err != nil {
 		return nil, fmt.Errorf("da: archive URL: %w", withoutURL(err))
 	}
-	dir, local := ArchiveDirectory(u)
-	if local {
-		// Temporary files lie beside the object, so that the final rename neither crosses file systems nor escapes
-		// the directory's sync. There are no attribute files, because the object describes itself.
-		query := u.Query()
-		query.Set("create_dir", "1")
-		query.Set("no_tmp_dir", "1")
-		query.Set("metadata", "skip")
-		u.RawQuery = query.Encode()
+	a := newArchive(options)
+	a.dir, _ = ArchiveDirectory(u)
+	a.store.open = func(ctx context.Context) (*connection, error) { return openBucket(ctx, u) }
+	if options.Lazy {
+		return a, nil
 	}
-	bucket, err := blob.OpenBucket(ctx, u.String())
-	if err != nil {
+	if _, err = a.store.connect(ctx); err != nil {
 		return nil, fmt.Errorf("da: open archive %s: %w", u.Redacted(), err)
 	}
-	a := NewArchive(bucket, options)
-	a.dir = dir
 	return a, nil
-}
-
-// ArchiveDirectory returns the directory of an archive on the file system; local is false for another archive.
-func ArchiveDirectory(u *url.URL) (dir string, local bool) {
-	if u.Scheme != fileblob.Scheme {
-		return "", false
-	}
-	if dir = u.Path; u.Host == "." { // as fileblob has it
-		dir = strings.TrimPrefix(dir, "/")
-	}
-	return filepath.FromSlash(dir), true
 }
 
 // NewArchive returns an archive on bucket, which Close closes. It does not sync files: for a directory use OpenArchive.
 func NewArchive(bucket *blob.Bucket, options ArchiveOptions) *Archive {
+	a := newArchive(options)
+	a.store.opened.Store(&connection{bucket: bucket})
+	return a
+}
+
+func newArchive(options ArchiveOptions) *Archive {
 	return &Archive{
-		bucket: bucket, codec: options.Codec, limit: limitOr(options.LimitBytes),
-		timeout: cmp.Or(options.Timeout, defaultArchiveTimeout),
+		store: store{slots: make(chan struct{}, maxCalls), timeout: cmp.Or(options.Timeout, defaultArchiveTimeout)},
+		codec: options.Codec, limit: limitOr(options.LimitBytes),
 	}
 }
 
-// missing says whether err means that a store has no such object. Azure's driver reports the same code when it cannot resolve the
-// store's name.
-func missing(err error) bool {
-	_, unresolved := errors.AsType[*net.DNSError](err)
-	return gcerrors.Code(err) == gcerrors.NotFound && !unresolved
-}
-
-// withoutURL removes the URL from a store's error. The URL may be signed, and would let a reader of the log write to the store.
-func withoutURL(err error) error {
-	if u, ok := errors.AsType[*url.Error](err); ok {
-		return u.Err
+// Connect opens the store of a lazy archive now. An error other than ErrUnreachable or that of ctx means that the URL
+// is unusable.
+func (a *Archive) Connect(ctx context.Context) error {
+	if _, err := a.store.connect(ctx); err != nil {
+		return fmt.Errorf("da: open archive: %w", err)
 	}
-	return err
+	return nil
 }
 
-// Close closes the bucket.
-func (a *Archive) Close() error { return a.bucket.Close() }
+// Warning tells an operator if the archive is not where its URL suggests. It is empty otherwise, and before the store
+// is open.
+func (a *Archive) Warning() string {
+	if c := a.store.opened.Load(); c != nil {
+		return c.warning
+	}
+	return ""
+}
+
+// IsDirectory reports whether OpenArchive opened the archive on a file system.
+func (a *Archive) IsDirectory() bool { return a.dir != "" }
+
+// Close closes the bucket. It does not wait for a store that hangs.
+func (a *Archive) Close() error { return a.store.close() }
 
 // ID implements Fetcher.
 func (a *Archive) ID() ProviderID { return ProviderArchive }
@@ -259,54 +248,27 @@ func (a *Archive) read(ctx context.Context, name string) ([]byte, error) {
 	return b, err
 }
 
-// write writes an object. With onlyNew it leaves an existing object alone, and written is false. On a file system the object is
-// synced when write returns.
+// write writes an object, and may still read content after it has failed. With onlyNew it leaves an existing object
+// alone, and written is false. On a file system the object is synced when write returns.
 func (a *Archive) write(ctx context.Context, name string, content []byte, onlyNew bool) (written bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	options := &blob.WriterOptions{ContentType: "application/octet-stream", IfNotExist: onlyNew}
-	if a.dir != "" {
-		err = a.writeFile(ctx, name, content, options)
-	} else {
-		// Upload and not NewWriter: when a write fails, the writer of Azure's driver ends the program (gocloud.dev v0.47.0).
-		err = a.bucket.Upload(ctx, name, bytes.NewReader(content), options)
-	}
-	if onlyNew && gcerrors.Code(err) == gcerrors.FailedPrecondition {
-		return false, nil
-	}
+	written, err = call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, allow allowFunc) (bool, error) {
+		var failed error
+		allow(int64(len(content)))
+		options := &blob.WriterOptions{ContentType: "application/octet-stream", IfNotExist: onlyNew}
+		if a.dir != "" {
+			failed = a.writeFile(ctx, b, name, content, options)
+		} else {
+			// Upload and not NewWriter: when a write fails, the writer of Azure's driver ends the program (gocloud.dev
+			// v0.47.0).
+			failed = b.Upload(ctx, name, bytes.NewReader(content), options)
+		}
+		if onlyNew && (gcerrors.Code(failed) == gcerrors.FailedPrecondition || errors.Is(failed, errTaken)) {
+			return false, nil
+		}
+		return true, failed
+	})
 	if err != nil {
-		return false, fmt.Errorf("write %s: %w", name, withoutURL(err))
+		return false, fmt.Errorf("write %s: %w", name, err)
 	}
-	return true, nil
-}
-
-// writeFile syncs the temporary file before it gets its name, and removes an incomplete one. Upload does neither.
-func (a *Archive) writeFile(ctx context.Context, name string, content []byte, options *blob.WriterOptions) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var file *os.File
-	options.BeforeWrite = func(as func(any) bool) error { as(&file); return nil }
-	w, err := a.bucket.NewWriter(ctx, name, options)
-	if err != nil {
-		return err
-	}
-	if _, err = w.Write(content); err == nil {
-		err = file.Sync()
-	}
-	if err != nil {
-		cancel() // makes Close discard the file
-		return errors.Join(err, discard(w))
-	}
-	if err = w.Close(); err != nil {
-		return err
-	}
-	return durable.SyncDirectory(filepath.Dir(file.Name()))
-}
-
-// discard closes a writer whose context was cancelled, and ignores the error that reports the cancellation.
-func discard(w *blob.Writer) error {
-	if err := w.Close(); err != nil && !errors.Is(err, context.Canceled) && gcerrors.Code(err) != gcerrors.Canceled {
-		return err
-	}
-	return nil
+	return written, nil
 }

@@ -4,22 +4,19 @@ package da
 // object or an error.
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"math"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"gocloud.dev/blob"
-
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
 )
 
 // batchSuffix ends the names of batches, and of no other objects.
@@ -38,48 +35,35 @@ type Entry struct {
 	Modified time.Time
 }
 
-// Entries calls fn for every object whose name begins with prefix, in the order of their names.
+// pageSize is how many names one call to the store lists.
+const pageSize = 1000
+
+// Entries calls fn for every object whose name begins with prefix, in the order of their names. In a directory with
+// both layouts (see Shard), the batches of a subdirectory come before the others that begin with the same digits.
 func (a *Archive) Entries(ctx context.Context, prefix string, fn func(Entry) error) error {
 	if a.dir != "" {
-		return a.files(ctx, prefix, fn)
+		return a.walk(ctx, path.Dir(prefix+"x"), prefix, fn)
 	}
-	for list := a.bucket.List(&blob.ListOptions{Prefix: prefix}); ; {
-		o, err := list.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
+	type page struct {
+		objects []*blob.ListObject
+		next    []byte
+	}
+	for token := blob.FirstPageToken; len(token) > 0; {
+		listed, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, _ allowFunc) (page, error) {
+			objects, next, failed := b.ListPage(ctx, token, pageSize, &blob.ListOptions{Prefix: prefix})
+			return page{objects, next}, failed
+		})
 		if err != nil {
-			return fmt.Errorf("da: list %s: %w", prefix, withoutURL(err))
-		}
-		if err = fn(Entry{Name: o.Key, Bytes: o.Size, Modified: o.ModTime}); err != nil {
-			return err
-		}
-	}
-}
-
-// files is Entries for a directory. It reads the directory once, where the driver would read it again for each page. Files that
-// other processes remove meanwhile are left out.
-func (a *Archive) files(ctx context.Context, prefix string, fn func(Entry) error) error {
-	root := path.Dir(prefix + "x")
-	return fs.WalkDir(os.DirFS(a.dir), root, func(name string, d fs.DirEntry, err error) error {
-		if err == nil && ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
-		if err == nil && (d.IsDir() || !strings.HasPrefix(name, prefix)) {
-			return nil
-		}
-		var info fs.FileInfo
-		if err == nil {
-			info, err = d.Info()
-		}
-		switch {
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission) && name != root: // such as lost+found
-			return nil
-		case err != nil:
 			return fmt.Errorf("da: list %s: %w", prefix, err)
 		}
-		return fn(Entry{Name: name, Bytes: info.Size(), Modified: info.ModTime()})
-	})
+		for _, o := range listed.objects {
+			if err = fn(Entry{Name: nameAt(o.Key), Bytes: o.Size, Modified: o.ModTime}); err != nil {
+				return err
+			}
+		}
+		token = listed.next
+	}
+	return nil
 }
 
 // Get reads an object of at most limit bytes. The error is ErrAbsent if there is none of that name.
@@ -93,28 +77,38 @@ func (a *Archive) Head(ctx context.Context, name string, n int64) ([]byte, error
 }
 
 // readPart reads the first n bytes of an object of at most limit bytes; all of them if n is negative.
-func (a *Archive) readPart(ctx context.Context, name string, n, limit int64) (_ []byte, err error) {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	r, err := a.bucket.NewRangeReader(ctx, name, 0, n, nil)
-	if missing(err) {
+func (a *Archive) readPart(ctx context.Context, name string, n, limit int64) ([]byte, error) {
+	content, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, allow allowFunc) ([]byte, error) {
+		for _, key := range places(name) {
+			r, failed := b.NewRangeReader(ctx, key, 0, n, nil)
+			if failed == nil {
+				return readAndClose(r, n, limit, allow)
+			}
+			if !missing(failed) {
+				return nil, failed
+			}
+		}
+		return nil, cmp.Or(a.checkDirectory(), ErrAbsent)
+	})
+	switch {
+	case errors.Is(err, ErrAbsent):
 		return nil, fmt.Errorf("%w: archive has no %s", ErrAbsent, name)
+	case err != nil:
+		return nil, fmt.Errorf("da: read %s: %w", name, err)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("da: open %s: %w", name, withoutURL(err))
-	}
+	return content, nil
+}
+
+func readAndClose(r *blob.Reader, n, limit int64, allow allowFunc) (_ []byte, err error) {
 	defer func() { err = errors.Join(err, r.Close()) }()
 	if r.Size() > limit {
-		return nil, fmt.Errorf("%w: %s of %d bytes, at most %d are read", ErrTooLarge, name, r.Size(), limit)
+		return nil, fmt.Errorf("%w: %d bytes, at most %d are read", ErrTooLarge, r.Size(), limit)
 	}
 	if n < 0 {
 		n = r.Size()
 	}
-	b, err := io.ReadAll(io.LimitReader(r, n))
-	if err != nil {
-		return nil, fmt.Errorf("da: read %s: %w", name, withoutURL(err))
-	}
-	return b, nil
+	allow(min(n, r.Size()))
+	return io.ReadAll(io.LimitReader(r, n))
 }
 
 // SealTime returns when the batch of a number and header hash was sealed, in milliseconds since the Unix epoch. It reads only
@@ -134,7 +128,7 @@ func (a *Archive) Put(ctx context.Context, name string, content []byte) error {
 	if IsBatch(name) {
 		return fmt.Errorf("%w: %s", ErrBatchName, name)
 	}
-	if _, err := a.write(ctx, name, content, false); err != nil {
+	if _, err := a.write(ctx, name, bytes.Clone(content), false); err != nil {
 		return fmt.Errorf("da: %w", err)
 	}
 	return nil
@@ -151,28 +145,23 @@ func (a *Archive) Remove(ctx context.Context, names ...string) error {
 
 // RemoveBatches is Remove, and takes batches too. The caller must know that no recovery and no claim needs them.
 func (a *Archive) RemoveBatches(ctx context.Context, names ...string) error {
-	var dirs []string
+	var removed []string
 	for _, name := range names {
-		if err := a.remove(ctx, name); err != nil {
-			return err
-		}
-		if dir := filepath.Dir(filepath.Join(a.dir, filepath.FromSlash(name))); a.dir != "" && !slices.Contains(dirs, dir) {
-			dirs = append(dirs, dir)
+		for _, key := range places(name) {
+			_, err := call(ctx, &a.store, func(ctx context.Context, b *blob.Bucket, _ allowFunc) (any, error) {
+				if failed := b.Delete(ctx, key); !missing(failed) {
+					return nil, failed
+				}
+				return nil, a.checkDirectory()
+			})
+			if err != nil {
+				return fmt.Errorf("da: remove %s: %w", name, err)
+			}
+			removed = append(removed, key)
 		}
 	}
-	for _, dir := range dirs {
-		if err := durable.SyncDirectory(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("da: remove objects: %w", err)
-		}
+	if a.dir == "" {
+		return nil
 	}
-	return nil
-}
-
-func (a *Archive) remove(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	if err := a.bucket.Delete(ctx, name); err != nil && !missing(err) {
-		return fmt.Errorf("da: remove %s: %w", name, withoutURL(err))
-	}
-	return nil
+	return a.syncParents(ctx, removed)
 }

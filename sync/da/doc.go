@@ -20,7 +20,8 @@
 //     comes from the store, which may still have it.
 //   - With blobs, warm the [BlobHasher] up at start (layer1/kzg): its first use takes seconds.
 //
-// Contexts bound all waiting. Providers and readers may be used concurrently.
+// Every call has a deadline, and returns when its context ends, even from a file system that hangs. Providers and
+// readers may be used concurrently.
 //
 // # How a payload goes out and comes back
 //
@@ -30,6 +31,7 @@
 //
 // Every batch goes to the archive first. The archive uses gocloud.dev/blob: a directory by default, or an object store through
 // its driver. Each batch is one self-describing [Object], named by its header hash in hexadecimal with the suffix ".batch".
+// A directory can keep them in subdirectories ([Archive.Shard]).
 // Publish reads the object back before it returns. In a directory it also syncs the file and the directory. The publisher may
 // fail at any point:
 //

@@ -11,6 +11,8 @@ var (
 	// ErrAbsent: the provider does not hold the payload. Bytes that do not match the commitment count as absent
 	// (WrongBytesError matches ErrAbsent), because a reader needs another provider in both cases.
 	ErrAbsent = errors.New("da: payload is absent")
+	// ErrUnreachable: the archive's store did not answer in time, or the network or the store as a whole failed.
+	ErrUnreachable = errors.New("the store is unavailable")
 	// ErrConflict: the provider already holds another object under this name, and it was left untouched.
 	ErrConflict = errors.New("da: another object stands under this name")
 	// ErrMalformed: the bytes are not in the expected format, for example no envelope or no archive object.

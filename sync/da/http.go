@@ -101,12 +101,18 @@ func (e *StatusError) overloaded() bool {
 	return e.Status == http.StatusTooManyRequests || e.Status >= 500 && e.Status != http.StatusNotImplemented
 }
 
+// turnedAway says whether the server did not begin to work on the request.
+func (e *StatusError) turnedAway() bool {
+	return e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable
+}
+
 // request is one HTTP request; path is appended to the base URL.
 type request struct {
 	method, path string
 	query        url.Values
 	accept       string
 	body         []byte // to be stored
+	paid         bool   // it may cost a fee even if it fails, so it is retried only after the server has turned it away
 }
 
 // do sends a request and passes an answer with status 200 to consume, which must bound how much it reads. If consume fails
@@ -119,6 +125,9 @@ func (w *web) do(ctx context.Context, r request, consume func(contentType string
 		var status *StatusError
 		final := err == nil || errors.Is(err, ErrMalformed) || errors.Is(err, ErrTooLarge) ||
 			errors.As(err, &status) && !status.overloaded()
+		if r.paid && (status == nil || !status.turnedAway()) {
+			final = true
+		}
 		if final || attempt == w.options.Retries || ctx.Err() != nil {
 			return err
 		}

@@ -24,52 +24,75 @@ const (
 )
 
 // Hold keeps other processes from removing objects until release is called. Writers and readers of objects that belong together
-// call it. While another process removes objects, Hold waits, at most for the archive's timeout; then the error is ErrInUse.
-// Only an archive on a file system can be held. For an object store, and for a file system without locks or without write
-// access, Hold does nothing.
+// call it. While another process removes objects, Hold waits, at most for four times the archive's timeout; then the
+// error is ErrInUse. Only an archive on a file system can be held. For an object store, and for a file system without
+// locks or without write access, Hold does nothing.
 func (a *Archive) Hold(ctx context.Context) (release func() error, err error) {
-	if a.dir == "" {
-		return noRelease, nil
+	patience := 4 * a.store.timeout
+	for began := time.Now(); ; {
+		release, err = a.tryLock(ctx, (*flock.Flock).TryRLock)
+		switch {
+		case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
+			return noRelease, nil
+		case release != nil || err != nil:
+			return release, err
+		case time.Since(began) >= patience:
+			return nil, fmt.Errorf("%w: objects have been removed from it for %v", ErrInUse, patience)
+		}
+		select {
+		case <-time.After(holdAgain):
+		case <-ctx.Done(): // the next attempt reports it
+		}
 	}
-	waiting, cancel := context.WithTimeout(ctx, a.timeout)
-	defer cancel()
-	lock := a.lock()
-	held, err := lock.TryRLockContext(waiting, holdAgain)
-	switch {
-	case held:
-		return lock.Unlock, nil
-	case ctx.Err() != nil:
-		return nil, fmt.Errorf("da: hold the archive: %w", context.Cause(ctx))
-	case waiting.Err() != nil:
-		return nil, fmt.Errorf("%w: objects have been removed from it for %v", ErrInUse, a.timeout)
-	case errors.Is(err, errors.ErrUnsupported), errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return noRelease, nil
-	}
-	return nil, fmt.Errorf("da: hold the archive: %w", err)
 }
 
-// HoldAlone locks the archive for a process that removes objects. It does not wait: the error is ErrInUse if the archive is
-// held. For an archive that cannot be held it does nothing.
+// HoldAlone is HoldAloneContext without a context.
 func (a *Archive) HoldAlone() (release func() error, err error) {
+	return a.HoldAloneContext(context.Background())
+}
+
+// HoldAloneContext locks the archive for a process that removes objects. It does not wait for other holders: the error
+// is then ErrInUse. For an archive that cannot be held it does nothing.
+func (a *Archive) HoldAloneContext(ctx context.Context) (release func() error, err error) {
+	if release, err = a.tryLock(ctx, (*flock.Flock).TryLock); release == nil && err == nil {
+		err = fmt.Errorf("%w: objects of it are being read or written", ErrInUse)
+	}
+	return release, err
+}
+
+// tryLock makes one attempt to take the lock. unlock is nil if another holder rules that out.
+func (a *Archive) tryLock(ctx context.Context, try func(*flock.Flock) (bool, error)) (unlock func() error, err error) {
 	if a.dir == "" {
 		return noRelease, nil
 	}
-	lock := a.lock()
-	held, err := lock.TryLock()
+	if err = a.Connect(ctx); err != nil { // creates the directory
+		return nil, err
+	}
+	// Other users may read the file, so that their processes can lock it too.
+	lock := flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o644))
+	wanted := make(chan bool, 1)
+	timeout := max(a.store.timeout, defaultArchiveTimeout)
+	held, err := abandonable(ctx, a.store.slots, timeout, func(context.Context, allowFunc) (bool, error) {
+		got, failed := try(lock)
+		if got {
+			go func() {
+				if !<-wanted {
+					_ = lock.Unlock() // the caller has given up
+				}
+			}()
+		}
+		return got, storeError(failed)
+	})
+	wanted <- held
 	switch {
 	case held:
-		return lock.Unlock, nil
+		return func() error { return release(lock.Unlock) }, nil
 	case errors.Is(err, errors.ErrUnsupported):
 		return noRelease, nil
 	case err != nil:
 		return nil, fmt.Errorf("da: hold the archive: %w", err)
 	}
-	return nil, fmt.Errorf("%w: objects of it are being read or written", ErrInUse)
-}
-
-// lock returns a new lock for each holder. Other users may read the file, so that their processes can lock it too.
-func (a *Archive) lock() *flock.Flock {
-	return flock.New(filepath.Join(a.dir, holdFile), flock.SetPermissions(0o644))
+	return nil, nil
 }
 
 func noRelease() error { return nil }

@@ -40,6 +40,8 @@ type Config struct {
 	LimitBytes int
 	// ArchiveURL is the URL of the archive's bucket. Every batch goes there first.
 	ArchiveURL string
+	// LazyArchive makes Open return without contacting the archive (ArchiveOptions.Lazy).
+	LazyArchive bool
 	// MaxBlobs that one commit transaction carries, 1 to 6; 0 means 6.
 	MaxBlobs int
 	// MaxCalldataBytes of envelopes that one commit transaction carries; 0 means 100,000.
@@ -134,7 +136,9 @@ func Open(ctx context.Context, config Config, chain Chain, hash BlobHasher) (*Se
 	if err != nil {
 		return nil, err
 	}
-	s.archive, err = OpenArchive(ctx, config.ArchiveURL, ArchiveOptions{Codec: config.Codec, LimitBytes: config.LimitBytes})
+	s.archive, err = OpenArchive(ctx, config.ArchiveURL, ArchiveOptions{
+		Codec: config.Codec, LimitBytes: config.LimitBytes, Lazy: config.LazyArchive,
+	})
 	if err != nil {
 		return nil, err
 	}

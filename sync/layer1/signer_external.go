@@ -20,6 +20,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/common/hexutil"
@@ -36,6 +37,12 @@ var ErrNotItsAccount = errors.New("the external signer does not hold the account
 var ErrSignature = errors.New("the external signer's answer is no signature")
 
 const maxSignerAnswer = 4 << 20
+
+// Timeouts of one request to a signer.
+const (
+	web3SignerTimeout = 30 * time.Second
+	clefTimeout       = 5 * time.Minute // a person may have to approve it
+)
 
 // ExternalSigner says where an external signer is and which account it signs for.
 type ExternalSigner struct {
@@ -59,7 +66,12 @@ func (c *ExternalSigner) host() (string, error) {
 	return u.Host, nil
 }
 
-func (c *ExternalSigner) http() *http.Client { return hardened(cmp.Or(c.HTTP, &http.Client{})) }
+// http returns the client, with a timeout unless it has one of its own.
+func (c *ExternalSigner) http(timeout time.Duration) *http.Client {
+	client := hardened(cmp.Or(c.HTTP, &http.Client{}))
+	client.Timeout = cmp.Or(client.Timeout, timeout)
+	return client
+}
 
 // Web3Signer signs through Web3Signer's eth1 API: it lists public keys, and signs
 // the Keccak hash of the bytes it is given. It may be used concurrently.
@@ -76,7 +88,7 @@ func NewWeb3Signer(cfg ExternalSigner) (*Web3Signer, error) {
 		return nil, err
 	}
 	cfg.URL = strings.TrimRight(cfg.URL, "/")
-	cfg.HTTP = cfg.http()
+	cfg.HTTP = cfg.http(web3SignerTimeout)
 	return &Web3Signer{cfg: cfg, host: host}, nil
 }
 
@@ -239,7 +251,7 @@ func NewClefSigner(cfg ExternalSigner) (*ClefSigner, error) {
 	if err != nil {
 		return nil, err
 	}
-	client, err := rpc.DialOptions(context.Background(), cfg.URL, rpc.WithHTTPClient(cfg.http()))
+	client, err := rpc.DialOptions(context.Background(), cfg.URL, rpc.WithHTTPClient(cfg.http(clefTimeout)))
 	if err != nil {
 		return nil, fmt.Errorf("external signer %s: %w", host, withoutURL(err))
 	}

@@ -91,7 +91,8 @@ func (a *attempts) begin(ctx context.Context, k inputs.Key) (end func(err error)
 	a.mu.Lock()
 	failed := a.find(k)
 	a.mu.Unlock()
-	if next := failed.next(); time.Now().Before(next) {
+	// A failure that lies in the future shows that the clock was set back.
+	if next, now := failed.next(), time.Now(); now.Before(next) && now.UnixMilli() >= failed.LastMs {
 		return nil, fmt.Errorf("%w: batch %d, %d failures, the last: %s; next attempt at %s",
 			errBackingOff, k.Batch, failed.Failures, failed.Reason, next.UTC().Format(time.RFC3339))
 	}

@@ -11,10 +11,13 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
@@ -24,42 +27,12 @@ const maxRefs = 8
 // archiveTimeout bounds how long one look at a committed batch in the archive keeps a duty from its other work.
 const archiveTimeout = 30 * time.Second
 
+// altDAReads is how many batches of a commit are read back from an alt-DA server at a time, because a read may take
+// seconds.
+const altDAReads = 16
+
 // publisher brings payloads to the DA providers, and reads them back.
 type publisher struct{ *replica }
-
-// publishStep publishes the first uncommitted batch that a required provider lacks. It leaves out a batch whose root no
-// majority of the replicas reported: its header may be wrong, and the archive finds a batch by its header's hash alone.
-func (p *publisher) publishStep(ctx context.Context) (bool, error) {
-	cur := p.parts.Machine.Cursor()
-	agreed := p.newestAgreed(cur)
-	for n := cur.Heads().Committed + 1; n <= agreed; n++ {
-		record, _ := cur.Batch(n)
-		if p.isPublished(record) {
-			continue
-		}
-		sealed, err := p.sealedWithContent(ctx, n)
-		if err != nil {
-			return false, fmt.Errorf("publish: %w", err)
-		}
-		if sealed.Hash != record.HeaderHash {
-			return true, nil // rolled back meanwhile; the new one has no majority yet
-		}
-		refs, err := p.parts.DA.Publish(ctx, sealed.Header, sealed.Content())
-		for _, ref := range refs { // the archive's is there even if the other provider failed
-			if hasRef(record.Refs, da.ProviderID(ref.Provider)) {
-				continue
-			}
-			if rerr := p.record(ctx, cursor.Published{Batch: n, Sealed: sealed.Hash, Ref: ref}); rerr != nil {
-				return false, errors.Join(err, rerr)
-			}
-		}
-		if err != nil {
-			return false, fmt.Errorf("publish batch %d: %w", n, err)
-		}
-		return true, nil
-	}
-	return false, nil
-}
 
 // isPublished says whether a batch is with every provider that needs it before its commit is signed.
 func (r *replica) isPublished(record cursor.Batch) bool {
@@ -127,34 +100,50 @@ func (p *publisher) confirmReadable(ctx context.Context, a cursor.Anchor) error 
 	if err != nil {
 		return err
 	}
+	reads, reading := errgroup.WithContext(ctx)
+	reads.SetLimit(1)
+	if p.parts.DA.PrimaryID() == da.ProviderAltDA {
+		reads.SetLimit(altDAReads)
+	}
 	for n := a.First; n <= a.Last; n++ {
-		ref, err := p.l1.committedAs(ctx, events, n)
+		reads.Go(func() error {
+			if reading.Err() != nil {
+				return context.Cause(reading)
+			}
+			return p.confirmBatch(reading, events, n)
+		})
+	}
+	return reads.Wait()
+}
+
+// confirmBatch is confirmReadable for one batch.
+func (p *publisher) confirmBatch(ctx context.Context, events []layer1.CommitEvent, n uint64) error {
+	ref, err := p.l1.committedAs(ctx, events, n)
+	if err != nil {
+		return fmt.Errorf("batch %d: %w", n, err)
+	}
+	sealed, err := p.parts.Machine.SealedHeader(n)
+	if err != nil {
+		return fmt.Errorf("batch %d: %w", n, err)
+	}
+	if provider := da.ProviderID(ref.Provider); provider != da.ProviderArchive {
+		reader := p.parts.DA.Primary
+		if provider != p.parts.DA.PrimaryID() {
+			reader = p.parts.DA.Reader // committed under another configuration
+		}
+		_, err = reader.Fetch(ctx, sealed.Header, []cursor.Ref{ref})
+		if provider == da.ProviderAltDA && errors.Is(err, da.ErrAbsent) {
+			err = p.restore(ctx, n, ref)
+		}
 		if err != nil {
 			return fmt.Errorf("batch %d: %w", n, err)
 		}
-		sealed, err := p.parts.Machine.SealedHeader(n)
-		if err != nil {
+		if err = p.notePublished(ctx, n, sealed.Hash, ref); err != nil {
 			return fmt.Errorf("batch %d: %w", n, err)
 		}
-		if provider := da.ProviderID(ref.Provider); provider != da.ProviderArchive {
-			reader := p.parts.DA.Primary
-			if provider != p.parts.DA.PrimaryID() {
-				reader = p.parts.DA.Reader // committed under another configuration
-			}
-			_, err = reader.Fetch(ctx, sealed.Header, []cursor.Ref{ref})
-			if provider == da.ProviderAltDA && errors.Is(err, da.ErrAbsent) {
-				err = p.restore(ctx, n, ref)
-			}
-			if err != nil {
-				return fmt.Errorf("batch %d: %w", n, err)
-			}
-			if err = p.notePublished(ctx, n, sealed.Hash, ref); err != nil {
-				return fmt.Errorf("batch %d: %w", n, err)
-			}
-		}
-		if err = p.ensureArchived(ctx, sealed, []cursor.Ref{ref}); err != nil {
-			return fmt.Errorf("batch %d in the archive: %w", n, err)
-		}
+	}
+	if err = p.ensureArchived(ctx, sealed, []cursor.Ref{ref}); err != nil {
+		return fmt.Errorf("batch %d in the archive: %w", n, err)
 	}
 	return nil
 }
@@ -178,7 +167,7 @@ func (p *publisher) restore(ctx context.Context, n uint64, ref cursor.Ref) error
 func (p *publisher) ensureArchived(ctx context.Context, sealed *fsm.SealedBatch, refs []cursor.Ref) error {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
-	archive := p.parts.DA.Archive()
+	archive := p.archive()
 	if _, err := archive.Load(ctx, sealed.Hash); !errors.Is(err, da.ErrAbsent) {
 		return err
 	}

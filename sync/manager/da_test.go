@@ -94,6 +94,15 @@ func TestNothingIsCommittedWhileTheAltDAServerIsDown(t *testing.T) {
 	r.chain.Stall(true)
 	r.submit(100)
 	r.awaitPublished()
+	r.eventually("every batch on the server", func() bool {
+		cur := r.cursor()
+		for n := cur.Heads().Committed + 1; n <= cur.Heads().Sealed; n++ {
+			if b, _ := cur.Batch(n); len(b.Refs) < 2 {
+				return false
+			}
+		}
+		return true
+	})
 	r.alt.forget() // after that, and before the commit counts
 	r.chain.Stall(false)
 	r.awaitFinalAndConsistent()

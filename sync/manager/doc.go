@@ -24,7 +24,8 @@
 // the fact as one cursor event with its evidence:
 //
 //	seal        the open batch is full or old enough -> Cut, Seal
-//	publish     sealed -> archive, and the alt-DA server if that is the primary -> Published
+//	publish     sealed -> archive -> Published
+//	upload      archived -> the alt-DA server if that is the primary, many batches at a time -> Published
 //	execute     sealed -> a replica runs the guest, several batches at a time -> Executed. If the result differs or the guest
 //	            refuses, another replica is asked once more. If the difference stays, anchoring halts until an operator resumes it
 //	report      the replicas' roots of a batch -> ReplicaRoot (publish and anchor wait for a majority)

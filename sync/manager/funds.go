@@ -43,6 +43,16 @@ type funds struct {
 	purses  [2]cost.Purse
 	baseFee *big.Int // of the newest L1 block that was looked at
 	alarmed time.Time
+	began   time.Time // of the first call of nowMs
+}
+
+// nowMs reads the monotonic clock, so that a step of the wall clock neither renews nor prolongs the day's budget. The
+// caller holds mu.
+func (f *funds) nowMs() int64 {
+	if f.began.IsZero() {
+		f.began = time.Now()
+	}
+	return f.began.UnixMilli() + time.Since(f.began).Milliseconds()
 }
 
 // watchFunds looks at the accounts' balances until ctx ends.
@@ -62,7 +72,7 @@ func (a *Anchorer) lookAtFunds(ctx context.Context) error {
 			return err
 		}
 		a.funds.mu.Lock()
-		a.funds.purses[i].Note(balance, time.Now().UnixMilli())
+		a.funds.purses[i].Note(balance, a.funds.nowMs())
 		a.funds.mu.Unlock()
 	}
 	head, err := a.l1.config.Client.Block(ctx, layer1.Latest)
@@ -100,7 +110,7 @@ func (a *Anchorer) Funds() []Funds {
 		if p.Balance() == nil {
 			continue
 		}
-		out = append(out, Funds{Kind: kind, Balance: p.Balance(), Spent: p.Spent(), Days: p.Days(time.Now().UnixMilli())})
+		out = append(out, Funds{Kind: kind, Balance: p.Balance(), Spent: p.Spent(), Days: p.Days(f.nowMs())})
 	}
 	return out
 }

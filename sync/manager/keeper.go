@@ -38,6 +38,10 @@ var ErrNoCheckpoints = errors.New("this replica makes no checkpoints")
 
 const (
 	markInterval            = time.Second
+	bucketMarkInterval      = 30 * time.Second // a bucket may keep each overwritten version
+	markTimeout             = 30 * time.Second // of the signature and the write
+	maxCheckpointDelay      = time.Minute
+	keepSnapshot            = time.Hour // for further attempts after the archive has failed
 	checkpointCheckInterval = 2 * time.Second
 	checkpointGrace         = time.Hour // of chunks that no manifest names: a transfer may be in flight
 )
@@ -48,7 +52,18 @@ type Keeper struct {
 	making chan struct{} // has a token while a checkpoint is made, or some are pruned
 	newest atomic.Pointer[recovery.Manifest]
 	marked atomic.Pointer[recovery.Mark] // never nil
-	looked uint64                        // of the checkpoint duty alone: the term in which it last listed the archive
+
+	// Of the checkpoint duty alone:
+	looked  uint64    // the term in which it last listed the archive
+	taken   time.Time // when it took a snapshot that is not in the archive yet; zero if there is none
+	takenMs int64     // the same by the log's time
+
+	markedAt time.Time // of the mark duty alone
+}
+
+// keptSnapshots is implemented by Snapshots that can open their newest snapshot again.
+type keptSnapshots interface {
+	NewestSnapshot() (*raft.SnapshotMeta, io.ReadCloser, error)
 }
 
 func newKeeper(r *replica) *Keeper {
@@ -78,29 +93,43 @@ func (k *Keeper) duties() []duty.Loop {
 	if k.parts.Snapshots == nil {
 		return nil
 	}
-	ds := []duty.Loop{{Name: "checkpoint", Idle: checkpointCheckInterval, Step: k.checkpointStep}}
+	ds := []duty.Loop{{
+		Name: "checkpoint", Idle: checkpointCheckInterval, MaxBackoff: maxCheckpointDelay, Long: true,
+		Step: k.checkpointStep,
+	}}
 	if k.l1 != nil {
-		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, MaxBackoff: markInterval, Step: k.markStep})
+		ds = append(ds, duty.Loop{Name: "mark", Idle: markInterval, Step: k.markStep})
 	}
 	return ds
 }
 
-// markStep writes how far this history has come, signed by the submitter.
+// markStep writes how far this history has come, signed by the submitter. After the first mark of a term it removes
+// those that are no longer needed.
 func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := recovery.Mark{
 		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
-		TimeMs: time.Now().UnixMilli(), Node: k.config.NodeID,
+		TimeMs: k.parts.Cluster.TimeMs(), Node: k.config.NodeID,
 	}
 	if s.Heads.Applied == 0 || last.Term == mark.Term && last.Sequence == mark.Sequence && last.Batch == mark.Batch {
 		return false, nil // the last mark already says so
 	}
+	archive := k.parts.DA.Archive()
+	if last.Term == mark.Term && !archive.IsDirectory() && time.Since(k.markedAt) < bucketMarkInterval {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, markTimeout)
+	defer cancel()
 	by := recovery.Authority{ChainID: k.l1.config.Client.ChainID(), Contract: k.l1.config.Contract}
-	if err := recovery.WriteMark(ctx, k.parts.DA.Archive(), k.l1.config.Submitter, by, mark); err != nil {
+	if err := recovery.WriteMark(ctx, archive, k.l1.config.Submitter, by, mark); err != nil {
 		return false, err
 	}
 	k.marked.Store(&mark)
-	return false, nil
+	k.markedAt = time.Now()
+	if last.Term == mark.Term {
+		return false, nil
+	}
+	return false, recovery.RemoveOldMarks(ctx, archive, by, k.l1.config.Submitter.Address(), mark)
 }
 
 // checkpointStep makes a checkpoint when one is due, and removes those beyond the retention.
@@ -118,13 +147,18 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	if newest != nil {
-		age := time.Since(time.UnixMilli(newest.MadeMs))
-		due := p.Interval > 0 && age >= p.Interval && s.Batch > newest.Batch || p.Batches > 0 && s.Batch >= newest.Batch+p.Batches
+		ageMs := k.parts.Cluster.TimeMs() - newest.MadeMs // negative if a wrong clock dated it
+		old := p.Interval > 0 && (ageMs >= p.Interval.Milliseconds() || ageMs < 0)
+		due := old && s.Batch > newest.Batch || p.Batches > 0 && s.Batch >= newest.Batch+p.Batches
 		if !due {
 			return false, nil
 		}
 	}
-	if _, _, err = k.CreateCheckpoint(ctx, nil); err != nil || p.Keep == 0 {
+	_, _, err = k.create(ctx, k.scheduledSnapshot, nil)
+	if err == nil || errors.Is(err, recovery.ErrDamaged) {
+		k.taken = time.Time{}
+	}
+	if err != nil || p.Keep == 0 {
 		return false, err
 	}
 	select {
@@ -134,7 +168,8 @@ func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 	}
 	defer func() { <-k.making }()
 	retention := recovery.Retention{Keep: p.Keep, Grace: checkpointGrace}
-	_, err = recovery.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, time.Now(), false)
+	now := time.UnixMilli(k.parts.Cluster.TimeMs())
+	_, err = recovery.NewCheckpoints(k.parts.DA.Archive()).Prune(ctx, retention, now, false)
 	if errors.Is(err, da.ErrInUse) {
 		return false, nil // a reader holds one; the surplus goes after the next checkpoint
 	}
@@ -147,6 +182,7 @@ func (k *Keeper) newestCheckpoint(ctx context.Context) (*recovery.Manifest, erro
 	if k.looked == term {
 		return k.newest.Load(), nil
 	}
+	k.taken = time.Time{}
 	list, err := k.Checkpoints(ctx)
 	if err != nil {
 		return nil, err
@@ -169,20 +205,55 @@ func (k *Keeper) CreateCheckpoint(ctx context.Context, progress func(done int64)
 	if k.parts.Snapshots == nil {
 		return nil, recovery.Transfer{}, ErrNoCheckpoints
 	}
+	return k.create(ctx, k.newSnapshot, progress)
+}
+
+// snapshot is an open snapshot, and the log's time at which it was taken.
+type snapshot struct {
+	meta    *raft.SnapshotMeta
+	content io.ReadCloser
+	takenMs int64
+}
+
+func (k *Keeper) newSnapshot(ctx context.Context) (s snapshot, err error) {
+	s.takenMs = k.parts.Cluster.TimeMs()
+	s.meta, s.content, err = k.parts.Snapshots.Checkpoint(ctx)
+	return s, err
+}
+
+// scheduledSnapshot returns the snapshot of a failed attempt again, so that an outage of the archive does not make the
+// leader write its whole state for each retry.
+func (k *Keeper) scheduledSnapshot(ctx context.Context) (snapshot, error) {
+	if kept, ok := k.parts.Snapshots.(keptSnapshots); ok && !k.taken.IsZero() && time.Since(k.taken) < keepSnapshot {
+		if meta, content, err := kept.NewestSnapshot(); err == nil {
+			return snapshot{meta: meta, content: content, takenMs: k.takenMs}, nil
+		}
+	}
+	s, err := k.newSnapshot(ctx)
+	if err == nil {
+		k.taken, k.takenMs = time.Now(), s.takenMs
+	}
+	return s, err
+}
+
+func (k *Keeper) create(
+	ctx context.Context, open func(context.Context) (snapshot, error), progress func(done int64),
+) (*recovery.Manifest, recovery.Transfer, error) {
 	select {
 	case k.making <- struct{}{}:
 		defer func() { <-k.making }()
 	case <-ctx.Done():
 		return nil, recovery.Transfer{}, fmt.Errorf("wait for the checkpoint in flight: %w", context.Cause(ctx))
 	}
-	meta, content, err := k.parts.Snapshots.Checkpoint(ctx)
+	s, err := open(ctx)
 	if err != nil {
 		return nil, recovery.Transfer{}, err
 	}
 	manifest, moved, err := recovery.NewCheckpoints(k.parts.DA.Archive()).Create(ctx, recovery.Source{
-		Snapshot: content, Term: meta.Term, Node: k.config.NodeID, NowMs: time.Now().UnixMilli(), Anchor: k.anchorOf, Progress: progress,
+		Snapshot: s.content, Term: s.meta.Term, Node: k.config.NodeID, NowMs: s.takenMs,
+		Anchor: k.anchorOf, Progress: progress,
 	})
-	if err = errors.Join(err, content.Close()); err != nil {
+	if err = errors.Join(err, s.content.Close()); err != nil {
 		return nil, moved, fmt.Errorf("make a checkpoint: %w", err)
 	}
 	k.newest.Store(manifest)

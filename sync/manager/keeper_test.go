@@ -78,7 +78,8 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 	s := &snapshotSource{t: t, m: fsm.New(fsm.Config{})}
 	t.Cleanup(s.m.Close)
 	s.apply(command.TypeGenesis, command.Genesis{Lineage: [16]byte{1}, ChainID: 1337, ProgramVersion: 1, PayloadKind: 1, Limits: command.DefaultLimits(), TimeMs: 1}.Append(nil))
-	m := managerOf(t, Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}}, Parts{Machine: s.m, DA: set, Snapshots: s})
+	m := managerOf(t, Config{NodeID: "a", Checkpoints: CheckpointPolicy{Batches: 1, Keep: 1}},
+		Parts{Machine: s.m, Cluster: &fakeReplica{}, DA: set, Snapshots: s})
 	step := func(n uint64, want int) []recovery.Listed {
 		t.Helper()
 		s.seal(n)

@@ -180,7 +180,6 @@ func (m *Manager) duties() []duty.Loop {
 	}
 	ds := []duty.Loop{
 		{Name: "seal", Idle: 10 * time.Millisecond, Step: m.sealer.sealStep},
-		{Name: "publish", Idle: 50 * time.Millisecond, Step: m.publisher.publishStep},
 		{
 			Name: "execute", Idle: 50 * time.Millisecond, MaxBackoff: maxExecuteDelay, Wake: room,
 			Step: dispatch.step, End: dispatch.wait,
@@ -191,6 +190,7 @@ func (m *Manager) duties() []duty.Loop {
 	if m.config.SealOnly {
 		return ds[:1]
 	}
+	ds = append(ds, m.publisher.publishDuties()...)
 	if m.config.ExecutorPaused {
 		ds = slices.DeleteFunc(ds, func(d duty.Loop) bool { return d.Name == "execute" })
 	}

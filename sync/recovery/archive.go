@@ -27,11 +27,17 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
 	r := &p.Report
 	p.config.Progress(Progress{Stage: StageAnchors})
-	all, err := archivedHeaders(ctx, c.Set.Archive())
+	all, unread, err := archivedHeaders(ctx, c.Set.Archive())
 	if err != nil {
 		return nil, err
 	}
 	tips := endingAt(all, root)
+	if len(tips) == 0 && unread.count > 0 {
+		return nil, fmt.Errorf("recovery: no readable batch ends at root %x, and %w", root, unread.err())
+	}
+	if unread.count > 0 {
+		r.refuse("objects of the archive", unread.err())
+	}
 	if len(tips) == 0 {
 		return nil, fmt.Errorf("%w: %x", ErrNoRoot, root)
 	}
@@ -59,13 +65,13 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	return p, nil
 }
 
-// planFromArchive plans the replay of the history that ends at tip. If the archive lacks a batch of it, the replay needs a
-// checkpoint of that batch or a later one.
+// planFromArchive plans the replay of the history that ends at tip. If a batch of it is absent or unreadable, the
+// replay needs a checkpoint of that batch or a later one.
 func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Header, tip batch.Header) error {
 	var broken error
 	p.chain.wanted, p.chain.genesis, broken = walkParents(ctx, p.config.Set.Archive(), all, tip)
-	if broken != nil && !errors.Is(broken, da.ErrAbsent) {
-		return broken
+	if len(p.chain.wanted) == 0 || errors.Is(broken, da.ErrUnreachable) || ctx.Err() != nil {
+		return cmp.Or(broken, context.Cause(ctx))
 	}
 	p.chain.unknown, p.starts = p.chain.wanted[0].Number-1, nil
 	err := p.chooseStarts(ctx, "")
@@ -82,9 +88,11 @@ func (p *Plan) planFromArchive(ctx context.Context, all map[[32]byte]batch.Heade
 const headerConcurrency = 64
 
 // archivedHeaders reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to
-// several clusters and lineages.
-func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Header, error) {
-	var mu sync.Mutex // guards all
+// several clusters and lineages. It leaves out objects that cannot be read, such as those in an archive tier, because
+// the caller may not need them. It fails if the store does not answer for many.
+func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Header, unreadObjects, error) {
+	var mu sync.Mutex // guards all and unread
+	var unread unreadObjects
 	all := map[[32]byte]batch.Header{}
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(headerConcurrency)
@@ -95,7 +103,9 @@ func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]bat
 		reads.Go(func() error {
 			head, err := archive.Head(ctx, e.Name, int64(da.ObjectHead))
 			if err != nil {
-				return err
+				mu.Lock()
+				defer mu.Unlock()
+				return unread.add(ctx, err)
 			}
 			h, err := da.DecodeObjectHead(head)
 			if err != nil {
@@ -113,7 +123,32 @@ func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]bat
 	if failed := reads.Wait(); failed != nil { // it has ended the listing too
 		err = failed
 	}
-	return all, err
+	return all, unread, err
+}
+
+// unreadObjects counts the objects whose headers could not be read.
+type unreadObjects struct {
+	count, unanswered int
+	first             error
+}
+
+// add counts a failed read. It returns an error if further reads are pointless.
+func (u *unreadObjects) add(ctx context.Context, err error) error {
+	if errors.Is(err, da.ErrAbsent) { // removed meanwhile
+		return nil
+	}
+	u.count, u.first = u.count+1, cmp.Or(u.first, err)
+	if errors.Is(err, da.ErrUnreachable) {
+		u.unanswered++
+	}
+	if u.unanswered >= headerConcurrency || ctx.Err() != nil {
+		return err
+	}
+	return nil
+}
+
+func (u *unreadObjects) err() error {
+	return fmt.Errorf("%d objects cannot be read; the first: %w", u.count, u.first)
 }
 
 // endingAt returns the batches that end at a root, the newest first. The caller takes the first whose history can be replayed.

@@ -176,7 +176,8 @@ type Source struct {
 }
 
 // Create writes a snapshot into the archive. It does not write chunks that are there already, from another checkpoint or an
-// interrupted transfer, unless they are damaged. If the snapshot's digest is wrong, Create writes no manifest.
+// interrupted transfer, unless it finds them damaged (see stock). If the snapshot's digest is wrong, Create writes no
+// manifest.
 func (c *Checkpoints) Create(ctx context.Context, s Source) (_ *Manifest, t Transfer, err error) {
 	release, err := c.archive.Hold(ctx)
 	if err != nil {
@@ -242,6 +243,10 @@ var errPruned = errors.New("it was pruned meanwhile; make the checkpoint again")
 
 // store writes the chunks that the archive lacks, or has damaged.
 func (c *Checkpoints) store(ctx context.Context, m *Manifest, s Source, in io.Reader) (t Transfer, err error) {
+	stock, err := c.takeStock(ctx)
+	if err != nil {
+		return t, err
+	}
 	whole := sha256.New()
 	chunks := newChunker(in)
 	for {
@@ -255,9 +260,10 @@ func (c *Checkpoints) store(ctx context.Context, m *Manifest, s Source, in io.Re
 		whole.Write(chunk)
 		sum := sha256.Sum256(chunk)
 		m.Chunks = append(m.Chunks, Chunk{SHA256: sum, Bytes: int64(len(chunk))})
-		_, err = readChunk(ctx, c.archive, m, t.Chunks) // reads it, because later checkpoints would share a damaged one
-		if _, missing := errors.AsType[*ChunkError](err); missing {
+		there, err := stock.has(ctx, m, t.Chunks)
+		if err == nil && !there {
 			err = c.archive.Put(ctx, chunkName(sum), chunk)
+			stock.intact[sum] = true
 			t.Moved += int64(len(chunk))
 			t.Fresh++
 		}

@@ -75,6 +75,7 @@ func (r *Report) settleLoss(sequence uint64) {
 	if r.Way == "da" { // without an L1
 		by = "a mark signed by " + l.By + " (without L1, nothing shows that this is the submitter)"
 	}
-	l.Text = fmt.Sprintf("%d transitions up to sequence %d and %d sealed batches as of %s by %s, and the transitions that were accepted in the second after it",
+	l.Text = fmt.Sprintf("%d transitions up to sequence %d and %d sealed batches as of %s by %s, "+
+		"and the transitions that were accepted in the second after it (30 s if the archive is a bucket)",
 		l.Transitions, max(l.LastSequence, sequence), l.Batches, at, by)
 }

@@ -1,7 +1,8 @@
 package recovery
 
 // A mark states how far a history had come, signed by its leader. The transitions between the recovered state and the newest mark
-// are lost, and those of about a second after it. A mark only measures the loss: no state can be recovered from it.
+// are lost, and those of about a second after it (30 s in a bucket). A mark only measures the loss: no state can be
+// recovered from it.
 
 import (
 	"context"
@@ -92,6 +93,27 @@ func WriteMark(ctx context.Context, archive *da.Archive, signer layer1.Signer, b
 	return archive.Put(ctx, markName(m.Lineage, m.Term), signed)
 }
 
+// RemoveOldMarks removes the marks of earlier terms that newest makes redundant: those of the same signer that are not
+// ahead of it. The last of them stays, for a reader that listed the marks before newest was written.
+func RemoveOldMarks(ctx context.Context, archive *da.Archive, by Authority, signer [20]byte, newest Mark) error {
+	var last string
+	return archive.Entries(ctx, markPrefix+hex.EncodeToString(newest.Lineage[:])+"/", func(e da.Entry) error {
+		m, who, err := readMark(ctx, archive, e.Name, by)
+		if errors.Is(err, da.ErrUnreachable) {
+			return err
+		}
+		if redundant := err == nil && who == signer && m.Term < newest.Term && m.Sequence <= newest.Sequence &&
+			m.Batch <= newest.Batch; !redundant {
+			return nil
+		}
+		before := last
+		if last = e.Name; before == "" {
+			return nil
+		}
+		return archive.Remove(ctx, before)
+	})
+}
+
 // Marks are the high-water marks of one lineage in an archive.
 type Marks struct {
 	Newest Mark // of the highest sequence; zero if there is none
@@ -110,6 +132,8 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 		}
 		m, who, err := readMark(ctx, archive, e.Name, by)
 		switch {
+		case errors.Is(err, da.ErrAbsent): // removed meanwhile
+			return nil
 		case err == nil && m.Lineage != lineage:
 			err = fmt.Errorf("%w of lineage %x", ErrMark, m.Lineage)
 		case err == nil && submitter != ([20]byte{}) && who != submitter:

@@ -201,7 +201,7 @@ func checkCoreIsRequiredAndConsistent(t *testing.T, r *run) {
 // emptyArchive gives the audit an archive whose objects are all empty. The leader would repair those of the real one.
 func emptyArchive(t *testing.T, m *member) {
 	t.Helper()
-	objects, err := filepath.Glob(filepath.Join(m.config.DA.Archive, "*.batch"))
+	objects, err := filepath.Glob(filepath.Join(m.config.DA.Archive, "*", "*.batch"))
 	if err != nil || len(objects) == 0 {
 		t.Fatalf("the archive has %v: %v", objects, err)
 	}

@@ -1,13 +1,15 @@
 package doctor
 
 import (
-	"bytes"
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"os"
 
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
@@ -24,7 +26,7 @@ func (x *examination) payloads(ctx context.Context) []Finding {
 		out = append(out, x.beacon(ctx, cfg.Beacon)...)
 	}
 	if cfg.AltDA.URL != "" {
-		out = append(out, x.altDA(ctx, cfg.AltDA))
+		out = append(out, x.altDA(ctx, cfg))
 	}
 	return out
 }
@@ -49,38 +51,35 @@ func (x *examination) archive(ctx context.Context, cfg da.Config) []Finding {
 	out := []Finding{x.tryArchive(ctx, cfg, dir)}
 	if on, err := storage.FileSystemOf(dir); err == nil {
 		out = append(out, x.checkFreeSpace(archiveKey, dir, on.Free))
+		if on.FreeInodes < on.Inodes/10 {
+			out = append(out, note(archiveKey, "only %d of %d inodes are free for %s, and each batch takes one",
+				on.FreeInodes, on.Inodes, dir))
+		}
 	}
 	return out
 }
 
-// tryArchive writes an object, reads it back and removes it. If a running replica keeps its archive in its data
-// directory, it only reads.
+// tryArchive makes the calls that a replica makes, on an object of its own. If a running replica keeps its archive in
+// its data directory, it only reads.
 func (x *examination) tryArchive(ctx context.Context, cfg da.Config, where string) Finding {
-	const next = "correct da.archive, or this user's rights and credentials for it"
+	const next = "correct da.archive, or this user's rights and credentials for it (deploy/stores.md)"
 	a, err := da.OpenArchive(ctx, cfg.ArchiveURL, da.ArchiveOptions{Codec: cfg.Codec})
 	if err != nil {
 		return wrong(archiveKey, next, "%v", err)
 	}
 	defer a.Close() //nolint:errcheck // all writes are complete
-	name, content := "doctor-"+x.cfg.Node.ID, []byte("holdfast doctor")
+	name := "doctor-" + x.cfg.Node.ID + "-" + rand.Text()
 	if x.directory.Running && x.cfg.DA.Archive == "" {
 		if _, err = a.Head(ctx, name, 1); err != nil && !errors.Is(err, da.ErrAbsent) {
 			return wrong(archiveKey, next, "%s cannot be read: %v", where, err)
 		}
 		return good(archiveKey, "%s can be read", where)
 	}
-	if err = a.Put(ctx, name, content); err != nil {
-		return wrong(archiveKey, next, "%s cannot be written: %v", where, err)
+	if err = a.Probe(ctx, name); err != nil {
+		return wrong(archiveKey, next, "%s: %v", where, err)
 	}
-	back, err := a.Get(ctx, name, int64(len(content)))
-	if err == nil && !bytes.Equal(back, content) {
-		err = errors.New("the bytes that were read differ from those that were written")
-	}
-	if rerr := a.Remove(context.WithoutCancel(ctx), name); err == nil && rerr != nil {
-		return wrong(archiveKey, "allow deletions, which the removal of old checkpoints needs, and remove "+name, "%s refuses to remove an object: %v", where, rerr)
-	}
-	if err != nil {
-		return wrong(archiveKey, next, "%s cannot be read: %v", where, err)
+	if warning := a.Warning(); warning != "" {
+		return note(archiveKey, "%s can be written and read, but %s", where, warning)
 	}
 	return good(archiveKey, "%s can be written and read", where)
 }
@@ -114,14 +113,30 @@ func (x *examination) beacon(ctx context.Context, cfg da.BeaconConfig) []Finding
 	return out
 }
 
-func (x *examination) altDA(ctx context.Context, cfg da.AltDAConfig) Finding {
+// altDA asks the alt-DA server. If that is the primary and a put is free, it also publishes a few bytes, always the
+// same.
+func (x *examination) altDA(ctx context.Context, cfg da.Config) Finding {
 	const key, next = "da.altda", "start that server, or correct da.altda"
-	p, err := da.NewAltDA(cfg)
+	p, err := da.NewAltDA(cfg.AltDA)
 	if err == nil {
 		err = p.Probe(ctx)
 	}
-	if err != nil {
-		return wrong(key, next, "the alt-DA server does not answer: %v", err)
+	switch {
+	case err != nil:
+		return wrong(key, next+" and da.altda_generic", "the alt-DA server does not answer: %v", err)
+	case cfg.Primary != da.ProviderAltDA:
+		return good(key, "the alt-DA server answers")
+	case cfg.AltDA.Generic:
+		return good(key, "the alt-DA server answers; no put was tried, because it costs a fee")
 	}
-	return good(key, "the alt-DA server answers")
+	payload := []byte("holdfast doctor")
+	_, err = p.Publish(ctx, batch.Header{PayloadHash: sha256.Sum256(payload)}, payload)
+	switch {
+	case err == nil:
+		return good(key, "the alt-DA server stores an input and returns it")
+	case ctx.Err() != nil:
+		return note(key, "the alt-DA server answers, but a put takes longer than this command waits")
+	}
+	return wrong(key, "allow puts on that server, or set da.altda_generic if it chooses its own commitments",
+		"the alt-DA server does not store an input and return it: %v", err)
 }

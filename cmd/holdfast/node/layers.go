@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// A replica starts while L1 is down, because writes do not need L1. A wrong chain, key file or archive ends the
-// start.
+// A replica starts while L1 or the archive is down, because writes need neither. A wrong chain, key file or archive
+// ends the start.
 
 // layers are the clients of the other layers.
 type layers struct {
@@ -107,7 +107,11 @@ func openLayers(ctx context.Context, o Options, log *slog.Logger) (_ *layers, er
 		}
 		chain, hash = contract, l.l1.Sidecars.Hash
 	}
-	if l.da, err = da.Open(ctx, dac, chain, hash); err != nil {
+	dac.LazyArchive = true
+	if l.da, err = da.Open(ctx, dac, chain, hash); err == nil {
+		err = checkArchive(ctx, l.da.Archive(), log)
+	}
+	if err != nil {
 		return l, fmt.Errorf("open the DA providers of da.archive and da.primary: %w", err)
 	}
 	l.proofs, err = openProofs(ctx, cfg, l.l1, log)
@@ -181,9 +185,24 @@ func (l *layers) warmKZG(log *slog.Logger) {
 	}
 }
 
-// checkLimit bounds the check of L1's chain at the start. Without an answer the replica starts all the same, and the
-// duties wait for L1.
+// checkLimit bounds each check of L1 and the archive at the start. Without an answer the replica starts all the same,
+// and the duties wait.
 const checkLimit = time.Second
+
+// checkArchive returns an error if da.archive is unusable, but not if its store is down.
+func checkArchive(ctx context.Context, archive *da.Archive, log *slog.Logger) error {
+	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+	defer cancel()
+	err := archive.Connect(ctx)
+	if err != nil && (ctx.Err() != nil || errors.Is(err, da.ErrUnreachable)) {
+		log.Warn("the archive does not answer: writes run, publishing waits for it", "error", err)
+		return nil
+	}
+	if warning := archive.Warning(); warning != "" {
+		log.Warn("the path in da.archive is ignored", "detail", warning)
+	}
+	return err
+}
 
 // checkChain returns an error if L1 serves another chain than l1.chain_id.
 func checkChain(ctx context.Context, client *layer1.Client, log *slog.Logger) error {

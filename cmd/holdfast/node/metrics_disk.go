@@ -53,5 +53,13 @@ func (a *archiveSpace) latest() *storage.FileSystem {
 func (w writer) archive(a *archiveSpace) {
 	if on := a.latest(); on != nil {
 		w.gauge("archive_free_bytes", "Free space of the archive's file system at the scrape before; absent for a bucket.", float64(on.Free))
+		if on.Inodes > 0 {
+			w.gauge("archive_free_inodes",
+				"Files that the archive's file system can still take; absent if it has no fixed number.",
+				float64(on.FreeInodes))
+			w.gauge("archive_inodes",
+				"Files that the archive's file system can hold; absent if it has no fixed number.",
+				float64(on.Inodes))
+		}
 	}
 }

@@ -337,7 +337,7 @@ groups:
           summary: "duty {{ $labels.duty }} on {{ $labels.instance }} has been in one step for {{ $value | humanizeDuration }}"
           description: >-
             A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stalls.
-            After an hour the leader hands over by itself, and exits if the step does not return then.
+            After an hour the leader cancels the step and tries again.
           runbook_url: deploy/runbooks/HoldfastDutyHangs.md
       - alert: HoldfastProofsWaiting
         # A proof by a real prover may take an hour; while batches wait for one, the proven head is this alert's matter.
@@ -484,6 +484,8 @@ groups:
           min by (job) (
             holdfast_archive_free_bytes < 2 * holdfast_disk_reserve_bytes
             or
+            (holdfast_archive_free_bytes and holdfast_archive_free_inodes < holdfast_archive_inodes / 10)
+            or
             (
               holdfast_archive_free_bytes
               and predict_linear(holdfast_archive_free_bytes[6h], 24 * 3600) < 0
@@ -496,7 +498,8 @@ groups:
           summary: "the archive of {{ $labels.job }} is full, or will be soon: {{ $value | humanize1024 }}B are left"
           description: >-
             The cluster anchors no batch that it cannot archive, and writes no checkpoint. Enlarge the file system of
-            da.archive, or free space on it. Do not remove batches: a recovery needs them.
+            da.archive, or free space on it. If many bytes are left, it lacks inodes.
+            Do not remove batches: a recovery needs them.
           runbook_url: deploy/runbooks/HoldfastArchiveFilling.md
       - alert: HoldfastDiskSlow
         expr: holdfast_raft_log_write_slowest_seconds > 0.5 or holdfast_raft_commit_stalled_seconds > 5

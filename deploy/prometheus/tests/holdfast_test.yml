@@ -741,6 +741,19 @@ tests:
           - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="full",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="fills",severity="warning"}', value: 1}
 
+  - name: an archive with room but few inodes
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_archive_free_bytes{job="few",instance="n1"}', values: '10000x20'}
+      - {series: 'holdfast_archive_inodes{job="few",instance="n1"}', values: '100x20'}
+      - {series: 'holdfast_archive_free_inodes{job="few",instance="n1"}', values: '11x10 8x10'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HoldfastArchiveFilling"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastArchiveFilling",alertstate="firing",job="few",severity="warning"}', value: 1}
+
   - name: an account that is empty and so spends nothing; not a small one whose pace is known, nor an idle one with funds
     interval: 1m
     input_series:

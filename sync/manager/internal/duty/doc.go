@@ -16,6 +16,7 @@
 //     step and Loop.End have, so nothing of one leadership is in flight when the next begins.
 //   - A step that fails waits before it runs again, unless it is woken, so it does not flood the system that it calls.
 //     The wait is bounded, so the loop continues soon after an outage of any length.
-//   - A step that hangs cannot be killed, and a second one next to it could send twice. So [Runner.Watch] gives up the
-//     leadership instead, and another replica continues from the replicated state.
+//   - [Runner.Watch] cancels a step that hangs. A step that ignores this cannot be killed, and a second one next to
+//     it could send twice. Only then the replica gives up the leadership, and another one continues from the
+//     replicated state.
 package duty

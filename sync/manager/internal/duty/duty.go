@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"regexp"
 	"runtime/pprof"
 	"slices"
 	"strings"
@@ -43,11 +44,14 @@ type Loop struct {
 	Wake <-chan struct{}
 	// End, if set, waits for the work that steps left running.
 	End func()
+	// Long says that a healthy step may take hours, so that [Runner.Watch] leaves it alone.
+	Long bool
 }
 
 // Runner runs loops, and keeps the last status of each, also after leadership has ended.
 type Runner struct {
-	log *slog.Logger
+	log     *slog.Logger
+	cancels sync.Map // by loop, unless it is Long: the context.CancelCauseFunc of its steps
 
 	mu       sync.Mutex // guards statuses; nothing is called while it is held
 	statuses map[string]Status
@@ -76,7 +80,19 @@ func (r *Runner) Statuses() []Status {
 
 // Run runs the steps of d until ctx ends.
 func (r *Runner) Run(ctx context.Context, d Loop) {
-	pprof.Do(ctx, pprof.Labels(ProfileLabel, d.Name), func(ctx context.Context) { r.loop(ctx, d) })
+	pprof.Do(ctx, pprof.Labels(ProfileLabel, d.Name), func(ctx context.Context) {
+		for ctx.Err() == nil {
+			steps, cancel := context.WithCancelCause(ctx)
+			if !d.Long {
+				r.cancels.Store(d.Name, cancel)
+			}
+			r.loop(steps, d)
+			cancel(nil)
+			if ctx.Err() == nil {
+				r.failed(ctx, d.Name, context.Cause(steps))
+			}
+		}
+	})
 }
 
 func (r *Runner) loop(ctx context.Context, d Loop) {
@@ -115,9 +131,22 @@ func (r *Runner) failed(ctx context.Context, name string, err error) {
 		s.Failures++
 		s.Err = err
 	})
-	if before == nil || before.Error() != err.Error() {
+	if before == nil || withoutIDs(before) != withoutIDs(err) {
 		r.log.WarnContext(ctx, "duty step failed, will be retried", slog.String("duty", name), slog.Any("error", err))
 	}
+}
+
+var longWord = regexp.MustCompile(`[\w+/=.:-]{8,}`)
+
+// withoutIDs returns an error's text without the long words that have digits: request ids, times and ports differ
+// between two failures of one cause.
+func withoutIDs(err error) string {
+	return longWord.ReplaceAllStringFunc(err.Error(), func(word string) string {
+		if strings.ContainsAny(word, "0123456789") {
+			return ""
+		}
+		return word
+	})
 }
 
 func (r *Runner) succeeded(ctx context.Context, name string, progress bool) {
