@@ -297,7 +297,7 @@ func TestWriterAssertsLimits(t *testing.T) {
 // Metrics and logs show these names. A value without a name shows its number.
 func TestNames(t *testing.T) {
 	seen := map[string]bool{}
-	for k := command.Place; k <= command.MaxKind; k++ {
+	for k := command.Place; k <= command.NewestKind; k++ {
 		seen[k.String()] = true
 	}
 	for ty := command.TypeEntry; ty <= command.TypeAdopt; ty++ {

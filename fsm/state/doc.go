@@ -146,7 +146,7 @@
 // The results of a released program version never change, so either needs an unreleased version (sync/zkvm, "Adding a
 // program version"). Edits that keep all results need none. Tests compare this source with every committed program.
 //
-//  1. Give the kind the next number, a name and its fields in package command, and raise MaxKind. Use existing fields:
+//  1. Give the kind the next number, a name and its fields in package command, and raise NewestKind. Use existing fields:
 //     the payload's encoding has no bit left for another.
 //  2. Add its row to kindSince (rules.go), with the new version. Earlier versions then reject it as Malformed.
 //  3. Add its case to dispatch and endsImport (apply.go), and to addsRecord in package fsm if it leaves a record.

@@ -13,7 +13,7 @@ const (
 )
 
 // kindSince is the first program version that allows each kind of transition. No version allows a kind without a row.
-var kindSince = [command.MaxKind + 1]Rules{
+var kindSince = [command.NewestKind + 1]Rules{
 	command.Place:         Version1,
 	command.Cancel:        Version1,
 	command.CancelAll:     Version1,
@@ -36,7 +36,7 @@ var kindSince = [command.MaxKind + 1]Rules{
 // Allows reports whether a kind of transition exists in this version. Any other kind is rejected as Malformed, which is
 // also the answer of an older replica that has never heard of it.
 func (v Rules) Allows(k command.Kind) bool {
-	return k <= command.MaxKind && kindSince[k] != 0 && kindSince[k] <= max(v, Version1)
+	return k <= command.NewestKind && kindSince[k] != 0 && kindSince[k] <= max(v, Version1)
 }
 
 // Apply is [Rules.Apply] of version 1.

@@ -12,7 +12,7 @@ import (
 func TestEveryKindHasItsVersion(t *testing.T) {
 	for n := range 256 {
 		k := command.Kind(n)
-		if got, want := Rules(math.MaxUint32).Allows(k), k >= 1 && k <= command.MaxKind; got != want {
+		if got, want := Rules(math.MaxUint32).Allows(k), k >= 1 && k <= command.NewestKind; got != want {
 			t.Errorf("%v: the newest version allows it: %v", k, got)
 		}
 		for _, v := range []Rules{0, Version1} {

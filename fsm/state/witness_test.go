@@ -187,7 +187,7 @@ func TestReplayRefusesWhatApplyWouldNotRecord(t *testing.T) {
 		"unknown order":         {Kind: command.Cancel, Order: 1},
 		"unused field":          {Kind: command.UpdateMarket, Market: 1, Amount: 1},
 		"rejected":              {Kind: command.UpdateMarket, Market: 99},
-		"unknown kind":          {Kind: command.MaxKind + 1},
+		"unknown kind":          {Kind: command.NewestKind + 1},
 		"no kind":               {},
 		"market order, GTC":     {Kind: command.Place, Type: command.Market, Market: 1, Account: 1, Size: 1},
 		"unchanged amend price": {Kind: command.Amend, Order: last, Price: ^uint64(0), Size: 1},

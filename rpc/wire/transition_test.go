@@ -19,7 +19,7 @@ func drawTransition(t *rapid.T) command.Transition {
 	u32 := rapid.Uint32Min(1)
 	var address command.Address
 	copy(address[:], rapid.SliceOfN(rapid.Byte(), 20, 20).Draw(t, "address"))
-	x := command.Transition{Kind: command.Kind(rapid.Uint8Range(1, uint8(command.MaxKind)).Draw(t, "kind"))}
+	x := command.Transition{Kind: command.Kind(rapid.Uint8Range(1, uint8(command.NewestKind)).Draw(t, "kind"))}
 	account := func() { x.Account = u64.Draw(t, "account") }
 	market := func() { x.Market = u32.Draw(t, "market") }
 	asset := func() { x.Asset = u32.Draw(t, "asset") }
@@ -181,7 +181,7 @@ func TestTransitionSurvivesTheWay(t *testing.T) {
 }
 
 func TestUnknownKindIsNotEncoded(t *testing.T) {
-	for _, k := range []command.Kind{0, command.MaxKind + 1, 255} {
+	for _, k := range []command.Kind{0, command.NewestKind + 1, 255} {
 		if _, err := wire.TransitionProto(&command.Transition{Kind: k}); err == nil {
 			t.Errorf("kind %d was encoded", k)
 		}

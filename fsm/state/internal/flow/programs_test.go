@@ -39,7 +39,7 @@ func TestSourceAgreesWithEveryProgram(t *testing.T) {
 			for seed := range uint64(8) {
 				p.play(t, seed)
 			}
-			for kind := command.Place; kind <= command.MaxKind; kind++ {
+			for kind := command.Place; kind <= command.NewestKind; kind++ {
 				// The flow's first order ends the import.
 				if kind != command.EndImport && state.Rules(version).Allows(kind) && p.seen[outcome{kind, state.Accepted}] == 0 {
 					t.Errorf("no %v was accepted", kind)
@@ -79,7 +79,7 @@ func (p *program) play(t *testing.T, seed uint64) {
 		check(t, store.Err())
 		f.Observe(&next, &r)
 		o := outcome{next.Kind, r.Code}
-		if o.kind > command.MaxKind {
+		if o.kind > command.NewestKind {
 			o.kind = 0 // all unknown kinds are one case
 		}
 		p.seen[o]++
