@@ -21,7 +21,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/jepsen/dataset"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/jepsen/workload"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -130,6 +132,11 @@ func TestRunHoldsAndItsAuditCanFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkSummary(t, s)
+	// Only an asset with a daily limit has the metrics of its withdrawals.
+	limit := &pb.ChangeSettingRequest{Name: server.WithdrawalLimitKey + "1", Value: "1000000"}
+	if _, err = client.Ask(ctx, r.client, pb.NewAdminServiceClient, pb.AdminServiceClient.ChangeSetting, limit); err != nil {
+		t.Fatal(err)
+	}
 	checkWatchedMetrics(t, r.replicas)
 	checkCoreIsRequiredAndConsistent(t, r)
 
