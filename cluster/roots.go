@@ -33,9 +33,8 @@ func (n *Node) Roots(batch uint64) map[string]Root { return n.roots.Claims(batch
 // MajorityRoot returns the root that a majority of the voters stated for the newest seal of a batch, if there is one.
 func (n *Node) MajorityRoot(batch uint64) (Root, bool) { return n.roots.Majority(batch) }
 
-// resign makes a quarantined node refuse writes for good, and transfers leadership if it leads.
+// resign transfers leadership if this node leads.
 func (n *Node) resign(ctx context.Context, successor string) error {
-	n.writes.quarantined.Store(true)
 	if !n.raft.Leads() {
 		return nil
 	}

@@ -60,6 +60,7 @@ func (n *Node) wireLeader() {
 	n.roots = roots.New(roots.Config{
 		Self: cfg.NodeID, Machine: n.machine, Raft: n.raft, Log: n.proposer, NowMs: n.clock.NowMs, Peers: n.peers,
 		Dir: n.dir, Resign: n.resign, Mutate: cfg.Seams.MutateRoot, Tasks: n.tasks, Logger: n.logger, Fatal: n.fatal,
+		RefuseWrites: func() { n.writes.quarantined.Store(true) },
 	})
 	n.failover = &failover.Detector{
 		Self: cfg.NodeID, HeartbeatTimeout: cfg.HeartbeatTimeout, Raft: n.raft, Peers: n.peers,

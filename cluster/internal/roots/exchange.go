@@ -74,7 +74,9 @@ type Config struct {
 	NowMs   func() int64 // the log's time
 	Peers   *peers.Set
 	Dir     *storage.Directory // nil in memory
-	// Resign makes this replica refuse writes for good. If it leads, Resign transfers leadership to the successor.
+	// RefuseWrites makes this replica refuse writes for good.
+	RefuseWrites func()
+	// Resign transfers leadership to the successor, if this replica leads.
 	Resign func(ctx context.Context, successor string) error
 	Mutate func(*Root) // if set, changes this replica's claims, for fault injection
 	Tasks  *task.Group

@@ -95,7 +95,8 @@ func newCluster(t *testing.T, n int) *cluster {
 			Self: id, Machine: c, Raft: c, Log: m, NowMs: func() int64 { return 1 },
 			Peers: peers.NewSet(peers.NewBook(id, all), time.Second, dial),
 			Tasks: c.tasks, Logger: slog.New(slog.DiscardHandler), Fatal: func(error) { m.note("exits") },
-			Resign: func(context.Context, string) error { m.note("resigns"); return nil },
+			RefuseWrites: func() {},
+			Resign:       func(context.Context, string) error { m.note("resigns"); return nil },
 		})
 	}
 	t.Cleanup(func() { <-c.tasks.Wait() })

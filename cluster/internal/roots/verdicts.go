@@ -105,6 +105,7 @@ func (x *Exchange) recordQuarantine(r Root, majority claim) {
 // quarantineSelf takes this replica out of the cluster: it refuses writes, transfers leadership, marks its directory,
 // and exits.
 func (x *Exchange) quarantineSelf(r Root, majority claim) {
+	x.cfg.RefuseWrites() // first, because even a log line can block
 	q := &storage.QuarantinedError{
 		Batch: r.Batch, Root: hex.EncodeToString(r.Root[:]), Majority: hex.EncodeToString(majority.root[:]),
 	}
