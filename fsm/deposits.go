@@ -106,7 +106,7 @@ func (r *replica) transitionFor(d *cursor.Deposit, credited map[uint32]uint64) (
 		if t.Kind, t.Account = command.InboxExit, d.Account; !r.openRules().Allows(t.Kind) {
 			return t, fmt.Errorf("an exit request needs program version 2: %w", ErrProgramVersion)
 		}
-		return t, nil
+		return t, r.exitWaits(d)
 	}
 	if refusal := r.takes(d.Asset, d, credited); refusal != nil {
 		return r.uncreditable(t, d, refusal, credited)
@@ -182,6 +182,7 @@ func (a *applier) consume(t command.Transition) error {
 	switch t.Kind { //nolint:exhaustive // a return needs no preparation, and a plan has no other kinds
 	case command.Deposit:
 		t.Account = a.r.depositAccount(&t)
+		a.r.lockIfParked(&t)
 	case command.InboxExit:
 		if err := a.cancelLocking(&t); err != nil {
 			return err

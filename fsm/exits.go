@@ -1,9 +1,11 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 )
 
@@ -17,6 +19,18 @@ import (
 // cancelStep is the most cancels that go into a batch together. With the updates of their markets they stay far below
 // MinPayloadLimit.
 const cancelStep = 64
+
+// exitWaits refuses, for a grace period, an exit that would cancel orders during the import. A cancel ends the import,
+// so one holder could otherwise shut the rest of the book out.
+func (r *replica) exitWaits(d *cursor.Deposit) error {
+	account, _ := r.store.Account(d.Account)
+	cancels := account.Address == d.Address && r.store.Balance(d.Account, d.Asset).Locked != 0
+	if !cancels || r.store.Counters().ImportEnded || r.graceIsOver(d) {
+		return nil
+	}
+	return fmt.Errorf("this exit request would end the import; it waits for that, at most %d s after its block",
+		r.graceMs()/1000)
+}
 
 // cancelLocking cancels the orders that stand in the way of an exit, oldest first. It cancels nothing unless the
 // request's sender owns the account.

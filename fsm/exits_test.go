@@ -284,6 +284,29 @@ func TestProgram1ParksADeposit(t *testing.T) {
 		}
 		return nil
 	})
+	expectCode(h, f, state.WithdrawalLimit, withdrawal(8, 1, 9)) // L1 may list asset 8 for somebody else's token
+	expectCode(h, f, state.Accepted, withdrawal(1, 1, 9))
+}
+
+// The cancels of an exit would end an import that is half done, so the exit waits, but not for long.
+func TestExitWaitsForTheImport(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.minVersion = fsm.Version
+	h.genesis(batch.PayloadTransitions)
+	h.must(command.TypeActivate, command.Activate{MinVersion: fsm.Version, ProgramVersion: 2, AtBatch: 1}.Append(nil))
+	f, chain, imports := &flow{session: h.openSession(1)}, &l1{h: h}, setup()
+	imports[len(imports)-1] = restingOrder(1, command.Ask)
+	imports[len(imports)-1].Kind = command.ImportOrder
+	h.accept(f, imports...)
+	chain.enqueue(exitOf(1, 1, 1))
+	if err := h.creditDue(); err == nil || h.resting(1) != 1 {
+		t.Fatalf("during the import: %v, %d orders rest", err, h.resting(1))
+	}
+	h.accept(f, command.Transition{Kind: command.ImportBalance, Account: 2, Asset: 1, Amount: 1})
+	chain.wait(fsm.ReturnGrace.Milliseconds())
+	if err := h.creditDue(); err != nil || h.resting(1) != 0 {
+		t.Fatalf("after the grace period: %v, %d orders rest", err, h.resting(1))
+	}
 }
 
 func TestDepositDepthCanBeChanged(t *testing.T) {

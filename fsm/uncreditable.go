@@ -18,9 +18,10 @@ import (
 // than one does.
 //
 // Program 1 cannot return anything. If the id belongs to another token, its only way past the deposit is to credit it
-// to some other asset with the same token: the queue's hash does not cover the id. The contract pays no withdrawal of
-// that asset. So the machine does this only with an asset that no market trades, where the balance cannot be sold to
-// others. That is the one case in which a deposit is not credited to the asset that L1 names.
+// to some other asset with the same token: the queue's hash does not cover the id. The machine does this only with an
+// asset that no market trades, where the balance cannot be sold to others. It also stops that asset's withdrawals: if L1
+// lists the id, they would be paid in another token. That is the one case in which a deposit is not credited to the
+// asset that L1 names.
 
 // ReturnGrace is how long a deposit waits for its asset to be registered before it is returned. On a contract whose
 // exit deadline is shorter than 20 times this, it waits for a twentieth of that deadline.
@@ -38,8 +39,7 @@ func (r *replica) uncreditable(
 		remedy = "it fits once enough of the asset is withdrawn"
 	}
 	if r.openRules().Allows(command.Return) {
-		waitMs := d.Block.TimeMs + r.graceMs() - r.cursor.Follow().Latest.TimeMs
-		if permanent || waitMs <= 0 {
+		if permanent || r.graceIsOver(d) {
 			return command.NewReturn(d.Index, d.Asset, d.Token, d.Address, d.Amount), nil
 		}
 		return t, fmt.Errorf("%w; %s; otherwise it is returned %d s after its block", refusal, remedy, r.graceMs()/1000)
@@ -55,6 +55,10 @@ func (r *replica) uncreditable(
 	return t, fmt.Errorf("%w; %s; or activate program version 2, which returns it", refusal, remedy)
 }
 
+func (r *replica) graceIsOver(d *cursor.Deposit) bool {
+	return r.cursor.Follow().Latest.TimeMs >= d.Block.TimeMs+r.graceMs()
+}
+
 func (r *replica) graceMs() int64 {
 	grace := ReturnGrace.Milliseconds()
 	if delay := r.cursor.Contract().ExitDelayMs; delay > 0 {
@@ -63,8 +67,18 @@ func (r *replica) graceMs() int64 {
 	return grace
 }
 
+// lockIfParked sets the withdrawal limit to 0 of an asset that gets a deposit of another id.
+func (r *replica) lockIfParked(t *command.Transition) {
+	if d, _ := r.cursor.Deposit(t.Inbox); d.Asset != t.Asset {
+		_ = r.cursor.Apply(cursor.WithdrawalLimited{Asset: t.Asset}, r.at()) // parkingAsset has seen that there is a place
+	}
+}
+
 // parkingAsset returns the lowest asset that can take a deposit and is in no market.
 func (r *replica) parkingAsset(d *cursor.Deposit, credited map[uint32]uint64) (id uint32, found bool) {
+	if len(r.cursor.Outflows(r.clockMs))+len(credited) >= cursor.MaxWithdrawalLimits {
+		return 0, false
+	}
 	traded := map[uint32]bool{}
 	// A scan fails only if the store has failed, which poisons the machine at the next transition.
 	_ = state.AscendMarkets(r.store, func(_ uint32, m state.Market) bool {
