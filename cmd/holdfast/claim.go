@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -100,6 +101,9 @@ func claimAll(ctx context.Context, p *payer) error {
 				continue
 			}
 			claim, failed := c.ProveWithdrawal(ctx, w.GetIndex(), w.GetBatch())
+			if failed == nil && claim.Withdrawal.Address != p.owner {
+				failed = fmt.Errorf("%w: it is for %s", payout.ErrOtherState, addressText(claim.Withdrawal.Address))
+			}
 			if failed != nil {
 				unproved = errors.Join(unproved, fmt.Errorf("withdrawal %d: %w", w.GetIndex(), failed))
 				continue

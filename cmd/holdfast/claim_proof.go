@@ -55,6 +55,24 @@ func proveWithdrawal(
 	return claim, err
 }
 
+// checkAgainstL1 refuses a claim whose header is not L1's, and lets it say "proven" only if L1 has verified its batch.
+func checkAgainstL1(ctx context.Context, a *app, chain *chainFlags, claim *client.Claim) error {
+	return chain.withChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
+		seen, err := c.Inspect(ctx, claim.Header.Number, layer1.Latest)
+		switch {
+		case err != nil:
+			return err
+		case !seen.Committed():
+			claim.Head = pb.Head_HEAD_SEALED
+		case seen.HeaderHash != claim.Header.Hash():
+			return inconsistent("the server's batch %d is not the one that L1 holds", seen.Number)
+		case !seen.Verified():
+			claim.Head = pb.Head_HEAD_COMMITTED
+		}
+		return nil
+	})
+}
+
 // proveFromBatch makes the proof of a withdrawal from L1 and the DA providers.
 func proveFromBatch(
 	ctx context.Context, a *app, h *historyFlags, chain *chainFlags, index, number uint64,

@@ -224,7 +224,7 @@ func findExits(ctx context.Context, p *payer, only balanceFilter) (payments []pa
 	err = p.withState(ctx, func(ctx context.Context, c *client.Client) error {
 		all, failed := p.Balances(ctx, c, p.owner)
 		for _, b := range only.keep(p, all) {
-			e, unproved := p.Exit(ctx, c, b)
+			e, unproved := p.Exit(ctx, c, b, p.owner)
 			if unproved != nil {
 				return unproved
 			}

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
@@ -149,6 +151,7 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	mustRefuse(t, exitFailed, "can have its money paid",
 		by(operator, "exit", "withdraw", "--address", address(holder), "--to", address(payee))...)
 	mustRefuse(t, exitUsage, "would be lost", by(holder, "exit", "withdraw", "--to", addressText(d.Contract))...)
+	checkExitNamesItsOwner(t, contract, rpc, embedded.DevAddress(payee))
 	unsigned := orders(on("exit", "withdraw", "--account", address(holder), "--account-id", "9", "--to", address(payee),
 		"--dry-run"))
 	data, _ := hex.DecodeString(unsigned[0].(map[string]any)["call_data"].(string)[2:])
@@ -163,5 +166,23 @@ func TestExitWithoutAnyBatch(t *testing.T) {
 	after, err := client.Balance(t.Context(), embedded.DevAddress(payee), layer1.Latest)
 	if err != nil || after.Sub(after, before).Int64() != 2_500_000_000*1e9+3e9 {
 		t.Errorf("%s wei were paid: %v", after, err)
+	}
+}
+
+// checkExitNamesItsOwner plays a server that lists account 7 for a stranger.
+func checkExitNamesItsOwner(t *testing.T, contract *layer1.Contract, endpoint string, stranger [20]byte) {
+	t.Helper()
+	reading, err := payout.Read(t.Context(), contract)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := client.New(client.Config{Endpoints: []string{endpoint}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close() //nolint:errcheck // it only read
+	_, err = reading.Exit(t.Context(), c, payout.Balance{Account: 7, Asset: 1}, stranger)
+	if err == nil || !strings.Contains(err.Error(), "belongs to") {
+		t.Errorf("an exit of somebody else's account: %v", err)
 	}
 }

@@ -112,6 +112,9 @@ func withVerifiedState(
 				err = awaitBatch(ctx, c, r.State.LastVerified, rem.timeout)
 			}
 			if err == nil {
+				err = r.CheckServer(ctx, c)
+			}
+			if err == nil {
 				err = fn(ctx, c, r)
 			}
 			if errors.Is(err, payout.ErrOtherState) {

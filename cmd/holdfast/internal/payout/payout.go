@@ -2,7 +2,7 @@
 //
 //	r, err := payout.Read(ctx, contract)
 //	balances, err := r.Balances(ctx, state, address) // state is a client of a watcher or a replica
-//	exit, err := r.Exit(ctx, state, balances[0])
+//	exit, err := r.Exit(ctx, state, balances[0], address)
 //
 // The last verified batch divides all money in three: withdrawals up to it are claimed, balances under its root exit
 // after a freeze, and deposits that it did not consume are refunded after a freeze.
@@ -62,15 +62,52 @@ func (r *Reading) Listing(asset uint32) (_ layer1.Listing, listed bool) {
 	return layer1.Listing{}, false
 }
 
-// Queue returns the deposits and exit requests that no verified batch has consumed. Contract 1 does not say which these
-// are, so there the result has only those that no committed batch has consumed.
-func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
-	first := r.InboxVerified
-	if r.Version == layer1.ContractVersion1 {
-		first = r.State.InboxConsumed
+// CheckServer refuses a server of another history. It would know nothing of an address, which would read as "no money".
+// A server that no longer has the last verified batch passes.
+func (r *Reading) CheckServer(ctx context.Context, c *client.Client) error {
+	n := r.State.LastVerified
+	if n == 0 {
+		return nil
 	}
-	if first == r.State.InboxLength {
-		return nil, nil
+	seen, err := r.contract.Inspect(ctx, n, layer1.Latest)
+	if err != nil {
+		return err
+	}
+	resp, err := client.Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch,
+		&pb.GetBatchRequest{Number: n, Read: newest()})
+	if hash := resp.GetBatch().GetHeaderHash(); err == nil && !bytes.Equal(hash, seen.HeaderHash[:]) {
+		return fmt.Errorf("%w: its batch %d has the hash %x, L1 has %x", ErrOtherState, n, hash, seen.HeaderHash)
+	}
+	return nil
+}
+
+// inboxVerified returns how many entries of the queue the verified batches have consumed. Contract 1 does not store it.
+func (r *Reading) inboxVerified(ctx context.Context) (uint64, error) {
+	switch s := &r.State; {
+	case r.Version != layer1.ContractVersion1 || s.LastVerified == 0:
+		return r.InboxVerified, nil
+	case s.LastVerified == s.LastCommitted:
+		return s.InboxConsumed, nil
+	}
+	seen, err := r.contract.Inspect(ctx, r.State.LastVerified, layer1.Latest)
+	if err != nil {
+		return 0, err
+	}
+	commit, err := r.contract.Committal(ctx, seen)
+	if err != nil {
+		return 0, err
+	}
+	if commit.Header == nil {
+		return 0, fmt.Errorf("the call data of the commit of batch %d has no header", seen.Number)
+	}
+	return commit.Header.InboxTo, nil
+}
+
+// Queue returns the deposits and exit requests that no verified batch has consumed.
+func (r *Reading) Queue(ctx context.Context) ([]cursor.Deposit, error) {
+	first, err := r.inboxVerified(ctx)
+	if err != nil || first == r.State.InboxLength {
+		return nil, err
 	}
 	entries, err := r.contract.Deposits(ctx, first, r.State.InboxLength, 0, r.Block.Number)
 	assets := map[[20]byte]uint32{}
@@ -247,9 +284,10 @@ func (r *Reading) verifiedRoot(ctx context.Context) ([32]byte, error) {
 	return r.contract.PostRoot(ctx, seen)
 }
 
-// Exit proves a balance under the frozen root.
-func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance) (layer1.Exit, error) {
-	return layer1.NewExit(r.Terms, b.Account, b.Asset, func(key []byte) (tree.Proof, error) {
+// Exit proves that a balance under the frozen root is the owner's. A server could list the account of whoever pays the
+// gas instead. Its proofs would be valid, and the contract would let that signer pay their own money to the owner.
+func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance, owner [20]byte) (layer1.Exit, error) {
+	e, err := layer1.NewExit(r.Terms, b.Account, b.Asset, func(key []byte) (tree.Proof, error) {
 		req := &pb.ProveRequest{
 			Head: pb.Head_HEAD_PROVEN, Batch: r.State.LastVerified,
 			Keys: []*pb.RecordKey{{Record: &pb.RecordKey_Raw{Raw: key}}},
@@ -260,4 +298,9 @@ func (r *Reading) Exit(ctx context.Context, c *client.Client, b Balance) (layer1
 		}
 		return tree.UnmarshalProof(resp.GetProof().GetEncoding())
 	})
+	if err == nil && e.Holder != owner {
+		err = fmt.Errorf("%w: it lists account %d for 0x%x, but that belongs to 0x%x",
+			ErrOtherState, b.Account, owner, e.Holder)
+	}
+	return e, err
 }
