@@ -36,6 +36,8 @@ func (f *signerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar((*string)(&f.key.Web3Signer), "web3signer", "", "URL of a Web3Signer (URL, env:NAME or file:PATH), with --account")
 	c.Flags().StringVar((*string)(&f.key.Clef), "clef", "", "URL of a clef (URL, env:NAME or file:PATH), with --account")
 	c.Flags().StringVar(&f.key.Account, "account", "", "account that the external signer signs for, 0x and 40 hex digits")
+	c.Flags().StringVar(&f.key.TLS, "signer-tls", "",
+		"directory with tls.crt, tls.key and ca.crt for the external signer")
 }
 
 // checkNotAKey returns an error if value is a key instead of the name of its file. The error does not repeat the key.

@@ -46,6 +46,8 @@ type Config struct {
 	ConfigDigest []byte
 	// Settings are the values that this replica's configuration has for the settings.
 	Settings map[cursor.Setting]uint64
+	// Fractions are the exact texts of those Settings that are rounded down, by key.
+	Fractions map[string]string
 	// Credentials are this replica's; nil for plaintext, where every caller has every role.
 	Credentials *mtls.Store
 	// Roles gives identities such as "client/alice" their roles, in place of those that their certificates name.

@@ -78,6 +78,9 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 		source = "operator"
 	}
 	text := SettingText(s, value)
+	if !given {
+		text = cmp.Or(a.cfg.Fractions[s.Key()], text)
+	}
 	if s == cursor.SettingCoreName {
 		text, _ = c.TextSetting(s, cmp.Or(genesis.CoreName, cursor.NoCore))
 	}
@@ -147,6 +150,8 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 			want = "one of " + strings.Join(cursor.LogLevels(), ", ")
 		case cursor.SettingCoreRequired:
 			want = "true or false"
+		case cursor.SettingMaxFee, cursor.SettingMaxTip, cursor.SettingMaxBlobFee:
+			want += ", in whole gwei"
 		}
 		return cursor.Configured{}, &wire.FieldError{Field: "value", Problem: fmt.Sprintf("is %q; %s must be %s", req.GetValue(), s.Key(), want)}
 	}

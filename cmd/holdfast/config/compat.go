@@ -20,6 +20,8 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
 // firstNumbers are the whole numbers of 0.1.0, which read 0100 as octal and cut fractions off. Later keys refuse both.
@@ -142,7 +144,7 @@ func (d *decoder) differs(n ast.Node, v reflect.Value, path, other, how string) 
 // namesFile reports whether a key's value names a file or a directory.
 func namesFile(path, value string) bool {
 	_, key := cutLast(listIndex.ReplaceAllString(path, ""))
-	paths := []string{"data_dir", "directory", "cache_dir", "keys", "file", "keystore", "passphrase", "archive"}
+	paths := strings.Fields("data_dir directory cache_dir keys file keystore passphrase tls archive")
 	return slices.Contains(paths, key) || strings.HasPrefix(value, "file:")
 }
 
@@ -175,11 +177,11 @@ func (d *decoder) presence(value string) int {
 
 // warnOfTipCap warns if a configuration chooses a cap for fees and leaves tips a lower one, which 0.1.0 did not have.
 func (d *decoder) warnOfTipCap() {
-	l1 := &d.config.L1
+	fee, tip := d.config.L1.capOf(cursor.SettingMaxFee), d.config.L1.capOf(cursor.SettingMaxTip)
 	onlyFee := d.given["l1.max_fee_gwei"] && !d.given["l1.max_tip_gwei"]
-	if d.config.Anchoring() && onlyFee && l1.MaxFeeGwei > l1.MaxTipGwei {
+	if d.config.Anchoring() && onlyFee && fee.inWei().Cmp(tip.inWei()) > 0 {
 		d.warn(Fault{Path: "l1.max_tip_gwei", Problem: fmt.Sprintf(
-			"is not set, so tips are capped at %d gwei; in release 0.1.0 only l1.max_fee_gwei (%d) capped them: set it",
-			l1.MaxTipGwei, l1.MaxFeeGwei)})
+			"is not set, so tips are capped at %s gwei; in release 0.1.0 only l1.max_fee_gwei (%s) capped them: set it",
+			tip, fee)})
 	}
 }

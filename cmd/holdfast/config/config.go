@@ -270,7 +270,8 @@ type L1 struct {
 	ChainID uint64 `yaml:"chain_id" replicated:"true"`
 	// Contract is the address of the Holdfast contract, 0x and 40 hex digits.
 	Contract string `yaml:"contract" replicated:"true"`
-	// SubmitterKey signs the commits.
+	// SubmitterKey signs the commits. An external signer that demands a client certificate also takes `tls: DIR`,
+	// a directory with tls.crt, tls.key and the signer's authority in ca.crt.
 	SubmitterKey Key `yaml:"submitter_key"`
 	// ProverKey signs the verifications. It must be another account than the submitter's, because each account has its own
 	// nonces.
@@ -279,7 +280,8 @@ type L1 struct {
 	Confirmations uint64 `yaml:"confirmations"`
 	// PollInterval is the time between two requests for new blocks.
 	PollInterval time.Duration `yaml:"poll_interval"`
-	// MaxFeeGwei caps the fee per gas.
+	// MaxFeeGwei caps the fee per gas. The caps on fees, tips and blob fees may have a fraction, such as 0.5, except in
+	// `holdfast config set`.
 	MaxFeeGwei uint64 `yaml:"max_fee_gwei"`
 	// MaxTipGwei caps the tip per gas, even if the endpoints suggest more.
 	MaxTipGwei uint64 `yaml:"max_tip_gwei"`
@@ -302,6 +304,10 @@ type L1 struct {
 	// BlobPatience sets the blob fee that a commit without lag waits for, as a share of recent blocks in thousandths: 250
 	// waits for a fee as low as in the cheapest quarter of them.
 	BlobPatience uint64 `yaml:"blob_patience"`
+
+	// Exact has the fee caps that were given with a fraction. Each counts while its whole part equals the cap's field.
+	// Read the caps with [L1.CapsInWei].
+	Exact struct{ Fee, Tip, BlobFee Gwei } `yaml:"-"`
 }
 
 // DA says where payloads are kept.

@@ -209,11 +209,18 @@ func (d *decoder) setScalar(n ast.Node, v reflect.Value, path, text string) {
 		text = plainPunctuation.Replace(text)
 	}
 	_, key := cutLast(path)
-	if err := setText(v, key, text); err != nil {
-		d.fault(n, path, err.Error())
-		return
+	var err error
+	limit, isCap := d.config.L1.feeCaps()[path]
+	if isCap {
+		err = limit.set(key, text)
+	} else {
+		err = setText(v, key, text)
 	}
-	d.reconcile(n, v, path)
+	if err != nil {
+		d.fault(n, path, err.Error())
+	} else if !isCap || limit.value().Wei == 0 {
+		d.reconcile(n, v, path)
+	}
 }
 
 // list decodes a sequence. It accepts a single value as a list of one.

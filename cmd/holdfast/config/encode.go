@@ -42,8 +42,8 @@ func differences(v, defaults reflect.Value) yaml.MapSlice {
 				out = append(out, yaml.MapItem{Key: key, Value: below})
 			}
 		case field.Kind() == reflect.Slice && field.Len() == standard.Len() && field.Len() == 0: // nil or empty
-		case !reflect.DeepEqual(field.Interface(), standard.Interface()):
-			out = append(out, yaml.MapItem{Key: key, Value: field.Interface()})
+		case !reflect.DeepEqual(written(v, i), standard.Interface()):
+			out = append(out, yaml.MapItem{Key: key, Value: written(v, i)})
 		}
 	}
 	return out

@@ -94,7 +94,7 @@ func TestFaultsSayWhatToDo(t *testing.T) {
 		"rpc:\n  max_rate=5\n":                                   "each with a colon and a space behind it",
 		"rpc:\n  max_rate: 5\n  max_rate: 6\n":                   "rpc.max_rate (node.yaml:3): is given twice; line 2 has it too",
 		"rpc:\n  max_rate: 5\nlog: {}\nrpc:\n  max_streams: 5\n": "rpc (node.yaml:4): is given twice; line 1 has it too",
-		"l1:\n  max_tip_gwei: 5.5\n":                             `l1.max_tip_gwei (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,
+		"l1:\n  daily_budget_gwei: 5.5\n":                        `l1.daily_budget_gwei (node.yaml:2): is "5.5"; must be a whole number, such as 1000`,
 		"da:\n  beacon: !!str 5\n":                               "must be a list",
 		"l1:\n  prover_key: &a [*a]\n":                           "a key is never written here",
 		"l1:\n  max_tip_gwei: 010\n":                             "octal",

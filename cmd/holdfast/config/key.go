@@ -27,6 +27,9 @@ type Key struct {
 	Web3Signer Endpoint `yaml:"web3signer,omitempty"`
 	Clef       Endpoint `yaml:"clef,omitempty"`
 	Account    string   `yaml:"account,omitempty"`
+	// TLS is a directory for an external signer that demands TLS with a client certificate: tls.crt and tls.key
+	// are the client's, and ca.crt has the authority of the signer's certificate.
+	TLS string `yaml:"tls,omitempty"`
 }
 
 // ErrLiteralKey says that the configuration holds a key, or a value that may be one.
@@ -47,6 +50,7 @@ func (k *Key) UnmarshalYAML(b []byte) error {
 	out := Key{
 		File: take("file"), Env: take("env"), Keystore: take("keystore"), Passphrase: take("passphrase"),
 		Web3Signer: Endpoint(take("web3signer")), Clef: Endpoint(take("clef")), Account: take("account"),
+		TLS: take("tls"),
 	}
 	if len(m) > 0 {
 		return ErrLiteralKey
@@ -81,6 +85,9 @@ func (k *Key) Validate() error {
 		errs = append(errs, errors.New("account and an external signer (web3signer or clef) need each other"))
 	} else if _, err := ParseAddress(k.Account); external && err != nil {
 		errs = append(errs, fmt.Errorf("account %w", err))
+	}
+	if k.TLS != "" && !external {
+		errs = append(errs, errors.New("tls is only for an external signer (web3signer or clef)"))
 	}
 	for _, e := range []Endpoint{k.Web3Signer, k.Clef} {
 		if e != "" && !e.isReference() {

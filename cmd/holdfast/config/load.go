@@ -117,10 +117,13 @@ func isSection(v reflect.Value) bool {
 	return v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[Key]()
 }
 
+// keys returns the keys of a section's fields. Fields without a key stand last.
 func keys(v reflect.Value) []string {
-	out := make([]string, v.NumField())
-	for i := range out {
-		out[i], _, _ = strings.Cut(v.Type().Field(i).Tag.Get("yaml"), ",")
+	var out []string
+	for f := range v.Type().Fields() {
+		if key, _, _ := strings.Cut(f.Tag.Get("yaml"), ","); key != "-" {
+			out = append(out, key)
+		}
 	}
 	return out
 }

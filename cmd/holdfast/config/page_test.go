@@ -111,6 +111,9 @@ func yamlName(f reflect.StructField) string {
 
 func describe(page *bytes.Buffer, docs map[string]string, v reflect.Value, path string) {
 	for f, value := range v.Fields() {
+		if yamlName(f) == "-" {
+			continue
+		}
 		key := path + "." + yamlName(f)
 		if value.Kind() == reflect.Struct && f.Type != reflect.TypeFor[config.Key]() {
 			describe(page, docs, value, key)

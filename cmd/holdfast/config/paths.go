@@ -18,7 +18,7 @@ func (c *Config) eachPath(change func(path string) string) {
 	paths := []*string{&c.Node.DataDir, &c.TLS.Directory, &c.ZKVM.CacheDir}
 	var endpoints []*Endpoint
 	for _, k := range []*Key{&c.L1.SubmitterKey, &c.L1.ProverKey} {
-		paths = append(paths, &k.File, &k.Keystore, &k.Passphrase)
+		paths = append(paths, &k.File, &k.Keystore, &k.Passphrase, &k.TLS)
 		endpoints = append(endpoints, &k.Web3Signer, &k.Clef)
 	}
 	for i := range c.ZKVM.Keys {

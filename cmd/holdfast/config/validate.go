@@ -178,9 +178,10 @@ func (c *Config) validateL1(v *validator) {
 		return
 	}
 	v.within("l1.quorum", c.L1.Quorum, 1, len(c.L1.Endpoints))
-	v.notZero("l1.max_fee_gwei", c.L1.MaxFeeGwei)
-	v.notZero("l1.max_tip_gwei", c.L1.MaxTipGwei)
-	v.notZero("l1.max_blob_fee_gwei", c.L1.MaxBlobFeeGwei)
+	for _, s := range []cursor.Setting{cursor.SettingMaxFee, cursor.SettingMaxTip, cursor.SettingMaxBlobFee} {
+		limit := c.L1.capOf(s)
+		v.notZero(s.Key(), max(limit.Whole, limit.Wei))
+	}
 	if _, err := ParseAddress(c.L1.Contract); err != nil {
 		v.fault("l1.contract", err.Error()+" (`holdfast init` deploys a contract on a development chain)")
 	}

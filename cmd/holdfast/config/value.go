@@ -113,6 +113,8 @@ func parseNumber(key, text string) (*big.Int, error) {
 	want := "a whole number, such as 1000"
 	if countsBytes(key) {
 		want = "a number of bytes, such as 1073741824, or with a unit, such as 1GiB or 500 MB"
+	} else if strings.HasPrefix(key, "max_") && strings.HasSuffix(key, "_gwei") {
+		want = "a number of gwei, such as 50 or 0.5"
 	}
 	digits := strings.TrimPrefix(strings.TrimSpace(text), "+")
 	if len(digits) > 1 && digits[0] == '0' && strings.Trim(digits, "0123456789") == "" {

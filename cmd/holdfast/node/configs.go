@@ -95,7 +95,8 @@ func (p *parts) newServer(o Options) (*server.Server, error) {
 	sc := server.Config{
 		NodeID: cfg.Node.ID, Cluster: p.cluster, Machine: p.machine, Observe: p.metrics, SubmitLatency: p.metrics.submitLatency, Logger: p.log,
 		ConfigYAML: yaml, ConfigDigest: values.Digest(), Settings: cfg.Settings(),
-		Version: o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
+		Fractions: cfg.Fractions(),
+		Version:   o.Version, ProofPolicy: cfg.ZKVM.Proofs, LogLevel: o.LogLevel,
 		Withdrawals:     filepath.Join(cfg.Node.DataDir, "withdrawals"),
 		MaxMessageBytes: cfg.RPC.MaxMessageBytes, MaxStreams: cfg.RPC.MaxStreams, StreamWindow: cfg.RPC.StreamWindow,
 		MaxInFlight: cfg.Raft.MaxInFlight, FillHistory: cfg.RPC.FillHistory, CallTimeout: cfg.RPC.CallTimeout,

@@ -236,10 +236,11 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("l1: %w", err)
 	}
+	fee, tip, blobFee := cfg.L1.CapsInWei()
 	l.l1 = &manager.L1Config{
 		Client: client, Contract: cfg.ContractAddress(), Submitter: submitter, Prover: prover,
 		PollInterval: cfg.L1.PollInterval, Depth: cfg.L1.Confirmations,
-		MaxFeePerGas: wei(cfg.L1.MaxFeeGwei), MaxTipPerGas: wei(cfg.L1.MaxTipGwei), MaxBlobFeePerGas: wei(cfg.L1.MaxBlobFeeGwei),
+		MaxFeePerGas: fee, MaxTipPerGas: tip, MaxBlobFeePerGas: blobFee,
 		AnchorsInFlight: cfg.L1.AnchorsInFlight, BatchesPerAnchor: cfg.L1.BatchesPerAnchor,
 		Wait: cost.Limits{
 			Batches: cfg.L1.BlobWaitBatches, AgeMs: cfg.L1.BlobWait.Milliseconds(), Patience: cfg.L1.BlobPatience,

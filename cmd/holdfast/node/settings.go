@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -68,8 +69,9 @@ func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 	for _, s := range cursor.Settings() {
 		begun, ofGenesis := server.GenesisSetting(genesis.Limits, s)
 		inForce, given := m.Cursor().Setting(s, begun)
-		if given && configured[s] != defaults[s] || !given && ofGenesis {
-			differs(s.Key(), server.SettingText(s, configured[s]), server.SettingText(s, inForce))
+		own := cmp.Or(cfg.Fractions()[s.Key()], server.SettingText(s, configured[s]))
+		if given && own != server.SettingText(s, defaults[s]) || !given && ofGenesis {
+			differs(s.Key(), own, server.SettingText(s, inForce))
 		}
 	}
 }

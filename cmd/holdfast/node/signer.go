@@ -3,7 +3,11 @@ package node
 import (
 	"errors"
 	"fmt"
+	"net/http"
+	"strings"
+	"time"
 
+	"github.com/holdfast-rollup/holdfast/cluster/mtls"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
@@ -20,13 +24,13 @@ func Signer(k config.Key) (layer1.Signer, error) {
 	case k.Keystore != "":
 		return layer1.LoadKeystore(k.Keystore, k.Passphrase)
 	case k.Web3Signer != "":
-		external, err := externalSigner(k.Web3Signer, k.Account)
+		external, err := externalSigner(k.Web3Signer, &k)
 		if err != nil {
 			return nil, err
 		}
 		return layer1.NewWeb3Signer(external)
 	case k.Clef != "":
-		external, err := externalSigner(k.Clef, k.Account)
+		external, err := externalSigner(k.Clef, &k)
 		if err != nil {
 			return nil, err
 		}
@@ -46,11 +50,25 @@ func Signer(k config.Key) (layer1.Signer, error) {
 	}
 }
 
-func externalSigner(at config.Endpoint, account string) (layer1.ExternalSigner, error) {
+func externalSigner(at config.Endpoint, k *config.Key) (layer1.ExternalSigner, error) {
 	url, err := at.Resolve()
 	if err != nil {
 		return layer1.ExternalSigner{}, fmt.Errorf("the signer's URL %w", err)
 	}
-	address, err := config.ParseAddress(account)
-	return layer1.ExternalSigner{URL: url, Account: address}, err
+	address, err := config.ParseAddress(k.Account)
+	signer := layer1.ExternalSigner{URL: url, Account: address}
+	if err != nil || k.TLS == "" {
+		return signer, err
+	}
+	if !strings.HasPrefix(strings.ToLower(url), "https:") {
+		return signer, errors.New("the signer's URL must begin with https, because a client certificate is given")
+	}
+	secure, err := mtls.ForeignClientConfig(k.TLS)
+	if err != nil {
+		return signer, fmt.Errorf("external signer: %w", err)
+	}
+	signer.HTTP = &http.Client{Transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure, IdleConnTimeout: time.Minute,
+	}}
+	return signer, nil
 }
