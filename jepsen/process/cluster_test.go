@@ -240,6 +240,10 @@ func (c *cluster) key(name string, i int) string {
 	if _, err := os.Stat(path); err != nil {
 		must(c.t, layer1.WriteRawKey(path, embedded.DevKey(i)))
 	}
+	return devAddress(i)
+}
+
+func devAddress(i int) string {
 	address := embedded.DevAddress(i)
 	return "0x" + hex.EncodeToString(address[:])
 }

@@ -1,0 +1,351 @@
+//go:build linux
+
+package process_test
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/rpc/client"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+)
+
+// The blocks of stolen-keys.md.
+const (
+	pauseBlock = iota
+	haltBlock
+	rollBackBlock
+	reviewBlock
+	submitterBlock
+	proverBlock
+	guardianBlock
+	reanchorBlock
+	ownerBlock
+	resumeBlock
+	stolenBlocks
+)
+
+// Development accounts, next to those of the submitter, the prover and the stranger, who is the thief here.
+const (
+	ownerKey    = 2
+	guardianKey = 4
+	newKey      = 5
+	traderKey   = 6
+)
+
+const onL1 = " --config cluster/node1/holdfast.yaml"
+
+// In each case a thief uses a stolen key, and the operator follows deploy/runbooks/stolen-keys.md. Afterwards the
+// stolen key is refused, no money is missing, and the cluster anchors again.
+func TestStolenKeys(t *testing.T) {
+	skipWithoutRunbooks(t)
+	for name, steal := range map[string]func(*theft){
+		"sequencer":    (*theft).ofSequencer,
+		"certificates": (*theft).ofCertificates,
+		"submitter":    (*theft).ofSubmitter,
+		"prover":       (*theft).ofProver,
+		"guardian":     (*theft).ofGuardian,
+		"lineage":      (*theft).ofLineage,
+		"owner":        (*theft).ofOwner,
+	} {
+		for version := 1; version <= 2; version++ {
+			t.Run(fmt.Sprintf("%s/contract%d", name, version), func(t *testing.T) {
+				t.Parallel()
+				x := newTheft(t, version)
+				steal(x)
+				x.do("withdraw 1000 --wait finalized" + x.funds + as("sequencer"))
+				x.checkConsistent()
+				if token, err := x.contract.Token(t.Context(), 1, layer1.Latest); err != nil || token.Held != 1000 {
+					t.Errorf("the contract holds %d of the 1000 deposited units, %v", token.Held, err)
+				}
+			})
+		}
+	}
+}
+
+// theft is a cluster with a separate key for each role, and a final deposit of 1000 units.
+type theft struct {
+	*cluster
+	version int    // of the contract
+	funds   string // the flags that name the deposit's account and asset
+	page    [][]string
+}
+
+func newTheft(t *testing.T, version int) *theft {
+	t.Helper()
+	x := &theft{version: version, page: runbook(t, "stolen-keys.md", stolenBlocks)}
+	x.cluster = newCluster(t, options{
+		tls: true, env: []string{ // no case is about elections, which a busy machine causes
+			"HOLDFAST_TLS_RELOAD_INTERVAL=500ms", "HOLDFAST_RAFT_HEARTBEAT_TIMEOUT=2s", "HOLDFAST_RAFT_ELECTION_TIMEOUT=2s",
+		},
+		init: []string{
+			"--program", strconv.Itoa(version), "--owner", devAddress(ownerKey), "--guardian", devAddress(guardianKey),
+		},
+	})
+	for name, i := range map[string]int{"owner": ownerKey, "guardian": guardianKey, "new": newKey, "trader": traderKey} {
+		x.key(name, i)
+	}
+	x.do("asset register --asset 1 --token eth --decimals 9" + as("sequencer"))
+	x.do("contract list-token --asset 1 --token eth --scale 9 --key-file keys/owner" + onL1)
+	out, err := x.runLine(x.commandLine("deposit 1000 --asset 1 --key-file keys/trader --wait-account 5m -o json" + onL1))
+	id := regexp.MustCompile(`"account_id": "?(\d+)`).FindStringSubmatch(out)
+	if err != nil || id == nil {
+		t.Fatalf("deposit: %v\n%s", err, out)
+	}
+	x.funds = " --asset 1 --account " + id[1]
+	x.awaitDrained()
+	return x
+}
+
+func (x *theft) ofSequencer() {
+	x.copy("cluster/clients/sequencer", "stolen")
+	withdraw := "withdraw 900 --credentials stolen --to " + devAddress(strangerKey) + x.funds
+	stolen := x.commitUnverified(withdraw)
+	x.follow(pauseBlock)
+	x.restoreProver()
+	x.follow(haltBlock)
+	x.changeAuthority()
+	x.follow(rollBackBlock, "BATCH", fmt.Sprint(stolen), "PREVIOUS", fmt.Sprint(stolen-1))
+	x.follow(resumeBlock)
+	x.refused(withdraw+" --timeout 3s", "certificate")
+}
+
+func (x *theft) ofCertificates() {
+	x.do("config set risk.daily_withdrawals.1 1000")
+	stolen := map[string]string{
+		"operator": "cluster/clients/operator", "guardian": "cluster/clients/guardian",
+		"prover": "cluster/clients/prover", "replica": "cluster/node2/tls",
+	}
+	for name, dir := range stolen {
+		x.copy(dir, name)
+	}
+	x.do("tls issue --authority cluster/ca --client forged --role operator --out forged")
+	stolen["forged"] = ""
+	for name := range stolen {
+		x.do("status --credentials " + name)
+	}
+	x.do("config unset risk.daily_withdrawals.1 --credentials forged")
+	x.do("halt --scope intake --drain none --reason thief --credentials guardian")
+	x.follow(pauseBlock)
+	x.changeAuthority()
+	x.expectOutput(x.commandLine("audit"), "client/forged")
+	x.follow(reviewBlock, "ASSET", "1", "AMOUNT", "1000")
+	x.follow(resumeBlock)
+	x.expectOutput(x.commandLine("config list"), "risk.daily_withdrawals.1")
+	for name := range stolen {
+		x.do("tls trust --authority cluster/ca-new " + name) // so that it is the replicas that refuse
+		x.refused("audit --timeout 2s --credentials "+name, "certificate")
+	}
+}
+
+func (x *theft) ofSubmitter() {
+	parent := x.header(x.state().LastCommitted)
+	foreign := parent
+	foreign.Number, foreign.ParentHash, foreign.PreRoot = parent.Number+1, parent.Hash(), parent.PostRoot
+	foreign.InboxFrom = parent.InboxTo
+	epoch := uint64(math.MaxUint64)
+	if x.version == 2 {
+		epoch = 1 << 32 // it refuses a much higher one
+	}
+	commit := layer1.Order{Name: "commit", Data: contract.NewHoldfast().PackCommitBatches(
+		epoch, [][]byte{foreign.Append(nil)}, []contract.DaRef{{Provider: 1, Commitment: [32]byte{1}, Size: 1}})}
+	must(x.t, x.send(submitterKey, commit))
+	x.awaitHalt("foreign")
+	x.follow(pauseBlock)
+	x.follow(submitterBlock, "BATCH", fmt.Sprint(foreign.Number), "submitter.key", "submitter.dev")
+	x.restart()
+	x.follow(resumeBlock)
+	x.reverts(submitterKey, commit, "NotSubmitter")
+}
+
+func (x *theft) ofProver() {
+	number := x.commitUnverified(registerAnother)
+	x.do("halt --scope anchoring --drain none --reason test") // so that the thief is first
+	x.restoreProver()
+	verify := layer1.Order{Name: "verify", Data: contract.NewHoldfast().PackVerifyBatches(
+		number, [][]byte{x.header(number).Append(nil)}, [][]byte{nil})}
+	must(x.t, x.send(proverKey, verify))
+	x.follow(pauseBlock)
+	x.follow(proverBlock, "prover.key", "prover.dev")
+	x.restart()
+	x.follow(resumeBlock)
+	x.reverts(proverKey, verify, "NotProver")
+}
+
+func (x *theft) ofGuardian() {
+	number := x.commitUnverified(registerAnother)
+	must(x.t, x.send(guardianKey, x.contract.PauseOrder()))
+	x.restoreProver()
+	x.do(fmt.Sprintf("contract revert --from %d --key-file keys/guardian", number) + onL1)
+	x.awaitHalt("re-anchor")
+	x.follow(guardianBlock)
+	x.follow(reanchorBlock)
+	x.follow(resumeBlock)
+	x.reverts(guardianKey, x.contract.PauseOrder(), "NotGuardian")
+}
+
+// ofLineage is a thief of the guardian's key who hands the contract over.
+func (x *theft) ofLineage() {
+	s := x.state()
+	must(x.t, x.send(guardianKey, x.contract.TakeOverOrder([16]byte{1}, s.LastCommitted, s.LastHash)))
+	x.awaitHalt("superseded")
+	x.follow(pauseBlock)
+	x.follow(guardianBlock)
+	x.run(x.page[resumeBlock][:1])
+	for _, r := range x.replicas {
+		x.stop(r)
+	}
+	for _, commands := range runbook(x.t, "disputed-roots.md", 4)[1:] {
+		x.run(commands)
+	}
+	x.reverts(guardianKey, x.contract.PauseOrder(), "NotGuardian")
+}
+
+func (x *theft) ofOwner() {
+	thief := embedded.DevAddress(strangerKey)
+	seize := x.contract.RolesOrder(thief, thief, thief)
+	must(x.t, x.send(ownerKey, seize))
+	must(x.t, x.send(strangerKey, x.contract.PauseOrder()))
+	must(x.t, x.send(ownerKey, x.contract.OfferOwnershipOrder(thief)))
+	x.follow(ownerBlock,
+		"SUBMITTER", devAddress(submitterKey), "PROVER", devAddress(proverKey), "GUARDIAN", devAddress(guardianKey))
+	x.follow(resumeBlock)
+	x.reverts(ownerKey, seize, "NotOwner")
+	x.reverts(strangerKey, x.contract.AcceptOwnershipOrder(), "NotPendingOwner")
+	x.reverts(strangerKey, x.contract.PauseOrder(), "NotGuardian")
+}
+
+// registerAnother is a command that makes a transition, and moves no money.
+const registerAnother = "asset register --asset 2 --token 0x00000000000000000000000000000000000000aa --decimals 0" +
+	" --credentials cluster/clients/sequencer"
+
+func as(role string) string { return " --credentials cluster/clients/" + role }
+
+// follow runs a block of the page. names are pairs of a text on the page and its replacement.
+func (x *theft) follow(block int, names ...string) {
+	x.t.Helper()
+	x.run(adapted(x.replicas[0], x.page[block], append(names, "NEW", devAddress(newKey))...))
+}
+
+// run runs commands in the environment that the page assumes. It repeats those that wait for the cluster to see L1.
+func (x *theft) run(commands []string) {
+	x.t.Helper()
+	for _, line := range commands {
+		switch command, ours := strings.CutPrefix(line, "holdfast "); {
+		case !ours || strings.HasPrefix(command, "node "):
+			x.runBlock([]string{line})
+		case strings.HasPrefix(command, "reconcile "):
+			x.operate(command)
+		default:
+			x.do(command)
+		}
+	}
+}
+
+// do runs a command of holdfast once, by default as the operator.
+func (x *theft) do(command string) {
+	x.t.Helper()
+	x.runBlock([]string{x.commandLine(command + " --timeout " + patience.String())})
+}
+
+func (x *theft) refused(command, why string) {
+	x.t.Helper()
+	if out, err := x.runLine(x.commandLine(command)); err == nil || !strings.Contains(out, why) {
+		x.t.Errorf("%s: %v, want a refusal with %q in\n%s", command, err, why, out)
+	}
+}
+
+func (x *theft) copy(from, to string) {
+	x.t.Helper()
+	x.runBlock([]string{"cp -rp " + from + " " + to})
+}
+
+func (x *theft) send(key int, o layer1.Order) error {
+	signer, err := layer1.NewKeySigner(embedded.DevKey(key))
+	if err == nil {
+		_, err = x.contract.Send(x.t.Context(), signer, o)
+	}
+	return err
+}
+
+func (x *theft) reverts(key int, o layer1.Order, why string) {
+	x.t.Helper()
+	if err := x.send(key, o); err == nil || !strings.Contains(err.Error(), why) {
+		x.t.Errorf("%s with a stolen key: %v, want %s", o.Name, err, why)
+	}
+}
+
+func (x *theft) state() layer1.State {
+	x.t.Helper()
+	seen, err := x.contract.Inspect(x.t.Context(), 0, layer1.Latest)
+	must(x.t, err)
+	return seen.State
+}
+
+func (x *theft) header(number uint64) batch.Header {
+	x.t.Helper()
+	got, err := client.AskAt(x.t.Context(), x.client, x.awaitLeader().rpc, pb.NewStateServiceClient,
+		pb.StateServiceClient.GetBatch, &pb.GetBatchRequest{Number: number})
+	must(x.t, err)
+	header, err := batch.DecodeHeader(got.GetBatch().GetHeader())
+	must(x.t, err)
+	return header
+}
+
+// commitUnverified submits a transition and returns its committed batch. Real proofs take minutes; here the cluster
+// loses the prover's role instead, until restoreProver.
+func (x *theft) commitUnverified(command string) uint64 {
+	x.t.Helper()
+	x.do("contract roles --key-file keys/owner --prover " + devAddress(traderKey) + onL1)
+	x.do(command)
+	x.do("synchronize --until committed")
+	return x.state().LastVerified + 1
+}
+
+func (x *theft) restoreProver() {
+	x.t.Helper()
+	x.do("contract roles --key-file keys/owner --prover " + devAddress(proverKey) + onL1)
+}
+
+func (x *theft) awaitHalt(text string) {
+	x.t.Helper()
+	await(x.t, "a halt", func(ctx context.Context) error {
+		s, err := x.status(ctx, x.replicas[0])
+		if halts := strings.Join(s.GetHalts(), "\n"); err == nil && !strings.Contains(halts, text) {
+			err = fmt.Errorf("the halts are %q", halts)
+		}
+		return err
+	})
+}
+
+// changeAuthority runs the three rounds of key-rotation.md.
+func (x *theft) changeAuthority() {
+	x.t.Helper()
+	for _, commands := range runbook(x.t, "key-rotation.md", 5)[1:4] {
+		before := map[*replica]float64{}
+		x.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { before[r] = v; return true })
+		x.runBlock(commands)
+		x.awaitMetric("holdfast_tls_reloads_total", func(r *replica, v float64) bool { return v > before[r] })
+	}
+	x.awaitLeader()
+}
+
+// restart restarts the replicas one by one.
+func (x *theft) restart() {
+	x.t.Helper()
+	for _, r := range x.replicas {
+		x.stop(r)
+		x.start(r)
+		x.awaitCaughtUp()
+	}
+	x.awaitLeader()
+}
