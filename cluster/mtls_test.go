@@ -33,10 +33,10 @@ func newTestCA(tb testing.TB) *testCA {
 	return &testCA{t: tb, authority: a, cluster: "holdfast", dir: tb.TempDir()}
 }
 
-func (v *testCA) of(kind mtls.Kind, name string) *mtls.Store {
+func (v *testCA) of(name string) *mtls.Store {
 	v.t.Helper()
-	dir := filepath.Join(v.dir, string(kind), name)
-	v.issue(dir, kind, name, time.Hour)
+	dir := filepath.Join(v.dir, string(mtls.Node), name)
+	v.issue(dir, mtls.Node, name, time.Hour)
 	s, err := mtls.Open(dir)
 	if err != nil {
 		v.t.Fatal(err)
@@ -59,7 +59,7 @@ func (v *testCA) issue(dir string, kind mtls.Kind, name string, life time.Durati
 }
 
 func withTLS(v *testCA) func(*Config) {
-	return func(c *Config) { c.TLS = v.of(mtls.Node, c.NodeID) }
+	return func(c *Config) { c.TLS = v.of(c.NodeID) }
 }
 
 // commit commits one transition as the client, at the present leader.
@@ -88,12 +88,12 @@ func TestCertificateMustBeOfThisNode(t *testing.T) {
 	v := newTestCA(t)
 	c := Config{
 		NodeID: "a", DataDir: t.TempDir(), Bind: "0.0.0.0:0", Peers: []Peer{{ID: "a", Addr: "127.0.0.1:1"}},
-		OnFatal: func(error) {}, TLS: v.of(mtls.Node, "b"),
+		OnFatal: func(error) {}, TLS: v.of("b"),
 	}
 	if err := c.Validate(); !errors.Is(err, mtls.ErrIdentity) {
 		t.Errorf("another node's certificate: %v", err)
 	}
-	c.TLS = v.of(mtls.Node, "a")
+	c.TLS = v.of("a")
 	if err := c.Validate(); err != nil {
 		t.Errorf("off loopback with TLS: %v", err)
 	}

@@ -355,7 +355,7 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 	f.stop()
 	g.awaitEqual()
 	// A node without a certificate of the cluster's authority is refused.
-	stranger := newTestCA(t).of(mtls.Node, "f")
+	stranger := newTestCA(t).of("f")
 	id := identityOf("f", added[0].cfg.Peers)
 	id.TLS = stranger
 	if _, err := id.Dial(ctx, transport.KindGRPC, added[0].cfg.Bind); err == nil {

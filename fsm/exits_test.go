@@ -135,9 +135,10 @@ func (h *harness) wantPaid(want ...batch.Withdrawal) {
 	}
 }
 
-func (h *harness) resting(account uint64) (n int) {
+// resting counts the orders of account 1.
+func (h *harness) resting() (n int) {
 	_ = h.m.Read(func(r *fsm.Reader) error {
-		r.AccountOrders(account, 0, func(state.OrderKey, state.Order) bool { n++; return true })
+		r.AccountOrders(1, 0, func(state.OrderKey, state.Order) bool { n++; return true })
 		return nil
 	})
 	return n
@@ -164,14 +165,14 @@ func TestExitCancelsWhatLocksTheAsset(t *testing.T) {
 	chain.must(cursor.Configured{Setting: cursor.SettingRecords, Value: 1})
 	chain.must(cursor.WithdrawalLimited{Asset: 1, Daily: 1})
 	chain.enqueue(exitOf(2, 1, 1), exitOf(1, 99, 1), exitOf(1, 0, 1), exitOf(1, 1, 7))
-	if err := h.creditDue(); err != nil || h.resting(1) != orders/2*3 {
-		t.Fatalf("requests without effect: %v, %d orders rest", err, h.resting(1))
+	if err := h.creditDue(); err != nil || h.resting() != orders/2*3 {
+		t.Fatalf("requests without effect: %v, %d orders rest", err, h.resting())
 	}
 	chain.enqueue(exitOf(1, 1, 1), exitOf(1, 1, 1))
 	restored := h.restart(testConfig())
 	for _, x := range []*harness{h, restored} {
-		if err := x.credit(4, 6); err != nil || x.resting(1) != orders/2 {
-			t.Fatalf("%v, %d orders rest", err, x.resting(1))
+		if err := x.credit(4, 6); err != nil || x.resting() != orders/2 {
+			t.Fatalf("%v, %d orders rest", err, x.resting())
 		}
 		x.wantPaid(batch.Withdrawal{Asset: 1, Address: command.Address{1}, Amount: 1_000_000})
 	}
@@ -198,8 +199,8 @@ func TestExitStaysWithinTheBatchCost(t *testing.T) {
 	h.accept(f, slices.Repeat([]command.Transition{restingOrder(1, command.Ask)}, most+1)...)
 	before := len(h.sealedBatches())
 	chain.enqueue(exitOf(1, 1, 1))
-	if err := h.creditDue(); err != nil || h.resting(1) != 0 {
-		t.Fatalf("%v, %d orders rest", err, h.resting(1))
+	if err := h.creditDue(); err != nil || h.resting() != 0 {
+		t.Fatalf("%v, %d orders rest", err, h.resting())
 	}
 	for _, b := range h.sealedBatches()[before:] {
 		if b.Header.Transitions > most {
@@ -299,13 +300,13 @@ func TestExitWaitsForTheImport(t *testing.T) {
 	imports[len(imports)-1].Kind = command.ImportOrder
 	h.accept(f, imports...)
 	chain.enqueue(exitOf(1, 1, 1))
-	if err := h.creditDue(); err == nil || h.resting(1) != 1 {
-		t.Fatalf("during the import: %v, %d orders rest", err, h.resting(1))
+	if err := h.creditDue(); err == nil || h.resting() != 1 {
+		t.Fatalf("during the import: %v, %d orders rest", err, h.resting())
 	}
 	h.accept(f, command.Transition{Kind: command.ImportBalance, Account: 2, Asset: 1, Amount: 1})
 	chain.wait(fsm.ReturnGrace.Milliseconds())
-	if err := h.creditDue(); err != nil || h.resting(1) != 0 {
-		t.Fatalf("after the grace period: %v, %d orders rest", err, h.resting(1))
+	if err := h.creditDue(); err != nil || h.resting() != 0 {
+		t.Fatalf("after the grace period: %v, %d orders rest", err, h.resting())
 	}
 }
 

@@ -85,8 +85,10 @@ func checkNotFrozen(ctx context.Context, a *app, chain *chainFlags, snapshot str
 	defer in.Close() //nolint:errcheck // read only
 	s, damaged := fsm.InspectSnapshot(bufio.NewReaderSize(in, 1<<20))
 	if damaged != nil || s.ContractVersion < layer1.ContractVersion2 {
-		return nil //nolint:nilerr // the export reports a damaged snapshot
+		return nil // the export reports a damaged snapshot
 	}
+	a.progress("warning: anybody can still freeze the old contract, which then pays these balances out; " +
+		"run `holdfast contract sweep` before a new contract gets funds for them")
 	if chain.config == "" && len(chain.urls) == 0 {
 		return usage("L1 must confirm that the snapshot's contract is not frozen: give --config, or --l1 and --contract")
 	}

@@ -97,7 +97,7 @@ func TestBridgeByCommand(t *testing.T) {
 	mustRun(t, x.on(x.owner, "contract", "deposits", "open", "--asset", "1")...)
 	x.withdraw(t, 400)
 	mustRefuse(t, exitNotFound, "9", "withdrawals", "prove", "9", "--endpoints", x.endpoint)
-	x.awaitWithdrawal(t, 0, "proven", "finalized")
+	x.awaitWithdrawal(t, "proven", "finalized")
 	x.checkRangeProofs(t)
 	listed := mustRun(t, "withdrawals", "list", "--endpoints", x.endpoint)["withdrawals"].([]any)
 	if w := listed[0].(map[string]any); len(listed) != 1 || w["amount"].(float64) != 400 {

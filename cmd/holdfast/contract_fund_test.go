@@ -214,7 +214,7 @@ func claimTheBook(t *testing.T, x *anchoredReplica, book string) {
 	if err != nil || !client.Accepted(r) {
 		t.Fatalf("withdrawal of an imported balance: %v, %v", r, err)
 	}
-	x.awaitWithdrawal(t, 0, "proven", "finalized")
+	x.awaitWithdrawal(t, "proven", "finalized")
 	mustRefuse(t, exitFailed, "HeldTooLittle", on(traderKey, "claim", "0")...)
 	mustRun(t, on(traderKey, "contract", "fund", "--book", book, "--asset", "1")...)
 	mustRun(t, on(traderKey, "claim", "0")...)
@@ -224,5 +224,5 @@ func claimTheBook(t *testing.T, x *anchoredReplica, book string) {
 			t.Errorf("%s %v, want %v", field, doc[field], want)
 		}
 	}
-	x.awaitWithdrawal(t, 0, "finalized")
+	x.awaitWithdrawal(t, "finalized")
 }

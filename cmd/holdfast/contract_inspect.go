@@ -159,7 +159,7 @@ func printContract(
 	return out.print(doc, func(w io.Writer) {
 		row(w, "contract", doc.Contract)
 		row(w, "L1 block", doc.Block)
-		doc.termsDocument.write(w)
+		doc.write(w)
 		if book.root != ([32]byte{}) {
 			row(w, "genesis root", doc.GenesisRoot)
 		}

@@ -227,16 +227,16 @@ func (x *anchoredReplica) awaitHead(t *testing.T, head string) {
 	mustRun(t, "synchronize", "--until", head, "--endpoints", x.endpoint)
 }
 
-// awaitWithdrawal waits until the list shows a withdrawal at one of these heads.
-func (x *anchoredReplica) awaitWithdrawal(t *testing.T, index int, heads ...string) {
+// awaitWithdrawal waits until the list shows the first withdrawal at one of these heads.
+func (x *anchoredReplica) awaitWithdrawal(t *testing.T, heads ...string) {
 	t.Helper()
 	var doc map[string]any
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
 		doc, _, _ = runJSON(t, "withdrawals", "list", "--endpoints", x.endpoint)
-		if listed, _ := doc["withdrawals"].([]any); len(listed) > index && slices.Contains(heads, listed[index].(map[string]any)["head"].(string)) {
+		if listed, _ := doc["withdrawals"].([]any); len(listed) > 0 && slices.Contains(heads, listed[0].(map[string]any)["head"].(string)) {
 			return
 		}
 		time.Sleep(50 * time.Millisecond) // the chain's blocks come on the real clock
 	}
-	t.Fatalf("withdrawal %d is not %v: %v", index, heads, doc)
+	t.Fatalf("the withdrawal is not %v: %v", heads, doc)
 }

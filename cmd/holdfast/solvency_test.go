@@ -49,7 +49,7 @@ func TestShortfallShowsEverywhere(t *testing.T) {
 	}
 	mustRun(t, at("checkpoint", "create")...)
 	mustRun(t, x.on(x.trader, "deposit", "1000", "--asset", "1")...)
-	x.awaitWithdrawal(t, 0, "proven", "finalized")
+	x.awaitWithdrawal(t, "proven", "finalized")
 	awaitText(t, "paid:false", true, at("withdrawals", "list")...)
 	mustRun(t, x.on(x.trader, "claim", "0")...)
 	awaitText(t, "paid:true", true, at("withdrawals", "list")...)

@@ -52,7 +52,8 @@ func TestTopMergesAlerts(t *testing.T) {
 		"the only answer": {
 			alerts: [3][]*pb.Alert{2: {lag("1h")}}, failure: [3]string{"x", "y"},
 			want: []alert{
-				{replicaDown, "node1:1 does not answer: x"}, {replicaDown, "node2:1 does not answer: y"},
+				{replicaDown, "node1:1 does not answer: x"},
+				{replicaDown, "node2:1 does not answer: y"},
 				{"Lagging", "1h"},
 			},
 		},

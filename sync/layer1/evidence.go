@@ -247,7 +247,7 @@ func (f *Follower) whyFailed(ctx context.Context, attempt cursor.Attempt, accoun
 		return unknown
 	}
 	from := common.Address(account)
-	_, err := f.client.callWith(ctx, callArgs{From: &from, To: tx.To(), Data: tx.Data(), BlobHashes: tx.BlobHashes()}, AtNumber(block.Number-1))
+	err := f.client.callWith(ctx, callArgs{From: &from, To: tx.To(), Data: tx.Data(), BlobHashes: tx.BlobHashes()}, AtNumber(block.Number-1))
 	if revert, ok := errors.AsType[*RevertError](f.contract.decodeRevert(err)); ok {
 		return unknown + ": " + revert.Error()
 	}

@@ -235,12 +235,13 @@ func stated[T any](ctx context.Context, c *Client, method string, subject any, a
 	}, func(v T) string { return fmt.Sprint(&v) })
 }
 
-func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) ([]byte, error) {
+// callWith tries a transaction at a block, and returns its error.
+func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) error {
 	var out hexutil.Bytes
 	if err := c.router.call(ctx, &out, "eth_call", args, string(at)); err != nil {
-		return nil, fmt.Errorf("call %x: %w", *args.To, err)
+		return fmt.Errorf("call %x: %w", *args.To, err)
 	}
-	return out, nil
+	return nil
 }
 
 // estimateGas asks how much gas a transaction would use on the latest block.

@@ -351,7 +351,7 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 // intent nor gas. All earlier anchors must be in the chain.
 func (m *TxManager) rehearse(ctx context.Context, c content) error {
 	from := common.Address(m.signer.Address())
-	_, err := m.client.callWith(ctx, callArgs{From: &from, To: &c.to, Gas: hexutil.Uint64(c.gas), Data: c.data, BlobHashes: c.hashes}, Latest)
+	err := m.client.callWith(ctx, callArgs{From: &from, To: &c.to, Gas: hexutil.Uint64(c.gas), Data: c.data, BlobHashes: c.hashes}, Latest)
 	if err != nil {
 		return fmt.Errorf("rehearse with %d gas: %w", c.gas, m.contract.decodeRevert(err))
 	}

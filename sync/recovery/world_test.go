@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/fnv"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -334,5 +333,3 @@ func (w *world) run(target string, from string, edit func(*recovery.Config)) (*r
 	r, err := plan.Run(w.t.Context())
 	return r, dir, err
 }
-
-func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }

@@ -56,8 +56,13 @@ func TestConfirmationNeedsAMajority(t *testing.T) {
 		ready     uint64
 		confirmed bool
 	}{
-		{"5555", 5, true}, {"45--", 5, true}, {"5566", 5, true},
-		{"5---", 5, false}, {"5666", 5, false}, {"5555", 0, false}, {"4444", 4, false},
+		{"5555", 5, true},
+		{"45--", 5, true},
+		{"5566", 5, true},
+		{"5---", 5, false},
+		{"5666", 5, false},
+		{"5555", 0, false},
+		{"4444", 4, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l, tasks := &leader{ready: c.ready}, task.NewGroup(t.Context())

@@ -153,7 +153,7 @@ func (g *goneDrill) submit(ctx context.Context, head pb.Head, all ...command.Tra
 		}
 		receipt, _, err := g.session.SubmitAndWait(ctx, t, wait)
 		if err == nil && !client.Accepted(receipt) {
-			err = fmt.Errorf("it was rejected: %s", receipt.GetCode())
+			err = fmt.Errorf("it was rejected: %s", receipt.GetCodeName())
 		}
 		if err != nil {
 			return fmt.Errorf("submit %s: %w", t.Kind, err)

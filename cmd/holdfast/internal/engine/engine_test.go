@@ -61,9 +61,11 @@ func sums(e *engine.Engine) state.Checksums {
 // does.
 func TestFollowsARepeatedClientID(t *testing.T) {
 	payload := []command.Transition{
-		{Kind: command.RegisterAsset, Asset: 1}, {Kind: command.RegisterAsset, Asset: 2},
+		{Kind: command.RegisterAsset, Asset: 1},
+		{Kind: command.RegisterAsset, Asset: 2},
 		{Kind: command.CreateMarket, Market: 1, Asset: 1, Quote: 2, Tick: 1, Lot: 1},
-		{Kind: command.ImportAccount, Account: 1}, {Kind: command.ImportBalance, Account: 1, Asset: 2, Amount: 100},
+		{Kind: command.ImportAccount, Account: 1},
+		{Kind: command.ImportBalance, Account: 1, Asset: 2, Amount: 100},
 	}
 	for price := range uint64(3) {
 		payload = append(payload, command.Transition{
