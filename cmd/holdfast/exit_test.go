@@ -33,7 +33,7 @@ func TestExitStatus(t *testing.T) {
 		{"config check --config " + bad + ".not", exitNotFound, "no such file"},
 		{"node --set node.id=", exitUsage, "node.id"},
 		{"doctor --config " + bad, exitUsage, "rpc.bind"},
-		{"doctor --set raft.bind=127.0.0.1:0 --set rpc.bind=127.0.0.1:0 --set http.bind= --set node.data_dir=" + bad + "/data", exitFailed, "mend the first one"},
+		{"doctor --set raft.bind=127.0.0.1:0 --set rpc.bind=127.0.0.1:0 --set http.bind= --set node.data_dir=" + bad + "/data", exitFailed, "fix the first one"},
 		{"prove", exitUsage, "at least one record"},
 		{"prove balance/x/1", exitUsage, "is not a record"},
 		{"prove --at applied account/1", exitUsage, "--at"},

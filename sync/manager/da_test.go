@@ -269,5 +269,6 @@ func TestWhatIsNotRetainedGoesOutAgain(t *testing.T) {
 	r.awaitHalt(command.ScopeAnchoring)
 	r.mustReconcile(reconcile.Order{Reanchor: true})
 	r.awaitSettled()
+	r.proveAll() // or the proven head stalls
 	r.awaitConsistent()
 }

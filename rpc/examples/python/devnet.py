@@ -3,6 +3,7 @@
 import re
 
 import grpc
+
 from api import channel, retry
 
 admin_pb, admin_grpc = grpc.protos_and_services("holdfast/v1/admin.proto")
