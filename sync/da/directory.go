@@ -117,7 +117,7 @@ func discard(w *blob.Writer) error {
 }
 
 // walk is Entries for one directory of the archive and those below it. It reads each directory once, where the driver
-// would read it again for each page. Files that other processes remove meanwhile are left out.
+// would read it again for each page. Files that other processes remove before their page is read are left out.
 func (a *Archive) walk(ctx context.Context, dir, prefix string, fn func(Entry) error) error {
 	names, err := call(ctx, &a.store, func(ctx context.Context, _ *blob.Bucket, allow allowFunc) ([]string, error) {
 		return a.readDirectory(ctx, dir, allow)

@@ -144,7 +144,8 @@ func TestListingsGoOnWhileOthersWrite(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	if !slices.Equal(got, []string{"a", "b/1", "ba/1"}) {
+	// As in a bucket, a page is read at once: "c" was on the page of "a", and "b/2" was gone before its page was read.
+	if !slices.Equal(got, []string{"a", "b/1", "ba/1", "c"}) {
 		t.Errorf("while others write: %q", got)
 	}
 }
