@@ -110,7 +110,7 @@ func (l L1) MarshalYAML() (any, error) { //nolint:gocritic // the library finds 
 
 // written returns the value that a file has for field i of a section.
 func written(section reflect.Value, i int) any {
-	if l, ok := section.Interface().(L1); ok {
+	if l, ok := reflect.TypeAssert[L1](section); ok {
 		if f, isCap := l.feeCaps()[join("l1", keys(section)[i])]; isCap && f.value().Wei > 0 {
 			return f.value()
 		}
