@@ -59,8 +59,8 @@ func ReplayOn(config Config, view *tree.View, parent *SealedBatch) (*Replayer, e
 	config.Parallel = nil // the scratch tree has only one user
 	r := bareReplica(&config)
 	r.tree = view.Fork(tree.Options{Hasher: config.Hasher})
-	base := r.tree.Versions()[0]
-	first := keptVersion{version: base.Version, root: base.Root}
+	var first keptVersion
+	first.version, first.root = r.tree.Seal() // the fork needs its own first version, so KeepNewest must never release that
 	if parent != nil {
 		first.batch = parent.Header.Number
 		r.sealed = sealedBatches{parent}
@@ -133,6 +133,9 @@ func (p *Replayer) forget() {
 
 // KeepFrom makes the replayer keep the batches from n on with their versions, beside the recent ones.
 func (p *Replayer) KeepFrom(n uint64) { p.keepFrom = n }
+
+// KeepNewest makes the replayer keep only the newest batch, so that its memory does not grow with a long replay.
+func (p *Replayer) KeepNewest() { p.r.genesis.Limits.RecentVersions = 1 }
 
 // Save writes the replayed state, from which [ReplayFrom] can continue.
 func (p *Replayer) Save(w io.Writer) error {

@@ -15,7 +15,7 @@ type Batch struct {
 	Execution                   *Execution  // nil until the zkVM computed the same root
 	Mismatches                  []Execution // results that differ
 	Refs                        []Ref
-	Proof                       *Proof     // nil until one was verified; kept until the batch is final
+	Proof                       *Proof     // of the range that ends here; nil until one was verified
 	Commit, Verify              *Inclusion // nil until included
 	Reports                     []Report   // sorted by node
 

@@ -15,7 +15,7 @@ const (
 	MaxDetail   = 2 << 10 // bytes of the zkVM layer's text about a difference
 	MaxEvidence = 1 << 20
 	MaxRawTx    = 256 << 10
-	MaxRange    = 1 << 10 // batches in one anchor
+	MaxRange    = 1 << 10 // batches in one anchor, and so in one range
 )
 
 // Bounds of lists inside records.
@@ -51,6 +51,7 @@ type Context struct {
 // rules between parts are in the events, and in the methods of Cursor.
 type Cursor struct {
 	batchList
+	rangeList
 	anchorSet
 	observedChain
 	depositQueue
@@ -119,6 +120,7 @@ func (c *Cursor) unshare() {
 		return
 	}
 	c.batches = slices.Clone(c.batches)
+	c.ranges = slices.Clone(c.ranges)
 	c.anchors = slices.Clone(c.anchors)
 	c.nonces = slices.Clone(c.nonces)
 	c.ring = slices.Clone(c.ring)
@@ -153,6 +155,7 @@ func (c *Cursor) advance() {
 		h.Finalized++
 	}
 	c.pruneInbox()
+	c.pruneRanges()
 	if i, ok := c.batchIndex(h.Finalized); ok && i > 0 {
 		c.batches = slices.Delete(c.batches, 0, i)
 	}

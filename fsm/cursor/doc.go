@@ -47,6 +47,7 @@
 //
 //   - the [Heads], and one [Batch] record for the newest finalized batch and each later one: header hash and root, the zkVM's
 //     statement, DA references, the proof, both inclusions on L1, and the roots that replicas reported;
+//   - each closed [Range] that is not final: the batches that one proof covers;
 //   - the [Anchor]s in flight, by account and kind, with their nonce and every signed transaction. Fillers among them carry no
 //     batches: they close a gap in the nonces;
 //   - the L1 follow point with a ring of recent block hashes, and the [Inbox]: the entries of the L1 queue that no finalized

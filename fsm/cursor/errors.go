@@ -37,6 +37,8 @@ var (
 	ErrInboxHash         = errors.New("the rolling hash of the L1 queue differs")
 	ErrInboxFull         = errors.New("too many deposits that no finalized batch has consumed")
 	ErrUnknownRollback   = errors.New("no such rollback")
+	ErrNotARange         = errors.New("these batches are not a range")
+	ErrProved            = errors.New("a recorded proof would be lost")
 	ErrLineage           = errors.New("the lineage is set already")
 )
 

@@ -182,6 +182,7 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return len(x.outflows) == 0 }, func() { c.outflows(&x.outflows) }},
 		{func() bool { return x.payloadLimit == PayloadLimit{} }, func() { x.payloadLimit.fields(c) }},
 		{func() bool { return x.contract == Contract{} }, func() { x.contract.fields(c) }},
+		{func() bool { return len(x.ranges) == 0 }, func() { list(c, &x.ranges, maxBatches, 2, (*codec).batchRange) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {
@@ -241,5 +242,5 @@ func (c *Cursor) wellFormed() error {
 	if uint64(len(c.audit)) > c.auditCount {
 		return fmt.Errorf("more audit entries than were made: %w", command.ErrValue)
 	}
-	return c.inboxWellFormed()
+	return cmp.Or(c.rangesWellFormed(), c.inboxWellFormed())
 }

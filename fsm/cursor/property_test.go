@@ -166,7 +166,13 @@ func draw(t *rapid.T, c *cursor.Cursor, fork uint64) cursor.Event {
 	if len(open) > 0 {
 		nonce = rapid.SampledFrom(open).Draw(t, "anchor").Nonce
 	}
-	switch rapid.IntRange(0, 18).Draw(t, "event") {
+	switch rapid.IntRange(0, 20).Draw(t, "event") {
+	case 19:
+		first := rapid.Uint64Range(h.Finalized, c.NextRange()).Draw(t, "first")
+		return closed(first, first+rapid.Uint64Range(0, 2).Draw(t, "more"))
+	case 20:
+		r := c.RangeOf(rapid.Uint64Range(h.Finalized, h.Sealed).Draw(t, "batch"))
+		return cursor.ProofEvent(r.First, proved(r.Last, 1))
 	case 15:
 		n := rapid.Uint64Range(0, 12).Draw(t, "gap")
 		return cursor.Filler{Kind: kind, Nonce: n, TxHash: tx(kind, n, 40), RawTx: []byte{1}}
@@ -386,6 +392,8 @@ func events() []cursor.Event {
 		cursor.Queued{Entries: []cursor.Deposit{deposit(7, hash(1), block(3, 0)), exitRequest(8, hash(2), block(4, 0))}},
 		cursor.Contract{Version: 2, Rollup: true, ExitDelayMs: 9, Frozen: true, Verified: 3},
 		cursor.PayloadLimit{Bytes: 1 << 16},
+		closed(2, 3),
+		cursor.RangeProved{First: 2, Proved: cursor.Proved{Batch: 3, System: cursor.ProofSP1, Prover: "p", Proof: []byte{1}}},
 	}
 }
 

@@ -48,7 +48,7 @@ type Proved struct {
 	Replaces   Hash // SHA-256 of the recorded proof of the same program, if that one is not valid; otherwise zero
 }
 
-// Proof is a verified proof of a batch. Records are immutable.
+// Proof is a verified proof of a range of batches. Records are immutable.
 type Proof struct {
 	System  ProofSystem
 	Program Hash
@@ -75,9 +75,12 @@ func (c *codec) proof(p *Proof) {
 	c.ms(&p.TimeMs)
 }
 
-// apply records a proof. A further proof of the same program changes nothing, unless it names the recorded one as wrong.
-// A proof of another program or system replaces the recorded one, which the contract would no longer accept.
-func (e Proved) apply(c *Cursor, at Context) error {
+func (e Proved) apply(c *Cursor, at Context) error { return c.recordProof(e.Batch, e, at) }
+
+// recordProof records a proof of the range from first to e.Batch. A further proof of the same program changes nothing,
+// unless it names the recorded one as wrong. A proof of another program or system replaces the recorded one, which the
+// contract would no longer accept.
+func (c *Cursor) recordProof(first uint64, e Proved, at Context) error {
 	b, err := c.unfinalized(e.Batch)
 	if err != nil {
 		return err
@@ -89,6 +92,8 @@ func (e Proved) apply(c *Cursor, at Context) error {
 		return ErrHeaderMismatch
 	case b.Execution == nil:
 		return ErrNotExecuted
+	case c.RangeOf(e.Batch) != Range{First: first, Last: e.Batch}:
+		return fmt.Errorf("batches %d to %d: %w", first, e.Batch, ErrNotARange)
 	case b.Proof.Of(e.System, e.Program) && b.Proof.Digest() != e.Replaces:
 		return errRepeat
 	}

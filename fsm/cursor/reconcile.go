@@ -107,6 +107,7 @@ func (e TakenBack) apply(c *Cursor, at Context) error {
 	for n := e.To + 1; n <= c.heads.Sealed; n++ {
 		c.dropInclusions(n, gone)
 	}
+	c.dropRanges(e.To)
 	before := c.heads
 	c.heads.Committed, c.heads.Proven = min(c.heads.Committed, e.To), min(c.heads.Proven, e.To)
 	c.addAudit(at, AuditTakenBack, e.To, "", fmt.Sprintf("as of L1 block %d %x: committed %d to %d, proven %d to %d",

@@ -63,6 +63,7 @@ func (c *Cursor) RollbackTo(n, applied uint64, reason string, evidence []byte, a
 		}
 	}
 	c.batches = slices.DeleteFunc(c.batches, func(b *Batch) bool { return b.Number > n })
+	c.dropRanges(n)
 	h := &c.heads
 	h.Applied, h.Sealed, h.Executed, h.Published = applied, n, min(h.Executed, n), min(h.Published, n)
 	h.Committed, h.Proven = min(h.Committed, n), min(h.Proven, n)
