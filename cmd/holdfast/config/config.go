@@ -294,6 +294,9 @@ type L1 struct {
 	MaxBlobFeeGwei uint64 `yaml:"max_blob_fee_gwei"`
 	// BatchesPerAnchor bounds the number of batches in one transaction.
 	BatchesPerAnchor int `yaml:"batches_per_anchor"`
+	// CommitWait is how long after its seal a batch waits for others to share its commit, which saves gas; 0 for no wait.
+	// The wait ends with BatchesPerAnchor batches, an exit request, a half-full inbox, or `holdfast synchronize`.
+	CommitWait time.Duration `yaml:"commit_wait,omitempty"`
 	// AnchorsInFlight bounds the number of transactions of one kind that wait for a block.
 	AnchorsInFlight int `yaml:"anchors_in_flight"`
 	// BlobWait is the largest age of a batch whose commit waits for cheaper blobs; 0 for no limit of age.
@@ -368,8 +371,13 @@ type ZKVM struct {
 	Rehearsal bool `yaml:"rehearsal"`
 	// Lease is how long a prover keeps a job without reporting.
 	Lease time.Duration `yaml:"lease"`
-	// MaxInputsBytes bounds the inputs that this replica keeps on its disk for batches that wait for a prover. At this limit
-	// no batch is executed until a proof frees space, and intake slows down. 0 for no limit.
+	// RangeAge makes one proof cover a range of batches. The leader closes a range this long after the seal of its first
+	// batch. 0 for one proof of each batch. Ranges need program 2 and contract 2.
+	RangeAge time.Duration `yaml:"range_age,omitempty"`
+	// RangeTransitions bounds the work of one proof: the leader closes a range that has so many transitions. 0 for 500,000.
+	RangeTransitions uint64 `yaml:"range_transitions,omitempty"`
+	// MaxInputsBytes bounds the inputs that this replica keeps on its disk for batches that wait for a prover. Beyond this
+	// limit it rebuilds them from the archive when proofs have freed space. 0 for no limit.
 	MaxInputsBytes uint64 `yaml:"max_inputs_bytes"`
 	// CacheDir is the directory of the compiled program, which makes a start faster. Replicas on one machine may share it.
 	// Empty for the directory cache in node.data_dir.

@@ -170,6 +170,7 @@ func (c *Config) validateL1(v *validator) {
 	v.check("l1.prover_key", c.L1.ProverKey.Validate())
 	v.within("l1.batches_per_anchor", c.L1.BatchesPerAnchor, 1, 64)
 	v.within("l1.anchors_in_flight", c.L1.AnchorsInFlight, 1, 64)
+	v.notNegative("l1.commit_wait", c.L1.CommitWait)
 	v.notNegative("l1.blob_wait", c.L1.BlobWait)
 	if c.L1.BlobPatience > 1000 {
 		v.fault("l1.blob_patience", "is above 1000 thousandths")

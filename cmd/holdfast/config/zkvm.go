@@ -30,6 +30,13 @@ func (c *Config) validateZKVM(v *validator) {
 		v.fault("zkvm.genesis_version", fmt.Sprintf("is %d; the newest is %d", z.GenesisVersion, guest.ProgramVersion))
 	}
 	v.positive("zkvm.lease", z.Lease)
+	v.notNegative("zkvm.range_age", z.RangeAge)
+	if z.RangeAge > 0 && z.Proofs == ProofsExecution {
+		v.fault("zkvm.range_age", "needs a proof system in zkvm.proofs")
+	}
+	if z.RangeTransitions > 0 && z.RangeAge == 0 {
+		v.fault("zkvm.range_transitions", "needs zkvm.range_age, which turns ranges on")
+	}
 	seen := map[uint32]bool{}
 	for i, p := range z.Program {
 		at := fmt.Sprintf("zkvm.program[%d]", i)
