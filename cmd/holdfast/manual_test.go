@@ -56,11 +56,12 @@ func alerts(t *testing.T) []alertRule {
 
 // Every alert has a severity, a summary, a description and a runbook. Every runbook with an alert's name has its alert.
 func TestEveryAlertHasItsRunbook(t *testing.T) {
+	const published = "https://github.com/holdfast-rollup/holdfast/blob/main/" // a pager needs an absolute URL
 	pages := map[string]bool{}
 	for _, a := range alerts(t) {
-		link := a.Annotations["runbook_url"]
-		if link != "deploy/runbooks/"+a.Alert+".md" {
-			t.Errorf("%s: runbook_url is %q", a.Alert, link)
+		link := "deploy/runbooks/" + a.Alert + ".md"
+		if got := a.Annotations["runbook_url"]; got != published+link {
+			t.Errorf("%s: runbook_url is %q, want %q", a.Alert, got, published+link)
 		}
 		pages[a.Alert+".md"] = true
 		text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(link)))

@@ -268,6 +268,7 @@ func cost() dashboard {
 				},
 				{
 					title: "Budget used", kind: stat, unit: "percentunit", bad: ">=0.8", about: "Of l1.daily_budget_gwei. At 100 % no new anchor is begun.",
+					empty:   "no budget set",
 					queries: []query{{`max(sum by (job, instance) (holdfast_l1_spent_ether{job="$job"}) / on (job, instance) (holdfast_l1_budget_ether{job="$job"} > 0))`, ""}},
 				},
 				{
@@ -276,6 +277,7 @@ func cost() dashboard {
 				},
 				{
 					title: "Ether for a million transitions", kind: stat, about: "What was spent in the last day, over the transitions that were accepted.",
+					empty:   "no transitions yet",
 					queries: []query{{`1e6 * max(sum by (instance) (holdfast_l1_spent_ether{job="$job"})) / (max(increase(holdfast_transitions_total{job="$job",result="accepted"}[1d])) > 0)`, ""}},
 				},
 			},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 )
@@ -19,6 +20,7 @@ type panel struct {
 	queries      []query
 	bad          string         // stat: when it is red, such as ">=1" or "<1"; empty for never
 	words        map[int]string // stat: names for values
+	empty        string         // stat: the text while the query has no result
 }
 
 // query is a line of a panel.
@@ -90,13 +92,16 @@ func (p *panel) model() object {
 	options := object{"legend": object{"displayMode": "list", "placement": "bottom"}, "tooltip": object{"mode": "multi", "sort": "desc"}}
 	if p.kind == stat {
 		options = object{"colorMode": "background", "graphMode": "none", "reduceOptions": object{"calcs": []string{"lastNotNull"}}}
-		defaults["mappings"] = p.mappings()
+		defaults["mappings"], defaults["noValue"] = p.mappings(), p.whenEmpty()
 	}
 	return object{
 		"type": p.kind, "title": p.title, "description": p.about, "datasource": source(), "targets": targets,
 		"fieldConfig": object{"defaults": defaults, "overrides": []object{}}, "options": options,
 	}
 }
+
+// whenEmpty returns the text of a panel without a value.
+func (p *panel) whenEmpty() string { return cmp.Or(p.empty, "no data") }
 
 // colours returns the colour of values below a limit, and that of the others.
 func (p *panel) colours() (low, high string, from float64) {

@@ -41,7 +41,7 @@ func (d *dashboard) draw(ctx context.Context, from *prometheus) ([]byte, error) 
 			c.text(8, 18, "", p.title)
 			switch {
 			case len(lines) == 0:
-				c.text(w/2, h/2+16, `text-anchor="middle" fill="#777"`, "no data")
+				c.text(w/2, h/2+16, `text-anchor="middle" fill="#777"`, p.whenEmpty())
 			case p.kind == stat:
 				c.stat(p, lines, w, h)
 			default:

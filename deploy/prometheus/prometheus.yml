@@ -1,5 +1,5 @@
 # A scrape configuration for three replicas as `holdfast init` writes them. One job per cluster: the rules
-# group by job, and HoldfastReplicaDown wants jobs whose names begin with "holdfast".
+# group by job. Begin its name with "holdfast", so that they also report replicas that have never answered.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s

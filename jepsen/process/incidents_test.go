@@ -61,6 +61,14 @@ func replicaIncidents() []incident {
 			return func() { w.start(w.node2); w.start(w.node3) }
 		},
 	}, {
+		name: "all replicas die", fires: []string{"HoldfastClusterDown"},
+		cause: func(w *watched) func() {
+			for _, r := range w.replicas {
+				w.kill(r)
+			}
+			return func() { w.start(w.node1); w.start(w.node2); w.start(w.node3) }
+		},
+	}, {
 		name: "follower is suspended", fires: []string{"HoldfastReplicaBehind peer=node3"},
 		cause: func(w *watched) func() {
 			w.signal(w.node3, syscall.SIGSTOP)

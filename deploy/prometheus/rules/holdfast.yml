@@ -15,7 +15,7 @@ groups:
             The checker found a batch that two layers or replicas state differently, that L1 holds without an intent of
             ours, or that L1 reverted. This is not lag. Run `holdfast consistency`: the detail names the batch and
             what ends it. Do not restart or delete anything before the evidence is copied.
-          runbook_url: deploy/runbooks/HoldfastDivergence.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDivergence.md
       - alert: HoldfastShortfall
         # Each replica compares the contract's money for itself, so any one of them counts.
         expr: max by (job, asset) (holdfast_solvency_asset{finding="shortfall"}) == 1
@@ -25,7 +25,7 @@ groups:
           summary: "the contract of {{ $labels.job }} cannot pay all that is owed of asset {{ $labels.asset }}"
           description: >-
             Whoever claims last is not paid. `holdfast consistency` shows the missing amount and its cause.
-          runbook_url: deploy/runbooks/HoldfastShortfall.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastShortfall.md
       - alert: HoldfastContractChanged
         expr: max by (job) (holdfast_contract_change_block) > 0
         labels: {severity: critical}
@@ -33,7 +33,7 @@ groups:
           summary: "a role, the owner, a program or a verifier of the contract of {{ $labels.job }} has changed"
           description: >-
             `holdfast top` shows each change. If you did not make it, the owner's key is stolen.
-          runbook_url: deploy/runbooks/HoldfastContractChanged.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastContractChanged.md
       - alert: HoldfastAssetMismatch
         expr: max by (job, asset, finding) (holdfast_solvency_asset{finding=~"mismatch|unmatched"}) == 1
         for: 30s
@@ -43,7 +43,7 @@ groups:
           description: >-
             They have different tokens or units under this id, or only one of them has it. `holdfast consistency` says
             which. Close the asset's deposits before somebody makes one.
-          runbook_url: deploy/runbooks/HoldfastAssetMismatch.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAssetMismatch.md
       - alert: HoldfastSolvencyUnknown
         expr: >-
           max by (job, instance) (holdfast_solvency_verdict{finding="unknown"}) == 1
@@ -55,7 +55,7 @@ groups:
           summary: "{{ $labels.instance }} cannot check the contract's money or roles"
           description: >-
             This replica would not notice a shortfall or a changed role. `holdfast consistency` gives the reason.
-          runbook_url: deploy/runbooks/HoldfastSolvencyUnknown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSolvencyUnknown.md
       - alert: HoldfastReplicaQuarantined
         expr: >-
           max by (job) (holdfast_quarantined) > 0
@@ -67,7 +67,7 @@ groups:
           description: >-
             A replica quarantined itself and serves nothing. Keep its data directory as evidence, then restart it with
             an empty one. The cluster has one replica less until then.
-          runbook_url: deploy/runbooks/HoldfastReplicaQuarantined.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaQuarantined.md
       - alert: HoldfastReplicaForgot
         expr: holdfast_promises_in_doubt > 0
         labels: {severity: critical}
@@ -76,7 +76,7 @@ groups:
           description: >-
             Its data directory is an older copy, another process runs on a copy, or its leader lacks committed entries.
             `holdfast members list` says which. Delete no data directory before you know.
-          runbook_url: deploy/runbooks/HoldfastReplicaForgot.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaForgot.md
       - alert: HoldfastIntakeHalted
         expr: max by (job) (holdfast_intake_halted) == 1
         labels: {severity: critical}
@@ -85,7 +85,7 @@ groups:
           description: >-
             An operator halted it, no majority of the replicas agrees on a root, or the contract on L1 shows another
             history. `holdfast status` shows the reason and the remedy.
-          runbook_url: deploy/runbooks/HoldfastIntakeHalted.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeHalted.md
       - alert: HoldfastLeaseEnded
         # Only the leader's view counts, because a replica that is cut off exports an old state.
         expr: >-
@@ -96,7 +96,7 @@ groups:
           summary: "nobody trades on {{ $labels.job }}: no sequencer holds the lease"
           description: >-
             The lease has ended, and no standby has taken it. `holdfast core status` says why it ended.
-          runbook_url: deploy/runbooks/HoldfastLeaseEnded.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLeaseEnded.md
       - alert: HoldfastAnchoringHalted
         expr: max by (job) (holdfast_halted{scope="anchoring"}) == 1
         labels: {severity: critical}
@@ -105,7 +105,7 @@ groups:
           description: >-
             An operator halted it, or the checker found something that forbids anchoring. Orders are still taken.
             `holdfast status` shows the reason and the remedy.
-          runbook_url: deploy/runbooks/HoldfastAnchoringHalted.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchoringHalted.md
       - alert: HoldfastRollback
         expr: sum by (job, instance) (increase(holdfast_rollbacks_total[15m])) > 0
         labels: {severity: warning}
@@ -114,7 +114,7 @@ groups:
           description: >-
             An explicit rollback reverted acknowledged transitions; their sessions answer REVERTED. Make sure
             that somebody meant it, and that the clients submit again what they still want.
-          runbook_url: deploy/runbooks/HoldfastRollback.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastRollback.md
       - alert: HoldfastChecksStopped
         expr: max by (job) (increase(holdfast_checks_total[5m])) == 0
         for: 2m
@@ -124,7 +124,7 @@ groups:
           description: >-
             The consistency checker does not run, so a divergence would not be seen. Look at the replicas'
             logs, then restart them one after another.
-          runbook_url: deploy/runbooks/HoldfastChecksStopped.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastChecksStopped.md
       - alert: HoldfastAuditDisagreement
         # Either the leader's record of the other replicas shows it, or a replica reports it itself.
         expr: >-
@@ -138,7 +138,7 @@ groups:
             A replica's own L1 endpoints contradict the blocks, inclusions or contract that the leader recorded. Some
             endpoint is wrong or on another chain. `holdfast consistency` names the replica. Do not trust what the
             cluster recorded from L1 until you have found that endpoint.
-          runbook_url: deploy/runbooks/HoldfastAuditDisagreement.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAuditDisagreement.md
       - alert: HoldfastCoreMissing
         # The attested head also stalls while the core's checksums differ. That is HoldfastDivergence.
         expr: >-
@@ -152,7 +152,7 @@ groups:
             A batch has waited {{ $value | humanizeDuration }} for its attestation. Nothing unattested is anchored, so
             withdrawals and exit requests wait too. Bring the core back, or anchor without it:
             `holdfast config set core.required false`.
-          runbook_url: deploy/runbooks/HoldfastCoreMissing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCoreMissing.md
       - alert: HoldfastLayerUnreadable
         expr: max by (job, layers) (holdfast_verdict{finding="unknown",layers!="local_core"}) == 1
         for: 5m
@@ -162,7 +162,7 @@ groups:
           description: >-
             One of the two layers has not been readable for minutes, so a divergence between them would not be seen.
             `holdfast consistency` says which and why.
-          runbook_url: deploy/runbooks/HoldfastLayerUnreadable.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastLayerUnreadable.md
       - alert: HoldfastDataMissing
         expr: max by (job, layers) (holdfast_verdict{finding="missing"}) == 1
         for: 2m
@@ -172,7 +172,7 @@ groups:
           description: >-
             Every provider that was asked answered, and none returned the payload of a batch. It is no divergence, but
             a lost cluster could not be recovered beyond that batch. `holdfast consistency` names it.
-          runbook_url: deploy/runbooks/HoldfastDataMissing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDataMissing.md
       - alert: HoldfastVerificationSlow
         expr: min by (job) (holdfast_check_seconds / holdfast_check_interval_seconds) > 1
         for: 5m
@@ -182,7 +182,7 @@ groups:
           description: >-
             On every replica a check takes longer than consistency.verification_interval, so a divergence is found later
             than it should be. Mostly an L1 endpoint or a DA provider is slow.
-          runbook_url: deploy/runbooks/HoldfastVerificationSlow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastVerificationSlow.md
 
   - name: holdfast-heads
     rules:
@@ -219,7 +219,7 @@ groups:
             The oldest batch that the {{ $labels.head }} head has not reached is {{ $value | humanizeDuration }} old and
             the head does not move. `holdfast status` shows which duty fails; HoldfastDutyFailing, HoldfastL1Stalled and
             HoldfastAnchoringHalted name the usual causes.
-          runbook_url: deploy/runbooks/HoldfastHeadStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadStalled.md
       - alert: HoldfastSessionsFull
         expr: max by (job) (holdfast_sessions / (holdfast_sessions_limit > 0)) > 0.9
         for: 5m
@@ -229,7 +229,7 @@ groups:
           description: >-
             At 100 % no client can open another session, and a new client cannot submit. Sessions end when their client
             closes them, or after the cluster's session expiry without use. Mostly a client opens one for each request.
-          runbook_url: deploy/runbooks/HoldfastSessionsFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSessionsFull.md
       - alert: HoldfastStateFilling
         expr: max by (job) (holdfast_records / (holdfast_records_limit > 0)) > 0.8
         for: 5m
@@ -239,7 +239,7 @@ groups:
           description: >-
             At 100 % new resting orders are rejected with `state_full`; trades with the book, cancels and withdrawals
             continue. Raise `state.max_records` if the replicas have the memory.
-          runbook_url: deploy/runbooks/HoldfastStateFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastStateFilling.md
       - alert: HoldfastWithdrawalsHigh
         expr: >-
           max by (job, asset)
@@ -249,7 +249,7 @@ groups:
           summary: "{{ $labels.job }}: asset {{ $labels.asset }} is at {{ $value | humanizePercentage }} of its daily withdrawal limit"
           description: >-
             A busy day, or a stolen sequencer certificate. At 100 % withdrawals are rejected; forced exits are not.
-          runbook_url: deploy/runbooks/HoldfastWithdrawalsHigh.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastWithdrawalsHigh.md
       - alert: HoldfastIntakeSlowed
         expr: max by (job) (holdfast_intake_slowed) == 1
         for: 2m
@@ -260,7 +260,7 @@ groups:
             More transitions wait for their execution or their commit than intake.max_unexecuted or
             intake.max_uncommitted allows. Orders beyond intake.slow_rate are refused as overload until it has caught
             up. `holdfast status` shows which head lags.
-          runbook_url: deploy/runbooks/HoldfastIntakeSlowed.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeSlowed.md
       - alert: HoldfastSealStalled
         # The window is longer than batches.max_age, which is seconds. Prometheus must have watched for the whole of it.
         expr: >-
@@ -275,7 +275,7 @@ groups:
           description: >-
             The open batch has had transitions for ten minutes. Nothing reaches the zkVM, the DA layer or L1 before it is
             sealed. The leader's log says why the duty seal fails; hand over leadership if it does not.
-          runbook_url: deploy/runbooks/HoldfastSealStalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSealStalled.md
       - alert: HoldfastHeadLagging
         expr: >-
           min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
@@ -307,7 +307,7 @@ groups:
           description: >-
             The head moves, but more slowly than batches are sealed. Compare holdfast_head_lag_batches over the last
             hour: if it grows, add capacity to the layer or lower the load.
-          runbook_url: deploy/runbooks/HoldfastHeadLagging.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastHeadLagging.md
       - alert: HoldfastDutyFailing
         expr: holdfast_duty_failures >= 5 and on (job, instance) holdfast_raft_accepting == 1
         for: 1m
@@ -317,7 +317,7 @@ groups:
           description: >-
             The leader cannot {{ $labels.duty }}. It retries without limit, so nothing is lost, but the head behind this
             duty stalls. The error is in its log.
-          runbook_url: deploy/runbooks/HoldfastDutyFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyFailing.md
       - alert: HoldfastExecutionFailing
         expr: max by (job) (holdfast_execution_failures) >= 2
         for: 1m
@@ -328,7 +328,7 @@ groups:
             The executor ran out of memory or crashed. Transitions are still taken, but nothing behind this batch is
             executed or anchored before a replica succeeds. Each replica tries again after a pause that doubles.
             holdfast_execution_failing_batch names the batch. Give one replica more memory, or roll the batch back.
-          runbook_url: deploy/runbooks/HoldfastExecutionFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastExecutionFailing.md
       - alert: HoldfastDutyHangs
         expr: holdfast_duty_step_seconds > 900
         for: 1m
@@ -338,7 +338,7 @@ groups:
           description: >-
             A step takes seconds; only a checkpoint of a large state takes longer. The head behind this duty stalls.
             After an hour the leader cancels the step and tries again.
-          runbook_url: deploy/runbooks/HoldfastDutyHangs.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDutyHangs.md
       - alert: HoldfastProofsWaiting
         # A proof by a real prover may take an hour; while batches wait for one, the proven head is this alert's matter.
         expr: max by (job) (holdfast_proof_queue_age_seconds) > 7200
@@ -349,7 +349,7 @@ groups:
           description: >-
             Nothing becomes final without a proof, and provers do not keep up or do not work. `holdfast proof queue`
             shows the batches that wait, who holds them, and what each prover did.
-          runbook_url: deploy/runbooks/HoldfastProofsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
       - alert: HoldfastProofsRefused
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}
@@ -358,7 +358,7 @@ groups:
           description: >-
             A prover runs another program or version than zkvm.program names, is broken, or is hostile. Its proofs are
             refused and it waits longer each time; others get its batches. `holdfast proof queue` names it.
-          runbook_url: deploy/runbooks/HoldfastProofsRefused.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsRefused.md
       - alert: HoldfastDepositsWaiting
         # Finality takes L1 about 13 minutes; an hour means that it has stopped, or that a deposit cannot be credited.
         expr: min by (job) (holdfast_deposit_lag_seconds) > 3600
@@ -369,7 +369,7 @@ groups:
           description: >-
             The L1 queue is first in, first out: a deposit that cannot be credited blocks later ones. Nothing is
             lost. The duty credit says why, if it is the deposit; otherwise L1's finality has stalled.
-          runbook_url: deploy/runbooks/HoldfastDepositsWaiting.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDepositsWaiting.md
       - alert: HoldfastExitRequestLate
         expr: >-
           min by (job) (holdfast_exit_deadline_elapsed_ratio) >= 0.1
@@ -380,7 +380,7 @@ groups:
           description: >-
             No verified batch has consumed the request. After its deadline anybody can freeze the contract, which ends the
             exchange for good. `holdfast status` shows the deadline, and what is halted or failing.
-          runbook_url: deploy/runbooks/HoldfastExitRequestLate.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastExitRequestLate.md
       - alert: HoldfastContractFrozen
         expr: max by (job) (holdfast_contract_frozen) == 1
         labels: {severity: critical}
@@ -389,10 +389,25 @@ groups:
           description: >-
             An exit request missed its deadline. The cluster is halted for good, and users take their money from the contract.
             They need proofs, so keep a replica or a watcher running.
-          runbook_url: deploy/runbooks/HoldfastContractFrozen.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastContractFrozen.md
 
   - name: holdfast-quorum
     rules:
+      - alert: HoldfastClusterDown
+        # The other rules need a replica's metrics. The three parts: no target of a job answers (the Prometheus operator
+        # adds the label container); a job of any name had replicas and has none now; Prometheus has only other targets.
+        expr: >-
+          max by (job) (up{job=~"holdfast.*",job!~".*watcher.*"} or up{container="holdfast"}) == 0
+          or (group by (job) (last_over_time(holdfast_raft_accepting[24h])) unless on (job) holdfast_raft_accepting)
+          or (absent(up{job=~"holdfast.*"} or up{container="holdfast"} or last_over_time(holdfast_records[24h])) and on () up)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'no replica of {{ or $labels.job "Holdfast" }} answers'
+          description: >-
+            Prometheus gets no metrics from any replica, so no other alert can fire. Either the cluster is down, or
+            Prometheus cannot reach it. `holdfast status` tells which.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastClusterDown.md
       - alert: HoldfastNoLeader
         expr: max by (job) (holdfast_raft_accepting) == 0
         for: 15s
@@ -402,7 +417,7 @@ groups:
           description: >-
             No leader has been accepting for more than 15 s; an election takes about one. Count the replicas that run
             and reach each other: a majority is needed.
-          runbook_url: deploy/runbooks/HoldfastNoLeader.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastNoLeader.md
       - alert: HoldfastQuorumAtRisk
         expr: >-
           holdfast_raft_voters > 1
@@ -415,9 +430,9 @@ groups:
           description: >-
             The leader {{ $labels.instance }} reaches no more voters than the majority needs. Bring the missing replica
             back before anything else is touched; do not restart another one.
-          runbook_url: deploy/runbooks/HoldfastQuorumAtRisk.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastQuorumAtRisk.md
       - alert: HoldfastReplicaDown
-        expr: up{job=~"holdfast.*"} == 0
+        expr: up{job=~"holdfast.*"} == 0 or (up == 0 and on (job) holdfast_raft_accepting)
         for: 30s
         labels: {severity: warning}
         annotations:
@@ -425,7 +440,7 @@ groups:
           description: >-
             The replica's HTTP address cannot be scraped: the process is gone, hangs, or is cut off. Its log says why
             it exited. It catches up by itself once it runs again.
-          runbook_url: deploy/runbooks/HoldfastReplicaDown.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaDown.md
       - alert: HoldfastReplicaBehind
         expr: >-
           max by (job, peer) (holdfast_raft_peer_lag_entries and on (job, instance) holdfast_raft_accepting == 1) > 5000
@@ -436,7 +451,7 @@ groups:
           description: >-
             It is down, or applies more slowly than the leader commits: look at its disk (holdfast_raft_log_write_seconds)
             and CPU. It does not count towards a safe restart of another replica until it has caught up.
-          runbook_url: deploy/runbooks/HoldfastReplicaBehind.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastReplicaBehind.md
       - alert: HoldfastClockSkewed
         expr: >-
           abs(holdfast_clock_skew_seconds) > 2
@@ -448,7 +463,7 @@ groups:
           description: >-
             This replica's clock differs from the other voters', or the log's time differs from all of theirs. The log
             follows no single clock: writes, batches and sessions continue. Correct the clock before it leads alone.
-          runbook_url: deploy/runbooks/HoldfastClockSkewed.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastClockSkewed.md
       - alert: HoldfastDiskFull
         expr: holdfast_disk_refusing == 1
         for: 30s
@@ -459,7 +474,7 @@ groups:
             Free space is below disk.reserve_bytes on this replica or, if it leads, on so many voters that nothing could be
             committed. Clients get DISK_FULL, reads continue. `holdfast status` names the limit. It ends by itself when
             space is free again.
-          runbook_url: deploy/runbooks/HoldfastDiskFull.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFull.md
       - alert: HoldfastDiskFilling
         # Below twice the reserve, or there within a day at the pace of the last six hours. A replica that has run for less
         # than two hours says little about its pace: the log grows to its budget first.
@@ -477,7 +492,7 @@ groups:
           description: >-
             Soon it takes no transitions any more. Free some space or enlarge the file system before that: `holdfast status`
             shows what the Raft store takes, the rest is the archive's or others'.
-          runbook_url: deploy/runbooks/HoldfastDiskFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskFilling.md
       - alert: HoldfastArchiveFilling
         # As HoldfastDiskFilling, for an archive in a directory. A bucket reports no free space.
         expr: >-
@@ -500,7 +515,7 @@ groups:
             The cluster anchors no batch that it cannot archive, and writes no checkpoint. Enlarge the file system of
             da.archive, or free space on it. If many bytes are left, it lacks inodes.
             Do not remove batches: a recovery needs them.
-          runbook_url: deploy/runbooks/HoldfastArchiveFilling.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastArchiveFilling.md
       - alert: HoldfastDiskSlow
         expr: holdfast_raft_log_write_slowest_seconds > 0.5 or holdfast_raft_commit_stalled_seconds > 5
         for: 1m
@@ -511,7 +526,7 @@ groups:
             Writes to the log took longer than half a second, or a leader has had entries for five seconds of which none
             was committed. A leader with a slow disk hands over to a replica whose disk is not slow, if there is one; one
             whose write does not return within disk.hang_limit exits.
-          runbook_url: deploy/runbooks/HoldfastDiskSlow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastDiskSlow.md
 
   - name: holdfast-l1
     rules:
@@ -527,7 +542,7 @@ groups:
           description: >-
             The newest L1 block followed is old, or none was ever seen. Orders are taken, sealed and executed; nothing
             is anchored. Ask the endpoints for their block number: either they are down or behind, or L1 has stalled.
-          runbook_url: deploy/runbooks/HoldfastL1Stalled.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastSingleCopy
         expr: max by (job) (holdfast_da_single_copy_batches) > 0
         for: 10m
@@ -537,7 +552,7 @@ groups:
           description: >-
             Every other provider was asked and does not return the batch's payload. What the archive lost is archived
             again by itself; what the primary lost is only in the archive. Find out why the provider lost it.
-          runbook_url: deploy/runbooks/HoldfastSingleCopy.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSingleCopy.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
         for: 1m
@@ -547,7 +562,7 @@ groups:
           description: >-
             L1 has not included it. The leader replaces it with higher fees up to l1.max_fee_gwei; at the cap, or
             without funds in the account, it waits. Compare the fee cap with L1's base fee and look at the balance.
-          runbook_url: deploy/runbooks/HoldfastAnchorPending.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastAnchorPending.md
       - alert: HoldfastL1AnotherChain
         expr: max by (job) (holdfast_l1_another_chain) == 1
         for: 15s
@@ -557,7 +572,7 @@ groups:
           description: >-
             The chain was reset, another network answers behind the same URL, or the contract is gone. Nothing is anchored.
             `holdfast status` names what shows it, and how the halt ends.
-          runbook_url: deploy/runbooks/HoldfastL1AnotherChain.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1AnotherChain.md
       - alert: HoldfastL1FeeCapReached
         expr: max by (job) (holdfast_l1_base_fee_gwei / (holdfast_l1_max_fee_gwei > 0)) >= 1
         for: 5m
@@ -567,7 +582,7 @@ groups:
           description: >-
             Orders are taken, sealed and executed. Anchoring resumes by itself when L1 is cheaper. If that takes too long,
             raise l1.max_fee_gwei on every replica.
-          runbook_url: deploy/runbooks/HoldfastL1FeeCapReached.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1FeeCapReached.md
       - alert: HoldfastL1KeyUsedElsewhere
         expr: sum by (job) (increase(holdfast_l1_transactions_total{outcome="foreign_nonce"}[1h])) > 0
         labels: {severity: critical}
@@ -576,7 +591,7 @@ groups:
           description: >-
             L1 includes a transaction of the submitter's or prover's account that this cluster did not sign. Another
             process uses the key, or it was stolen. Find out which, and replace the key.
-          runbook_url: deploy/runbooks/HoldfastL1KeyUsedElsewhere.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1KeyUsedElsewhere.md
       - alert: HoldfastL1FundsLow
         # An empty account spends nothing, so it has no pace. It counts as empty below 200,000 gas at the fee cap.
         expr: >-
@@ -593,7 +608,7 @@ groups:
           description: >-
             The account on L1 that sends these anchors is empty, or will be then at the pace of the last day. Without ether
             anchoring stops. Send it some.
-          runbook_url: deploy/runbooks/HoldfastL1FundsLow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1FundsLow.md
       - alert: HoldfastL1BudgetLow
         expr: max by (job) (sum by (job, instance) (holdfast_l1_spent_ether) / on (job, instance) (holdfast_l1_budget_ether > 0)) > 0.8
         for: 1m
@@ -602,7 +617,7 @@ groups:
           summary: "{{ $labels.job }} has spent {{ $value | humanizePercentage }} of its L1 budget of the day"
           description: >-
             At 100 % no new anchor is begun until the day's spending is below l1.daily_budget_gwei again.
-          runbook_url: deploy/runbooks/HoldfastL1BudgetLow.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1BudgetLow.md
 
   - name: holdfast-security
     rules:
@@ -615,7 +630,7 @@ groups:
           description: >-
             When it does, the replica's connections close and it is out of the cluster. Put a new certificate into its
             tls.directory: it is loaded within tls.reload_interval, without a restart.
-          runbook_url: deploy/runbooks/HoldfastCertificateExpiring.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateExpiring.md
       - alert: HoldfastCertificateReloadFailing
         expr: holdfast_tls_reload_failing == 1
         for: 1m
@@ -625,4 +640,4 @@ groups:
           description: >-
             The old certificate stays in use until it expires, and would not survive a restart. The replica's log says
             what is wrong with the new files.
-          runbook_url: deploy/runbooks/HoldfastCertificateReloadFailing.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCertificateReloadFailing.md

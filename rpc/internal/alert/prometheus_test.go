@@ -15,8 +15,8 @@ import (
 var (
 	// needHistory look at a metric over time.
 	needHistory = []string{
-		"ArchiveFilling", "ChecksStopped", "DiskFilling", "HeadStalled", "L1KeyUsedElsewhere", "ProofsRefused", "Rollback",
-		"SealStalled",
+		"ArchiveFilling", "ChecksStopped", "ClusterDown", "DiskFilling", "HeadStalled", "L1KeyUsedElsewhere",
+		"ProofsRefused", "Rollback", "SealStalled",
 	}
 	// needMetrics look at one moment, but at metrics that are not among the facts.
 	needMetrics = []string{
