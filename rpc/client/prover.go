@@ -32,6 +32,20 @@ func (c *Client) ReleaseLease(ctx context.Context, lease *pb.ProofLease) error {
 	return withAction("release the lease", err)
 }
 
+// FailLease returns a job that the prover failed to prove. The leader counts the failure and shows the reason.
+func (c *Client) FailLease(ctx context.Context, lease *pb.ProofLease, reason string) error {
+	req := &pb.ReleaseLeaseRequest{Lease: lease, Failure: reason}
+	_, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.ReleaseLease, req)
+	return withAction("release the lease", err)
+}
+
+// RevokeLeases ends the leases on the job that contains a batch.
+func (c *Client) RevokeLeases(ctx context.Context, batch uint64) (*pb.RevokeLeasesResponse, error) {
+	req := &pb.RevokeLeasesRequest{Batch: batch}
+	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.RevokeLeases, req)
+	return resp, withAction("revoke the leases", err)
+}
+
 // SubmitProof submits the proof of the leased batch.
 func (c *Client) SubmitProof(ctx context.Context, lease *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error) {
 	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.SubmitProof, &pb.SubmitProofRequest{Lease: lease, Proof: proof})
@@ -47,7 +61,8 @@ func (c *Client) ProofQueue(ctx context.Context) (*pb.ProofQueueResponse, error)
 // ErrInputDamaged says that an input does not match the length or the hash that the replica gave, or is too long.
 var ErrInputDamaged = errors.New("the input is damaged")
 
-// FetchInput reads the guest's input of a batch, at most limit bytes, from the first replica that has it.
+// FetchInput reads the guest's input of a batch, at most limit bytes, from the first replica that has it. Without
+// a header hash it reads the batch that the replica has under this number.
 func (c *Client) FetchInput(ctx context.Context, batch uint64, headerHash []byte, limit int) ([]byte, error) {
 	addrs := append([]string{c.target(true)}, c.cfg.Endpoints...)
 	var errs []error
@@ -102,8 +117,8 @@ func (c *Client) fetchInput(ctx context.Context, addr string, req *pb.FetchInput
 	return input, nil
 }
 
-// LeaseEnded says how a lease ended: "stale", "expired", "gone", "released", "refused" or "unknown", or for a
-// proof that was refused, "invalid" or "malformed". For every other error it is "".
+// LeaseEnded says how a lease ended: "stale", "expired", "gone", "released", "refused", "revoked" or "unknown", or
+// for a proof that was refused, "invalid" or "malformed". For every other error it is "".
 func LeaseEnded(err error) string {
 	d := wire.ErrorDetails(err)
 	switch d.Reason {

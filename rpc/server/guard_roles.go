@@ -174,6 +174,7 @@ func rules() map[string]rule {
 		pb.ProverService_FetchInput_FullMethodName:   {role: RoleProver},
 		pb.ProverService_SubmitProof_FullMethodName:  {role: RoleProver},
 		pb.ProverService_ReleaseLease_FullMethodName: {role: RoleProver},
+		pb.ProverService_RevokeLeases_FullMethodName: {role: RoleOperator, audited: true},
 
 		pb.RecoveryService_CreateCheckpoint_FullMethodName: {role: RoleOperator, audited: true},
 

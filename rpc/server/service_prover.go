@@ -30,8 +30,30 @@ type Prover interface {
 	ProofQueue() (state queue.State, proofs bool)
 }
 
+// JobProver is a Prover whose jobs may be ranges, and that counts failures; *manager.Prover implements it.
+type JobProver interface {
+	Prover
+	AssignProof(r queue.Request) (queue.Assignment, error)
+	FailProofLease(id queue.ID, reason string) error
+	RevokeProofLeases(batch uint64) (provers []string, err error)
+}
+
+// batchProver makes a JobProver of a Prover that has only jobs of one batch.
+type batchProver struct{ Prover }
+
+func (b batchProver) AssignProof(r queue.Request) (queue.Assignment, error) {
+	return b.LeaseProof(r.Prover, r.Worker, r.Resume)
+}
+
+func (b batchProver) FailProofLease(id queue.ID, _ string) error { return b.ReleaseProofLease(id) }
+
+func (batchProver) RevokeProofLeases(uint64) ([]string, error) {
+	return nil, refused(errors.New("this server's prover queue cannot revoke leases"))
+}
+
 const (
-	maxFetches    = 4 // inputs that are sent at the same time
+	maxRunning    = 365 * 24 * time.Hour // a longer time that a worker reports is cut to this
+	maxFetches    = 4                    // inputs that are sent at the same time
 	fetchLimit    = 10 * time.Minute
 	inputChunk    = 256 << 10
 	maxShownQueue = 1024
@@ -44,11 +66,14 @@ type proverService struct {
 }
 
 // requireProver returns this replica's Prover, or refuses if it has none.
-func (p *proverService) requireProver() (Prover, error) {
+func (p *proverService) requireProver() (JobProver, error) {
 	if p.cfg.Prover == nil {
 		return nil, refused(queue.ErrNoProofs)
 	}
-	return p.cfg.Prover, nil
+	if jobs, ok := p.cfg.Prover.(JobProver); ok {
+		return jobs, nil
+	}
+	return batchProver{p.cfg.Prover}, nil
 }
 
 // proverError translates the errors of the proof queue for the caller.
@@ -68,7 +93,7 @@ func proverError(err error) error {
 		return &cluster.OverloadError{RetryAfter: busyDelay}
 	case errors.Is(err, queue.ErrName):
 		return &wire.FieldError{Field: "prover", Problem: err.Error()}
-	case errors.Is(err, queue.ErrRecorded):
+	case errors.Is(err, queue.ErrRecorded), errors.Is(err, queue.ErrNoJob):
 		return &failure{reason: wire.ReasonLeaseLost, message: err.Error(), meta: map[string]string{wire.MetaEnd: queue.Gone.String()}}
 	case errors.Is(err, queue.ErrNoProofs), errors.Is(err, queue.ErrProgramUnknown):
 		return refused(err)
@@ -96,7 +121,11 @@ func (p *proverService) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (
 	if c := callerOf(ctx); c.proven {
 		name = c.who
 	}
-	a, err := provers.LeaseProof(name, queue.Worker(req.GetWorker()), req.GetResumeBatch())
+	a, err := provers.AssignProof(queue.Request{
+		Prover: name, Worker: queue.Worker(req.GetWorker()), Ranges: req.GetRanges(),
+		Resume: req.GetResumeBatch(), ResumeOnly: req.GetResumeOnly(),
+		Running: time.Duration(min(req.GetRunningMs(), ceilMs(maxRunning))) * time.Millisecond,
+	})
 	if wait, ok := errors.AsType[*queue.WaitError](err); ok {
 		return &pb.LeaseJobResponse{RetryAfterMs: ceilMs(wait.After)}, nil
 	}
@@ -106,10 +135,18 @@ func (p *proverService) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (
 	return &pb.LeaseJobResponse{
 		Job: &pb.ProofJob{
 			Batch: a.Job.Batch, HeaderHash: hashBytes(a.Job.HeaderHash), System: a.System.String(), Program: hashBytes(a.Program),
-			ProgramVersion: a.ProgramVersion, PublicValues: a.Public, MaxProofBytes: cursor.MaxProof,
+			ProgramVersion: a.ProgramVersion, PublicValues: a.Public, MaxProofBytes: cursor.MaxProof, FirstBatch: firstOfRange(a.Job),
 		},
 		Lease: proofLeaseProto(a.ID), ExpiresMs: ceilMs(time.Until(a.Expires)),
 	}, nil
+}
+
+// firstOfRange returns the first batch of a job, or 0 if the job has only one.
+func firstOfRange(j queue.Job) uint64 {
+	if j.Batches() == 1 {
+		return 0
+	}
+	return j.First
 }
 
 // ceilMs converts a duration to whole milliseconds, rounded up, so that a remaining time is never 0.
@@ -130,7 +167,7 @@ func leaseOf(l *pb.ProofLease) (queue.ID, error) {
 func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 	ctx context.Context, p *proverService, req Req,
 	there clientMethod[pb.ProverServiceClient, Req, *Resp],
-	here func(Prover, queue.ID) (*Resp, error),
+	here func(JobProver, queue.ID) (*Resp, error),
 ) (*Resp, error) {
 	id, err := leaseOf(req.GetLease())
 	if err != nil {
@@ -151,28 +188,65 @@ func leased[Req interface{ GetLease() *pb.ProofLease }, Resp any](
 }
 
 func (p *proverService) ExtendLease(ctx context.Context, req *pb.ExtendLeaseRequest) (*pb.ExtendLeaseResponse, error) {
-	return leased(ctx, p, req, pb.ProverServiceClient.ExtendLease, func(provers Prover, id queue.ID) (*pb.ExtendLeaseResponse, error) {
+	return leased(ctx, p, req, pb.ProverServiceClient.ExtendLease, func(provers JobProver, id queue.ID) (*pb.ExtendLeaseResponse, error) {
 		lease, err := provers.ExtendProofLease(id)
 		return &pb.ExtendLeaseResponse{ExpiresMs: ceilMs(time.Until(lease.Expires))}, err
 	})
 }
 
 func (p *proverService) ReleaseLease(ctx context.Context, req *pb.ReleaseLeaseRequest) (*pb.ReleaseLeaseResponse, error) {
-	return leased(ctx, p, req, pb.ProverServiceClient.ReleaseLease, func(provers Prover, id queue.ID) (*pb.ReleaseLeaseResponse, error) {
+	return leased(ctx, p, req, pb.ProverServiceClient.ReleaseLease, func(provers JobProver, id queue.ID) (*pb.ReleaseLeaseResponse, error) {
+		if req.GetFailure() != "" {
+			return &pb.ReleaseLeaseResponse{}, provers.FailProofLease(id, req.GetFailure())
+		}
 		return &pb.ReleaseLeaseResponse{}, provers.ReleaseProofLease(id)
 	})
 }
 
 func (p *proverService) SubmitProof(ctx context.Context, req *pb.SubmitProofRequest) (*pb.SubmitProofResponse, error) {
-	return leased(ctx, p, req, pb.ProverServiceClient.SubmitProof, func(provers Prover, id queue.ID) (*pb.SubmitProofResponse, error) {
+	return leased(ctx, p, req, pb.ProverServiceClient.SubmitProof, func(provers JobProver, id queue.ID) (*pb.SubmitProofResponse, error) {
 		batch, duplicate, err := provers.SubmitProof(ctx, id, req.GetProof())
 		return &pb.SubmitProofResponse{Batch: batch, Duplicate: duplicate}, err
 	})
 }
 
+func (p *proverService) RevokeLeases(ctx context.Context, req *pb.RevokeLeasesRequest) (*pb.RevokeLeasesResponse, error) {
+	provers, err := p.requireProver()
+	if err != nil {
+		return nil, err
+	}
+	if !p.cfg.Cluster.IsLeader() {
+		return forward(ctx, p.forwarder, pb.NewProverServiceClient, pb.ProverServiceClient.RevokeLeases, req)
+	}
+	names, err := provers.RevokeProofLeases(req.GetBatch())
+	if errors.Is(err, queue.ErrNoJob) {
+		return nil, fail(wire.ReasonNotFound, "%v", err)
+	}
+	return &pb.RevokeLeasesResponse{Provers: names}, proverError(err)
+}
+
+// inputKey returns the key of the input that a request names.
+func (p *proverService) inputKey(req *pb.FetchInputRequest) (inputs.Key, error) {
+	k := inputs.Key{Batch: req.GetBatch()}
+	switch n := len(req.GetHeaderHash()); n {
+	case len(k.HeaderHash):
+		k.HeaderHash = [32]byte(req.GetHeaderHash())
+	case 0:
+		b, ok := p.cfg.Machine.Cursor().Batch(k.Batch)
+		if !ok {
+			return k, fail(wire.ReasonNotFound, "batch %d: %v", k.Batch, inputs.ErrAbsent)
+		}
+		k.HeaderHash = b.HeaderHash
+	default:
+		return k, &wire.FieldError{Field: "header_hash", Problem: fmt.Sprintf("has %d bytes; must have 32", n)}
+	}
+	return k, nil
+}
+
 func (p *proverService) FetchInput(req *pb.FetchInputRequest, stream grpc.ServerStreamingServer[pb.FetchInputResponse]) error {
-	if len(req.GetHeaderHash()) != 32 {
-		return &wire.FieldError{Field: "header_hash", Problem: fmt.Sprintf("has %d bytes; must have 32", len(req.GetHeaderHash()))}
+	key, err := p.inputKey(req)
+	if err != nil {
+		return err
 	}
 	provers, err := p.requireProver()
 	if err != nil {
@@ -186,7 +260,7 @@ func (p *proverService) FetchInput(req *pb.FetchInputRequest, stream grpc.Server
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	input, digest, err := provers.ProofInput(inputs.Key{Batch: req.GetBatch(), HeaderHash: [32]byte(req.GetHeaderHash())})
+	input, digest, err := provers.ProofInput(key)
 	if err != nil {
 		return proverError(err)
 	}
@@ -219,10 +293,21 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 		return resp, nil
 	}
 	now := time.Now()
-	resp.WaitingTotal = uint64(len(s.Waiting))
+	resp.GraceMs = ceilMs(s.Grace)
+	for _, w := range s.Waiting {
+		resp.WaitingTotal += w.Batches()
+	}
+	holders := map[uint64][]string{} // by the last batch of their job
+	for _, l := range s.Leases {
+		holders[l.Job.Batch] = append(holders[l.Job.Batch], l.Prover)
+	}
 	for _, w := range s.Waiting[:min(len(s.Waiting), maxShownQueue)] {
 		m := &pb.QueuedProof{
 			Batch: w.Batch, HeaderHash: hashBytes(w.HeaderHash), AgeMs: uint64(max(0, now.UnixMilli()-w.SealedMs)), Failures: w.Failures,
+			FirstBatch: firstOfRange(w.Job), Overdue: w.Overdue, LastFailure: w.LastFailure,
+		}
+		if names := holders[w.Batch]; len(names) > 1 {
+			m.OtherProvers = names[1:]
 		}
 		if l := w.Lease; l != nil {
 			m.Prover, m.HeldMs, m.ExpiresMs = l.Prover, ceilMs(now.Sub(l.Began)), ceilMs(l.Expires.Sub(now))
@@ -238,7 +323,7 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 	for _, x := range s.Provers {
 		resp.Provers = append(resp.Provers, &pb.ProverRecord{
 			Prover: x.Name, Leases: uint32(x.Leases), Proved: x.Proved, RefusedInvalid: x.Invalid, RefusedMalformed: x.Malformed,
-			Expired: x.Expired, BackoffMs: ceilMs(x.Backoff),
+			Expired: x.Expired, BackoffMs: ceilMs(x.Backoff), Failed: x.Failed,
 		})
 	}
 	return resp, nil

@@ -80,7 +80,7 @@ const (
 	MetaLeaderAddress = "leader_address"
 	// MetaBatch is a batch number in decimal.
 	MetaBatch = "batch"
-	// MetaEnd says how a lease ended: "stale", "expired", "gone", "released", "refused" or "unknown".
+	// MetaEnd says how a lease ended: "stale", "expired", "gone", "released", "refused", "revoked" or "unknown".
 	MetaEnd = "end"
 	// MetaOldestMark is the oldest StreamMark from which the refused Follow would work, in JSON.
 	MetaOldestMark = "oldest_mark"

@@ -41,6 +41,8 @@ type ProofsConfig struct {
 	Lease time.Duration
 	// Proved is called with the time from a job's lease to its recorded proof; nil for none. It must not block.
 	Proved func(took time.Duration)
+	// Grace and Overdue are those of queue.Config.
+	Grace, Overdue time.Duration
 }
 
 // maxVerifications is how many proofs are verified at a time: a flood of them takes no more of the machine.
@@ -68,7 +70,9 @@ func newProver(r *replica, config ProofsConfig) *Prover {
 		replica: r, proofs: config, slots: make(chan struct{}, maxVerifications), room: make(chan struct{}, 1),
 		selectors: map[uint32][4]byte{}, wrong: map[[32]byte][32]byte{},
 	}
-	p.queue = queue.New(queue.Config{Waiting: p.unproved, Lease: config.Lease})
+	p.queue = queue.New(queue.Config{
+		Waiting: p.unproved, Lease: config.Lease, Grace: config.Grace, Overdue: config.Overdue, MaxLeases: queue.MaxParallel,
+	})
 	return p
 }
 
@@ -108,13 +112,18 @@ func (p *Prover) accepted(record cursor.Batch) bool {
 	return false
 }
 
-// LeaseProof hands out a batch to be proved; see queue.Queue.Take for its errors. A follower answers
-// *cluster.NotLeaderError, here and below.
+// LeaseProof is AssignProof for a worker that proves single batches only.
 func (p *Prover) LeaseProof(name string, worker queue.Worker, resume uint64) (queue.Assignment, error) {
+	return p.AssignProof(queue.Request{Prover: name, Worker: worker, Resume: resume})
+}
+
+// AssignProof hands out a job to be proved; see queue.Queue.Assign for its errors. A follower answers
+// *cluster.NotLeaderError, here and below.
+func (p *Prover) AssignProof(r queue.Request) (queue.Assignment, error) {
 	if p == nil {
 		return queue.Assignment{}, queue.ErrNoProofs
 	}
-	lease, err := p.queue.Take(name, worker, resume)
+	lease, err := p.queue.Assign(r)
 	if err != nil {
 		return queue.Assignment{}, asClusterError(err)
 	}
@@ -150,6 +159,23 @@ func (p *Prover) ReleaseProofLease(id queue.ID) error {
 		return queue.ErrNoProofs
 	}
 	return asClusterError(p.queue.Release(id))
+}
+
+// FailProofLease gives a job back that its prover failed to prove.
+func (p *Prover) FailProofLease(id queue.ID, reason string) error {
+	if p == nil {
+		return queue.ErrNoProofs
+	}
+	return asClusterError(p.queue.Fail(id, reason))
+}
+
+// RevokeProofLeases ends the leases on the job that contains a batch, and returns their provers.
+func (p *Prover) RevokeProofLeases(batch uint64) ([]string, error) {
+	if p == nil {
+		return nil, queue.ErrNoProofs
+	}
+	provers, err := p.queue.Revoke(batch)
+	return provers, asClusterError(err)
 }
 
 // ProofQueue shows the queue; false where finality needs no proofs.

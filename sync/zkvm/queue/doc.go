@@ -1,4 +1,4 @@
-// Package queue hands out batches to be proved, and records which prover has which batch.
+// Package queue hands out jobs to be proved, and records which prover has which job. A job is one batch, or a range of them.
 //
 //	q := queue.New(queue.Config{Waiting: unproved})
 //	q.Begin(term)
@@ -16,13 +16,16 @@
 //
 // # Rules
 //
-//   - The oldest batch that no worker holds is handed out first. No batch is ever held by two workers.
+//   - The oldest job that no worker holds is handed out first. A range goes only to a worker that asks for ranges.
+//   - A job that has been held for [Config].Overdue goes to a second worker as well: at once if it is the oldest job,
+//     otherwise when no job is free. The first proof ends both leases.
 //   - A lease ends when it is released, when its proof was recorded, and when its batch no longer waits: after a rollback, or
 //     after a proof that came another way. It also ends when it was not extended for [Config].Lease. After [Config].MaxHold it
 //     ends however often it was extended, so that no worker keeps a batch for ever without proving it.
 //   - A worker holds one lease at most; asking again gives the same one, so that a lost answer costs nothing.
-//   - A lease names the leader's term. One of another term is refused as [Stale]. A worker that already has the proof then asks
-//     the new leader for its batch by number.
+//   - A lease names the leader's term. One of another term is refused as [Stale]. A worker that is proving the job, or has
+//     its proof, then asks the new leader for that job with [Request].ResumeOnly, and gets it even if another worker holds it.
+//     So that no other worker begins it again meanwhile, a new leader keeps its ready jobs back for [Config].Grace.
 //   - A proof that does not hold, or an expired lease, is a strike against the prover: it waits [Config].FirstBackoff, then
 //     twice as long for each further strike, up to [Config].MaxBackoff. A recorded proof ends that. Others get its batch
 //     at once.

@@ -15,6 +15,9 @@ var ErrRecorded = errors.New("prover queue: the proof is recorded already")
 // ErrBusy says that a submission of the same lease is being verified.
 var ErrBusy = errors.New("prover queue: another submission of this lease is being verified")
 
+// ErrNoJob says that a batch is in no job that waits for a proof.
+var ErrNoJob = errors.New("no job with this batch waits for a proof")
+
 // ErrNoProofs says that finality needs no proofs here.
 var ErrNoProofs = errors.New("no proofs are wanted: zkvm.proofs is execution")
 
@@ -41,13 +44,15 @@ const (
 	Released                // given back
 	Refused                 // its proof did not hold
 	Unknown                 // never given, or long ended
+	Revoked                 // by an operator
 )
 
 func (e End) String() string {
-	if e < Stale || e > Unknown {
+	names := [...]string{"stale", "expired", "gone", "released", "refused", "unknown", "revoked"}
+	if e < Stale || int(e-Stale) >= len(names) {
 		return fmt.Sprintf("end_%d", uint8(e))
 	}
-	return [...]string{"stale", "expired", "gone", "released", "refused", "unknown"}[e-Stale]
+	return names[e-Stale]
 }
 
 // LeaseError is a lease that is not held.
@@ -69,6 +74,8 @@ func (e *LeaseError) Error() string {
 		return fmt.Sprintf("lease %s was given back", e.ID)
 	case Refused:
 		return fmt.Sprintf("lease %s ended with a proof that was refused", e.ID)
+	case Revoked:
+		return fmt.Sprintf("lease %s was revoked by an operator", e.ID)
 	default:
 		return fmt.Sprintf("lease %s is not known", e.ID)
 	}

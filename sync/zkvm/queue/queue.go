@@ -1,15 +1,15 @@
 package queue
 
-// What must hold here: no two leases are of one batch, none outlives its term, and every lease that was given ends in
-// exactly one way, which is counted.
+// What must hold here: no lease outlives its term, and every lease that was given ends in exactly one way, which is
+// counted.
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,19 +25,36 @@ const (
 	DefaultMaxLeases    = 16
 	DefaultMaxProvers   = 1024
 
-	idle     = time.Second // how long to wait when there is nothing to prove
-	keptEnds = 1 << 12     // ended leases of which the end is remembered
+	idle       = time.Second // how long to wait when there is nothing to prove
+	keptEnds   = 1 << 12     // ended leases of which the end is remembered
+	maxFailure = 200         // bytes that are kept of the reason for a failure
 )
 
-// Job is a batch that needs a proof.
+// MaxParallel is how many jobs a cluster lets one prover hold.
+const MaxParallel = 256
+
+// Job is a batch that needs a proof, or a range of batches that need one proof.
 type Job struct {
-	Batch      uint64
-	HeaderHash [32]byte
-	SealedMs   int64
-	// Ready says that the batch may be handed out. A batch whose commit L1 has taken back is not ready, but a worker
+	Batch      uint64   // of a range, the last batch
+	HeaderHash [32]byte // of Batch
+	SealedMs   int64    // of the first batch
+	// Ready says that the job may be handed out. A batch whose commit L1 has reorged out is not ready, but a worker
 	// that holds it keeps it.
 	Ready bool
+	// First is the first batch of a range. For a job of one batch it is 0, or equal to Batch.
+	First uint64
 }
+
+// Batches returns the number of batches in the job.
+func (j Job) Batches() uint64 { return j.Batch - cmp.Or(j.First, j.Batch) + 1 }
+
+// key identifies a job. A range and its second half end with the same header.
+type key struct {
+	last    [32]byte
+	batches uint64
+}
+
+func (j Job) key() key { return key{j.HeaderHash, j.Batches()} }
 
 // Worker tells the workers of one prover apart: 16 random bytes, chosen once. No other prover knows them. A call without
 // the bytes of a lease's worker neither extends nor ends the lease.
@@ -51,7 +68,7 @@ type ID struct {
 
 func (id ID) String() string { return fmt.Sprintf("%d-%d", id.Term, id.Number) }
 
-// Lease is a batch that a worker holds.
+// Lease is a job that a worker holds.
 type Lease struct {
 	ID      ID
 	Job     Job
@@ -73,7 +90,7 @@ type Assignment struct {
 
 // Config of a Queue; zeros take the defaults.
 type Config struct {
-	// Waiting returns the batches that need a proof, the oldest first. It must not call the queue.
+	// Waiting returns the jobs that need a proof, the oldest first. It must not call the queue.
 	Waiting func() []Job
 
 	Lease                    time.Duration // without an extension
@@ -81,6 +98,11 @@ type Config struct {
 	FirstBackoff, MaxBackoff time.Duration
 	MaxLeases                int // of one prover
 	MaxProvers               int
+
+	// Grace is how long after Begin the jobs that were ready then go only to workers that resume them; 0 for no time.
+	Grace time.Duration
+	// Overdue is how long a job is held before a second worker gets it too; 0 for never.
+	Overdue time.Duration
 }
 
 func (c Config) withDefaults() Config {
@@ -101,6 +123,14 @@ type prover struct {
 	heard   time.Time
 }
 
+// attempts is the record of one job that was leased in this term.
+type attempts struct {
+	leases      []*Lease  // the oldest first
+	since       time.Time // when the work of the present leases began
+	failures    uint32    // leases that ended without a proof
+	lastFailure string
+}
+
 // Queue hands out jobs. See the package comment.
 type Queue struct {
 	config Config
@@ -108,14 +138,16 @@ type Queue struct {
 	mu       sync.Mutex // guards the fields below; only Waiting is called while it is held
 	term     uint64     // 0 while this replica does not lead
 	number   uint64     // of the last lease of this term
-	leases   map[[32]byte]*Lease
+	attempts map[key]*attempts
 	byID     map[uint64]*Lease
 	ends     map[uint64]End
 	ended    []uint64       // the keys of ends, oldest first
 	recorded map[uint64]Job // leases that ended with their proof; their keys are in ended too
 	provers  map[string]*prover
-	failures map[[32]byte]uint32 // leases on a batch that ended without a proof
-	totals   Counts              // of the process, over all terms
+	totals   Counts // of the process, over all terms
+
+	inherited map[key]bool // jobs that a worker of the previous leader may be proving
+	graceEnd  time.Time
 }
 
 // New returns a queue that does not hand out anything before Begin.
@@ -126,134 +158,65 @@ func (q *Queue) Begin(term uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.term, q.number = term, 0
-	q.leases, q.byID = map[[32]byte]*Lease{}, map[uint64]*Lease{}
+	q.attempts, q.byID = map[key]*attempts{}, map[uint64]*Lease{}
 	q.ends, q.ended, q.recorded = map[uint64]End{}, nil, map[uint64]Job{}
-	q.provers, q.failures = map[string]*prover{}, map[[32]byte]uint32{}
+	q.provers = map[string]*prover{}
+	q.inherited, q.graceEnd = map[key]bool{}, time.Now().Add(q.config.Grace)
+	if term == 0 || q.config.Grace == 0 {
+		return
+	}
+	for _, j := range q.config.Waiting() {
+		if j.Ready {
+			q.inherited[j.key()] = true
+		}
+	}
 }
 
 // End closes the queue.
 func (q *Queue) End() { q.Begin(0) }
 
-// proverName keeps names fit for logs and tables; identities are among them.
-var proverName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/-]{0,127}$`)
-
-// ErrName says that a prover's name is not one.
-var ErrName = errors.New("a prover's name is 1 to 128 of letters, digits, '-', '.', '_' and '/', beginning with a letter or digit")
-
-// Take hands out a job, or the one that the worker holds. resume names a batch that the worker has proved already; 0 for
-// none. The error is ErrName, ErrNotLeading or a *WaitError.
-func (q *Queue) Take(name string, worker Worker, resume uint64) (Lease, error) {
-	if !proverName.MatchString(name) {
-		return Lease{}, ErrName
-	}
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.term == 0 {
-		return Lease{}, ErrNotLeading
-	}
-	now := time.Now()
-	jobs := q.sweep(now)
-	p, err := q.known(name, now)
-	if err != nil {
-		return Lease{}, err
-	}
-	held := 0
-	for _, l := range q.leases {
-		if l.Prover != name {
-			continue
-		}
-		if l.ID.Worker == worker {
-			return *l, nil
-		}
-		held++
-	}
-	switch {
-	case now.Before(p.until):
-		return Lease{}, &WaitError{After: p.until.Sub(now), Reason: "the prover's last leases brought no proof that holds"}
-	case held >= q.config.MaxLeases:
-		return Lease{}, &WaitError{After: idle, Reason: fmt.Sprintf("the prover holds %d batches already", held)}
-	}
-	free := func(j Job) bool { return j.Ready && q.leases[j.HeaderHash] == nil }
-	i := slices.IndexFunc(jobs, func(j Job) bool { return j.Batch == resume && free(j) })
-	if i < 0 {
-		i = slices.IndexFunc(jobs, free)
-	}
-	if i < 0 {
-		return Lease{}, &WaitError{After: idle, Reason: "no batch waits for a prover"}
-	}
-	q.number++
-	l := &Lease{
-		ID: ID{Term: q.term, Number: q.number, Worker: worker}, Job: jobs[i], Prover: name,
-		Began: now, Expires: now.Add(q.config.Lease),
-	}
-	q.leases[l.Job.HeaderHash], q.byID[l.ID.Number] = l, l
-	return *l, nil
-}
-
-// known finds or adds a prover, and forgets one for it if there are too many.
-func (q *Queue) known(name string, now time.Time) (*prover, error) {
-	if p := q.provers[name]; p != nil {
-		p.heard = now
-		return p, nil
-	}
-	if len(q.provers) >= q.config.MaxProvers {
-		holds := map[string]bool{}
-		for _, l := range q.leases {
-			holds[l.Prover] = true
-		}
-		oldest := ""
-		for n, p := range q.provers {
-			if !holds[n] && !now.Before(p.until) && (oldest == "" || p.heard.Before(q.provers[oldest].heard)) {
-				oldest = n
-			}
-		}
-		if oldest == "" {
-			return nil, &WaitError{After: idle, Reason: fmt.Sprintf("%d provers are known, all with a batch or in back-off", len(q.provers))}
-		}
-		delete(q.provers, oldest)
-	}
-	p := &prover{heard: now}
-	q.provers[name] = p
-	return p, nil
-}
-
-// sweep ends the leases that expired, and those whose batch no longer waits. It returns the batches that wait.
+// sweep ends the leases that expired, and those whose job no longer waits. It returns the jobs that wait.
 func (q *Queue) sweep(now time.Time) []Job {
 	jobs := q.config.Waiting()
-	waiting := make(map[[32]byte]bool, len(jobs))
+	waiting := make(map[key]bool, len(jobs))
 	for _, j := range jobs {
-		waiting[j.HeaderHash] = true
+		waiting[j.key()] = true
 	}
-	for hash, l := range q.leases {
+	for _, l := range q.byID {
 		switch {
 		case l.verifying:
-		case !waiting[hash]:
-			q.end(l, Gone, now)
+		case !waiting[l.Job.key()]:
+			q.end(l, Gone)
 		case !now.Before(l.Expires):
-			q.end(l, Expired, now)
+			q.count(l.Prover, func(c *Counts) { c.Expired++ })
+			q.strike(l.Prover, now)
+			q.fail(l, Expired, "the lease expired")
 		}
 	}
-	maps.DeleteFunc(q.failures, func(hash [32]byte, _ uint32) bool { return !waiting[hash] })
+	maps.DeleteFunc(q.attempts, func(k key, a *attempts) bool { return !waiting[k] && len(a.leases) == 0 })
+	maps.DeleteFunc(q.inherited, func(k key, _ bool) bool { return !waiting[k] || !now.Before(q.graceEnd) })
 	return jobs
 }
 
-// end removes a lease and counts how it ended.
-func (q *Queue) end(l *Lease, how End, now time.Time) {
-	delete(q.leases, l.Job.HeaderHash)
+// end removes a lease and remembers how it ended.
+func (q *Queue) end(l *Lease, how End) {
+	a := q.attempts[l.Job.key()]
+	a.leases = slices.DeleteFunc(a.leases, func(held *Lease) bool { return held == l })
 	delete(q.byID, l.ID.Number)
 	q.remember(l.ID.Number, how)
-	switch how {
-	case Expired:
-		q.count(l.Prover, func(c *Counts) { c.Expired++ })
-	case Refused: // counted by its kind, by Finish
-	case Released:
-		q.count(l.Prover, func(c *Counts) { c.Released++ })
-		return
-	case Gone, Stale, Unknown:
-		return
-	}
-	q.failures[l.Job.HeaderHash]++
-	if p := q.provers[l.Prover]; p != nil {
+}
+
+// fail ends a lease, and counts that as a failure of its job.
+func (q *Queue) fail(l *Lease, how End, reason string) {
+	q.end(l, how)
+	a := q.attempts[l.Job.key()]
+	a.failures++
+	a.lastFailure = l.Prover + ": " + strings.ToValidUTF8(reason[:min(len(reason), maxFailure)], "")
+}
+
+// strike makes a prover wait for its next job, twice as long as the last time.
+func (q *Queue) strike(name string, now time.Time) {
+	if p := q.provers[name]; p != nil {
 		p.backoff = min(max(2*p.backoff, q.config.FirstBackoff), q.config.MaxBackoff)
 		p.until = now.Add(p.backoff)
 	}
@@ -319,18 +282,60 @@ func (q *Queue) Extend(id ID) (Lease, error) {
 
 // Release gives a job back. Errors are those of Extend, and ErrBusy.
 func (q *Queue) Release(id ID) error {
+	return q.giveBack(id, func(l *Lease) {
+		q.count(l.Prover, func(c *Counts) { c.Released++ })
+		q.end(l, Released)
+	})
+}
+
+// Fail gives a job back that its prover failed to prove. That is no strike, because the job may be at fault. Errors are
+// those of Release.
+func (q *Queue) Fail(id ID, reason string) error {
+	return q.giveBack(id, func(l *Lease) {
+		q.count(l.Prover, func(c *Counts) { c.Failed++ })
+		q.fail(l, Released, reason)
+	})
+}
+
+func (q *Queue) giveBack(id ID, end func(*Lease)) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	now := time.Now()
-	l, err := q.find(id, now)
+	l, err := q.find(id, time.Now())
 	if err != nil {
 		return err
 	}
 	if l.verifying {
 		return ErrBusy
 	}
-	q.end(l, Released, now)
+	end(l)
 	return nil
+}
+
+// Revoke ends the leases on the job that contains a batch, and returns their provers. These get no job for one lease
+// time, so that another prover takes this one. The error is ErrNotLeading, ErrNoJob or ErrBusy.
+func (q *Queue) Revoke(batch uint64) (provers []string, err error) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.term == 0 {
+		return nil, ErrNotLeading
+	}
+	now := time.Now()
+	jobs := q.sweep(now)
+	i := slices.IndexFunc(jobs, func(j Job) bool { return batch <= j.Batch && j.Batch-batch < j.Batches() })
+	if i < 0 {
+		return nil, fmt.Errorf("batch %d: %w", batch, ErrNoJob)
+	}
+	leases := slices.Clone(q.leases(jobs[i]))
+	if slices.ContainsFunc(leases, func(l *Lease) bool { return l.verifying }) {
+		return nil, ErrBusy
+	}
+	for _, l := range leases {
+		q.count(l.Prover, func(c *Counts) { c.Revoked++ })
+		q.end(l, Revoked)
+		q.provers[l.Prover].until = now.Add(q.config.Lease)
+		provers = append(provers, l.Prover)
+	}
+	return provers, nil
 }
 
 // Claim begins a submission. The caller must call Finish with the lease, whatever happens. Errors are those of Extend,
@@ -380,13 +385,15 @@ func (q *Queue) Finish(l Lease, outcome Outcome) {
 			p.backoff, p.until = 0, time.Time{}
 		}
 		q.recorded[l.ID.Number] = l.Job
-		q.end(held, Gone, now)
+		q.end(held, Gone)
 	case Invalid:
 		q.count(l.Prover, func(c *Counts) { c.Invalid++ })
-		q.end(held, Refused, now)
+		q.strike(l.Prover, now)
+		q.fail(held, Refused, "the proof is invalid")
 	case Malformed:
 		q.count(l.Prover, func(c *Counts) { c.Malformed++ })
-		q.end(held, Refused, now)
+		q.strike(l.Prover, now)
+		q.fail(held, Refused, "the proof is malformed")
 	case Failed:
 	}
 }

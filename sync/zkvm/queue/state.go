@@ -13,13 +13,17 @@ type Counts struct {
 	Malformed uint64 // with bytes that are no proof
 	Expired   uint64
 	Released  uint64
+	Failed    uint64 // given back because the prover failed
+	Revoked   uint64
 }
 
-// Waiting is a batch that waits for a proof, with its lease.
+// Waiting is a job that waits for a proof, with its lease.
 type Waiting struct {
 	Job
-	Lease    *Lease // nil if no worker holds it
-	Failures uint32 // leases on it that ended without a proof
+	Lease       *Lease // the oldest one; nil if no worker holds the job
+	Failures    uint32 // leases on it that expired, failed, or ended with a refused proof
+	LastFailure string // the prover and the reason
+	Overdue     bool
 }
 
 // Prover sums up a prover's work in this term.
@@ -34,8 +38,10 @@ type Prover struct {
 type State struct {
 	Term    uint64 // 0 if this replica does not lead: the rest is empty then
 	Waiting []Waiting
-	Provers []Prover // by name
-	Totals  Counts   // of this process, over all terms
+	Provers []Prover      // by name
+	Totals  Counts        // of this process, over all terms
+	Leases  []Lease       // on the waiting jobs, in their order; a job may have several
+	Grace   time.Duration // for which jobs are still kept for workers that resume them
 }
 
 // State shows the queue.
@@ -48,12 +54,20 @@ func (q *Queue) State() State {
 	now := time.Now()
 	jobs := q.sweep(now)
 	s := State{Term: q.term, Totals: q.totals}
+	if len(q.inherited) > 0 {
+		s.Grace = q.graceEnd.Sub(now)
+	}
 	held := map[string]int{}
 	for _, j := range jobs {
-		w := Waiting{Job: j, Failures: q.failures[j.HeaderHash]}
-		if l := q.leases[j.HeaderHash]; l != nil {
-			shown := *l
-			w.Lease = &shown
+		w := Waiting{Job: j, Overdue: q.overdue(j, now)}
+		if a := q.attempts[j.key()]; a != nil {
+			w.Failures, w.LastFailure = a.failures, a.lastFailure
+		}
+		for i, l := range q.leases(j) {
+			if i == 0 {
+				w.Lease = new(*l)
+			}
+			s.Leases = append(s.Leases, *l)
 			held[l.Prover]++
 		}
 		if j.Ready || w.Lease != nil {

@@ -95,7 +95,14 @@ type LeaseJobRequest struct {
 	Worker []byte `protobuf:"bytes,2,opt,name=worker,proto3" json:"worker,omitempty"`
 	// A batch that the worker has already proved, under a lease that a change of leader voided. The worker gets this batch
 	// again if it still waits and has no lease. 0 for none.
-	ResumeBatch   uint64 `protobuf:"varint,3,opt,name=resume_batch,json=resumeBatch,proto3" json:"resume_batch,omitempty"`
+	ResumeBatch uint64 `protobuf:"varint,3,opt,name=resume_batch,json=resumeBatch,proto3" json:"resume_batch,omitempty"`
+	// Whether the worker can prove a range of batches. If not, it gets only jobs of one batch.
+	Ranges bool `protobuf:"varint,4,opt,name=ranges,proto3" json:"ranges,omitempty"`
+	// The worker is still proving the job of resume_batch, or has its proof, and wants no other. It gets that job even if
+	// another worker holds it. If the job no longer waits, the call fails with LEASE_LOST and the end "gone".
+	ResumeOnly bool `protobuf:"varint,5,opt,name=resume_only,json=resumeOnly,proto3" json:"resume_only,omitempty"`
+	// With resume_only: how long the worker has been proving the job.
+	RunningMs     uint64 `protobuf:"varint,6,opt,name=running_ms,json=runningMs,proto3" json:"running_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -151,10 +158,31 @@ func (x *LeaseJobRequest) GetResumeBatch() uint64 {
 	return 0
 }
 
-// ProofJob is a batch to be proved.
+func (x *LeaseJobRequest) GetRanges() bool {
+	if x != nil {
+		return x.Ranges
+	}
+	return false
+}
+
+func (x *LeaseJobRequest) GetResumeOnly() bool {
+	if x != nil {
+		return x.ResumeOnly
+	}
+	return false
+}
+
+func (x *LeaseJobRequest) GetRunningMs() uint64 {
+	if x != nil {
+		return x.RunningMs
+	}
+	return 0
+}
+
+// ProofJob is a batch to be proved, or a range of batches.
 type ProofJob struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the batch.
+	// Number of the batch; of a range, the last one.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Hash of its header, 32 bytes.
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
@@ -168,6 +196,8 @@ type ProofJob struct {
 	PublicValues []byte `protobuf:"bytes,6,opt,name=public_values,json=publicValues,proto3" json:"public_values,omitempty"`
 	// Size of the longest proof that the leader accepts.
 	MaxProofBytes uint32 `protobuf:"varint,7,opt,name=max_proof_bytes,json=maxProofBytes,proto3" json:"max_proof_bytes,omitempty"`
+	// First batch of a range; 0 for a job of one batch. The worker fetches the input of each batch and joins them.
+	FirstBatch    uint64 `protobuf:"varint,8,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -247,6 +277,13 @@ func (x *ProofJob) GetPublicValues() []byte {
 func (x *ProofJob) GetMaxProofBytes() uint32 {
 	if x != nil {
 		return x.MaxProofBytes
+	}
+	return 0
+}
+
+func (x *ProofJob) GetFirstBatch() uint64 {
+	if x != nil {
+		return x.FirstBatch
 	}
 	return 0
 }
@@ -421,7 +458,8 @@ type FetchInputRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of the batch.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
-	// Hash of its header, 32 bytes.
+	// Hash of its header, 32 bytes. If empty, the replica takes the batch that it has under this number; the worker of a
+	// range checks that the headers form a chain to the job's header hash.
 	HeaderHash    []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -649,7 +687,9 @@ func (x *SubmitProofResponse) GetDuplicate() bool {
 type ReleaseLeaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The lease.
-	Lease         *ProofLease `protobuf:"bytes,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	Lease *ProofLease `protobuf:"bytes,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	// Why the prover failed; empty if it did not. The leader counts the failure, and shows the first 200 bytes.
+	Failure       string `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -691,6 +731,13 @@ func (x *ReleaseLeaseRequest) GetLease() *ProofLease {
 	return nil
 }
 
+func (x *ReleaseLeaseRequest) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
 // ReleaseLeaseResponse has no content.
 type ReleaseLeaseResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -728,6 +775,98 @@ func (*ReleaseLeaseResponse) Descriptor() ([]byte, []int) {
 	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{11}
 }
 
+// RevokeLeasesRequest names a job.
+type RevokeLeasesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Any batch of the job.
+	Batch         uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeLeasesRequest) Reset() {
+	*x = RevokeLeasesRequest{}
+	mi := &file_holdfast_v1_prover_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeLeasesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeLeasesRequest) ProtoMessage() {}
+
+func (x *RevokeLeasesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_prover_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeLeasesRequest.ProtoReflect.Descriptor instead.
+func (*RevokeLeasesRequest) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RevokeLeasesRequest) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+// RevokeLeasesResponse says whose leases ended.
+type RevokeLeasesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The prover of each lease; empty if the job had no lease.
+	Provers       []string `protobuf:"bytes,1,rep,name=provers,proto3" json:"provers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeLeasesResponse) Reset() {
+	*x = RevokeLeasesResponse{}
+	mi := &file_holdfast_v1_prover_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeLeasesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeLeasesResponse) ProtoMessage() {}
+
+func (x *RevokeLeasesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_v1_prover_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeLeasesResponse.ProtoReflect.Descriptor instead.
+func (*RevokeLeasesResponse) Descriptor() ([]byte, []int) {
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RevokeLeasesResponse) GetProvers() []string {
+	if x != nil {
+		return x.Provers
+	}
+	return nil
+}
+
 // ProofQueueRequest has no options.
 type ProofQueueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -737,7 +876,7 @@ type ProofQueueRequest struct {
 
 func (x *ProofQueueRequest) Reset() {
 	*x = ProofQueueRequest{}
-	mi := &file_holdfast_v1_prover_proto_msgTypes[12]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +888,7 @@ func (x *ProofQueueRequest) String() string {
 func (*ProofQueueRequest) ProtoMessage() {}
 
 func (x *ProofQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_prover_proto_msgTypes[12]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,13 +901,13 @@ func (x *ProofQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofQueueRequest.ProtoReflect.Descriptor instead.
 func (*ProofQueueRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{14}
 }
 
-// QueuedProof is a batch that waits for a proof.
+// QueuedProof is a job that waits for a proof.
 type QueuedProof struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of the batch.
+	// Number of the batch; of a range, the last one.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Hash of its header, 32 bytes.
 	HeaderHash []byte `protobuf:"bytes,2,opt,name=header_hash,json=headerHash,proto3" json:"header_hash,omitempty"`
@@ -781,14 +920,22 @@ type QueuedProof struct {
 	// Time until that lease expires unless it is extended.
 	ExpiresMs uint64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
 	// Leases on it that ended without a proof.
-	Failures      uint32 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"`
+	Failures uint32 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"`
+	// First batch of a range; 0 for a job of one batch.
+	FirstBatch uint64 `protobuf:"varint,8,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
+	// Provers of its further leases.
+	OtherProvers []string `protobuf:"bytes,9,rep,name=other_provers,json=otherProvers,proto3" json:"other_provers,omitempty"`
+	// Whether it has been held for longer than zkvm.overdue_after.
+	Overdue bool `protobuf:"varint,10,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// The prover and the reason of the last failure.
+	LastFailure   string `protobuf:"bytes,11,opt,name=last_failure,json=lastFailure,proto3" json:"last_failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueuedProof) Reset() {
 	*x = QueuedProof{}
-	mi := &file_holdfast_v1_prover_proto_msgTypes[13]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +947,7 @@ func (x *QueuedProof) String() string {
 func (*QueuedProof) ProtoMessage() {}
 
 func (x *QueuedProof) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_prover_proto_msgTypes[13]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +960,7 @@ func (x *QueuedProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuedProof.ProtoReflect.Descriptor instead.
 func (*QueuedProof) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *QueuedProof) GetBatch() uint64 {
@@ -865,6 +1012,34 @@ func (x *QueuedProof) GetFailures() uint32 {
 	return 0
 }
 
+func (x *QueuedProof) GetFirstBatch() uint64 {
+	if x != nil {
+		return x.FirstBatch
+	}
+	return 0
+}
+
+func (x *QueuedProof) GetOtherProvers() []string {
+	if x != nil {
+		return x.OtherProvers
+	}
+	return nil
+}
+
+func (x *QueuedProof) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
+func (x *QueuedProof) GetLastFailure() string {
+	if x != nil {
+		return x.LastFailure
+	}
+	return ""
+}
+
 // ProverRecord counts a prover's work since this leader took over.
 type ProverRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -881,14 +1056,16 @@ type ProverRecord struct {
 	// Leases that expired.
 	Expired uint64 `protobuf:"varint,6,opt,name=expired,proto3" json:"expired,omitempty"`
 	// Time it has to wait for its next job; 0 if none.
-	BackoffMs     uint64 `protobuf:"varint,7,opt,name=backoff_ms,json=backoffMs,proto3" json:"backoff_ms,omitempty"`
+	BackoffMs uint64 `protobuf:"varint,7,opt,name=backoff_ms,json=backoffMs,proto3" json:"backoff_ms,omitempty"`
+	// Jobs that it gave back because it failed to prove them.
+	Failed        uint64 `protobuf:"varint,8,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProverRecord) Reset() {
 	*x = ProverRecord{}
-	mi := &file_holdfast_v1_prover_proto_msgTypes[14]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -900,7 +1077,7 @@ func (x *ProverRecord) String() string {
 func (*ProverRecord) ProtoMessage() {}
 
 func (x *ProverRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_prover_proto_msgTypes[14]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -913,7 +1090,7 @@ func (x *ProverRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProverRecord.ProtoReflect.Descriptor instead.
 func (*ProverRecord) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProverRecord) GetProver() string {
@@ -965,6 +1142,13 @@ func (x *ProverRecord) GetBackoffMs() uint64 {
 	return 0
 }
 
+func (x *ProverRecord) GetFailed() uint64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
 // ProofQueueResponse is the queue as the leader has it.
 type ProofQueueResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -974,21 +1158,23 @@ type ProofQueueResponse struct {
 	Leader string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	// Its term.
 	Term uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
-	// Batches that wait, the oldest first; at most 1024.
+	// Jobs that wait, the oldest first; at most 1024.
 	Waiting []*QueuedProof `protobuf:"bytes,4,rep,name=waiting,proto3" json:"waiting,omitempty"`
 	// Batches that wait in all.
 	WaitingTotal uint64 `protobuf:"varint,5,opt,name=waiting_total,json=waitingTotal,proto3" json:"waiting_total,omitempty"`
 	// Batches that have a proof and are not verified on L1.
 	Proved uint64 `protobuf:"varint,6,opt,name=proved,proto3" json:"proved,omitempty"`
 	// The provers that have contacted this leader, sorted by name.
-	Provers       []*ProverRecord `protobuf:"bytes,7,rep,name=provers,proto3" json:"provers,omitempty"`
+	Provers []*ProverRecord `protobuf:"bytes,7,rep,name=provers,proto3" json:"provers,omitempty"`
+	// Time for which this leader still keeps jobs for workers that resume them; 0 if it keeps none.
+	GraceMs       uint64 `protobuf:"varint,8,opt,name=grace_ms,json=graceMs,proto3" json:"grace_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProofQueueResponse) Reset() {
 	*x = ProofQueueResponse{}
-	mi := &file_holdfast_v1_prover_proto_msgTypes[15]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +1186,7 @@ func (x *ProofQueueResponse) String() string {
 func (*ProofQueueResponse) ProtoMessage() {}
 
 func (x *ProofQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_v1_prover_proto_msgTypes[15]
+	mi := &file_holdfast_v1_prover_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +1199,7 @@ func (x *ProofQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofQueueResponse.ProtoReflect.Descriptor instead.
 func (*ProofQueueResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_v1_prover_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ProofQueueResponse) GetProofPolicy() string {
@@ -1065,6 +1251,13 @@ func (x *ProofQueueResponse) GetProvers() []*ProverRecord {
 	return nil
 }
 
+func (x *ProofQueueResponse) GetGraceMs() uint64 {
+	if x != nil {
+		return x.GraceMs
+	}
+	return 0
+}
+
 var File_holdfast_v1_prover_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_prover_proto_rawDesc = "" +
@@ -1074,11 +1267,16 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"ProofLease\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
-	"\x06worker\x18\x03 \x01(\fR\x06worker\"d\n" +
+	"\x06worker\x18\x03 \x01(\fR\x06worker\"\xbc\x01\n" +
 	"\x0fLeaseJobRequest\x12\x16\n" +
 	"\x06prover\x18\x01 \x01(\tR\x06prover\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\fR\x06worker\x12!\n" +
-	"\fresume_batch\x18\x03 \x01(\x04R\vresumeBatch\"\xe9\x01\n" +
+	"\fresume_batch\x18\x03 \x01(\x04R\vresumeBatch\x12\x16\n" +
+	"\x06ranges\x18\x04 \x01(\bR\x06ranges\x12\x1f\n" +
+	"\vresume_only\x18\x05 \x01(\bR\n" +
+	"resumeOnly\x12\x1d\n" +
+	"\n" +
+	"running_ms\x18\x06 \x01(\x04R\trunningMs\"\x8a\x02\n" +
 	"\bProofJob\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x1f\n" +
 	"\vheader_hash\x18\x02 \x01(\fR\n" +
@@ -1087,7 +1285,9 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"\aprogram\x18\x04 \x01(\fR\aprogram\x12'\n" +
 	"\x0fprogram_version\x18\x05 \x01(\rR\x0eprogramVersion\x12#\n" +
 	"\rpublic_values\x18\x06 \x01(\fR\fpublicValues\x12&\n" +
-	"\x0fmax_proof_bytes\x18\a \x01(\rR\rmaxProofBytes\"\xaf\x01\n" +
+	"\x0fmax_proof_bytes\x18\a \x01(\rR\rmaxProofBytes\x12\x1f\n" +
+	"\vfirst_batch\x18\b \x01(\x04R\n" +
+	"firstBatch\"\xaf\x01\n" +
 	"\x10LeaseJobResponse\x12'\n" +
 	"\x03job\x18\x01 \x01(\v2\x15.holdfast.v1.ProofJobR\x03job\x12-\n" +
 	"\x05lease\x18\x02 \x01(\v2\x17.holdfast.v1.ProofLeaseR\x05lease\x12\x1d\n" +
@@ -1112,11 +1312,16 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\"I\n" +
 	"\x13SubmitProofResponse\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x1c\n" +
-	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"D\n" +
+	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"^\n" +
 	"\x13ReleaseLeaseRequest\x12-\n" +
-	"\x05lease\x18\x01 \x01(\v2\x17.holdfast.v1.ProofLeaseR\x05lease\"\x16\n" +
-	"\x14ReleaseLeaseResponse\"\x13\n" +
-	"\x11ProofQueueRequest\"\xc7\x01\n" +
+	"\x05lease\x18\x01 \x01(\v2\x17.holdfast.v1.ProofLeaseR\x05lease\x12\x18\n" +
+	"\afailure\x18\x02 \x01(\tR\afailure\"\x16\n" +
+	"\x14ReleaseLeaseResponse\"+\n" +
+	"\x13RevokeLeasesRequest\x12\x14\n" +
+	"\x05batch\x18\x01 \x01(\x04R\x05batch\"0\n" +
+	"\x14RevokeLeasesResponse\x12\x18\n" +
+	"\aprovers\x18\x01 \x03(\tR\aprovers\"\x13\n" +
+	"\x11ProofQueueRequest\"\xca\x02\n" +
 	"\vQueuedProof\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x1f\n" +
 	"\vheader_hash\x18\x02 \x01(\fR\n" +
@@ -1126,7 +1331,13 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"\aheld_ms\x18\x05 \x01(\x04R\x06heldMs\x12\x1d\n" +
 	"\n" +
 	"expires_ms\x18\x06 \x01(\x04R\texpiresMs\x12\x1a\n" +
-	"\bfailures\x18\a \x01(\rR\bfailures\"\xe5\x01\n" +
+	"\bfailures\x18\a \x01(\rR\bfailures\x12\x1f\n" +
+	"\vfirst_batch\x18\b \x01(\x04R\n" +
+	"firstBatch\x12#\n" +
+	"\rother_provers\x18\t \x03(\tR\fotherProvers\x12\x18\n" +
+	"\aoverdue\x18\n" +
+	" \x01(\bR\aoverdue\x12!\n" +
+	"\flast_failure\x18\v \x01(\tR\vlastFailure\"\xfd\x01\n" +
 	"\fProverRecord\x12\x16\n" +
 	"\x06prover\x18\x01 \x01(\tR\x06prover\x12\x16\n" +
 	"\x06leases\x18\x02 \x01(\rR\x06leases\x12\x16\n" +
@@ -1135,7 +1346,8 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"\x11refused_malformed\x18\x05 \x01(\x04R\x10refusedMalformed\x12\x18\n" +
 	"\aexpired\x18\x06 \x01(\x04R\aexpired\x12\x1d\n" +
 	"\n" +
-	"backoff_ms\x18\a \x01(\x04R\tbackoffMs\"\x89\x02\n" +
+	"backoff_ms\x18\a \x01(\x04R\tbackoffMs\x12\x16\n" +
+	"\x06failed\x18\b \x01(\x04R\x06failed\"\xa4\x02\n" +
 	"\x12ProofQueueResponse\x12!\n" +
 	"\fproof_policy\x18\x01 \x01(\tR\vproofPolicy\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x12\n" +
@@ -1143,14 +1355,16 @@ const file_holdfast_v1_prover_proto_rawDesc = "" +
 	"\awaiting\x18\x04 \x03(\v2\x18.holdfast.v1.QueuedProofR\awaiting\x12#\n" +
 	"\rwaiting_total\x18\x05 \x01(\x04R\fwaitingTotal\x12\x16\n" +
 	"\x06proved\x18\x06 \x01(\x04R\x06proved\x123\n" +
-	"\aprovers\x18\a \x03(\v2\x19.holdfast.v1.ProverRecordR\aprovers2\xf1\x03\n" +
+	"\aprovers\x18\a \x03(\v2\x19.holdfast.v1.ProverRecordR\aprovers\x12\x19\n" +
+	"\bgrace_ms\x18\b \x01(\x04R\agraceMs2\xc6\x04\n" +
 	"\rProverService\x12G\n" +
 	"\bLeaseJob\x12\x1c.holdfast.v1.LeaseJobRequest\x1a\x1d.holdfast.v1.LeaseJobResponse\x12P\n" +
 	"\vExtendLease\x12\x1f.holdfast.v1.ExtendLeaseRequest\x1a .holdfast.v1.ExtendLeaseResponse\x12O\n" +
 	"\n" +
 	"FetchInput\x12\x1e.holdfast.v1.FetchInputRequest\x1a\x1f.holdfast.v1.FetchInputResponse0\x01\x12P\n" +
 	"\vSubmitProof\x12\x1f.holdfast.v1.SubmitProofRequest\x1a .holdfast.v1.SubmitProofResponse\x12S\n" +
-	"\fReleaseLease\x12 .holdfast.v1.ReleaseLeaseRequest\x1a!.holdfast.v1.ReleaseLeaseResponse\x12M\n" +
+	"\fReleaseLease\x12 .holdfast.v1.ReleaseLeaseRequest\x1a!.holdfast.v1.ReleaseLeaseResponse\x12S\n" +
+	"\fRevokeLeases\x12 .holdfast.v1.RevokeLeasesRequest\x1a!.holdfast.v1.RevokeLeasesResponse\x12M\n" +
 	"\n" +
 	"ProofQueue\x12\x1e.holdfast.v1.ProofQueueRequest\x1a\x1f.holdfast.v1.ProofQueueResponseBFZDgithub.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1;holdfastv1b\x06proto3"
 
@@ -1166,7 +1380,7 @@ func file_holdfast_v1_prover_proto_rawDescGZIP() []byte {
 	return file_holdfast_v1_prover_proto_rawDescData
 }
 
-var file_holdfast_v1_prover_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_holdfast_v1_prover_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_holdfast_v1_prover_proto_goTypes = []any{
 	(*ProofLease)(nil),           // 0: holdfast.v1.ProofLease
 	(*LeaseJobRequest)(nil),      // 1: holdfast.v1.LeaseJobRequest
@@ -1180,10 +1394,12 @@ var file_holdfast_v1_prover_proto_goTypes = []any{
 	(*SubmitProofResponse)(nil),  // 9: holdfast.v1.SubmitProofResponse
 	(*ReleaseLeaseRequest)(nil),  // 10: holdfast.v1.ReleaseLeaseRequest
 	(*ReleaseLeaseResponse)(nil), // 11: holdfast.v1.ReleaseLeaseResponse
-	(*ProofQueueRequest)(nil),    // 12: holdfast.v1.ProofQueueRequest
-	(*QueuedProof)(nil),          // 13: holdfast.v1.QueuedProof
-	(*ProverRecord)(nil),         // 14: holdfast.v1.ProverRecord
-	(*ProofQueueResponse)(nil),   // 15: holdfast.v1.ProofQueueResponse
+	(*RevokeLeasesRequest)(nil),  // 12: holdfast.v1.RevokeLeasesRequest
+	(*RevokeLeasesResponse)(nil), // 13: holdfast.v1.RevokeLeasesResponse
+	(*ProofQueueRequest)(nil),    // 14: holdfast.v1.ProofQueueRequest
+	(*QueuedProof)(nil),          // 15: holdfast.v1.QueuedProof
+	(*ProverRecord)(nil),         // 16: holdfast.v1.ProverRecord
+	(*ProofQueueResponse)(nil),   // 17: holdfast.v1.ProofQueueResponse
 }
 var file_holdfast_v1_prover_proto_depIdxs = []int32{
 	2,  // 0: holdfast.v1.LeaseJobResponse.job:type_name -> holdfast.v1.ProofJob
@@ -1191,22 +1407,24 @@ var file_holdfast_v1_prover_proto_depIdxs = []int32{
 	0,  // 2: holdfast.v1.ExtendLeaseRequest.lease:type_name -> holdfast.v1.ProofLease
 	0,  // 3: holdfast.v1.SubmitProofRequest.lease:type_name -> holdfast.v1.ProofLease
 	0,  // 4: holdfast.v1.ReleaseLeaseRequest.lease:type_name -> holdfast.v1.ProofLease
-	13, // 5: holdfast.v1.ProofQueueResponse.waiting:type_name -> holdfast.v1.QueuedProof
-	14, // 6: holdfast.v1.ProofQueueResponse.provers:type_name -> holdfast.v1.ProverRecord
+	15, // 5: holdfast.v1.ProofQueueResponse.waiting:type_name -> holdfast.v1.QueuedProof
+	16, // 6: holdfast.v1.ProofQueueResponse.provers:type_name -> holdfast.v1.ProverRecord
 	1,  // 7: holdfast.v1.ProverService.LeaseJob:input_type -> holdfast.v1.LeaseJobRequest
 	4,  // 8: holdfast.v1.ProverService.ExtendLease:input_type -> holdfast.v1.ExtendLeaseRequest
 	6,  // 9: holdfast.v1.ProverService.FetchInput:input_type -> holdfast.v1.FetchInputRequest
 	8,  // 10: holdfast.v1.ProverService.SubmitProof:input_type -> holdfast.v1.SubmitProofRequest
 	10, // 11: holdfast.v1.ProverService.ReleaseLease:input_type -> holdfast.v1.ReleaseLeaseRequest
-	12, // 12: holdfast.v1.ProverService.ProofQueue:input_type -> holdfast.v1.ProofQueueRequest
-	3,  // 13: holdfast.v1.ProverService.LeaseJob:output_type -> holdfast.v1.LeaseJobResponse
-	5,  // 14: holdfast.v1.ProverService.ExtendLease:output_type -> holdfast.v1.ExtendLeaseResponse
-	7,  // 15: holdfast.v1.ProverService.FetchInput:output_type -> holdfast.v1.FetchInputResponse
-	9,  // 16: holdfast.v1.ProverService.SubmitProof:output_type -> holdfast.v1.SubmitProofResponse
-	11, // 17: holdfast.v1.ProverService.ReleaseLease:output_type -> holdfast.v1.ReleaseLeaseResponse
-	15, // 18: holdfast.v1.ProverService.ProofQueue:output_type -> holdfast.v1.ProofQueueResponse
-	13, // [13:19] is the sub-list for method output_type
-	7,  // [7:13] is the sub-list for method input_type
+	12, // 12: holdfast.v1.ProverService.RevokeLeases:input_type -> holdfast.v1.RevokeLeasesRequest
+	14, // 13: holdfast.v1.ProverService.ProofQueue:input_type -> holdfast.v1.ProofQueueRequest
+	3,  // 14: holdfast.v1.ProverService.LeaseJob:output_type -> holdfast.v1.LeaseJobResponse
+	5,  // 15: holdfast.v1.ProverService.ExtendLease:output_type -> holdfast.v1.ExtendLeaseResponse
+	7,  // 16: holdfast.v1.ProverService.FetchInput:output_type -> holdfast.v1.FetchInputResponse
+	9,  // 17: holdfast.v1.ProverService.SubmitProof:output_type -> holdfast.v1.SubmitProofResponse
+	11, // 18: holdfast.v1.ProverService.ReleaseLease:output_type -> holdfast.v1.ReleaseLeaseResponse
+	13, // 19: holdfast.v1.ProverService.RevokeLeases:output_type -> holdfast.v1.RevokeLeasesResponse
+	17, // 20: holdfast.v1.ProverService.ProofQueue:output_type -> holdfast.v1.ProofQueueResponse
+	14, // [14:21] is the sub-list for method output_type
+	7,  // [7:14] is the sub-list for method input_type
 	7,  // [7:7] is the sub-list for extension type_name
 	7,  // [7:7] is the sub-list for extension extendee
 	0,  // [0:7] is the sub-list for field type_name
@@ -1223,7 +1441,7 @@ func file_holdfast_v1_prover_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_v1_prover_proto_rawDesc), len(file_holdfast_v1_prover_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

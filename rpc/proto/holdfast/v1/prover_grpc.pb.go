@@ -24,6 +24,7 @@ const (
 	ProverService_FetchInput_FullMethodName   = "/holdfast.v1.ProverService/FetchInput"
 	ProverService_SubmitProof_FullMethodName  = "/holdfast.v1.ProverService/SubmitProof"
 	ProverService_ReleaseLease_FullMethodName = "/holdfast.v1.ProverService/ReleaseLease"
+	ProverService_RevokeLeases_FullMethodName = "/holdfast.v1.ProverService/RevokeLeases"
 	ProverService_ProofQueue_FullMethodName   = "/holdfast.v1.ProverService/ProofQueue"
 )
 
@@ -32,10 +33,11 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // ProverService leases batches to provers and accepts their proofs. The leader owns the queue, so a follower forwards every
-// call except FetchInput, which any replica answers from its stored inputs.
+// call except FetchInput, which any replica answers from its stored inputs. A job is one batch, or a range of batches that
+// one proof covers. Its last batch names it.
 type ProverServiceClient interface {
-	// LeaseJob leases the oldest batch that waits for a proof and has no lease. A worker that already holds a lease gets the
-	// same lease again.
+	// LeaseJob leases the oldest job that has no lease, or one that is overdue. A worker that already holds a lease gets the
+	// same lease again. For one lease time, a new leader keeps the jobs that it found for the workers that resume them.
 	LeaseJob(ctx context.Context, in *LeaseJobRequest, opts ...grpc.CallOption) (*LeaseJobResponse, error)
 	// ExtendLease is a worker's keepalive. If a lease expires, the leader offers its batch to other workers.
 	ExtendLease(ctx context.Context, in *ExtendLeaseRequest, opts ...grpc.CallOption) (*ExtendLeaseResponse, error)
@@ -46,6 +48,9 @@ type ProverServiceClient interface {
 	SubmitProof(ctx context.Context, in *SubmitProofRequest, opts ...grpc.CallOption) (*SubmitProofResponse, error)
 	// ReleaseLease gives a job back before its lease expires.
 	ReleaseLease(ctx context.Context, in *ReleaseLeaseRequest, opts ...grpc.CallOption) (*ReleaseLeaseResponse, error)
+	// RevokeLeases ends the leases on the job that contains a batch. Their workers stop, and their provers get no job for
+	// one lease time.
+	RevokeLeases(ctx context.Context, in *RevokeLeasesRequest, opts ...grpc.CallOption) (*RevokeLeasesResponse, error)
 	// ProofQueue reports the queue.
 	ProofQueue(ctx context.Context, in *ProofQueueRequest, opts ...grpc.CallOption) (*ProofQueueResponse, error)
 }
@@ -117,6 +122,16 @@ func (c *proverServiceClient) ReleaseLease(ctx context.Context, in *ReleaseLease
 	return out, nil
 }
 
+func (c *proverServiceClient) RevokeLeases(ctx context.Context, in *RevokeLeasesRequest, opts ...grpc.CallOption) (*RevokeLeasesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RevokeLeasesResponse)
+	err := c.cc.Invoke(ctx, ProverService_RevokeLeases_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *proverServiceClient) ProofQueue(ctx context.Context, in *ProofQueueRequest, opts ...grpc.CallOption) (*ProofQueueResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ProofQueueResponse)
@@ -132,10 +147,11 @@ func (c *proverServiceClient) ProofQueue(ctx context.Context, in *ProofQueueRequ
 // for forward compatibility.
 //
 // ProverService leases batches to provers and accepts their proofs. The leader owns the queue, so a follower forwards every
-// call except FetchInput, which any replica answers from its stored inputs.
+// call except FetchInput, which any replica answers from its stored inputs. A job is one batch, or a range of batches that
+// one proof covers. Its last batch names it.
 type ProverServiceServer interface {
-	// LeaseJob leases the oldest batch that waits for a proof and has no lease. A worker that already holds a lease gets the
-	// same lease again.
+	// LeaseJob leases the oldest job that has no lease, or one that is overdue. A worker that already holds a lease gets the
+	// same lease again. For one lease time, a new leader keeps the jobs that it found for the workers that resume them.
 	LeaseJob(context.Context, *LeaseJobRequest) (*LeaseJobResponse, error)
 	// ExtendLease is a worker's keepalive. If a lease expires, the leader offers its batch to other workers.
 	ExtendLease(context.Context, *ExtendLeaseRequest) (*ExtendLeaseResponse, error)
@@ -146,6 +162,9 @@ type ProverServiceServer interface {
 	SubmitProof(context.Context, *SubmitProofRequest) (*SubmitProofResponse, error)
 	// ReleaseLease gives a job back before its lease expires.
 	ReleaseLease(context.Context, *ReleaseLeaseRequest) (*ReleaseLeaseResponse, error)
+	// RevokeLeases ends the leases on the job that contains a batch. Their workers stop, and their provers get no job for
+	// one lease time.
+	RevokeLeases(context.Context, *RevokeLeasesRequest) (*RevokeLeasesResponse, error)
 	// ProofQueue reports the queue.
 	ProofQueue(context.Context, *ProofQueueRequest) (*ProofQueueResponse, error)
 	mustEmbedUnimplementedProverServiceServer()
@@ -172,6 +191,9 @@ func (UnimplementedProverServiceServer) SubmitProof(context.Context, *SubmitProo
 }
 func (UnimplementedProverServiceServer) ReleaseLease(context.Context, *ReleaseLeaseRequest) (*ReleaseLeaseResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReleaseLease not implemented")
+}
+func (UnimplementedProverServiceServer) RevokeLeases(context.Context, *RevokeLeasesRequest) (*RevokeLeasesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RevokeLeases not implemented")
 }
 func (UnimplementedProverServiceServer) ProofQueue(context.Context, *ProofQueueRequest) (*ProofQueueResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ProofQueue not implemented")
@@ -280,6 +302,24 @@ func _ProverService_ReleaseLease_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ProverService_RevokeLeases_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RevokeLeasesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ProverServiceServer).RevokeLeases(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ProverService_RevokeLeases_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ProverServiceServer).RevokeLeases(ctx, req.(*RevokeLeasesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _ProverService_ProofQueue_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ProofQueueRequest)
 	if err := dec(in); err != nil {
@@ -320,6 +360,10 @@ var ProverService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReleaseLease",
 			Handler:    _ProverService_ReleaseLease_Handler,
+		},
+		{
+			MethodName: "RevokeLeases",
+			Handler:    _ProverService_RevokeLeases_Handler,
 		},
 		{
 			MethodName: "ProofQueue",

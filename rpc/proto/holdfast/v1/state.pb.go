@@ -1862,8 +1862,12 @@ type BatchProof struct {
 	Proof []byte `protobuf:"bytes,4,opt,name=proof,proto3" json:"proof,omitempty"`
 	// When it was recorded.
 	RecordedTimeMs int64 `protobuf:"varint,5,opt,name=recorded_time_ms,json=recordedTimeMs,proto3" json:"recorded_time_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// First batch of the range that the proof covers.
+	FirstBatch uint64 `protobuf:"varint,6,opt,name=first_batch,json=firstBatch,proto3" json:"first_batch,omitempty"`
+	// Last batch of that range.
+	LastBatch     uint64 `protobuf:"varint,7,opt,name=last_batch,json=lastBatch,proto3" json:"last_batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BatchProof) Reset() {
@@ -1927,6 +1931,20 @@ func (x *BatchProof) GetProof() []byte {
 func (x *BatchProof) GetRecordedTimeMs() int64 {
 	if x != nil {
 		return x.RecordedTimeMs
+	}
+	return 0
+}
+
+func (x *BatchProof) GetFirstBatch() uint64 {
+	if x != nil {
+		return x.FirstBatch
+	}
+	return 0
+}
+
+func (x *BatchProof) GetLastBatch() uint64 {
+	if x != nil {
+		return x.LastBatch
 	}
 	return 0
 }
@@ -2630,14 +2648,18 @@ const file_holdfast_v1_state_proto_rawDesc = "" +
 	"commitment\x18\x03 \x01(\fR\n" +
 	"commitment\x12\x16\n" +
 	"\x06length\x18\x04 \x01(\x04R\x06length\x12\x14\n" +
-	"\x05extra\x18\x05 \x01(\fR\x05extra\"\x96\x01\n" +
+	"\x05extra\x18\x05 \x01(\fR\x05extra\"\xd6\x01\n" +
 	"\n" +
 	"BatchProof\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\aprogram\x18\x02 \x01(\fR\aprogram\x12\x16\n" +
 	"\x06prover\x18\x03 \x01(\tR\x06prover\x12\x14\n" +
 	"\x05proof\x18\x04 \x01(\fR\x05proof\x12(\n" +
-	"\x10recorded_time_ms\x18\x05 \x01(\x03R\x0erecordedTimeMs\"\xe0\x05\n" +
+	"\x10recorded_time_ms\x18\x05 \x01(\x03R\x0erecordedTimeMs\x12\x1f\n" +
+	"\vfirst_batch\x18\x06 \x01(\x04R\n" +
+	"firstBatch\x12\x1d\n" +
+	"\n" +
+	"last_batch\x18\a \x01(\x04R\tlastBatch\"\xe0\x05\n" +
 	"\x05Batch\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06header\x18\x02 \x01(\fR\x06header\x12\x1f\n" +
