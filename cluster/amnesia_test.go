@@ -22,6 +22,13 @@ import (
 func copyDirectory(t *testing.T, from string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "copy")
+	copyInto(t, from, to)
+	return to
+}
+
+// copyInto copies as cp does: it writes into the files that exist, and removes none.
+func copyInto(t *testing.T, from, to string) {
+	t.Helper()
 	err := filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // removed meanwhile
@@ -45,7 +52,6 @@ func copyDirectory(t *testing.T, from string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return to
 }
 
 // putBack replaces a replica's directory by a copy.

@@ -80,6 +80,9 @@ func (n *Node) member(s raft.Server, leader string) Member {
 		m.Installing, m.Version = h.Status.GetInstalling(), h.Status.GetVersion()
 	}
 	m.Problem = n.health.Problem(p.ID)
+	if h, waits := n.gate.Waits(p.ID); waits { // it counts as absent, but the operator must not take it for dead
+		m.Heard, m.SinceContact, m.Problem = true, time.Since(h.At), h.Status.GetMemoryProblem()
+	}
 	m.Healthy = m.Problem == ""
 	return m
 }

@@ -39,6 +39,7 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 // this replica's process exits.
 func (n *Node) receiveStatus(s *peerv1.NodeStatus) {
 	if s.GetUnproven() { // the process may be another one than the member's
+		n.gate.NoteUnproven(s)
 		return
 	}
 	n.gate.Observe(s)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -24,9 +25,12 @@ import (
 //	lead ID
 //	compact ID            takes a snapshot, which empties the log
 //	copy ID, put-back ID, wipe ID
+//	copy-over ID how=     writes the copy into the existing files: all of it (cp), all of it while it removes
+//	                      other files (mirror), or only the stores
 //	filled ID             waits until all are healthy voters
 //	orders                asks each running replica which orders it holds
 //	problem ID            asks why it takes no part; numbers are shown as N
+//	health ID of=         asks what it reports of another member
 func TestStories(t *testing.T) {
 	t.Parallel()
 	for _, path := range glob(t, "testdata/*.txt") {
@@ -55,7 +59,7 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 		s.orders = append(s.orders, 0)
 		d.ScanArgs(s.t, "order", &s.orders[len(s.orders)-1])
 		s.g.submitIn(s.t, s.orders[len(s.orders)-1])
-	case "orders", "problem":
+	case "orders", "problem", "health":
 		_ = poll(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
 	default:
 		for _, r := range s.g.replicas {
@@ -86,7 +90,11 @@ func (s *story) awaitRecord(r *replica) {
 func (s *story) ask(d *datadriven.TestData) string {
 	var b strings.Builder
 	for _, r := range s.g.replicas {
-		if d.HasArg(r.id) {
+		if d.Cmd == "health" && d.HasArg(r.id) {
+			var of string
+			d.ScanArgs(s.t, "of", &of)
+			fmt.Fprintln(&b, r.node.member(r.node.raft.Servers()[of], "").Problem)
+		} else if d.HasArg(r.id) {
 			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.gate.Problem(), "N"), r.node.gate.MayVote() == nil)
 		} else if d.Cmd == "orders" && r.node != nil {
 			fmt.Fprintln(&b, r.id, slices.DeleteFunc(slices.Clone(s.orders), func(o uint64) bool { _, ok := r.ledger.has(o, 1); return !ok }))
@@ -112,11 +120,31 @@ func (s *story) act(d *datadriven.TestData, r *replica) {
 		s.copies[r.id] = copyDirectory(s.t, r.cfg.DataDir)
 	case "put-back":
 		putBack(s.t, r, s.copies[r.id])
+	case "copy-over":
+		var how string
+		d.ScanArgs(s.t, "how", &how)
+		copyOver(s.t, s.copies[r.id], r.cfg.DataDir, how)
 	case "wipe":
 		remove(s.t, r.cfg.DataDir)
 	case "filled":
 		s.g.awaitRefilled(s.t, r)
 	default:
 		d.Fatalf(s.t, "no step is called %s", d.Cmd)
+	}
+}
+
+func copyOver(t *testing.T, from, to, how string) {
+	t.Helper()
+	switch how {
+	case "mirror":
+		remove(t, filepath.Join(to, "beat"))
+	case "stores":
+		remove(t, filepath.Join(from, "beat"))
+	}
+	stable := filepath.Join(to, "raft.db")
+	before, _ := os.Stat(stable)
+	copyInto(t, from, to)
+	if after, _ := os.Stat(stable); !os.SameFile(before, after) {
+		t.Fatal("the stable store is another file")
 	}
 }

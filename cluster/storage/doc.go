@@ -37,6 +37,7 @@
 //	REFILL            JSON: the others fill this replica: why, from which index on it may vote, whether it is to have one again
 //	SEEDING           empty; [Seed] is at work here, or was interrupted
 //	QUARANTINED       JSON: why this replica may not start again
+//	beat/             one empty file, renamed every second; it shows that a backup was copied over the directory
 //	raft.db           stable store, and the log of the boltdb store
 //	wal/              the log of the wal store
 //	snapshots/        Raft snapshots, each with a checksum of its meta.json

@@ -7,16 +7,20 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // Only a replica that received a promise can tell that it was lost, and that replica may be down. Waiting for all
 // voters at every start would be safe, but then two of three could not start without the third. So by default a replica
-// waits only if its files are copies: the stable store records the identity of its own file, and a copy is a different
-// file. A restored volume or virtual machine has the same files, so there the operator has to say so (AwaitAlways).
+// waits only if its files are copies. The stable store records the identity of its own file, and a copy is a different
+// file. A copy that was written into the existing files shows in the beat file (storage/beat.go), whose label is the
+// replica's last write of its record: the file is a copy itself, or it names a write that the record lacks. A restored
+// volume or virtual machine shows nothing, so there the operator has to say so (AwaitAlways).
 
 // Values of Policy.AwaitVoters.
 const (
@@ -37,25 +41,53 @@ func (g *Gate) stableFile() (is, recorded string) {
 	return g.cfg.Dir.StableIdentity(), string(raw)
 }
 
+// beatFormat is the label of a beat file: the invitation, the number and the id of the run, and the beat.
+const beatFormat = "%d-%d-%x-%d"
+
+// detectCopy notes whether the directory's files are copies. Their signs stay until adoptFiles, so a restart finds
+// them again.
+func (g *Gate) detectCopy() error {
+	is, recorded := g.stableFile()
+	if is == "" {
+		return nil
+	}
+	labels, copied, err := g.cfg.Dir.Beats()
+	for _, label := range labels {
+		p := &peerv1.Promise{Run: &peerv1.Run{}}
+		if _, bad := fmt.Sscanf(label, beatFormat, &p.Invited, &p.Runs, &p.Run.Id, &p.Run.Beats); bad == nil {
+			copied = copied || lostRun(g.record.runs(), p) != ""
+		}
+	}
+	g.copied.Store(copied || recorded != "" && is != recorded)
+	return err
+}
+
 // mayBeCopy reports whether this replica must hear all voters before it takes part.
 func (g *Gate) mayBeCopy() bool {
-	is, recorded := g.stableFile()
-	copied := is != "" && recorded != "" && is != recorded
-	return g.cfg.AwaitVoters == AwaitAlways || g.cfg.AwaitVoters != AwaitNever && copied
+	return g.cfg.AwaitVoters == AwaitAlways || g.cfg.AwaitVoters != AwaitNever && g.copied.Load()
 }
 
 // adoptFiles makes a copy durable, which cp and rsync do not, and records that the directory is no copy from now on.
 func (g *Gate) adoptFiles() error {
 	is, recorded := g.stableFile()
-	if is == "" || is == recorded {
+	if is == "" {
 		return nil
 	}
-	if recorded != "" {
+	if g.copied.Swap(false) {
 		if err := durable.SyncTree(g.cfg.Dir.Path); err != nil {
 			return fmt.Errorf("cluster: sync the copied data directory: %w", err)
 		}
 	}
-	_ = g.stores.Stable.Set(fileKey, []byte(is)) // if the disk is full, the next start does this again
+	if is != recorded {
+		_ = g.stores.Stable.Set(fileKey, []byte(is)) // if the disk is full, the next start does this again
+	}
+	file := g.cfg.Dir.BeatFile()
+	g.record.follow(func(b *peerv1.Biography) {
+		if n := len(b.GetLatest()); n > 0 { // if the disk is full, the next beat tries again
+			run := b.GetLatest()[n-1]
+			_ = file.Label(fmt.Sprintf(beatFormat, b.GetInvited(), b.GetRuns(), run.GetId(), run.GetBeats()))
+		}
+	})
 	return nil
 }
 
@@ -78,6 +110,22 @@ func (g *Gate) askVoters(ctx context.Context) {
 				"or see deploy/runbooks/HoldfastReplicaForgot.md", slog.String("silent", silent))
 		}
 	}
+}
+
+// NoteUnproven keeps the status of a replica that has not verified its state yet. Nothing may rest on it, because the
+// process may be a clone. It only explains why the member is absent.
+func (g *Gate) NoteUnproven(s *peerv1.NodeStatus) {
+	if _, known := g.cfg.Peers.Peer(s.GetNode()); known {
+		g.unproven.Store(s.GetNode(), peers.Heard{Status: s, At: time.Now()})
+	}
+}
+
+// Waits returns the status of a member that runs and says why it takes no part, if no other process has its name.
+func (g *Gate) Waits(id string) (peers.Heard, bool) {
+	noted, _ := g.unproven.Load(id)
+	h, _ := noted.(peers.Heard)
+	_, present := g.cfg.Peers.Present(id)
+	return h, !present && h.Status.GetMemoryProblem() != "" && time.Since(h.At) < g.cfg.Peers.PresenceTimeout()
 }
 
 // missingVoters returns the voters that a copy still has to hear. None is missing once a leader and a majority without

@@ -66,7 +66,8 @@
 // # Limits, and the last line of defence
 //
 // A loss goes unnoticed while every replica that recorded the promise is down. So a replica whose files are visibly
-// copies waits for all voters (copied.go). With three replicas, losing an entry then takes three faults at once: a
+// copies, or were overwritten with copies, waits for all voters (copied.go).
+// With three replicas, losing an entry then takes three faults at once: a
 // whole volume is restored and the operator does not say so; the replica that shared its acks is lost; and the third
 // one has been down since the copy was made, or since at most a second later. When the replica with the entry returns,
 // it refuses to delete committed entries or to follow a leader that lacks them, and reports the fork (history.go).

@@ -18,6 +18,9 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
+// runbook has the remedies for a replica that waits.
+const runbook = "deploy/runbooks/HoldfastReplicaForgot.md"
+
 // ErrUninvited says that a replica is empty or has lost state, and that no leader has invited it yet.
 var ErrUninvited = errors.New("cluster: this node waits for its invitation")
 
@@ -82,6 +85,7 @@ type Gate struct {
 	exchange     Exchange
 	bootstrapped func()
 
+	copied     atomic.Bool                          // the directory's files are copies, and not adopted yet
 	unverified atomic.Bool                          // the others have not been asked for their records yet
 	uninvited  atomic.Bool                          // this replica is empty or has lost state, and waits
 	empty      atomic.Uint64                        // number of the directory while it may bootstrap, else 0
@@ -89,6 +93,7 @@ type Gate struct {
 	wake       chan struct{}                        // another replica's status has changed
 
 	awaited  atomic.Pointer[string]         // the voters that a possible copy waits for
+	unproven sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
 	conflict atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
 	forks    sync.Map                       // *CommittedError by id of a replica with another history
 }
@@ -117,6 +122,9 @@ func (g *Gate) Guard(stores *storage.Stores, bootstrap func() error) (err error)
 		return err
 	}
 	g.stores = stores
+	if err = errors.Join(g.detectCopy(), stores.RaiseTermToLog()); err != nil {
+		return err
+	}
 	if g.cfg.Dir == nil {
 		g.resync.Store(g.record.resync())
 	}
@@ -257,7 +265,8 @@ func (g *Gate) Problem() string {
 	case r != nil && r.Forgot:
 		return "lost durable state: " + r.Reason
 	case awaited != nil:
-		return "takes no part: its directory may be an older copy, and it waits for " + *awaited
+		return "takes no part: its directory may be an older copy, and it waits for " + *awaited +
+			"; start all voters, or see " + runbook
 	case conflict != nil:
 		return fmt.Sprintf("keeps the committed entries %d to %d, which %s lacks",
 			conflict.First, conflict.Last, conflict.Leader)

@@ -20,7 +20,8 @@ import (
 // "beat" of the current run. It is safe for concurrent use, and Raft never waits for its writes.
 type record struct {
 	stable  raft.StableStore
-	writing sync.Mutex // held while the record is written; taken before mu
+	writing sync.Mutex              // held while the record is written; taken before mu
+	onWrite func(*peerv1.Biography) // gets the run list after each write; guarded by writing
 
 	mu      sync.Mutex // guards the fields below; nothing blocks under it
 	memory  *peerv1.Memory
@@ -85,6 +86,9 @@ func (m *record) write() error {
 	if err == nil {
 		err = m.stable.Set(recordKey, raw)
 	}
+	if err == nil && m.onWrite != nil {
+		m.onWrite(written)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err != nil {
@@ -93,6 +97,14 @@ func (m *record) write() error {
 	}
 	m.durable = written
 	return nil
+}
+
+// follow calls onWrite with the run list that is on the disk: now, and after each write.
+func (m *record) follow(onWrite func(*peerv1.Biography)) {
+	m.writing.Lock()
+	defer m.writing.Unlock()
+	m.onWrite = onWrite
+	onWrite(m.runs())
 }
 
 // run writes the record while it changes, until ctx ends. A full disk is no error: the next write may succeed.

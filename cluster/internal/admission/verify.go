@@ -42,18 +42,29 @@ func (g *Gate) Verify(by string, p *peerv1.Promise) {
 	}
 }
 
-// lost describes a promise in p that this replica's disk lacks. It is empty if the disk has them all.
-func (g *Gate) lost(p *peerv1.Promise) string {
-	own := g.record.runs()
+// lostRun describes a run or a beat in p that a run list lacks. It is empty if the list has them.
+func lostRun(own *peerv1.Biography, p *peerv1.Promise) string {
 	switch {
 	case p.GetInvited() < own.GetInvited():
-		return "" // a later invitation made those promises void
+		return "" // a later invitation began a new list
 	case p.GetInvited() > own.GetInvited():
 		return fmt.Sprintf("that this replica was resynced when entry %d was committed, "+
 			"but its directory is from before that", p.GetInvited())
 	case !includesRun(own, p):
 		return fmt.Sprintf("run %d of this replica up to record %d, but its directory does not: "+
 			"it is an older copy, or another process runs on a copy", p.GetRuns(), p.GetRun().GetBeats())
+	}
+	return ""
+}
+
+// lost describes a promise in p that this replica's disk lacks. It is empty if the disk has them all.
+func (g *Gate) lost(p *peerv1.Promise) string {
+	own := g.record.runs()
+	if p.GetInvited() < own.GetInvited() {
+		return "" // a later invitation made those promises void
+	}
+	if lost := lostRun(own, p); lost != "" {
+		return lost
 	}
 	for {
 		term, last, voted := g.raft.CurrentTerm(), g.raft.LastIndex(), g.stores.VotedIn()
