@@ -29,30 +29,58 @@ const (
 	fdHint         = 14
 )
 
-// The input is in memory that nothing else uses: above the program, and below the memory of mmap
-// (sync/zkvm/build/sp1/runtime.s). The prover chooses its length, so the length is bounded.
+// Memory that nothing else uses: above the program and its image, and below the memory of mmap
+// (sync/zkvm/build/sp1/runtime.s). A restart leaves it as it is.
 const (
+	keptBase  = 0x8800_0000
 	inputBase = 0x9000_0000
-	maxInput  = 1 << 30
 )
+
+// kept is all that the program knows after a restart.
+type kept struct {
+	restarted uint64 // the program's entry writes 0, and a restart 1; until then the other fields are unwritten
+	size      uintptr
+	progress  guest.Range
+}
+
+func at[T any](address uintptr) *T { return *(**T)(unsafe.Pointer(&address)) }
 
 //go:noescape
 func ecall(number, a0, a1, a2 uintptr) uintptr
 
+// restart begins the program again with the variables that it was loaded with. It does not return.
+func restart()
+
+// readInput takes the input from SP1 in the first run. The prover chooses its length, so the length is bounded.
 func readInput() ([]byte, error) {
-	size := ecall(callHintLen, 0, 0, 0)
-	if size > maxInput {
-		return nil, fmt.Errorf("an input of %d bytes is too long; at most %d are taken", size, maxInput)
+	k := at[kept](keptBase)
+	if k.restarted == 0 {
+		*k = kept{size: ecall(callHintLen, 0, 0, 0)}
+		if k.size > guest.MaxInput {
+			return nil, fmt.Errorf("an input of %d bytes is too long; at most %d are taken", k.size, guest.MaxInput)
+		}
+		ecall(callHintRead, inputBase, k.size, 0)
 	}
-	ecall(callHintRead, inputBase, size, 0)
-	base := uintptr(inputBase)
-	return unsafe.Slice(*(**byte)(unsafe.Pointer(&base)), size), nil
+	return unsafe.Slice(at[byte](inputBase), k.size), nil
+}
+
+// execute restarts the program after each batch of a range but the last. Nothing frees memory in SP1, so that is how
+// every batch comes to use the same.
+func execute(input []byte, host guest.Host) ([]byte, error) {
+	if !guest.IsRange(input) {
+		return guest.Run(input, host)
+	}
+	output, err := at[kept](keptBase).progress.Step(input, host)
+	if output == nil && err == nil {
+		restart()
+	}
+	return output, err
 }
 
 // writeOutput commits to the journal alone, because the contract rebuilds the public values and has no diff. The diff goes
 // to SP1's queue of hints, which no proof covers and only tests read.
 func writeOutput(output []byte) error {
-	journal := output[:guest.JournalSize]
+	journal := output[:min(len(output), guest.JournalSize)] // a range's is shorter, and has no diff
 	write(fdPublicValues, journal)
 	write(fdHint, output[len(journal):])
 	digest := sha256.Sum256(journal)

@@ -8,7 +8,10 @@ import (
 	"os"
 
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
+
+var execute = guest.Run
 
 func readInput() ([]byte, error) {
 	input, err := io.ReadAll(os.Stdin)

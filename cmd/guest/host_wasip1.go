@@ -30,6 +30,8 @@ func hostOutput(src unsafe.Pointer, size uint32)
 //go:wasmimport holdfast refuse
 func hostRefuse(code uint32, message unsafe.Pointer, size uint32)
 
+var execute = guest.Run
+
 func readInput() ([]byte, error) {
 	input := make([]byte, hostInputSize())
 	if len(input) > 0 {

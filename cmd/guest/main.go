@@ -1,4 +1,4 @@
-// Command guest is the zkVM program: it executes one batch and returns the result. All of its logic is in sync/zkvm/guest,
+// Command guest is the zkVM program: it executes a batch or a range of batches. All of its logic is in sync/zkvm/guest,
 // and this package only connects it with a host. host_wasip1.go imports the executor's host module, and host_sp1.go (tag
 // sp1) calls the SP1 zkVM. host_stdio.go reads standard input, writes standard output and hashes by itself (linux/mipsle for
 // provers, and any native platform for debugging).
@@ -19,7 +19,7 @@ func run() int {
 		refuse(err)
 		return 1
 	}
-	output, err := guest.Run(input, guest.Host{Hasher: hasher(), Pulse: pulse})
+	output, err := execute(input, guest.Host{Hasher: hasher(), Pulse: pulse})
 	if err != nil {
 		refuse(err)
 		return 1

@@ -16,6 +16,14 @@ func Expected(header batch.Header, deployment guest.Deployment) guest.Journal {
 	}
 }
 
+// ExpectedRange returns the journal of the range of batches from first to last, as the contract rebuilds it.
+func ExpectedRange(first, last batch.Header, deployment guest.Deployment) guest.RangeJournal {
+	return guest.RangeJournal{
+		ParentHash: first.ParentHash, LastHash: last.Hash(),
+		ChainID: deployment.ChainID, Contract: deployment.Contract, ProgramVersion: last.ProgramVersion,
+	}
+}
+
 // Compare compares a journal with the sealed header of its batch and the deployment that it should be for. It returns nil or a
 // *DivergenceError that names every field that differs. The header hash covers the fields that the journal does not repeat:
 // sequences and the number of transitions.

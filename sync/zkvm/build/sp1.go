@@ -94,7 +94,29 @@ func convert(built []byte) ([]byte, error) {
 		}
 		segments = append(segments, segment{address: header.Vaddr, flags: header.Flags, data: data, memory: header.Memsz})
 	}
-	return executable(file.Entry, segments), nil
+	image, err := imageOf(segments)
+	if err != nil {
+		return nil, err
+	}
+	return executable(file.Entry, append(segments, image)), nil
+}
+
+// imageBase is where runtime·restart finds the image (sp1/runtime.s).
+const imageBase = 0x8000_0000
+
+// imageOf returns a read-only copy of the program's one writable segment, behind three words: the segment's address,
+// the length of the copy, and the segment's size with its zeros.
+func imageOf(segments []segment) (segment, error) {
+	writable := slices.DeleteFunc(slices.Clone(segments), func(s segment) bool { return s.flags&elf.PF_W == 0 })
+	if len(writable) != 1 || writable[0].address%8 != 0 {
+		return segment{}, fmt.Errorf("the program has %d writable segments; a restart needs one, aligned", len(writable))
+	}
+	variables := writable[0]
+	var data []byte
+	for _, word := range []uint64{variables.address, uint64(len(variables.data)), variables.memory} {
+		data = binary.LittleEndian.AppendUint64(data, word)
+	}
+	return segment{address: imageBase, flags: elf.PF_R, data: append(data, variables.data...)}, nil
 }
 
 // readSymbols finds the functions that translate must know: those that make SP1's calls, and the one that answers Linux's.

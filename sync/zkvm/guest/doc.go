@@ -23,6 +23,12 @@
 // transitions. Nor does it prove that client order ids are unique among an account's live orders. fsm/state ensures
 // that, but a payload does not need it.
 //
+// # Ranges
+//
+// From program version 2 on, one run can cover consecutive batches ([AppendRangePrefix]). Its [RangeJournal] proves
+// that each of them has a journal as above, with the hash of its own header. A range with a gap, a swapped or altered
+// batch, or two program versions or deployments has no output. Only a [Range] is kept from one batch to the next.
+//
 // # Bad input
 //
 // For any input bytes, Run returns an output or an error with a Code. It does not panic, and its memory is

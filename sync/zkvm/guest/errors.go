@@ -19,6 +19,7 @@ const (
 	CodePruned                 // the witness lacks a node that the execution needs
 	CodeTransition             // a transition was not accepted
 	CodeState                  // the state, or a result that follows from it, breaks a rule
+	CodeRange                  // a batch of a range has a wrong header, or does not continue the batches before it
 )
 
 // String names the reason.
@@ -36,6 +37,8 @@ func (c Code) String() string {
 		return "transition not accepted"
 	case CodeState:
 		return "inconsistent state"
+	case CodeRange:
+		return "broken range"
 	case CodeInternal:
 		return "internal"
 	default:

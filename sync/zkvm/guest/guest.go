@@ -36,42 +36,54 @@ type result struct {
 }
 
 // Run executes an encoded Input. It returns the encoded Journal, followed by the diff to the post-state
-// (batch.EncodeDiff). An error has a Code.
+// (batch.EncodeDiff). For the input of a range it returns the encoded RangeJournal alone. An error has a Code.
 func Run(input []byte, host Host) ([]byte, error) {
+	if IsRange(input) {
+		return runRange(input, host)
+	}
+	_, journal, diff, err := runBatch(input, host)
+	if err != nil {
+		return nil, err
+	}
+	return append(journal.Append(make([]byte, 0, JournalSize+len(diff))), diff...), nil
+}
+
+// runBatch executes an encoded Input, and returns the header that it supplies, the journal and the diff.
+func runBatch(input []byte, host Host) (header batch.Header, journal Journal, diff []byte, err error) {
 	in, err := DecodeInput(input)
 	if err != nil {
-		return nil, refuse(CodeInput, err)
+		return header, journal, nil, refuse(CodeInput, err)
 	}
-	header, err := batch.DecodeHeader(in.Header)
-	if err != nil {
-		return nil, refuse(CodeInput, err)
+	if header, err = batch.DecodeHeader(in.Header); err != nil {
+		return header, journal, nil, refuse(CodeInput, err)
 	}
 	limits := batch.DefaultLimits()
 	transitions, err := batch.DecodePayload(in.Transitions, limits)
 	if err != nil {
-		return nil, refuse(CodeInput, err)
+		return header, journal, nil, refuse(CodeInput, err)
 	}
 	if len(transitions) == 0 && rulesOf(header.ProgramVersion) >= state.Version2 {
-		return nil, refuse(CodeInput, errors.New("no transitions")) // no replica could decode the header that they give
+		// No replica could decode the header that they give.
+		return header, journal, nil, refuse(CodeInput, errors.New("no transitions"))
 	}
 	hints, err := state.DecodeHints(in.Hints, limits.Transitions)
 	if err != nil {
-		return nil, refuse(CodeInput, err)
+		return header, journal, nil, refuse(CodeInput, err)
 	}
 	t, root, err := tree.FromWitness(in.Witness, host.Hasher)
 	if err != nil {
-		return nil, refuse(CodeWitness, err)
+		return header, journal, nil, refuse(CodeWitness, err)
 	}
 	if root != header.PreRoot {
-		return nil, refuse(CodePreRoot, fmt.Errorf("witness has root %x, the header's pre-root is %x", root, header.PreRoot))
+		err = fmt.Errorf("witness has root %x, the header's pre-root is %x", root, header.PreRoot)
+		return header, journal, nil, refuse(CodePreRoot, err)
 	}
 	outcome, err := execute(rulesOf(header.ProgramVersion), t, state.NewHintIndex(hints), transitions, host.Pulse)
 	if err != nil {
-		return nil, err
+		return header, journal, nil, err
 	}
 	outcome.PostRoot, outcome.Diff = t.Root(), batch.EncodeDiff(nil, t.Changes())
-	journal := outcome.journal(header, in, root, len(transitions))
-	return append(journal.Append(make([]byte, 0, JournalSize+len(outcome.Diff))), outcome.Diff...), nil
+	return header, outcome.journal(header, in, root, len(transitions)), outcome.Diff, nil
 }
 
 // journal composes the header that follows from the outcome, and states its hash. It takes from the sealed header

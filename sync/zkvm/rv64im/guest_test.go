@@ -1,6 +1,7 @@
 package rv64im
 
 import (
+	"encoding/binary"
 	"testing"
 
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -32,7 +33,7 @@ func TestLoadRefusesOtherInstructions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const firstWord = 64 + 3*56                                  // after the headers
+	firstWord := binary.LittleEndian.Uint64(executable[64+8:])   // the offset in the first segment's header
 	copy(executable[firstWord:], []byte{0x2f, 0xb5, 0xc5, 0x00}) // AMOADD
 	if _, err = Load(executable); err == nil {
 		t.Fatal("loaded an atomic operation")

@@ -11,6 +11,8 @@
 #define SP1_WRITE 0x02
 
 #define STACK_TOP 0x78000000	// the stack lies below, the program above
+#define IMAGE 0x80000000	// address, length and size of the program's variables, then their first values (sp1.go)
+#define KEPT 0x88000000	// its first word says whether the program has restarted (cmd/guest/host_sp1.go)
 #define MMAP_BASE 0x100000000	// where mmap begins to give memory; the input lies below (cmd/guest/host_sp1.go)
 #define HEAP_BASE 0xc000000000	// where the runtime asks for its heap, which it clears itself (overlay.go)
 
@@ -38,6 +40,39 @@ DATA next<>+0(SB)/8, $MMAP_BASE
 GLOBL next<>(SB), NOPTR, $8
 
 TEXT _rt0_riscv64_linux(SB), NOSPLIT|NOFRAME, $0
+	MOV	$KEPT, T0
+	MOV	ZERO, (T0)
+	JMP	begin<>(SB)
+
+// restart gives all variables, the runtime's too, the values that the program was loaded with, and begins again. To the
+// new run, the stack, the heap and mmap's memory are as arbitrary as they were to the first.
+TEXT runtime·restart(SB), NOSPLIT|NOFRAME, $0
+	MOV	$IMAGE, A0
+	MOV	0(A0), T0
+	MOV	8(A0), T1
+	MOV	16(A0), T2
+	ADD	$24, A0
+	ADD	T0, T1
+	ADD	T0, T2
+copy:
+	BGEU	T0, T1, zero
+	MOV	(A0), A1
+	MOV	A1, (T0)
+	ADD	$8, A0
+	ADD	$8, T0
+	JMP	copy
+zero:
+	BGEU	T0, T2, done
+	MOV	ZERO, (T0)
+	ADD	$8, T0
+	JMP	zero
+done:
+	MOV	$KEPT, T0
+	MOV	$1, T1
+	MOV	T1, (T0)
+	JMP	begin<>(SB)
+
+TEXT begin<>(SB), NOSPLIT|NOFRAME, $0
 	MOV	ZERO, X1
 	MOV	ZERO, GP
 	MOV	ZERO, TP
