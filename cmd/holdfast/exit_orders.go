@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/payout"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
@@ -179,15 +178,8 @@ func findFreeze(ctx context.Context, p *payer) ([]payment, error) {
 		return nil, fmt.Errorf("no exit request is late yet: the earliest deadline is %s",
 			deadlineText(p.Reading, first.DeadlineMs))
 	}
-	var verified *batch.Header
-	if n := p.State.LastVerified; n > 0 {
-		verified = new(batch.Header)
-		if *verified, err = headerOf(ctx, p.contract, n); err != nil {
-			return nil, err
-		}
-	}
 	return []payment{{
-		Index: &first.Index, Batch: p.State.LastVerified, order: p.contract.FreezeOrder(first.Index, verified),
+		Index: &first.Index, Batch: p.State.LastVerified, order: p.contract.FreezeOrder(first.Index),
 		what: fmt.Sprintf("at batch %d, because request %d is late", p.State.LastVerified, first.Index),
 	}}, nil
 }

@@ -6,9 +6,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
-	"github.com/holdfast-rollup/holdfast/rpc/client"
-	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
@@ -64,14 +61,6 @@ func (w *watched) freeze(ctx context.Context) error {
 	if seen.State.LastVerified == 0 {
 		return errors.New("no batch is verified")
 	}
-	got, err := client.AskAt(ctx, w.client, w.node1.rpc, pb.NewStateServiceClient, pb.StateServiceClient.GetBatch,
-		&pb.GetBatchRequest{Number: seen.State.LastVerified})
-	if err != nil {
-		return err
-	}
-	header, err := batch.DecodeHeader(got.GetBatch().GetHeader())
-	if err == nil {
-		_, err = w.contract.Send(ctx, w.stranger(), w.contract.FreezeOrder(0, &header))
-	}
+	_, err = w.contract.Send(ctx, w.stranger(), w.contract.FreezeOrder(0))
 	return err
 }

@@ -10,7 +10,9 @@ import (
 	"slices"
 
 	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
+	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
+	"github.com/ethereum/go-ethereum/crypto"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -57,22 +59,29 @@ type VerifyEvent struct {
 	Block  cursor.BlockRef
 }
 
-// VerificationOf returns where an inspected batch was verified: the newest event with its header hash.
+// VerificationOf returns where an inspected batch was verified, alone or in a range.
 func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyEvent, error) {
 	if !seen.Verified() {
 		return VerifyEvent{}, fmt.Errorf("verification of batch %d: L1 is at %d", seen.Number, seen.State.LastVerified)
 	}
+	terms, err := c.Terms(ctx, AtNumber(seen.Block.Number))
+	if err != nil {
+		return VerifyEvent{}, err
+	}
+	topics := ofBatch(seen.Number)
+	if terms.Version >= ContractVersion2 { // no topic names a batch in the middle of a range
+		topics = []any{[]common.Hash{
+			crypto.Keccak256Hash([]byte("BatchVerified(uint64,bytes32,bytes32)")),
+			crypto.Keccak256Hash([]byte("RangeVerified(uint64,uint64,bytes32,bytes32)")),
+		}}
+	}
 	m := markReader{of: func(state contract.InspectOutput) mark {
 		return mark{number: min(state.State.LastVerified, seen.Number)}
 	}}
-	log, err := searchBackwards(ctx, c, seen, "verification", m, func(logs []types.Log) (types.Log, bool, error) {
+	log, err := searchBackwards(ctx, c, seen, "verification", topics, m, func(logs []types.Log) (types.Log, bool, error) {
 		for i := range slices.Backward(logs) {
-			e, err := c.binding.UnpackBatchVerifiedEvent(&logs[i])
-			if errors.Is(err, bind.ErrEventSignatureMismatch) {
-				continue
-			}
-			if err != nil || e.HeaderHash == seen.HeaderHash {
-				return logs[i], err == nil, err
+			if found, err := c.verifies(&logs[i], seen); found || err != nil {
+				return logs[i], found, err
 			}
 		}
 		return types.Log{}, false, nil
@@ -85,4 +94,15 @@ func (c *Contract) VerificationOf(ctx context.Context, seen Inspection) (VerifyE
 		return VerifyEvent{}, err
 	}
 	return VerifyEvent{TxHash: log.TxHash, Block: block.Ref()}, nil
+}
+
+// verifies says whether a log is the event of an inspected batch's verification. A batch is verified only once.
+func (c *Contract) verifies(log *types.Log, seen Inspection) (bool, error) {
+	if e, err := binding2().UnpackRangeVerifiedEvent(log); !errors.Is(err, bind.ErrEventSignatureMismatch) {
+		return err == nil && e.First <= seen.Number && seen.Number <= e.Last, err
+	}
+	if e, err := c.binding.UnpackBatchVerifiedEvent(log); !errors.Is(err, bind.ErrEventSignatureMismatch) {
+		return err == nil && e.HeaderHash == seen.HeaderHash, err
+	}
+	return false, nil
 }

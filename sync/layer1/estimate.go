@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
@@ -29,7 +30,7 @@ func EstimateAnchor(kind cursor.Kind, first uint64, batches int, raw []byte) (co
 	case cursor.Commit:
 		return cost.Commit(tx.Data(), batches, len(tx.BlobHashes()), first == 1), nil
 	case cursor.Verify:
-		proofs, err := listArgument("verifyBatches", 2, tx.Data())
+		proofs, err := proofsIn(tx.Data())
 		if err != nil {
 			return cost.Estimate{}, fmt.Errorf("estimate anchor: %w", err)
 		}
@@ -37,6 +38,14 @@ func EstimateAnchor(kind cursor.Kind, first uint64, batches int, raw []byte) (co
 	default:
 		return cost.Estimate{}, fmt.Errorf("estimate anchor: unknown kind %d", kind)
 	}
+}
+
+// proofsIn returns the proofs in the call data of a verification: one for each batch, or one for their range.
+func proofsIn(data []byte) ([][]byte, error) {
+	if proof, err := argumentOf[[]byte](&contract.Holdfast2MetaData, "verifyRange", 1, data); err == nil {
+		return [][]byte{proof}, nil
+	}
+	return argumentOf[[][]byte](&contract.HoldfastMetaData, "verifyBatches", 2, data)
 }
 
 // EstimateCommit estimates the transaction that [TxManager.Commit] would send for the same arguments.

@@ -53,7 +53,7 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 	}
 	m := markReader{of: func(state contract.InspectOutput) mark { return mark{hash: state.HeaderHash} }}
 	m.withoutState = func(ctx context.Context, q query, scan scanFunc) (bool, error) { return c.nearSeal(ctx, seen, q, scan) }
-	return searchBackwards(ctx, c, seen, "commit", m, func(logs []types.Log) (CommitEvent, bool, error) {
+	return searchBackwards(ctx, c, seen, "commit", ofBatch(seen.Number), m, func(logs []types.Log) (CommitEvent, bool, error) {
 		events, err := c.commitsIn(logs)
 		for _, e := range slices.Backward(events) {
 			if e.HeaderHash == seen.HeaderHash {
@@ -66,7 +66,8 @@ func (c *Contract) CommitOf(ctx context.Context, seen Inspection) (CommitEvent, 
 
 // searchBackwards searches for an event of an inspected batch from its block down to the contract's first.
 func searchBackwards[E any](
-	ctx context.Context, c *Contract, seen Inspection, what string, m markReader, match func([]types.Log) (E, bool, error),
+	ctx context.Context, c *Contract, seen Inspection, what string, topics []any, m markReader,
+	match func([]types.Log) (E, bool, error),
 ) (event E, err error) {
 	created, err := c.createdBlock(ctx, seen.Block)
 	if err != nil {
@@ -74,7 +75,7 @@ func searchBackwards[E any](
 	}
 	found := false
 	m.batch = seen.Number
-	q := query{from: created, to: seen.Block.Number, newestFirst: true, topics: ofBatch(seen.Number)}
+	q := query{from: created, to: seen.Block.Number, newestFirst: true, topics: topics}
 	err = c.search(ctx, q, m, func(logs []types.Log) (bool, error) {
 		var merr error
 		event, found, merr = match(logs)

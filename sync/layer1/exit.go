@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/fsm/tree"
@@ -28,13 +27,8 @@ func (c *Contract) RequestExitOrder(account uint64, asset uint32) Order {
 }
 
 // FreezeOrder freezes the contract for good, because the exit request at an index of the queue has missed its deadline.
-// verified is the header of the last verified batch, or nil if there is none.
-func (c *Contract) FreezeOrder(index uint64, verified *batch.Header) Order {
-	var packed []byte
-	if verified != nil {
-		packed = verified.Append(nil)
-	}
-	return Order{Name: "freeze", Data: binding2().PackFreeze(index, packed)}
+func (c *Contract) FreezeOrder(index uint64) Order {
+	return Order{Name: "freeze", Data: binding2().PackFreeze(index)}
 }
 
 // ExitOrder has a balance of the frozen state paid. Only the holder may send it with another recipient than itself.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ethereum/go-ethereum/accounts/abi/bind/v2"
 	"github.com/ethereum/go-ethereum/core/types"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -157,7 +158,7 @@ func (c *Contract) Headers(ctx context.Context, txHash [32]byte) ([]batch.Header
 
 // headersIn returns the headers in a commit transaction; errOtherCall if the transaction is no commit.
 func headersIn(tx minedTx) ([]batch.Header, error) {
-	raw, err := listArgument("commitBatches", 1, tx.input)
+	raw, err := argumentOf[[][]byte](&contract.HoldfastMetaData, "commitBatches", 1, tx.input)
 	if err != nil {
 		return nil, err
 	}
@@ -170,25 +171,25 @@ func headersIn(tx minedTx) ([]batch.Header, error) {
 	return headers, nil
 }
 
-// listArgument decodes one argument, a list of byte strings, from the call data of one of the contract's methods.
-func listArgument(method string, argument int, data []byte) ([][]byte, error) {
-	abi, err := contract.HoldfastMetaData.ParseABI()
+// argumentOf decodes one argument from the call data of one of the contract's methods.
+func argumentOf[T any](version *bind.MetaData, method string, argument int, data []byte) (value T, err error) {
+	abi, err := version.ParseABI()
 	if err != nil {
-		return nil, fmt.Errorf("contract's ABI: %w", err)
+		return value, fmt.Errorf("contract's ABI: %w", err)
 	}
 	m := abi.Methods[method]
 	if len(data) < len(m.ID) || string(data[:len(m.ID)]) != string(m.ID) {
-		return nil, fmt.Errorf("%s: %w", method, errOtherCall)
+		return value, fmt.Errorf("%s: %w", method, errOtherCall)
 	}
 	args, err := m.Inputs.Unpack(data[len(m.ID):])
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", method, errOtherCall, err)
+		return value, fmt.Errorf("%s: %w: %w", method, errOtherCall, err)
 	}
-	list, ok := args[argument].([][]byte)
+	value, ok := args[argument].(T)
 	if !ok {
-		return nil, fmt.Errorf("%s: %w", method, errOtherCall)
+		return value, fmt.Errorf("%s: %w", method, errOtherCall)
 	}
-	return list, nil
+	return value, nil
 }
 
 var errOtherCall = errors.New("L1: the transaction is no such call by this contract's interface")

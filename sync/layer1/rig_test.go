@@ -1,6 +1,7 @@
 package layer1_test
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -63,6 +64,8 @@ func ownHTTP(t *testing.T) *http.Client {
 
 // replicated stands in for the replicated state machine. It encodes and decodes each event, as the Raft log would.
 type replicated struct {
+	program uint32 // of new batches; 0 for programVersion
+
 	mu      sync.Mutex
 	cur     *cursor.Cursor
 	index   uint64
@@ -133,7 +136,7 @@ func (r *replicated) seal(t *testing.T, n int) {
 		h := batch.Header{
 			Lineage: lineage, Number: uint64(len(r.headers)) + 1, PreRoot: genesisRoot,
 			PayloadKind: batch.PayloadTransitions, Transitions: 2, FirstSequence: 1, LastSequence: 2,
-			FirstTimeMs: 1_700_000_000_000, SealTimeMs: 1_700_000_001_000, ProgramVersion: programVersion,
+			FirstTimeMs: 1_700_000_000_000, SealTimeMs: 1_700_000_001_000, ProgramVersion: cmp.Or(r.program, programVersion),
 		}
 		if len(r.headers) > 0 {
 			p := r.headers[len(r.headers)-1]
@@ -163,6 +166,7 @@ func daRef(n uint64) cursor.Ref {
 
 // rig is one cluster's view of one embedded L1.
 type rig struct {
+	program   uint32
 	t         *testing.T
 	chain     counterpart.Chain
 	proxy     *quirk.Endpoint // everything goes through it
@@ -319,10 +323,16 @@ func newRig(t *testing.T) *rig {
 
 func newRigOn(t *testing.T, cfg embedded.Config) *rig {
 	t.Helper()
+	return newRigFor(t, cfg, programVersion)
+}
+
+// newRigFor deploys the newest contract that a program version can use.
+func newRigFor(t *testing.T, cfg embedded.Config, program uint32) *rig {
+	t.Helper()
 	chain := startChain(t, cfg)
 	plain := quirk.Before(t, chain.URL())
 	client := newClient(t, chain.ChainID(), plain.URL)
-	r := &rig{t: t, chain: chain, proxy: plain, client: client}
+	r := &rig{t: t, chain: chain, proxy: plain, client: client, program: program}
 	r.deploy()
 	r.mine(finalizedDepth) // the contract exists in every block that a follower or a manager looks back to
 	r.indexed()
@@ -354,7 +364,9 @@ func (r *rig) deploy() {
 		return nil
 	}))
 	defer mend()
-	d, err := layer1.Deploy(ctx, r.client, signer(r.t, ownerKey), deployParams())
+	p := deployParams()
+	p.ProgramVersion, p.ContractVersion = r.program, layer1.ContractVersionFor(r.program)
+	d, err := layer1.Deploy(ctx, r.client, signer(r.t, ownerKey), p)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -399,6 +411,7 @@ func profile(t *testing.T, e *quirk.Endpoint) {
 // reset forgets the replicated state, for a rig that has not anchored yet.
 func (r *rig) reset() {
 	r.rep, r.now, r.submitter = newReplicated(), time.Unix(1_700_000_000, 0), submitterKey
+	r.rep.program = r.program
 	r.follower = r.newFollower()
 	r.failover(nil)
 }

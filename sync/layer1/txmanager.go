@@ -273,14 +273,28 @@ func (m *TxManager) Commit(ctx context.Context, epoch uint64, headers []batch.He
 // Verify anchors the verification of consecutive batches, with one proof for each
 // (empty ones for the execution-only adapter). See Commit about errors.
 func (m *TxManager) Verify(ctx context.Context, epoch uint64, headers []batch.Header, proofs [][]byte) error {
-	if m.cfg.Kind != cursor.Verify {
-		return errors.New("L1: this transaction manager does not verify")
-	}
 	data, err := m.contract.verifyData(headers, proofs)
 	if err != nil {
 		return err
 	}
-	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerProof, len(proofs), len(data))}
+	return m.verify(ctx, epoch, headers, data, len(proofs))
+}
+
+// VerifyRange anchors the verification of consecutive batches by one proof of their range. The first must follow the
+// last verified batch. It needs contract version 2. See Commit about errors.
+func (m *TxManager) VerifyRange(ctx context.Context, epoch uint64, headers []batch.Header, proof []byte) error {
+	packed, err := packHeaders(headers)
+	if err != nil {
+		return fmt.Errorf("L1 verification: %w", err)
+	}
+	return m.verify(ctx, epoch, headers, binding2().PackVerifyRange(packed[len(packed)-1], proof), 1)
+}
+
+func (m *TxManager) verify(ctx context.Context, epoch uint64, headers []batch.Header, data []byte, proofs int) error {
+	if m.cfg.Kind != cursor.Verify {
+		return errors.New("L1: this transaction manager does not verify")
+	}
+	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerProof, proofs, len(data))}
 	return m.anchor(ctx, epoch, headers, c, nil)
 }
 

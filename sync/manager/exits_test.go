@@ -83,7 +83,7 @@ func TestFreezeHaltsForGood(t *testing.T) {
 	b.eventually("the request is late, and consumed by a batch that is not verified", func() bool {
 		return b.cursor().PendingExits(0).ElapsedPercent > 100 && b.heads().Sealed > verified.Number
 	})
-	b.sendOrder(aliceKey, b.bank.FreezeOrder(0, &verified))
+	b.sendOrder(aliceKey, b.bank.FreezeOrder(0))
 	b.awaitHalt(command.ScopeIntake | command.ScopeAnchoring)
 	if c := b.cursor().Contract(); !c.Frozen || c.Verified != verified.Number {
 		t.Errorf("recorded %+v", c)

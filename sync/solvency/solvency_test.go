@@ -244,7 +244,7 @@ func TestReturnsExitsAndRefunds(t *testing.T) {
 	w.send(w.bank.RequestExitOrder(alice, ether))
 	_, err := w.chain.Mine(5) // each block is a second later
 	w.check(err)
-	w.send(w.bank.FreezeOrder(5, &verified.Header))
+	w.send(w.bank.FreezeOrder(5))
 	terms, err := w.bank.Terms(t.Context(), layer1.Latest)
 	w.check(err)
 	view, err := w.tree.View(verified.version)

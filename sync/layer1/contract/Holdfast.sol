@@ -12,8 +12,8 @@ import {IVerifier} from "./Verifiers.sol";
 ///   of the batch before it, so equal roots under another header do not fit;
 /// - the contract stores the header hash of each committed batch, which it computes
 ///   from the header's bytes; it stores nothing for numbers above the last;
-/// - the contract rebuilds a proof's journal from a header with the stored hash, and
-///   pays a withdrawal only against the header of a verified batch;
+/// - the contract rebuilds a proof's journal from stored hashes and a header that has
+///   one of them, and pays a withdrawal only against a verified batch's header;
 /// - it pays each withdrawal index once, and pays no more of a token than came in by
 ///   deposits and by funds for a book's balances;
 /// - a freeze is final, and divides all money at the last verified batch: withdrawals
@@ -206,7 +206,10 @@ contract Holdfast2 {
     Tip private tip;
     Epoch private epoch;
     bytes32 private lastRoot;
-    /// The last verified batch's post-root, set by the freeze.
+    /// The last verified batch's post-root. It is stored so that a freeze needs no header,
+    /// which the prover could outdate by verifying one more batch first.
+    bytes32 private verifiedRoot;
+    /// The same, set by the freeze.
     bytes32 private frozenRoot;
 
     /// Seconds between scheduling an adapter and its first use.
@@ -267,6 +270,7 @@ contract Holdfast2 {
     event Paused(address by);
     event Unpaused(address by);
     event VerifierRetired(uint32 indexed version, address verifier);
+    event RangeVerified(uint64 indexed first, uint64 indexed last, bytes32 postRoot, bytes32 headerHash);
     event ExitRequested(
         uint64 indexed index, address indexed sender, uint64 account, uint32 asset, uint64 deadline, bytes32 inboxHash
     );
@@ -406,6 +410,7 @@ contract Holdfast2 {
         genesisRoot = genesisRoot_;
         createdBlock = uint64(block.number);
         lastRoot = genesisRoot_;
+        verifiedRoot = genesisRoot_;
         _addAdapter(programVersion, verifier, 0);
         if (address(options.spare) != address(0)) _addAdapter(programVersion, options.spare, 0);
     }
@@ -566,9 +571,34 @@ contract Holdfast2 {
             emit BatchVerified(number, _word(h, 89), hash);
             t.lastVerified = number;
         }
-        // The verifiers were called statically: nothing else has changed.
-        tip.lastVerified = t.lastVerified;
-        inboxVerified = _u64(headers[headers.length - 1], 182);
+        _setVerified(t.lastVerified, headers[headers.length - 1]);
+    }
+
+    /// Verifies all batches after the last verified one, up to the one with this header, by
+    /// one proof. Each header holds its parent's hash, so the two hashes in the journal pin
+    /// every batch between them. The program refuses a range with two program versions.
+    function verifyRange(bytes calldata lastHeader, bytes calldata proof) external whenNotFrozen whenNotPaused {
+        if (msg.sender != prover) revert NotProver(msg.sender);
+        Tip memory t = tip;
+        uint64 last = _u64(lastHeader, 17); // trusted only after _committed
+        if (lastHeader.length != HEADER_SIZE) revert HeaderLength(lastHeader.length);
+        if (last <= t.lastVerified) revert AlreadyVerified(last, t.lastVerified);
+        if (last > t.lastCommitted) revert NotCommitted(last, t.lastCommitted);
+        bytes32 hash = _committed(last, lastHeader);
+        uint32 version = _u32(lastHeader, 270);
+        // 96 bytes, so that it cannot pass for the journal of a batch.
+        bytes memory statement =
+            abi.encodePacked(headerHashes[t.lastVerified], hash, uint64(block.chainid), address(this), version);
+        _verify(version, statement, proof);
+        emit RangeVerified(t.lastVerified + 1, last, _word(lastHeader, 89), hash);
+        _setVerified(last, lastHeader);
+    }
+
+    /// The verifiers were called statically: nothing has changed since the caller read the tip.
+    function _setVerified(uint64 number, bytes calldata h) private {
+        tip.lastVerified = number;
+        inboxVerified = _u64(h, 182);
+        verifiedRoot = _word(h, 89);
     }
 
     /// Returns if one of the version's active adapters accepts the proof, so that a spare
@@ -953,16 +983,14 @@ contract Holdfast2 {
     /// Ends commits, verifications and deposits for good, if the exit request at `index`
     /// is past its deadline and no verified batch has consumed it. A batch that is only
     /// committed counts for nothing: it is unproven, and the guardian can revert it.
-    /// `header` is that of the last verified batch, empty if there is none.
-    function freeze(uint64 index, bytes calldata header) external whenNotFrozen {
+    function freeze(uint64 index) external whenNotFrozen {
         uint64 deadline = deadlines[index];
         if (deadline == 0) revert NotAnExitRequest(index);
         if (index < inboxVerified) revert AlreadyConsumed(index, inboxVerified);
         if (block.timestamp <= deadline) revert NotLate(index, deadline);
-        (bytes32 root, uint64 inbox) = _stateAfter(tip.lastVerified, header);
         tip.frozen = true;
-        frozenRoot = root;
-        emit Frozen(tip.lastVerified, root, inbox);
+        frozenRoot = verifiedRoot;
+        emit Frozen(tip.lastVerified, verifiedRoot, inboxVerified);
     }
 
     /// After a freeze, pays an account's balance of an asset, once, with the part that

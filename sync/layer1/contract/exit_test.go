@@ -3,7 +3,6 @@ package contract_test
 import (
 	"bytes"
 	"errors"
-	"math/big"
 	"slices"
 	"testing"
 	"time"
@@ -128,7 +127,7 @@ func TestSparseCrowdHasTheSamePaths(t *testing.T) {
 func TestFreeze(t *testing.T) {
 	w := newWorld(t, 2, 0)
 	w.listTokens()
-	me, freeze := addr(w.stranger), func(i uint64, h *batch.Header) []byte { return calls.FreezeOrder(i, h).Data }
+	me, freeze := addr(w.stranger), func(i uint64) []byte { return calls.FreezeOrder(i).Data }
 	request := func(ahead uint64) contract.Holdfast2ExitRequested {
 		e := events(w.do(w.stranger, calls.RequestExitOrder(9, assetETH).Data), w.added.UnpackExitRequestedEvent)[0]
 		if e.Deadline != w.now()+uint64(exitDeadline/time.Second)+ahead || e.Sender != me || e.Account != 9 || e.Asset != assetETH ||
@@ -142,7 +141,7 @@ func TestFreeze(t *testing.T) {
 		w.commit(h)
 		return h
 	}
-	w.refuse("an empty queue", w.stranger, freeze(0, nil), &contract.Holdfast2NotAnExitRequest{})
+	w.refuse("an empty queue", w.stranger, freeze(0), &contract.Holdfast2NotAnExitRequest{})
 	w.refuse("an unlisted asset", w.stranger, w.added.PackRequestExit(9, 8), &contract.HoldfastAssetUnknown{Asset: 8})
 	w.depositETH(w.stranger, me, ether(1))
 	request(1)
@@ -154,14 +153,12 @@ func TestFreeze(t *testing.T) {
 	w.do(w.guardian, w.binding.PackPause())
 	request(2)
 	w.later(exitDeadline - time.Minute)
-	w.refuse("too early", w.stranger, freeze(3, &first), &contract.Holdfast2NotLate{Index: 3, Deadline: last.Deadline})
+	w.refuse("too early", w.stranger, freeze(3), &contract.Holdfast2NotLate{Index: 3, Deadline: last.Deadline})
 	w.later(2 * time.Minute)
-	w.refuse("a deposit", w.stranger, freeze(0, &first), &contract.Holdfast2NotAnExitRequest{})
-	w.refuse("a served request", w.stranger, freeze(1, &first), &contract.Holdfast2AlreadyConsumed{Index: 1, InboxVerified: 2})
-	w.refuse("at the genesis", w.stranger, freeze(3, nil), &contract.HoldfastHeaderLength{Length: new(big.Int)})
-	w.refuse("at a committed batch", w.stranger, freeze(3, &second), &contract.HoldfastHeaderMismatch{Number: 1, Expected: first.Hash(), Given: second.Hash()})
+	w.refuse("a deposit", w.stranger, freeze(0), &contract.Holdfast2NotAnExitRequest{})
+	w.refuse("a served request", w.stranger, freeze(1), &contract.Holdfast2AlreadyConsumed{Index: 1, InboxVerified: 2})
 	w.refuse("a refund before the freeze", w.stranger, w.added.PackRefund(0, common.Address{}, me, 1e8, me), &contract.Holdfast2IsNotFrozen{})
-	e := events(w.do(w.stranger, freeze(3, &first)), w.added.UnpackFrozenEvent)[0]
+	e := events(w.do(w.stranger, freeze(3)), w.added.UnpackFrozenEvent)[0]
 	if terms := w.terms(); e.LastVerified != 1 || e.Root != first.PostRoot || e.InboxConsumed != 2 || !terms.Frozen || terms.FrozenRoot != e.Root {
 		t.Errorf("event %+v, terms %+v", e, terms)
 	}
@@ -173,7 +170,7 @@ func TestFreeze(t *testing.T) {
 	w.refuse("deposit", w.stranger, w.binding.PackDepositETH(me), frozen, sent{value: ether(1)})
 	w.refuse("deposit a token", w.stranger, w.binding.PackDepositToken(w.tokens[assetToken].address, me, units(1)), frozen)
 	w.refuse("request", w.stranger, w.added.PackRequestExit(9, assetETH), frozen)
-	w.refuse("freeze", w.stranger, freeze(3, &first), frozen)
+	w.refuse("freeze", w.stranger, freeze(3), frozen)
 	w.refuse("revert", w.guardian, w.binding.PackRevertBatches(2, first.Append(nil)), frozen)
 	w.refuse("take over", w.guardian, w.binding.PackTakeOver([16]byte{9}, 2, second.Hash()), frozen)
 	w.refuse("pause", w.guardian, w.binding.PackPause(), frozen)
@@ -201,7 +198,7 @@ func TestExit(t *testing.T) {
 	resting, fees, bought := w.proveExit(l, 8, assetETH), w.proveExit(l, 0, assetToken), w.proveExit(l, 7, assetETH)
 	w.refuse("before the freeze", w.owner, calls.ExitOrder(resting, seller).Data, &contract.Holdfast2IsNotFrozen{})
 	w.later(exitDeadline + time.Minute)
-	w.do(w.owner, calls.FreezeOrder(0, nil).Data)
+	w.do(w.owner, calls.FreezeOrder(0).Data)
 
 	for name, edit := range map[string]func(*contract.Exit){
 		"more available":       func(e *contract.Exit) { e.Available++ },

@@ -60,7 +60,10 @@ func testGas(t *testing.T, on int) {
 		ws[i] = batch.Withdrawal{Index: uint64(i), Asset: assetETH, Address: [20]byte(addr(w.stranger)), Amount: 5}
 	}
 	ws[1].Asset, ws[2].Asset = assetToken, assetToken
-	w.verify(w.headers[5:]...)
+	if on == 2 {
+		g.row("verify, a range of 9 batches", w.do(w.prover, w.packVerifyRange(w.headers[13], nil)), 60_000)
+	}
+	w.verify(w.headers[w.inspect(0).State.LastVerified:]...)
 	h := w.withdraw(ws)
 	g.row("claim of 1000, ether, first of its word", w.claim(w.stranger, h, ws, 0), 90_000)
 	g.row("claim of 1000, ether", w.claim(w.stranger, h, ws, 3), 90_000)
@@ -83,7 +86,7 @@ func (g *gasTable) exits() {
 	w.depositETH(w.stranger, common.Address{0xd1}, wei(assetETH, 5))
 	g.row("requestExit", w.do(w.stranger, calls.RequestExitOrder(account, assetETH).Data), 0)
 	w.later(exitDeadline + day)
-	g.row("freeze", w.do(w.stranger, calls.FreezeOrder(1, nil).Data), 0)
+	g.row("freeze", w.do(w.stranger, calls.FreezeOrder(1).Data), 0)
 	for _, asset := range []uint32{assetETH, assetToken} {
 		e := w.proveExit(l, account, asset)
 		name := map[uint32]string{assetETH: "ether", assetToken: "token"}[asset]

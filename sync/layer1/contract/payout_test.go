@@ -35,7 +35,7 @@ func TestNobodyIsPaidTwiceAndEverybodyInFull(t *testing.T) {
 			x.compare(true)
 		})
 	}
-	for _, what := range []string{"claim", "exit", "refund", "revert", "take over", "unpause", "locked funds", "fees", "unverified batches"} {
+	for _, what := range []string{"claim", "exit", "refund", "revert", "take over", "unpause", "locked funds", "fees", "unverified batches", "verify a range"} {
 		if seen[what] == 0 {
 			t.Errorf("no run had %s: %v", what, seen)
 		}
@@ -187,8 +187,11 @@ func (x *exchange) commit() {
 func (x *exchange) verified() uint64 { return x.w.inspect(0).State.LastVerified }
 
 func (x *exchange) verify() {
-	if next := x.verified() + 1; next < uint64(len(x.batches)) {
-		x.call("verify", x.w.prover, x.w.packVerify(*x.batches[next].header))
+	switch waiting := x.batches[x.verified()+1:]; {
+	case len(waiting) > 1 && x.rand.IntN(2) == 0:
+		x.call("verify a range", x.w.prover, x.w.packVerifyRange(*waiting[1].header, nil))
+	case len(waiting) > 0:
+		x.call("verify", x.w.prover, x.w.packVerify(*waiting[0].header))
 	}
 }
 
@@ -216,14 +219,8 @@ func (x *exchange) administer() {
 	}
 }
 
-// freeze tries the header of each batch, the newest first.
 func (x *exchange) freeze(index uint64) bool {
-	for _, b := range slices.Backward(x.batches) {
-		if x.call("freeze", x.w.stranger, calls.FreezeOrder(index, b.header).Data) {
-			return true
-		}
-	}
-	return false
+	return x.call("freeze", x.w.stranger, calls.FreezeOrder(index).Data)
 }
 
 func (x *exchange) pay() {

@@ -398,6 +398,10 @@ func (w *world) packVerify(hs ...batch.Header) []byte {
 }
 
 // commit commits headers by reference to the archive.
+func (w *world) packVerifyRange(last batch.Header, proof []byte) []byte {
+	return w.added.PackVerifyRange(last.Append(nil), proof)
+}
+
 func (w *world) commit(hs ...batch.Header) *types.Receipt {
 	w.t.Helper()
 	r := w.do(w.submitter, w.packCommit(hs...))
