@@ -76,7 +76,7 @@ func (f *deployFlags) run(ctx context.Context, a *app) error {
 		return err
 	}
 	return f.chain.withChain(ctx, a, false, func(ctx context.Context, client *layer1.Client, _ *layer1.Contract) error {
-		if err := f.checkAdapters(ctx, client, &p); err != nil {
+		if err := f.checkAdapters(ctx, a.output, client, &p); err != nil {
 			return err
 		}
 		warnOfDeployment(a.output, p, client.ChainID())
@@ -84,14 +84,19 @@ func (f *deployFlags) run(ctx context.Context, a *app) error {
 	})
 }
 
-// checkAdapters settles the program version by the adapters' keys, and the terms by that version.
-func (f *deployFlags) checkAdapters(ctx context.Context, client *layer1.Client, p *layer1.DeployParams) (err error) {
+// checkAdapters probes the adapters. It settles the program version by their keys, and the terms by that version.
+func (f *deployFlags) checkAdapters(
+	ctx context.Context, out *output, client *layer1.Client, p *layer1.DeployParams,
+) (err error) {
 	reader := layer1.NewContract(client, [20]byte{}) // Adapter asks the adapter alone
 	var first layer1.Program
 	if p.Verifier != ([20]byte{}) {
 		if first, err = reader.Adapter(ctx, p.Verifier); err != nil {
 			return err
 		}
+	}
+	if err = probeAdapter(ctx, out, reader, first); err != nil {
+		return err
 	}
 	if p.ProgramVersion, err = programVersionFor(p.ProgramVersion, first.Key); err != nil {
 		return err
@@ -109,7 +114,10 @@ func (f *deployFlags) checkAdapters(ctx context.Context, client *layer1.Client, 
 	if err != nil {
 		return err
 	}
-	return checkAdapter("--spare-verifier", spare, p.ProgramVersion, client.ChainID())
+	if err = checkAdapter("--spare-verifier", spare, p.ProgramVersion, client.ChainID()); err != nil {
+		return err
+	}
+	return probeAdapter(ctx, out, reader, spare)
 }
 
 // rootFlag reads --genesis-root. Without it the history begins empty.

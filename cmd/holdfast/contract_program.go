@@ -2,9 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -63,7 +63,7 @@ func scheduledPrograms(ctx context.Context, c *layer1.Contract) ([]scheduledDocu
 	}
 	var docs []scheduledDocument
 	for _, built := range programs {
-		all, _, err := adaptersOf(ctx, c, built.Version)
+		all, _, err := c.Adapters(ctx, built.Version)
 		if err != nil {
 			return nil, err
 		}
@@ -137,7 +137,10 @@ func scheduleOrder(ctx context.Context, out *output, x *wallet, version uint32, 
 	if err = checkAdapter("--verifier", adapter, version, x.client.ChainID()); err != nil {
 		return layer1.Order{}, err
 	}
-	all, spares, err := adaptersOf(ctx, x.contract, version)
+	if err = probeAdapter(ctx, out, x.contract, adapter); err != nil {
+		return layer1.Order{}, err
+	}
+	all, spares, err := x.contract.Adapters(ctx, version)
 	if err != nil || !spares || len(all) == 0 {
 		return x.contract.ScheduleProgramOrder(version, address), err
 	}
@@ -157,22 +160,16 @@ func checkAdapter(flag string, adapter layer1.Program, version uint32, chainID u
 		"give the adapter that `holdfast contract verifier` printed", flag, addressText(adapter.Adapter), version)
 }
 
-// adaptersOf returns the adapters of a program version, the first one first; none if it is not scheduled, or retired.
-// spares says whether the contract can have more than one.
-func adaptersOf(ctx context.Context, c *layer1.Contract, version uint32) (all []layer1.Program, spares bool, err error) {
-	terms, err := c.Terms(ctx, layer1.Latest)
+// probeAdapter refuses an adapter whose verifier is unusable. It only warns if the probe has no result.
+func probeAdapter(ctx context.Context, out *output, c *layer1.Contract, adapter layer1.Program) error {
+	err := c.Probe(ctx, adapter)
+	if errors.Is(err, layer1.ErrUnusableVerifier) {
+		return usage("%v; no contract may depend on it: check the verifier's address and the program's key", err)
+	}
 	if err != nil {
-		return nil, false, err
+		out.progress("warning: the verifier is untested: %v", err)
 	}
-	spares = terms.Version >= layer1.ContractVersion2
-	first, err := c.Program(ctx, version)
-	if err != nil || first.Kind == layer1.AdapterNone {
-		return nil, spares, err
-	}
-	if spares {
-		all, err = c.Spares(ctx, version)
-	}
-	return slices.Insert(all, 0, first), spares, err
+	return nil
 }
 
 func newProgramRetire(a *app) *cobra.Command {
@@ -198,7 +195,7 @@ func newProgramRetire(a *app) *cobra.Command {
 }
 
 func retireVerifierOrder(ctx context.Context, out *output, x *wallet, version uint32, address [20]byte) (layer1.Order, error) {
-	all, spares, err := adaptersOf(ctx, x.contract, version)
+	all, spares, err := x.contract.Adapters(ctx, version)
 	switch {
 	case err != nil:
 		return layer1.Order{}, err

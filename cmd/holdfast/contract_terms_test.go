@@ -112,7 +112,9 @@ func TestInitOfVersion2(t *testing.T) {
 		s := all[slices.IndexFunc(all, func(s specimen.Specimen) bool { return s.System == "risc0" && s.Name == "V2_1" })]
 		proofs := []string{"--proofs", "risc0", "--proof-key", s.KeyFile}
 		mustRefuse(t, exitUsage, "--program 2:KEY", initialize(append(proofs, "--program", "2")...)...)
-		made, cfg := configured(append(proofs, "--program", "2:0x"+strings.Repeat("ab", 32), "--verifier", address)...)
+		proofs = append(proofs, "--program", "2:0x"+strings.Repeat("ab", 32))
+		first, _ := configured(proofs...)
+		made, cfg := configured(append(proofs, "--verifier", first["verifier"].(map[string]any)["verifier"].(string))...)
 		spares, err := layer1.NewContract(dialChain(t, chain), cfg.ContractAddress()).Spares(t.Context(), 2)
 		if err != nil || len(spares) != 1 || addressText(spares[0].Adapter) != made["verifier"].(map[string]any)["spare_adapter"] ||
 			spares[0].Key[0] != 0xab || cfg.ZKVM.Program[0].Version != 2 {

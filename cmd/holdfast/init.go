@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
 // Init overwrites nothing, because a lost key is lost money.
@@ -61,8 +62,10 @@ names a contract, it deploys one from the submitter's account, which needs funds
 
 --proofs names the proofs that finality needs. For a proof system, init reads the published
 verifying key and deploys the system's verifier (or uses the one at --verifier) and the
-adapter for --program. It creates the contract with this adapter. The replicas check each
-proof with the same key and program before they send it.
+adapter for --program. It probes the adapter with a false proof, and creates the contract
+only if the verifier gets as far as its pairing check. Outside development chains, a key
+or a circuit of SP1 that this build cannot prove needs --custom-prover. The replicas check
+each proof with the same key and program before they send it.
 
 --program 2 begins with program version 2, on version 2 of the contract: users can then get
 their money out without the operator. With --rollup that contract refuses batches whose
@@ -169,6 +172,10 @@ func runInit(ctx context.Context, a *app, f initFlags) error {
 	}
 	base := config.Default()
 	if err = f.proofs.configure(&base.ZKVM, f.chainID); err != nil {
+		return err
+	}
+	locksMoney := f.contract == "" && !layer1.IsDevelopmentChain(f.chainID)
+	if err = f.proofs.checkProver(a.output, f.chainID, locksMoney); err != nil {
 		return err
 	}
 	base.Raft.Peers = f.peers()

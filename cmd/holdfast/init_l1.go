@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
 // initTimeout bounds the deployment: a few blocks of a slow development chain.
@@ -156,10 +157,13 @@ func followTerms(ctx context.Context, contract *layer1.Contract, policy *policyF
 		if terms.Version > layer1.ContractVersionFor(policy.programVersion) {
 			base.ZKVM.GenesisVersion = uint32(state.Version2)
 			for i := range base.ZKVM.Program {
-				base.ZKVM.Program[i].Version = base.ZKVM.GenesisVersion
+				p := &base.ZKVM.Program[i]
+				if p.Version = base.ZKVM.GenesisVersion; policy.program == "" {
+					p.Key, err = policy.ownKey(p.Version)
+				}
 			}
 		}
-		return nil
+		return err
 	}
 	scheduled, err := contract.Program(ctx, policy.programVersion)
 	if err == nil && scheduled.Kind == layer1.AdapterNone {
@@ -184,10 +188,32 @@ func joinContract(
 		out.progress("the contract has another submitter or prover; before this cluster can anchor, the contract's owner must run `holdfast contract roles --submitter %s --prover %s`",
 			addressText(submitter), addressText(prover))
 	}
-	if begin == nil {
-		return nil
+	if err = probeContract(ctx, out, contract, now.State.LastCommitted > 0); err != nil || begin == nil {
+		return err
 	}
 	return begin.fits(ctx, contract)
+}
+
+// probeContract warns of each unusable verifier of an existing contract. It refuses a contract that has no other, unless
+// its history has begun: that one may need new replicas to be recovered.
+func probeContract(ctx context.Context, out *output, contract *layer1.Contract, begun bool) error {
+	usable := false
+	for _, version := range zkvm.Versions() {
+		adapters, _, err := contract.Adapters(ctx, version)
+		if err != nil {
+			return err
+		}
+		for _, adapter := range adapters {
+			if err = contract.Probe(ctx, adapter); err != nil {
+				out.progress("warning: %v", err)
+			}
+			usable = usable || !errors.Is(err, layer1.ErrUnusableVerifier)
+		}
+	}
+	if !usable && !begun {
+		return usage("--contract has no usable verifier for a program of this build: deploy another contract")
+	}
+	return nil
 }
 
 // takeKey reads the key of a file or a variable, or makes a new one. A second run of init finds the new key in

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
@@ -27,6 +30,7 @@ type policyFlags struct {
 	version  string   // of the proof system
 	program  string   // a version, a key, or both as VERSION:KEY
 	verifier string   // address; if empty, init deploys a verifier
+	custom   bool     // the proofs do not come from prover-sp1 and this build's program
 
 	// validate sets these from program.
 	programVersion uint32
@@ -39,7 +43,10 @@ func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.keys, "proof-key", nil, "files with the proof system's published verifying keys; the contract verifies by the first")
 	c.Flags().StringVar(&f.version, "proof-version", "", "version of the proof system, if the first key belongs to several (default: the newest released one)")
 	c.Flags().StringVar(&f.program, "program", "", "the guest program: its version (default 1; with 2 a new contract is of version 2), or its key, or VERSION:KEY. "+
-		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0)")
+		"A key is 0x and 64 hexadecimal digits: the hash of the verifying key (sp1, ziren) or the image id (risc0). "+
+		"For sp1 it defaults to this build's key")
+	c.Flags().BoolVar(&f.custom, "custom-prover", false,
+		"with --proofs sp1: accept a program key that is not this build's, or a circuit that is not prover-sp1's")
 	c.Flags().StringVar(&f.verifier, "verifier", "", "address of the proof system's own verifier or gateway on that L1 (default: deploy one with the published key)")
 }
 
@@ -51,6 +58,9 @@ func (f *policyFlags) real() bool {
 func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	if _, err := proof.ParseSystem(f.system); err != nil && f.system != config.ProofsExecution {
 		return usage("--proofs is %q; must be execution, development, sp1, risc0 or ziren", f.system)
+	}
+	if f.custom && f.system != string(proof.SP1) {
+		return usage("--custom-prover needs --proofs sp1")
 	}
 	if err := f.parseProgram(); err != nil {
 		return err
@@ -68,8 +78,8 @@ func (f *policyFlags) validate(l1, contract string, chainID uint64) error {
 	switch {
 	case l1 == "":
 		return usage("--proofs %s needs --l1", f.system)
-	case len(f.keys) == 0 || f.program == "":
-		return usage("--proofs %s needs --proof-key and --program", f.system)
+	case len(f.keys) == 0:
+		return usage("--proofs %s needs --proof-key", f.system)
 	case contract != "" && (f.version != "" || f.verifier != ""):
 		return usage("--proof-version and --verifier are for a contract that init deploys: use them with --l1 and without --contract")
 	}
@@ -89,18 +99,48 @@ func (f *policyFlags) parseProgram() error {
 	if err != nil {
 		key = number
 	}
-	if key == "" && named != 0 && f.real() {
-		if f.system != string(proof.SP1) {
-			return usage("--proofs %s needs the program's key too: --program %d:KEY", f.system, named)
-		}
-		if key, err = zkvm.SP1Key(named); err != nil {
-			return usage("--program: %v", err)
+	if key == "" && f.real() {
+		if key, err = f.ownKey(cmp.Or(named, zkvm.ProgramVersion)); err != nil {
+			return err
 		}
 	}
 	hash, _ := (config.Program{Key: key}).Hash() // validate reports a malformed key
 	f.programKey, f.versionNamed = key, named != 0
 	f.programVersion, err = programVersionFor(named, hash)
 	return err
+}
+
+// ownKey returns this build's key of a program version.
+func (f *policyFlags) ownKey(version uint32) (string, error) {
+	if f.system != string(proof.SP1) {
+		return "", usage("--proofs %s needs the program's key too: --program %d:KEY", f.system, version)
+	}
+	key, err := zkvm.SP1Key(version)
+	if errors.Is(err, zkvm.ErrNoKey) {
+		return "", usage("this build has no SP1 key for program version %d: use a build that has it "+
+			"(`holdfast version -o json`), or derive the key and give --program %[1]d:KEY --custom-prover", version)
+	}
+	return key, err
+}
+
+// checkProver refuses a key or a circuit of SP1 for which this build cannot make proofs. Unless strict, it only warns.
+func (f *policyFlags) checkProver(out *output, chainID uint64, strict bool) error {
+	if f.system != string(proof.SP1) || f.custom {
+		return nil
+	}
+	v, program, _, err := f.choose(chainID)
+	if err != nil {
+		return err
+	}
+	switch err = production.CheckSP1(f.programVersion, program, v.Selector); {
+	case err == nil:
+	case strict:
+		return usage("this build could never prove a batch: %v; correct --program and --proof-key, or add --custom-prover "+
+			"if another prover makes the proofs", err)
+	default:
+		out.progress("warning: only a custom prover can prove batches: %v", err)
+	}
+	return nil
 }
 
 // configure writes the keys and the program into the section zkvm of a configuration. It refuses keys that the replicas
@@ -158,12 +198,16 @@ func (f *policyFlags) choose(chainID uint64) (v proof.OnChain, program [32]byte,
 		released := slices.DeleteFunc(slices.Clone(versions), func(v proof.OnChain) bool { return v.Candidate })
 		return released[len(released)-1], program, true, nil
 	}
+	name := f.version
+	if name == "v6.1-v6.4" { // release 0.2.0 called SP1's circuit so
+		name = "v6.1"
+	}
 	var names []string
 	for _, v := range versions {
-		if v.Name == f.version && v.Candidate && !layer1.IsDevelopmentChain(chainID) {
+		if v.Name == name && v.Candidate && !layer1.IsDevelopmentChain(chainID) {
 			return v, program, false, usage("--proof-version %s is %v", v.Name, proof.ErrCandidate)
 		}
-		if v.Name == f.version {
+		if v.Name == name {
 			return v, program, true, nil
 		}
 		names = append(names, v.Name)
@@ -181,8 +225,8 @@ type verifierDocument struct {
 	Spare    string `json:"spare_adapter,omitempty"`
 }
 
-// deploy deploys the adapter that the contract is created with. It returns nil under the execution policy, for which
-// Deploy makes the adapter.
+// deploy deploys and probes the adapter that the contract is created with. It returns nil under the execution policy,
+// for which Deploy makes the adapter.
 func (f *policyFlags) deploy(
 	ctx context.Context, out *output, client *layer1.Client, signer layer1.Signer,
 ) (*verifierDocument, [20]byte, error) {
@@ -196,6 +240,14 @@ func (f *policyFlags) deploy(
 	}
 	out.progress("deploying the verifier of %s", v.Version)
 	d, err := layer1.DeployVerifier(ctx, client, signer, v, program, at)
+	if err != nil {
+		return nil, d.Adapter, err
+	}
+	reader := layer1.NewContract(client, [20]byte{}) // it asks the adapter alone
+	adapter, err := reader.Adapter(ctx, d.Adapter)
+	if err == nil {
+		err = probeAdapter(ctx, out, reader, adapter)
+	}
 	return &verifierDocument{
 		Version: v.String(), Selector: "0x" + hex.EncodeToString(v.Selector[:]), Program: "0x" + hex.EncodeToString(program[:]),
 		Verifier: addressText(d.Verifier), Adapter: addressText(d.Adapter),

@@ -20,7 +20,7 @@ import (
 // key and program, so a replica starts.
 func TestInitDeploysVerifiers(t *testing.T) {
 	t.Parallel()
-	program := "0x" + strings.Repeat("ab", 32)
+	program := "0x00" + strings.Repeat("ab", 31)
 	keys := map[string]string{}
 	for _, s := range specimen.All(t) {
 		keys[string(s.System)+" "+s.Name] = s.KeyFile
@@ -40,6 +40,7 @@ func TestInitDeploysVerifiers(t *testing.T) {
 		{"sp1 v6.0", "0e78f4db", layer1.AdapterSP1, []string{"--proofs", "sp1", "--proof-key", keys["sp1 v6.0"] + "," + keys["sp1 v5"]}},
 		{"ziren v1.2.5", "b001ac9f", layer1.AdapterSP1, []string{"--proofs", "ziren", "--proof-key", keys["ziren v1.2.5"]}},
 		{"risc0 V3_0", "73c457ba", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"]}},
+		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2"}},
 		{"risc0 V2_2", "bb001d44", layer1.AdapterRiscZero, []string{"--proofs", "risc0", "--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--verifier", "the last"}},
 	} {
 		args := append(append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--program", program), c.args...)
@@ -76,8 +77,8 @@ func TestInitDeploysVerifiers(t *testing.T) {
 	}
 	// Any signer can deploy a later program's adapter for the same verifier.
 	made := mustRun(t, "contract", "verifier", "--l1", chain.URL(), "--key-file", writeKey(t, embedded.DevKey(2)), "--proofs", "risc0",
-		"--proof-key", keys["risc0 V2_1"], "--program", "0x"+strings.Repeat("cd", 32), "--verifier", verifier)
-	if made["verifier"] != verifier || made["adapter"] == verifier || made["version"] != "risc0 V3_0" {
+		"--proof-key", keys["risc0 V2_1"], "--proof-version", "V2_2", "--program", "0x"+strings.Repeat("cd", 32), "--verifier", verifier)
+	if made["verifier"] != verifier || made["adapter"] == verifier || made["version"] != "risc0 V2_2" {
 		t.Errorf("a later program: %v", made)
 	}
 	report := mustRun(t, append(slices.Clip(base), "--dir", filepath.Join(t.TempDir(), "c"), "--proofs", "development")...)
@@ -102,7 +103,8 @@ func TestProgramsOnAChainOfValue(t *testing.T) {
 	by := func(args ...string) []string {
 		return append(append([]string{"contract"}, args...), "--l1", chain.URL(), "--chain-id", "5", "--key-file", owner)
 	}
-	made := mustRun(t, by("verifier", "--proofs", string(s.System), "--proof-key", s.KeyFile, "--program", "0x"+strings.Repeat("ab", 32))...)
+	made := mustRun(t, by("verifier", "--proofs", string(s.System), "--proof-key", s.KeyFile,
+		"--program", "0x00"+strings.Repeat("ab", 31), "--custom-prover")...)
 	adapter := made["adapter"].(string)
 	at := mustRun(t, by("deploy", "--verifier", adapter, "--submitter", addressText(embedded.DevAddress(1)), "--prover", addressText(embedded.DevAddress(2)))...)["contract"].(string)
 	schedule := func(verifier string) []string {

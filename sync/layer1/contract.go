@@ -138,6 +138,7 @@ var verifierErrors = []string{
 	"NotADevelopmentChain(uint256)", "ProofNotExpected()", "SelectorMismatch(bytes4,bytes4)",
 	"ProofInvalid()", "PublicInputNotInField()", "InvalidProof()", "VerificationFailed()", "WrongVerifierSelector(bytes4,bytes4)",
 	"RouteNotFound(bytes4)", "RouteIsFrozen(bytes4)", "SelectorUnknown(bytes4)", "SelectorRemoved(bytes4)", "EnforcedPause()",
+	"InvalidVkRoot()", "InvalidRoot(uint256)", "InputTooLarge(uint256)", "ProofLength(uint256)", "KeyLength(uint256)",
 }
 
 // commitData is the call data of a commit.

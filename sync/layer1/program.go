@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 )
@@ -71,6 +72,24 @@ func (c *Contract) Spares(ctx context.Context, version uint32) ([]Program, error
 		spares = append(spares, p)
 	}
 	return spares, nil
+}
+
+// Adapters returns the adapters of a program version, the first one first; none if it is not scheduled, or retired.
+// spares says whether the contract can have more than one.
+func (c *Contract) Adapters(ctx context.Context, version uint32) (all []Program, spares bool, err error) {
+	terms, err := c.Terms(ctx, Latest)
+	if err != nil {
+		return nil, false, err
+	}
+	spares = terms.Version >= ContractVersion2
+	first, err := c.Program(ctx, version)
+	if err != nil || first.Kind == AdapterNone {
+		return nil, spares, err
+	}
+	if spares {
+		all, err = c.Spares(ctx, version)
+	}
+	return slices.Insert(all, 0, first), spares, err
 }
 
 // Adapter reads which proofs an adapter verifies. The adapter need not be scheduled. A contract with neither SP1's nor RISC Zero's

@@ -112,6 +112,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"ports", x.ports},
 		{"certificate", x.certificate},
 		{"l1", x.layer1},
+		{"verifiers", x.verifiers},
 		{"payloads", x.payloads},
 		{"members", x.members},
 		{"money", x.money},

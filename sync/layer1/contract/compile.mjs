@@ -85,4 +85,4 @@ const second = compile({ "Holdfast.sol": ["Holdfast2"], "Verifiers.sol": [] }, s
 write("Holdfast2.json", { "Holdfast.sol:Holdfast2": { ...second, abi: additions(second.abi, first.abi) } }, small);
 
 write("Tools.json", compile({ "Tools.sol": ["ClaimsReader", "DevelopmentToken"] }));
-write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestToken", "TestRecipient", "TestVerifier", "UnrulyToken"] }));
+write("testdata/Fixtures.json", compile({ "testdata/Fixtures.sol": ["TestGateway", "TestToken", "TestRecipient", "TestVerifier", "UnrulyToken"] }));

@@ -15,7 +15,7 @@
 //
 //	system  version            length  proof                                              public inputs
 //	sp1     v4, v5             260     selector 4 | body 256                              program, digest
-//	sp1     v6.0, v6.1-v6.4    356     selector 4 | exit code 32 | root 32 | nonce 32 | body 256   program, digest, exit code, root, nonce
+//	sp1     v6.0, v6.1         356     selector 4 | exit code 32 | root 32 | nonce 32 | body 256   program, digest, exit code, root, nonce
 //	risc0   V2_1 to V3_0, V5_0 260     selector 4 | body 256                              control root (2), claim (2), control id
 //	ziren   v1.1.0 to v1.2.5   260     selector 4 | body 256                              program, digest
 //	development                260     selector 4 | body 256                              program, digest

@@ -300,7 +300,7 @@ func TestKeys(t *testing.T) {
 	for _, v := range registry(t, keys...).Versions() {
 		names = append(names, v.String())
 	}
-	want := []string{"sp1 v4", "sp1 v5", "sp1 v6.0", "sp1 v6.1-v6.4", "risc0 V2_1", "risc0 V2_2", "risc0 V3_0", "risc0 V5_0", "ziren v1.2.5", "development 1"}
+	want := []string{"sp1 v4", "sp1 v5", "sp1 v6.0", "sp1 v6.1", "risc0 V2_1", "risc0 V2_2", "risc0 V3_0", "risc0 V5_0", "ziren v1.2.5", "development 1"}
 	if diff := cmp.Diff(want, names); diff != "" {
 		t.Errorf("versions: %s", diff)
 	}

@@ -66,7 +66,7 @@ func bn254ControlID() [32]byte {
 	return constant("c07a65145c3cb48b6101962ea607a4dd93c753bb26975cb47feb00d3666e4404")
 }
 
-// releases are the versions that are supported.
+// releases are the versions that are supported. SP1's are named after their circuit, which later releases of SP1 keep.
 //
 // Sources: SP1's VERIFIER_HASH and VK_ROOT in succinctlabs/sp1-contracts, and the key files in succinctlabs/sp1; RISC Zero's in
 // risc0/risc0-ethereum (selector.rs, ControlID.sol) and the control roots of risc0/risc0's tags; Ziren's in ProjectZKM/Ziren, the
@@ -88,7 +88,7 @@ func releases() []release {
 		published(SP1, "v5", layoutTwo, "a4594c59bbc142f3b81c3ecb7f50a7c34bc9af7c4c444b5d48b795427e285913"),
 		sp1v6("v6.0", "0e78f4db7a6771a3a6a7d9c3b0de6fe73d58781368967a7fe84d87aefffec896",
 			"008cd56e10c2fe24795cff1e1d1f40d3a324528d315674da45d26afb376e8670"),
-		sp1v6("v6.1-v6.4", "4388a21c687fdd5f218d7e3d13190cac4c5355818d3605fd5fb811df468ee696",
+		sp1v6("v6.1", "4388a21c687fdd5f218d7e3d13190cac4c5355818d3605fd5fb811df468ee696",
 			"002f850ee998974d6cc00e50cd0814b098c05bfade466d28573240d057f25352"),
 		risc0("V2_1", "f536085a791bdbc6cb46ab3074f88e9e94eabb192de8daca3caee1f4ed811b08",
 			"884389273e128b32475b334dec75ee619b77cb33d41c332021fe7e44c746ee60"),
@@ -120,7 +120,7 @@ func unsupported(system System, selector [4]byte) string {
 	return map[System]map[[4]byte]string{
 		SP1: {
 			{0x1b, 0x34, 0xfe, 0x11}: "v4 PLONK", {0xd4, 0xe8, 0xec, 0xd2}: "v5 PLONK",
-			{0xbb, 0x1a, 0x6f, 0x29}: "v6.0 PLONK", {0x5a, 0x09, 0x3a, 0x2f}: "v6.1-v6.4 PLONK",
+			{0xbb, 0x1a, 0x6f, 0x29}: "v6.0 PLONK", {0x5a, 0x09, 0x3a, 0x2f}: "v6.1 PLONK",
 		},
 		RISC0: {
 			{0xc1, 0x01, 0xb4, 0x2b}: "V1_2", {0x9f, 0x39, 0x69, 0x6c}: "V2_0",

@@ -165,3 +165,35 @@ contract TestVerifier {
         if (keccak256(seal) != keccak256(abi.encodePacked(bytes4(0x73c457ba), bound))) revert WrongProof();
     }
 }
+
+/// A gateway with one route, to a verifier of SP1 or RISC Zero. After `stop` it reverts
+/// every proof with the given data.
+contract TestGateway {
+    address private immutable route;
+    bool private stopped;
+    bytes private reason;
+
+    constructor(address route_) {
+        route = route_;
+    }
+
+    function stop(bytes calldata reason_) external {
+        (stopped, reason) = (true, reason_);
+    }
+
+    function verifyProof(bytes32, bytes calldata, bytes calldata) external view {
+        _forward();
+    }
+
+    function verify(bytes calldata, bytes32, bytes32) external view {
+        _forward();
+    }
+
+    function _forward() private view {
+        (bool ok, bytes memory answer) = stopped ? (false, reason) : route.staticcall(msg.data);
+        if (ok) return;
+        assembly ("memory-safe") {
+            revert(add(answer, 32), mload(answer))
+        }
+    }
+}

@@ -44,6 +44,10 @@ func All(tb testing.TB) []Specimen {
 		{"v6.0", proof.SP1, "sp1_v6.0.0_groth16.json", "sp1_v6.0.0_groth16_vk.hex"},
 		{"v1.2.5", proof.Ziren, "ziren_v1.2.5_groth16.json", "ziren_v1.2.5_groth16_vk.hex"},
 	}
+	const v61 = "sp1_v6.1.0_groth16.json" // older copies of the data set lack it
+	if _, err := os.Stat(filepath.Join(dir, v61)); err == nil {
+		all = append(all, entry{"v6.1", proof.SP1, v61, "sp1_v6.1.0_groth16_vk.hex"})
+	}
 	receipts, err := filepath.Glob(filepath.Join(dir, "risc0_V*_receipt.json")) // one key holds them all
 	if err != nil {
 		tb.Fatal(err)

@@ -1,0 +1,93 @@
+//go:build linux
+
+package process_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract/testdata"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
+)
+
+// By deploy/runbooks/withdrawn-verifier.md a batch that was committed after a gateway froze its route is verified, and
+// nothing is reverted. A replica starts meanwhile, and logs the fault. Development proofs stand in for SP1's.
+func TestWithdrawnVerifier(t *testing.T) {
+	skipWithoutRunbooks(t)
+	page := runbook(t, "withdrawn-verifier.md", 3)
+	look, schedule, retire := page[0], page[1], page[2]
+	chain := startL1(t, blockInterval)
+	contract, adapter, freeze := deployBehindGateway(t, chain)
+	c := newCluster(t, options{chain: chain, init: []string{"--proofs", "development", "--contract", contract}})
+	c.key("owner", 2)
+	leader := c.awaitLeader()
+	worker := run(t, binary(t), filepath.Join(c.dir, "worker.txt"), nil,
+		"prove-worker", "--prover", "development", "--endpoints", strings.Join(c.client.Endpoints(), ","))
+	defer func() { _ = worker.Signal(syscall.SIGKILL) }()
+	c.operate("asset register --asset 1 --token eth --decimals 9 --wait proven --timeout 5m")
+
+	freeze()
+	c.operate("asset register --asset 2 --token " + devAddress(5) + " --decimals 0 --wait committed --timeout 5m")
+	if out, err := c.runLine(look[0]); err == nil || !strings.Contains(out, "RouteIsFrozen") || !strings.Contains(out, adapter) {
+		t.Errorf("doctor: %v\n%s", err, out)
+	}
+	c.expectOutput(look[1], adapter)
+	follower := c.followersOf(leader)[0]
+	c.stop(follower)
+	c.start(follower)
+	c.awaitCaughtUp()
+	await(t, "the replica to log the verifier", func(context.Context) error {
+		if log, _ := os.ReadFile(follower.logPath()); !strings.Contains(string(log), "a verifier on L1 is unusable") {
+			return fmt.Errorf("it logged: %s", follower.logTail())
+		}
+		return nil
+	})
+
+	c.runBlock(adapted(leader, schedule, "--proofs sp1 --proof-key groth16_vk.bin", "--proofs development"))
+	c.runBlock(adapted(leader, retire[:2], "ADAPTER", adapter))
+	if out, _ := c.runLine(retire[2]); strings.Contains(out, adapter) || !strings.Contains(out, "passes the probe") {
+		t.Errorf("doctor after the retirement:\n%s", out) // it may find faults of this machine
+	}
+	seen, err := c.contract.Inspect(t.Context(), 0, layer1.Latest)
+	if err != nil || seen.State.LastVerified != 2 {
+		t.Errorf("L1 has verified %d of 2 batches, %v", seen.State.LastVerified, err)
+	}
+}
+
+// deployBehindGateway deploys contract 2 with one adapter, which takes development proofs through a gateway.
+func deployBehindGateway(t *testing.T, chain *embedded.Chain) (contract, adapter string, freeze func()) {
+	t.Helper()
+	ctx := t.Context()
+	l1, err := layer1.NewClient(layer1.ClientConfig{Endpoints: []string{chain.URL()}, ChainID: chain.ChainID()})
+	must(t, err)
+	t.Cleanup(l1.Close)
+	owner, err := layer1.NewKeySigner(embedded.DevKey(2))
+	must(t, err)
+	versions, err := develop.Key().OnChain()
+	must(t, err)
+	id, err := zkvm.ID(2)
+	must(t, err)
+	direct, err := layer1.DeployVerifier(ctx, l1, owner, versions[0], develop.Program(id), [20]byte{})
+	must(t, err)
+	gateway, err := layer1.Transact(ctx, l1, owner, nil, nil, testdata.Gateway(direct.Verifier))
+	must(t, err)
+	routed, err := layer1.DeployVerifier(ctx, l1, owner, versions[0], develop.Program(id), gateway.Contract)
+	must(t, err)
+	d, err := layer1.Deploy(ctx, l1, owner, layer1.DeployParams{
+		Owner: owner.Address(), Guardian: owner.Address(), Submitter: embedded.DevAddress(0), Prover: embedded.DevAddress(1),
+		ProgramVersion: 2, ContractVersion: layer1.ContractVersion2, Verifier: routed.Adapter,
+	})
+	must(t, err)
+	return fmt.Sprintf("%#x", d.Contract), fmt.Sprintf("%#x", routed.Adapter), func() {
+		_, failed := layer1.Transact(ctx, l1, owner, &gateway.Contract, nil, testdata.StopGateway(testdata.RouteIsFrozen()))
+		must(t, failed)
+	}
+}
