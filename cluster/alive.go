@@ -11,13 +11,17 @@ func (n *Node) Alive(ctx context.Context) error {
 	}
 	answered := make(chan struct{})
 	go func() { // never waited for: a loop that hangs does not answer
-		_ = n.raft.VerifyLeader().Error() // any answer will do: a follower's is that it does not lead
-		_ = n.machine.Unfinalized()       // waits for an entry that is being applied
-		close(answered)
+		// Any answer will do: a follower's is that it does not lead.
+		if ok, _ := n.tasks.Await(ctx, n.raft.VerifyLeader()); ok {
+			_ = n.machine.Unfinalized() // waits for an entry that is being applied
+			close(answered)
+		}
 	}()
 	select {
 	case <-answered:
 		return nil
+	case <-n.tasks.Done():
+		return ErrClosed
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 )
 
 // Checkpoint takes a snapshot and opens it. If nothing was applied since the newest
@@ -19,15 +18,11 @@ func (n *Node) Checkpoint(ctx context.Context) (*raft.SnapshotMeta, io.ReadClose
 	if n.tasks.Closing() {
 		return nil, nil, ErrClosed
 	}
-	select {
-	case err := <-task.Await(n.raft.Snapshot()):
-		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
-			return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", err)
-		}
-	case <-ctx.Done():
-		return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", context.Cause(ctx))
-	case <-n.tasks.Done():
+	switch answered, err := n.tasks.Await(ctx, n.raft.Snapshot()); {
+	case !answered && ctx.Err() == nil:
 		return nil, nil, ErrClosed
+	case err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot):
+		return nil, nil, fmt.Errorf("cluster: take a snapshot: %w", err)
 	}
 	return n.NewestSnapshot()
 }

@@ -181,7 +181,6 @@ func TestSlowDiskHandsOver(t *testing.T) {
 				if moved := !first.node.IsLeader(); moved == all {
 					t.Errorf("leadership moved: %v", moved)
 				}
-				time.Sleep(time.Minute) // the last entry gets its outcome: Raft would drop its future at the crash
 			})
 		})
 	}

@@ -63,8 +63,8 @@
 // Applied: a receipt (a business rejection is one too). Definitely not applied:
 // NotLeaderError, OverloadError, DiskError, TooLargeError, ErrClosed, or an error that
 // wraps [ErrNotApplied]. Unknown: UnknownOutcomeError, after leadership was
-// lost, at shutdown, or after a store error. Nothing waits on a Raft future
-// without a context of its own: Raft drops futures at shutdown.
+// lost, at shutdown, or after a store error. Raft drops futures at shutdown, so
+// every wait for one goes through task.Group.Await.
 //
 // # Overload
 //

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
@@ -73,15 +72,14 @@ func (pr *proposer) RecordAction(ctx context.Context, method, subject string) er
 // Await waits for a future and classifies its error. It gives up when ctx is cancelled or the node closes, because Raft
 // may never answer.
 func (pr *proposer) Await(ctx context.Context, future raft.Future) error {
-	select {
-	case err := <-task.Await(future):
-		if err != nil {
-			return pr.classify(err)
-		}
+	switch answered, err := pr.tasks.Await(ctx, future); {
+	case err == nil:
 		return nil
-	case <-ctx.Done():
+	case answered:
+		return pr.classify(err)
+	case ctx.Err() != nil:
 		return &UnknownOutcomeError{Cause: context.Cause(ctx)}
-	case <-pr.tasks.Done():
+	default:
 		return &UnknownOutcomeError{Cause: ErrClosed}
 	}
 }

@@ -128,7 +128,7 @@ func (p *process) crash() *disk {
 	p.mount.setFaults(func(a *diskFaults) { a.cutsPower = func(string) bool { writes--; return writes == 0 } })
 	p.pause(20 * time.Millisecond)
 	left := p.mount.powerOff()
-	time.Sleep(time.Millisecond) // stalled steps end: Raft's shutdown would drop their futures
+	time.Sleep(time.Millisecond) // stalled steps end
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := p.node.Close(ctx); err != nil {

@@ -110,12 +110,7 @@ func (g *Gate) bootstrapWith(directories []uint64) error {
 	if err := g.cfg.Dir.SetBegan(directories); err != nil {
 		return err
 	}
-	var err error
-	select {
-	case err = <-task.Await(g.raft.BootstrapCluster(storage.Voters(g.cfg.Founders))):
-	case <-g.cfg.Tasks.Done():
-		err = g.cfg.Tasks.Context().Err()
-	}
+	_, err := g.cfg.Tasks.Await(g.cfg.Tasks.Context(), g.raft.BootstrapCluster(storage.Voters(g.cfg.Founders)))
 	if err != nil {
 		return fmt.Errorf("cluster: bootstrap: %w", err)
 	}

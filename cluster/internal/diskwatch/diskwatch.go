@@ -284,9 +284,9 @@ func (w *Watch) compact(d storage.Disk, now time.Time) {
 	w.cfg.Logger.Info("the log is compacted to its budget",
 		slog.Uint64("log_bytes", d.Log), slog.Uint64("trailing_entries", short.TrailingLogs))
 	future := r.Snapshot()
-	go func() { // never waited for: Raft drops futures when it shuts down
+	w.cfg.Tasks.Go(func() {
 		defer w.compacting.Store(false)
-		err := future.Error()
+		_, err := w.cfg.Tasks.Await(w.cfg.Tasks.Context(), future)
 		if errors.Is(err, raft.ErrNothingNewToSnapshot) {
 			err = nil
 		}
@@ -295,5 +295,5 @@ func (w *Watch) compact(d storage.Disk, now time.Time) {
 		if err = errors.Join(err, r.ReloadConfig(restored)); err != nil && !w.cfg.Tasks.Closing() {
 			w.cfg.Logger.Error("the log was not compacted to its budget", slog.Any("error", err))
 		}
-	}()
+	})
 }

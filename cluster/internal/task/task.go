@@ -101,11 +101,3 @@ func Offer[T any](q chan T, v T) {
 		}
 	}
 }
-
-// Await delivers the result of a Raft future. Its goroutine belongs to no group, because Raft drops futures at
-// shutdown.
-func Await(future interface{ Error() error }) <-chan error {
-	result := make(chan error, 1)
-	go func() { result <- future.Error() }()
-	return result
-}
