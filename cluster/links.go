@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 )
 
 // membersInterval is how often a replica polls Raft's configuration. Raft reports a change only to the leader.
@@ -51,11 +52,21 @@ func (n *Node) holdLiveness(ctx context.Context, p Peer) error {
 	dial, cancel := context.WithTimeout(ctx, livenessTimeout)
 	conn, err := n.id.Dial(dial, transport.KindLiveness, p.Addr)
 	cancel()
+	n.links.ObserveDial(p.ID, errors.Is(err, transport.ErrNotMember))
 	if err == nil {
 		transport.HoldOpen(ctx, conn)
 	}
-	n.links.ObserveDial(p.ID, errors.Is(err, transport.ErrNotMember))
 	return err
+}
+
+// learnMembers takes the members from a peer whose log is ahead. A replica with a leader is merely catching up, and has
+// been compared with the others' records all along.
+func (n *Node) learnMembers(s *peerv1.NodeStatus) {
+	n.peers.Learn(s, n.stores.End(), func() {
+		if n.peers.Leaderless() {
+			n.gate.AskAgain()
+		}
+	})
 }
 
 // followMembers keeps everything that depends on the membership up to date, until the node closes.
@@ -69,7 +80,9 @@ func (n *Node) followMembers() {
 			return
 		}
 		n.links.Rejoin()
+		end := n.stores.End() // before Refresh, so that the book has the members up to there
 		n.links.Refresh()
+		n.peers.Follow(end, n.raft.LeaderID() != "" || time.Since(n.raft.LastContact()) < n.peers.PresenceTimeout())
 		n.gate.FinishResync()
 		n.peers.Save(n.logger)
 		if n.raft.ConfigCommitted() {

@@ -15,6 +15,9 @@ import (
 // ErrMembership marks refused changes of the membership. Nothing was changed.
 var ErrMembership = membership.ErrMembership
 
+// ErrIncomplete says that a step of a replacement was refused after an earlier one had changed the membership.
+var ErrIncomplete = membership.ErrIncomplete
+
 type (
 	// ConfigurationChangedError says that the configuration has changed from index Seen to Newest. It is an
 	// ErrMembership.

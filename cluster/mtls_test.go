@@ -112,7 +112,7 @@ func TestCallsSpeakForTheirConnection(t *testing.T) {
 	t.Parallel()
 	g := newTCP(t, 3, withTLS(newTestCA(t)))
 	a, b := g.replicas[0], g.replicas[1]
-	conn, err := b.node.id.DialPeerService(a.cfg.Peers[0].Addr)
+	conn, err := b.node.id.DialPeerService(a.id, a.cfg.Peers[0].Addr)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func (n *Node) dialPeer(id, addr string) (peers.Conn, error) {
 		client, err := dial(id, addr)
 		return peers.Conn{PeerServiceClient: client}, err
 	}
-	conn, err := n.id.DialPeerService(addr)
+	conn, err := n.id.DialPeerService(id, addr)
 	if err != nil {
 		return peers.Conn{}, err
 	}

@@ -51,6 +51,7 @@ type Status struct {
 	Clock        Clock
 	Quarantined  bool
 	Memory       string // describes lost durable state, a clone or a fork; empty if there is none
+	NoVote       bool   // it is no voter, may not vote yet, or is being resynced
 	InFlight     int64  // admitted transitions without an outcome
 	Slowed       string // why this node, which leads, slows intake; empty if it does not
 	SlowedTotal  uint64 // transitions refused for that, since the start
@@ -77,6 +78,7 @@ func (n *Node) Status() Status {
 		s.SinceLeader = time.Since(at)
 	}
 	voters := n.raft.Voters()
+	s.NoVote = !slices.Contains(voters, n.cfg.NodeID) || !n.gate.Whole() || n.links.Removed()
 	for _, p := range n.peers.Peers() {
 		if p.ID == n.cfg.NodeID {
 			continue

@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/holdfast-rollup/holdfast/cluster/internal/membership"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -13,12 +16,13 @@ import (
 
 // ownStatus returns this replica's status.
 func (n *Node) ownStatus() *peerv1.NodeStatus {
-	position := n.machine.Position()
+	position, end := n.machine.Position(), n.stores.End()
 	s := &peerv1.NodeStatus{
 		Node:           n.cfg.NodeID,
 		Lineage:        position.Lineage[:],
 		Term:           n.raft.CurrentTerm(),
 		LastIndex:      n.raft.LastIndex(),
+		LastTerm:       end.Term,
 		CommitIndex:    n.raft.CommitIndex(),
 		AppliedIndex:   n.machine.AppliedIndex(),
 		Leader:         n.IsLeader(),
@@ -32,6 +36,7 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		WallClockMs:    n.clock.WallMs(),
 	}
 	n.gate.Describe(s)
+	n.peers.Describe(s)
 	return s
 }
 
@@ -51,10 +56,12 @@ func (n *Node) receiveStatus(s *peerv1.NodeStatus) {
 
 // exchangeStatus exchanges statuses with another replica, and the votes and acks that each has recorded of the other.
 func (n *Node) exchangeStatus(ctx context.Context, id string, client *peers.Conn) (*peerv1.ExchangeResponse, error) {
-	resp, err := client.Exchange(ctx, &peerv1.ExchangeRequest{Status: n.ownStatus(), Remembered: n.gate.Remembered(id)})
+	req := &peerv1.ExchangeRequest{Status: n.ownStatus(), Remembered: n.gate.Remembered(id), Callee: id}
+	resp, err := client.Exchange(ctx, req)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // its callers drop it or look at its code
 	}
+	n.learnMembers(resp.GetStatus())
 	n.receiveStatus(resp.GetStatus())
 	n.gate.Verify(id, resp.GetRemembered())
 	return resp, nil
@@ -66,7 +73,11 @@ func (s *peerServer) Exchange(ctx context.Context, req *peerv1.ExchangeRequest) 
 	if said.GetNode() == n.cfg.NodeID {
 		return n.gate.AnswerOwnName(said), nil
 	}
+	if callee := req.GetCallee(); callee != "" && callee != n.cfg.NodeID { // its record is about another replica
+		return nil, status.Errorf(codes.FailedPrecondition, "this is %s, not %s", n.cfg.NodeID, callee)
+	}
 	n.gate.Verify(said.GetNode(), req.GetRemembered())
+	n.learnMembers(said)
 	before, _ := n.peers.Last(said.GetNode())
 	n.receiveStatus(said)
 	n.gate.Wake(before.Status, said)

@@ -18,6 +18,7 @@ type ConfigWatch struct {
 
 	snapshot atomic.Uint64             // index of the snapshot that is being written or was written last
 	newest   atomic.Pointer[LogPoint]  // end of the newest whole snapshot, nil if there is none
+	last     atomic.Pointer[LogPoint]  // last entry of the log, nil if there is none
 	raft     atomic.Pointer[raft.Raft] // nil until it has started
 }
 

@@ -145,6 +145,15 @@ func (s *Stores) LastIndex() uint64 {
 // SnapshotEnd returns the last entry of the newest snapshot; zero if there is none.
 func (s *Stores) SnapshotEnd() LogPoint { return *cmp.Or(s.Config.newest.Load(), &LogPoint{}) }
 
+// End returns the last entry of the log, or of the newest snapshot if that goes further. It does not read the disk.
+func (s *Stores) End() LogPoint {
+	snapshot := s.SnapshotEnd()
+	if last := s.Config.last.Load(); last != nil && last.Index > snapshot.Index {
+		return *last
+	}
+	return snapshot
+}
+
 // closers release the files that were opened.
 type closers []func() error
 
@@ -205,6 +214,7 @@ func (s *Stores) CheckLog(initialized bool) error {
 			s.Config.noteEntry(index)
 		}
 		s.guard.countEntry(index, len(l.Data))
+		s.Config.last.Store(&LogPoint{Index: index, Term: l.Term})
 	}
 	if newest.ID != "" {
 		s.Config.noteSnapshot(newest.ConfigurationIndex)

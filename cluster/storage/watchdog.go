@@ -99,13 +99,17 @@ func (l *watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raf
 
 func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 	defer l.watch.begin(&l.watch.log)()
-	err := l.LogStore.StoreLogs(entries)
+	if err := l.LogStore.StoreLogs(entries); err != nil || len(entries) == 0 {
+		return err
+	}
 	for _, e := range entries {
-		if err == nil && e.Type == raft.LogConfiguration {
+		if e.Type == raft.LogConfiguration {
 			l.config.noteEntry(e.Index)
 		}
 	}
-	return err
+	last := entries[len(entries)-1]
+	l.config.last.Store(&LogPoint{Index: last.Index, Term: last.Term})
+	return nil
 }
 
 func (l *watchedLog) DeleteRange(first, last uint64) error {

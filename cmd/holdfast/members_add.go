@@ -65,6 +65,9 @@ an empty data directory. Then give it its vote with members promote, or use --pr
 }
 
 func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name, address string) (done added, err error) {
+	if _, err = os.Lstat(f.write); err == nil { // before the membership changes
+		return done, fmt.Errorf("--write %s: %w", f.write, os.ErrExist)
+	}
 	seen, err := baseIndex(ctx, a.remote, c, &f.memberFlags)
 	if err != nil {
 		return done, err
@@ -83,6 +86,9 @@ func addMember(ctx context.Context, a *app, c *client.Client, f *addFlags, name,
 	if f.promote {
 		done.Index, err = promoteMember(ctx, a.output, c,
 			&pb.PromoteMemberRequest{Id: name, ConfigurationIndex: done.Index, Force: f.force})
+		if err != nil {
+			err = fmt.Errorf("%s was added without a vote; promote it: %w", name, err)
+		}
 	}
 	return done, err
 }

@@ -7,6 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/health"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+
+	"github.com/holdfast-rollup/holdfast/cluster"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
@@ -14,7 +18,11 @@ import (
 // partitionableCluster has a leader, except while cut is set.
 type partitionableCluster struct {
 	followerOnly
-	cut atomic.Bool
+	cut, noVote atomic.Bool
+}
+
+func (c *partitionableCluster) Status() cluster.Status {
+	return cluster.Status{NoVote: c.noVote.Load()}
 }
 
 func (c *partitionableCluster) Leader() (id, rpcAddr string) {
@@ -124,4 +132,22 @@ func TestLayersWaitForTheReplay(t *testing.T) {
 			t.Errorf("%d read barriers: %v", barriers, err)
 		}
 	}
+}
+
+func TestReadyMeansThatTheReplicaVotes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		replica := &partitionableCluster{}
+		r := &readiness{
+			cluster: replica, machine: newBareMachine(t).machine, contact: newLeaderContact(), health: health.NewServer(),
+		}
+		go func() { _ = r.run(t.Context()) }()
+		for _, noVote := range []bool{true, false, true} {
+			replica.noVote.Store(noVote)
+			time.Sleep(2 * readinessInterval)
+			got, err := r.health.Check(t.Context(), &healthpb.HealthCheckRequest{})
+			if err != nil || (got.GetStatus() == healthpb.HealthCheckResponse_SERVING) == noVote {
+				t.Errorf("without a vote %t: %v, %v", noVote, got, err)
+			}
+		}
+	})
 }

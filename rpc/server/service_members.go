@@ -35,7 +35,7 @@ type membersService struct {
 
 // memberError translates the errors of membership changes for the caller.
 func memberError(err error) error {
-	if errors.Is(err, cluster.ErrMembership) {
+	if errors.Is(err, cluster.ErrMembership) || errors.Is(err, cluster.ErrIncomplete) {
 		return &RefusedError{Err: err}
 	}
 	return err

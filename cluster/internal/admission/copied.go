@@ -100,7 +100,7 @@ func (g *Gate) askVoters(ctx context.Context) {
 		for id, resp := range g.askAll(askTimeout) {
 			leads[id] = resp.GetStatus().GetLeader()
 		}
-		silent := strings.Join(missingVoters(g.cfg.Self, g.raft.Voters(), leads), ", ")
+		silent := strings.Join(missingVoters(g.cfg.Self, g.cfg.Peers.NewestVoters(), leads), ", ")
 		if !waitForAll || silent == "" || g.uninvited.Load() {
 			return
 		}

@@ -42,7 +42,6 @@ type Raft interface {
 	LastIndex() uint64
 	CommitIndex() uint64
 	LeaderID() string
-	Voters() []string
 	Servers() map[string]raft.Server
 	ConfigCommitted() bool
 	BootstrapCluster(raft.Configuration) raft.Future
@@ -87,6 +86,7 @@ type Gate struct {
 
 	copied     atomic.Bool                          // the directory's files are copies, and not adopted yet
 	unverified atomic.Bool                          // the others have not been asked for their records yet
+	asking     atomic.Int32                         // rounds of AskAgain in flight
 	uninvited  atomic.Bool                          // this replica is empty or has lost state, and waits
 	empty      atomic.Uint64                        // number of the directory while it may bootstrap, else 0
 	resync     atomic.Pointer[storage.RefillRecord] // the resync in progress, if any
@@ -198,7 +198,7 @@ func (g *Gate) Uninvited() bool { return g.uninvited.Load() }
 func (g *Gate) MayVote() error {
 	r := g.resync.Load()
 	switch {
-	case g.unverified.Load():
+	case g.unverified.Load() || g.asking.Load() > 0:
 		return errUnverified
 	case r == nil:
 		return nil
@@ -309,3 +309,16 @@ func (g *Gate) askAll(timeout time.Duration) map[string]*peerv1.ExchangeResponse
 	asked.Wait()
 	return answers
 }
+
+// AskAgain withholds this replica's vote until it has tried to ask all known replicas for their records of it. Call it
+// when the replica learns of members that it could not ask at its start. It does not block.
+func (g *Gate) AskAgain() {
+	g.asking.Add(1)
+	g.cfg.Tasks.Go(func() {
+		defer g.asking.Add(-1)
+		g.askAll(askTimeout)
+	})
+}
+
+// Whole reports whether this replica takes part with all its state, so that the cluster can afford to lose another.
+func (g *Gate) Whole() bool { return !g.Excluded() && g.resync.Load() == nil }

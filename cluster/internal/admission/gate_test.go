@@ -40,7 +40,6 @@ func (r *replica) CurrentTerm() uint64                             { return term
 func (r *replica) LastIndex() uint64                               { return r.stores.LastIndex() }
 func (r *replica) AppliedIndex() uint64                            { return r.CommitIndex() }
 func (r *replica) LeaderID() string                                { return "b" }
-func (r *replica) Voters() []string                                { return []string{"a", "b", "c"} }
 func (r *replica) ConfigCommitted() bool                           { return true }
 func (r *replica) Position() fsm.Position                          { return fsm.Position{Lineage: [16]byte{1}} }
 func (r *replica) WaitApplied(context.Context, uint64) error       { return errors.ErrUnsupported }
@@ -118,6 +117,7 @@ func newReplica(awaitVoters string) *replica {
 		Tasks: task.NewGroup(context.Background()), Logger: slog.New(slog.DiscardHandler), Fatal: must,
 	})
 	must(err)
+	r.cfg.Peers.Configure(map[string]raft.Server{"a": {ID: "a"}, "b": {ID: "b"}, "c": {ID: "c"}})
 	must(r.store.SetUint64([]byte("LastVoteTerm"), term))
 	seams := storage.Seams{LogStore: r.store, Stable: r.store, Snapshots: raft.NewInmemSnapshotStore()}
 	stores, err := storage.Open(storage.Config{Seams: seams}, nil, nil,

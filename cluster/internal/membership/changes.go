@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/hashicorp/raft"
@@ -84,8 +83,8 @@ func (m *Manager) Remove(ctx context.Context, id string, seen uint64, force bool
 	if !ok {
 		return 0, noChange("%s is not a member", id)
 	}
-	if h, present := m.Peers.Present(id); present && h.Status.GetInstalling() {
-		return 0, noChange("%s installs a snapshot: wait until it is done, or stop the replica", id)
+	if err := m.checkNotInstalling(id); err != nil {
+		return 0, err
 	}
 	if s.Suffrage == raft.Voter {
 		if err := m.checkWithout(id, force); err != nil {
@@ -97,64 +96,9 @@ func (m *Manager) Remove(ctx context.Context, id string, seen uint64, force bool
 	})
 }
 
-// Replacement names a member and the replica that takes its place: one of another name, or one of the same name with an
-// empty disk.
-type Replacement struct {
-	ID      string // of the member
-	NewID   string // empty for the same
-	NewAddr string // empty for the same
-	Seen    uint64
-	Force   bool
-}
-
-// Replace removes a member, adds the replica that takes its place, waits until that one has caught up, and gives it its
-// vote. A replica of another name gets its vote before the old member goes. Called again with the same arguments after
-// an interruption, Replace resumes where it stopped. An emptied replica comes back as a new member and never with the
-// vote of its name, because it has lost its votes and acks.
-func (m *Manager) Replace(ctx context.Context, r Replacement, progress func(CatchUp)) (uint64, error) {
-	r.NewID = cmp.Or(r.NewID, r.ID)
-	if err := m.checkSeen(r.Seen); err != nil {
-		return 0, err
+func (m *Manager) checkNotInstalling(id string) error {
+	if h, present := m.Peers.Present(id); present && h.Status.GetInstalling() {
+		return noChange("%s installs a snapshot: wait until it is done, or stop the replica", id)
 	}
-	old, member := m.Raft.Servers()[r.ID]
-	if r.NewAddr == "" {
-		switch p, known := m.Peers.Peer(r.ID); {
-		case member:
-			r.NewAddr = string(old.Address)
-		case known:
-			r.NewAddr = p.Addr
-		default:
-			return 0, noChange("%s is not a member", r.ID)
-		}
-	}
-	if r.NewID != r.ID {
-		return m.replaceByOther(ctx, r, member, progress)
-	}
-	if member && (old.Suffrage == raft.Voter || string(old.Address) != r.NewAddr) {
-		if _, err := m.Remove(ctx, r.ID, 0, r.Force); err != nil {
-			return 0, err
-		}
-	}
-	if _, err := m.AddNonvoter(ctx, r.NewID, r.NewAddr, 0); err != nil {
-		return 0, err
-	}
-	return m.Promote(ctx, r.NewID, 0, r.Force, progress)
-}
-
-// replaceByOther is Replace by a replica of another name.
-func (m *Manager) replaceByOther(
-	ctx context.Context, r Replacement, member bool, progress func(CatchUp),
-) (uint64, error) {
-	if next, ok := m.Raft.Servers()[r.NewID]; !ok {
-		if _, err := m.AddNonvoter(ctx, r.NewID, r.NewAddr, 0); err != nil {
-			return 0, err
-		}
-	} else if string(next.Address) != r.NewAddr {
-		return 0, noChange("%s is a member already, at %s", r.NewID, next.Address)
-	}
-	index, err := m.Promote(ctx, r.NewID, 0, r.Force, progress)
-	if err != nil || !member {
-		return index, err
-	}
-	return m.Remove(ctx, r.ID, 0, r.Force)
+	return nil
 }

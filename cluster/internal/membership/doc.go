@@ -16,6 +16,8 @@
 //     checks the index again when it appends the change.
 //   - Unless it is forced, a change leaves a majority of healthy voters. On the leader, healthy means that the member
 //     answers AppendEntries, keeps up, and has free disk space; its own status is not enough ([Health]).
+//   - A refused command changes nothing. A replacement, which takes several changes, checks all of them first, and
+//     that the new replica answers at its address.
 //   - The leader never removes itself, nor a replica that is installing a snapshot.
 //   - A member is promoted only after a short round of catching up (Ongaro's thesis, section 4.2.1), judged by statuses
 //     that arrived after the wait began, and only if its state machine is at most one version away.

@@ -11,6 +11,9 @@ import (
 // ErrMembership marks refusals of changes of the membership. Nothing was changed.
 var ErrMembership = errors.New("cluster: the membership stays as it is")
 
+// ErrIncomplete says that a step of a replacement was refused after an earlier one had changed the membership.
+var ErrIncomplete = errors.New("cluster: the replacement is incomplete")
+
 // ConfigurationChangedError says that the membership has changed since the caller saw it.
 type ConfigurationChangedError struct{ Seen, Newest uint64 }
 
@@ -39,6 +42,11 @@ func (e *QuorumError) Is(target error) bool { return target == ErrMembership }
 
 func noChange(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrMembership, fmt.Errorf(format, args...))
+}
+
+func noAnswer(id, addr string) error {
+	return noChange("%s at %s has not answered for %s: start it and run this again; "+
+		"a new replica starts with an empty data directory and raft.join: true", id, addr, silenceTimeout)
 }
 
 // VersionError says that the state machines of two replicas are more than one

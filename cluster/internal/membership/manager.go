@@ -120,10 +120,7 @@ func (m *Manager) awaitCaughtUp(ctx context.Context, id string, progress func(Ca
 				return &CatchUpError{ID: id, Reached: c, Cause: context.Cause(ctx)}
 			}
 			if time.Since(heard) > silenceTimeout {
-				return noChange("%s at %s has not answered for %s: start it and run this again, "+
-					"which resumes where it stopped; "+
-					"a new replica starts with an empty data directory and raft.join: true",
-					id, m.Raft.Servers()[id].Address, silenceTimeout)
+				return noAnswer(id, string(m.Raft.Servers()[id].Address))
 			}
 			if h, ok := m.Peers.Last(id); ok && h.At.After(began) {
 				heard = h.At

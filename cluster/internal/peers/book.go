@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -30,9 +31,10 @@ func Quorum(voters int) int { return voters/2 + 1 }
 
 // Book knows the addresses of this replica and the others. It is safe for concurrent use once it is loaded.
 //
-// Raft's latest configuration is authoritative. Two older sources apply before Raft has a configuration, and to a
-// caller that this replica's log does not know yet: the members of the previous run, and the configured peers. Raft
-// does not know the address of a member's API, so each member reports that itself.
+// Raft's latest configuration is authoritative, unless a replica with a newer log has reported another (ahead.go). Two
+// older sources apply before Raft has a configuration, and to a caller that this replica's log does not know yet: the
+// members of the previous run, and the configured peers. Raft does not know the address of a member's API, so each
+// member reports that itself.
 type Book struct {
 	self       string
 	configured map[string]Peer // by id; immutable
@@ -42,8 +44,12 @@ type Book struct {
 	saved      []Peer // content of the members file; used by Save only
 	saveFailed bool   // the failure has been logged; used by Save only
 
+	led atomic.Bool // a leader was in contact recently
+
 	mu      sync.RWMutex      // guards the fields below
 	servers []raft.Server     // sorted by id
+	ahead   []raft.Server     // members according to the newest log heard of, while that is ahead of this replica's
+	aheadAt storage.LogPoint  // end of that log
 	moved   map[string]string // new addresses by id, until Raft's configuration has them
 	rpc     map[string]string // API addresses by id, as the replicas reported them
 }
@@ -145,14 +151,16 @@ func (b *Book) withRPCAddr(s raft.Server) Peer {
 	return p
 }
 
-// known yields the members, then the members of the previous run, then the configured peers. A replica may appear
-// several times; the first entry wins.
+// known yields the members according to a newer log, to this replica's log and to the previous run, then the configured
+// peers. A replica may appear several times; the first entry wins.
 func (b *Book) known(yield func(Peer) bool) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
-	for _, s := range b.servers {
-		if !yield(b.withRPCAddr(s)) {
-			return
+	for _, servers := range [...][]raft.Server{b.ahead, b.servers} {
+		for _, s := range servers {
+			if !yield(b.withRPCAddr(s)) {
+				return
+			}
 		}
 	}
 	for _, p := range b.stored {
@@ -187,9 +195,10 @@ func (b *Book) Others() (ids []string) {
 	return ids
 }
 
-// IDAt returns the id of the replica at an address.
+// IDAt returns the id of the replica at an address. Raft's configuration comes first, because Raft counts an answer
+// from that address as its member's.
 func (b *Book) IDAt(addr string) (id string, ok bool) {
-	for p := range b.known {
+	for _, p := range slices.AppendSeq(b.members(), b.known) {
 		if p.Addr == addr {
 			return p.ID, true
 		}

@@ -23,6 +23,19 @@
 //   - A removed replica would campaign and call the others for ever. [Links] silences it, until a leader sends it
 //     entries again. A false alarm thus heals by itself.
 //
+// # When a member missed changes
+//
+// A replica that was down may know none of today's members, or only their former addresses, and raft.peers may be as
+// old. It still has a vote that a majority may need. The replica with the newest log of a healthy majority holds every
+// committed configuration, so it knows where the others are and calls them. Each status names the members in its
+// sender's log, and a replica takes them from any log that is ahead of its own ([Book.Learn]). It then accepts their
+// Raft connections, votes, and gets the configuration from the new leader. For that first status, a replica without a
+// leader answers callers that it does not know.
+//
+// What it learns only says whom to talk to. A removed replica's log is behind, so its members are not taken. Before it
+// votes, the replica asks the members that it has learned of for their records of it, as it does at its start
+// (admission.Gate.AskAgain): one of them may know that its disk is an older copy.
+//
 // # When all members move
 //
 // Only a leader can change the addresses in Raft's configuration. If all replicas have moved, they look for each other

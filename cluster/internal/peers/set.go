@@ -94,6 +94,22 @@ func (s *Set) connect(id, addr string) (*Conn, error) {
 	return &c, nil
 }
 
+// Probe returns the status of the process at an address, which need not be a member's.
+func (s *Set) Probe(ctx context.Context, id, addr string) (*peerv1.NodeStatus, error) {
+	c, err := s.connect(id, addr)
+	if err != nil {
+		return nil, err
+	}
+	defer c.close() //nolint:errcheck // the call is over
+	ctx, cancel := context.WithTimeout(ctx, ExchangeTimeout)
+	defer cancel()
+	resp, err := c.Exchange(ctx, &peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: s.self, Unproven: true}})
+	if err != nil {
+		return nil, fmt.Errorf("cluster: call %s at %s: %w", id, addr, err)
+	}
+	return resp.GetStatus(), nil
+}
+
 // Poll calls a peer once per interval, each time with ExchangeTimeout, until ctx is cancelled. After a timeout it also
 // tries a new connection, so call may run twice concurrently.
 func (s *Set) Poll(ctx context.Context, id string, call func(context.Context, *Conn) error) {

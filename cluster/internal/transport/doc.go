@@ -27,8 +27,11 @@
 //     to that follower, and never close (hashicorp/raft #612).
 //   - Rewrite: entries that directly follow the follower's snapshot skip the log check. Index and term of the snapshot
 //     match the leader's, and a snapshot holds only committed entries; the log may have a stale entry at that index.
-//   - Rewrite: a candidate that is a nonvoter in this replica's configuration is presented as a voter, so that its log
-//     decides. A vote does not depend on the voter's configuration (Ongaro's thesis, section 4.1).
+//   - Rewrite: every candidate is presented as a voter of this replica's configuration, so that its log decides.
+//     Raft's safety does not depend on the voter's configuration (Ongaro's thesis, section 4.1): a replica still votes
+//     once per term and only for a log as up to date as its own, and the candidate counts a majority of the latest
+//     configuration in its own log. A replica that missed its removal lacks a committed entry, so no majority elects
+//     it, and its pre-vote fails before it raises a term.
 //
 // [Replication] observes which followers answer and keep up, for the health check. It falls silent when the local disk
 // hangs, because heartbeats would otherwise keep a leader in office that can commit nothing.
@@ -43,6 +46,9 @@
 // cluster is the start of the SHA-256 of the cluster's name, and a lineage of zeroes means that it is not known yet.
 // The answer is status u8 | lineage 16, and status zero accepts. A call of the peer service may speak only for the node
 // that its connection's hello named (peerauth.go).
+//
+// A replica refuses a node that it does not know, unless it is without a leader: it may then have missed that node's
+// addition. Such a stranger may exchange statuses, and nothing else until it is known (see package peers).
 //
 // With TLS all of that is inside the connection, whose protocol (ALPN) is "holdfast-peer/1". The certificate must be
 // that of the node that the hello names, and of the member at the address that was dialled. A plaintext hello to such a

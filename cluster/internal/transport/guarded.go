@@ -3,7 +3,6 @@ package transport
 import (
 	"errors"
 	"io"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -132,23 +131,20 @@ func (t *Guarded) admit(message any) error {
 	return nil
 }
 
-// candidateID returns the id under which Raft sees a candidate: a voter's, if the candidate is a nonvoter here.
+// candidateID returns the id under which Raft sees a candidate: always a voter's.
 //
-// Raft refuses such a candidate. If this replica missed the promotion and the leader is gone, neither of the two could
-// then be elected, although they are a majority. Raft uses the id for this check alone, and records the vote by
-// address. A member that missed its own demotion still gets no vote, because its log is behind.
+// Raft refuses a candidate that is no voter in this replica's configuration. If this replica missed the candidate's
+// addition or promotion and the leader is gone, neither of the two could then be elected, although they are a majority.
+// Raft uses the id for this check alone, and records the vote by address.
 func (t *Guarded) candidateID(id []byte) []byte {
 	n := t.node.Load()
 	if n == nil {
 		return id
 	}
-	servers := n.servers()
-	nonvoter := slices.ContainsFunc(servers, func(s raft.Server) bool {
-		return string(s.ID) == string(id) && s.Suffrage != raft.Voter
-	})
-	voter := slices.IndexFunc(servers, func(s raft.Server) bool { return s.Suffrage == raft.Voter })
-	if nonvoter && voter >= 0 {
-		return []byte(servers[voter].ID)
+	for _, s := range n.servers() {
+		if s.Suffrage == raft.Voter {
+			return []byte(s.ID)
+		}
 	}
 	return id
 }

@@ -109,6 +109,8 @@ func readHello(r io.Reader) (hello, error) {
 type Members interface {
 	Peer(id string) (storage.Peer, bool)
 	IDAt(addr string) (id string, ok bool)
+	// Leaderless reports whether this replica has no leader to tell it of new members.
+	Leaderless() bool
 }
 
 // Identity sends this replica's hello, and checks the hellos of its peers.
@@ -133,7 +135,7 @@ func (id *Identity) checkHello(h hello) (uint8, error) {
 			Where: "peer " + h.node, What: "cluster",
 			Ours: id.Cluster, Theirs: hex.EncodeToString(h.cluster[:]),
 		}
-	case !member:
+	case !member && (h.kind == KindRaft || !id.Members.Leaderless()):
 		return helloNotMember, fmt.Errorf("cluster: peer %q is not a member", h.node)
 	case h.kind == KindRaft && id.Excluded():
 		return helloNotMember, ErrExcluded
@@ -143,8 +145,17 @@ func (id *Identity) checkHello(h hello) (uint8, error) {
 	return helloAccept, nil
 }
 
-// Dial connects and performs the handshake; the deadline of ctx bounds both.
-func (id *Identity) Dial(ctx context.Context, kind Kind, addr string) (_ net.Conn, err error) {
+// Dial connects to the member at an address and performs the handshake; the deadline of ctx bounds both.
+func (id *Identity) Dial(ctx context.Context, kind Kind, addr string) (net.Conn, error) {
+	node, ok := id.Members.IDAt(addr)
+	if !ok && id.TLS != nil {
+		return nil, fmt.Errorf("cluster: no member has the address %s", addr)
+	}
+	return id.dial(ctx, kind, node, addr)
+}
+
+// dial is Dial to a node that need not be a member.
+func (id *Identity) dial(ctx context.Context, kind Kind, node, addr string) (_ net.Conn, err error) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
@@ -161,7 +172,7 @@ func (id *Identity) Dial(ctx context.Context, kind Kind, addr string) (_ net.Con
 	if err = conn.SetDeadline(deadline); err != nil {
 		return nil, err
 	}
-	if conn, err = id.dialTLS(ctx, conn, addr); err != nil {
+	if conn, err = id.dialTLS(ctx, conn, node, addr); err != nil {
 		return nil, err
 	}
 	ours := id.Lineage()
@@ -195,15 +206,11 @@ func (id *Identity) Dial(ctx context.Context, kind Kind, addr string) (_ net.Con
 
 // dialTLS authenticates both ends by TLS if this node has credentials. With an error it returns the connection
 // that the caller must close.
-func (id *Identity) dialTLS(ctx context.Context, raw net.Conn, addr string) (net.Conn, error) {
+func (id *Identity) dialTLS(ctx context.Context, raw net.Conn, node, addr string) (net.Conn, error) {
 	if id.TLS == nil {
 		return raw, nil
 	}
-	want, ok := id.Members.IDAt(addr)
-	if !ok {
-		return raw, fmt.Errorf("cluster: no member has the address %s", addr)
-	}
-	conn, _, err := id.TLS.Dial(ctx, raw, peerProtocol, mtls.IsNode(want))
+	conn, _, err := id.TLS.Dial(ctx, raw, peerProtocol, mtls.IsNode(node))
 	if err != nil {
 		return raw, fmt.Errorf("cluster: peer %s: %w", addr, err)
 	}
@@ -219,12 +226,12 @@ func (id *Identity) acceptTLS(ctx context.Context, raw net.Conn) (net.Conn, stri
 	return conn, peer.Name, nil
 }
 
-// DialPeerService returns a gRPC connection to the peer service at an address. It connects in the background.
-func (id *Identity) DialPeerService(addr string) (*grpc.ClientConn, error) {
+// DialPeerService returns a gRPC connection to a node's peer service at an address. It connects in the background.
+func (id *Identity) DialPeerService(node, addr string) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // TLS, if any, is below the hello
 		grpc.WithContextDialer(func(ctx context.Context, target string) (net.Conn, error) {
-			return id.Dial(ctx, KindGRPC, target)
+			return id.dial(ctx, KindGRPC, node, target)
 		}),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{

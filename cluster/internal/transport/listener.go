@@ -77,7 +77,8 @@ func (m *Listener) admit(raw net.Conn, leave func()) {
 	}
 	to := m.raft
 	if h.kind == KindGRPC {
-		to, conn = m.grpc, &namedConn{Conn: conn, node: h.node}
+		known := func() bool { _, ok := m.id.Members.Peer(h.node); return ok }
+		to, conn = m.grpc, &namedConn{Conn: conn, hello: helloInfo{node: h.node, known: known}}
 	}
 	select {
 	case to <- conn:
@@ -119,11 +120,10 @@ func (m *Listener) answerHello(raw net.Conn) (conn net.Conn, h hello, err error)
 	return conn, h, errors.Join(err, werr, conn.SetDeadline(time.Time{}))
 }
 
-// namedConn is a connection whose hello was accepted: node is a member, and
-// with TLS it has proven to be that one.
+// namedConn is a connection whose hello was accepted. With TLS, the node has proven to be the one that it named.
 type namedConn struct {
 	net.Conn
-	node string
+	hello helloInfo
 }
 
 // HoldOpen keeps a liveness connection open until either end closes it, or ctx is cancelled.

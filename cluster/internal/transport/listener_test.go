@@ -11,10 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/holdfast-rollup/holdfast/cluster/mtls"
+	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -22,7 +24,11 @@ import (
 type members struct {
 	ids []string
 	at  string
+
+	leaderless bool
 }
+
+func (m members) Leaderless() bool { return m.leaderless }
 
 func (m members) Peer(id string) (storage.Peer, bool) {
 	return storage.Peer{ID: id}, slices.Contains(m.ids, id)
@@ -249,4 +255,27 @@ func FuzzReadHello(f *testing.F) {
 			t.Fatal("a hello has two encodings")
 		}
 	})
+}
+
+// A replica without a leader may have missed the caller's addition. It hears the caller, but takes no Raft message.
+func TestAStrangerIsHeardOnlyWithoutALeader(t *testing.T) {
+	for _, leaderless := range []bool{false, true} {
+		id := identity("a", nil)
+		id.Members = members{leaderless: leaderless}
+		for _, kind := range []Kind{KindRaft, KindGRPC, KindLiveness} {
+			answer, _ := id.checkHello(hello{kind: kind, cluster: clusterID("holdfast"), node: "z"})
+			if want := leaderless && kind != KindRaft; (answer == helloAccept) != want {
+				t.Errorf("leaderless %t, kind %c: answer %d", leaderless, kind, answer)
+			}
+		}
+	}
+	ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: helloInfo{node: "z", known: func() bool { return false }}})
+	for req, want := range map[any]bool{
+		&peerv1.ExchangeRequest{Status: &peerv1.NodeStatus{Node: "z"}}: true, &peerv1.ExecuteRequest{Node: "z"}: false,
+	} {
+		_, err := checkCaller(ctx, req, nil, func(context.Context, any) (any, error) { return req, nil })
+		if (err == nil) != want {
+			t.Errorf("%T: %v", req, err)
+		}
+	}
 }

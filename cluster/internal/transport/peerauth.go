@@ -63,7 +63,7 @@ func callerOf(req any) (node string, ok bool) {
 }
 
 // checkCaller refuses a call that speaks for another node than the one at the
-// other end of the connection.
+// other end of the connection. A node that this replica does not know may only exchange statuses.
 func checkCaller(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	from, ok := peer.FromContext(ctx)
 	if !ok {
@@ -81,11 +81,17 @@ func checkCaller(ctx context.Context, req any, info *grpc.UnaryServerInfo, handl
 		return nil, status.Errorf(codes.PermissionDenied,
 			"%v: node %q speaks for %q", mtls.ErrIdentity, said.node, claim)
 	}
+	if _, exchange := req.(*peerv1.ExchangeRequest); !exchange && !said.known() {
+		return nil, status.Errorf(codes.PermissionDenied, "node %q is not a member", said.node)
+	}
 	return handler(ctx, req)
 }
 
 // helloInfo is the node that a connection's hello named.
-type helloInfo struct{ node string }
+type helloInfo struct {
+	node  string
+	known func() bool // whether this replica knows the node now
+}
 
 // AuthType implements credentials.AuthInfo.
 func (helloInfo) AuthType() string { return "holdfast-hello" }
@@ -99,7 +105,7 @@ func (helloCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthI
 	if !ok {
 		return nil, nil, fmt.Errorf("cluster: %w: a connection without a hello", mtls.ErrIdentity)
 	}
-	return c, helloInfo{named.node}, nil
+	return c, named.hello, nil
 }
 
 func (helloCredentials) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {

@@ -591,7 +591,11 @@ type NodeStatus struct {
 	// if there is none.
 	MemoryProblem string `protobuf:"bytes,23,opt,name=memory_problem,json=memoryProblem,proto3" json:"memory_problem,omitempty"`
 	// The newest terms of its committed entries, oldest first.
-	History       []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
+	History []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
+	// Term of the last entry in the log.
+	LastTerm uint64 `protobuf:"varint,40,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
+	// The latest configuration in the log, committed or not.
+	Members       []*Member `protobuf:"bytes,41,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -794,6 +798,84 @@ func (x *NodeStatus) GetHistory() []*Span {
 	return nil
 }
 
+func (x *NodeStatus) GetLastTerm() uint64 {
+	if x != nil {
+		return x.LastTerm
+	}
+	return 0
+}
+
+func (x *NodeStatus) GetMembers() []*Member {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// Member is one server of a Raft configuration.
+type Member struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Id of the replica.
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// Where it serves Raft and the peer service.
+	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// Whether it has a vote.
+	Voter         bool `protobuf:"varint,3,opt,name=voter,proto3" json:"voter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Member) Reset() {
+	*x = Member{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Member) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Member) ProtoMessage() {}
+
+func (x *Member) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Member.ProtoReflect.Descriptor instead.
+func (*Member) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Member) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Member) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Member) GetVoter() bool {
+	if x != nil {
+		return x.Voter
+	}
+	return false
+}
+
 // Span says that a run of committed entries has one term. The term may have more entries.
 type Span struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -811,7 +893,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +905,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +918,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Span) GetTerm() uint64 {
@@ -880,7 +962,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +974,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +987,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Run) GetId() uint64 {
@@ -939,7 +1021,7 @@ type Biography struct {
 
 func (x *Biography) Reset() {
 	*x = Biography{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +1033,7 @@ func (x *Biography) String() string {
 func (*Biography) ProtoMessage() {}
 
 func (x *Biography) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +1046,7 @@ func (x *Biography) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Biography.ProtoReflect.Descriptor instead.
 func (*Biography) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Biography) GetInvited() uint64 {
@@ -1009,7 +1091,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1103,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1116,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Promise) GetInvited() uint64 {
@@ -1098,7 +1180,7 @@ type Memory struct {
 
 func (x *Memory) Reset() {
 	*x = Memory{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1192,7 @@ func (x *Memory) String() string {
 func (*Memory) ProtoMessage() {}
 
 func (x *Memory) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1205,7 @@ func (x *Memory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Memory.ProtoReflect.Descriptor instead.
 func (*Memory) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Memory) GetBiography() *Biography {
@@ -1184,7 +1266,7 @@ type Audit struct {
 
 func (x *Audit) Reset() {
 	*x = Audit{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1278,7 @@ func (x *Audit) String() string {
 func (*Audit) ProtoMessage() {}
 
 func (x *Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1291,7 @@ func (x *Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audit.ProtoReflect.Descriptor instead.
 func (*Audit) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Audit) GetTerm() uint64 {
@@ -1267,14 +1349,16 @@ type ExchangeRequest struct {
 	// The caller's status.
 	Status *NodeStatus `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
 	// The caller's record of the callee; absent if it has none.
-	Remembered    *Promise `protobuf:"bytes,2,opt,name=remembered,proto3" json:"remembered,omitempty"`
+	Remembered *Promise `protobuf:"bytes,2,opt,name=remembered,proto3" json:"remembered,omitempty"`
+	// Id of the replica that the caller expects at this address; empty from older releases.
+	Callee        string `protobuf:"bytes,10,opt,name=callee,proto3" json:"callee,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExchangeRequest) Reset() {
 	*x = ExchangeRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1370,7 @@ func (x *ExchangeRequest) String() string {
 func (*ExchangeRequest) ProtoMessage() {}
 
 func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1383,7 @@ func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExchangeRequest) GetStatus() *NodeStatus {
@@ -1314,6 +1398,13 @@ func (x *ExchangeRequest) GetRemembered() *Promise {
 		return x.Remembered
 	}
 	return nil
+}
+
+func (x *ExchangeRequest) GetCallee() string {
+	if x != nil {
+		return x.Callee
+	}
+	return ""
 }
 
 // ExchangeResponse carries the callee's status.
@@ -1336,7 +1427,7 @@ type ExchangeResponse struct {
 
 func (x *ExchangeResponse) Reset() {
 	*x = ExchangeResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1439,7 @@ func (x *ExchangeResponse) String() string {
 func (*ExchangeResponse) ProtoMessage() {}
 
 func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1452,7 @@ func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExchangeResponse) GetStatus() *NodeStatus {
@@ -1416,7 +1507,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1519,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1532,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExecuteRequest) GetNode() string {
@@ -1495,7 +1586,7 @@ type Execution struct {
 
 func (x *Execution) Reset() {
 	*x = Execution{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1507,7 +1598,7 @@ func (x *Execution) String() string {
 func (*Execution) ProtoMessage() {}
 
 func (x *Execution) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1520,7 +1611,7 @@ func (x *Execution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Execution.ProtoReflect.Descriptor instead.
 func (*Execution) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Execution) GetNode() string {
@@ -1583,7 +1674,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1686,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1699,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecuteResponse) GetExecution() *Execution {
@@ -1653,7 +1744,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xb0\x06\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\x81\a\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -1685,7 +1776,13 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\bunproven\x18\x15 \x01(\bR\bunproven\x129\n" +
 	"\tbiography\x18\x16 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12%\n" +
 	"\x0ememory_problem\x18\x17 \x01(\tR\rmemoryProblem\x120\n" +
-	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\"_\n" +
+	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x12\x1b\n" +
+	"\tlast_term\x18( \x01(\x04R\blastTerm\x122\n" +
+	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\"L\n" +
+	"\x06Member\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
+	"\x05voter\x18\x03 \x01(\bR\x05voter\"_\n" +
 	"\x04Span\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x04R\x05first\x12\x12\n" +
@@ -1721,12 +1818,14 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x04what\x18\x04 \x01(\tR\x04what\x12\x14\n" +
 	"\x05batch\x18\x05 \x01(\x04R\x05batch\x12\x14\n" +
 	"\x05block\x18\x06 \x01(\x04R\x05block\x12\x16\n" +
-	"\x06detail\x18\a \x01(\tR\x06detail\"\x82\x01\n" +
+	"\x06detail\x18\a \x01(\tR\x06detail\"\x9a\x01\n" +
 	"\x0fExchangeRequest\x124\n" +
 	"\x06status\x18\x01 \x01(\v2\x1c.holdfast.peer.v1.NodeStatusR\x06status\x129\n" +
 	"\n" +
 	"remembered\x18\x02 \x01(\v2\x19.holdfast.peer.v1.PromiseR\n" +
-	"remembered\"\xcd\x01\n" +
+	"remembered\x12\x16\n" +
+	"\x06callee\x18\n" +
+	" \x01(\tR\x06callee\"\xcd\x01\n" +
 	"\x10ExchangeResponse\x124\n" +
 	"\x06status\x18\x01 \x01(\v2\x1c.holdfast.peer.v1.NodeStatusR\x06status\x12\x18\n" +
 	"\ainvited\x18\x02 \x01(\bR\ainvited\x12\x14\n" +
@@ -1773,7 +1872,7 @@ func file_holdfast_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_holdfast_peer_v1_peer_proto_rawDescData
 }
 
-var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*ConfirmTermRequest)(nil),  // 0: holdfast.peer.v1.ConfirmTermRequest
 	(*ConfirmTermResponse)(nil), // 1: holdfast.peer.v1.ConfirmTermResponse
@@ -1785,53 +1884,55 @@ var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*LeaderGoneRequest)(nil),   // 7: holdfast.peer.v1.LeaderGoneRequest
 	(*LeaderGoneResponse)(nil),  // 8: holdfast.peer.v1.LeaderGoneResponse
 	(*NodeStatus)(nil),          // 9: holdfast.peer.v1.NodeStatus
-	(*Span)(nil),                // 10: holdfast.peer.v1.Span
-	(*Run)(nil),                 // 11: holdfast.peer.v1.Run
-	(*Biography)(nil),           // 12: holdfast.peer.v1.Biography
-	(*Promise)(nil),             // 13: holdfast.peer.v1.Promise
-	(*Memory)(nil),              // 14: holdfast.peer.v1.Memory
-	(*Audit)(nil),               // 15: holdfast.peer.v1.Audit
-	(*ExchangeRequest)(nil),     // 16: holdfast.peer.v1.ExchangeRequest
-	(*ExchangeResponse)(nil),    // 17: holdfast.peer.v1.ExchangeResponse
-	(*ExecuteRequest)(nil),      // 18: holdfast.peer.v1.ExecuteRequest
-	(*Execution)(nil),           // 19: holdfast.peer.v1.Execution
-	(*ExecuteResponse)(nil),     // 20: holdfast.peer.v1.ExecuteResponse
-	nil,                         // 21: holdfast.peer.v1.Memory.OthersEntry
+	(*Member)(nil),              // 10: holdfast.peer.v1.Member
+	(*Span)(nil),                // 11: holdfast.peer.v1.Span
+	(*Run)(nil),                 // 12: holdfast.peer.v1.Run
+	(*Biography)(nil),           // 13: holdfast.peer.v1.Biography
+	(*Promise)(nil),             // 14: holdfast.peer.v1.Promise
+	(*Memory)(nil),              // 15: holdfast.peer.v1.Memory
+	(*Audit)(nil),               // 16: holdfast.peer.v1.Audit
+	(*ExchangeRequest)(nil),     // 17: holdfast.peer.v1.ExchangeRequest
+	(*ExchangeResponse)(nil),    // 18: holdfast.peer.v1.ExchangeResponse
+	(*ExecuteRequest)(nil),      // 19: holdfast.peer.v1.ExecuteRequest
+	(*Execution)(nil),           // 20: holdfast.peer.v1.Execution
+	(*ExecuteResponse)(nil),     // 21: holdfast.peer.v1.ExecuteResponse
+	nil,                         // 22: holdfast.peer.v1.Memory.OthersEntry
 }
 var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	4,  // 0: holdfast.peer.v1.ReportRootRequest.root:type_name -> holdfast.peer.v1.Root
 	4,  // 1: holdfast.peer.v1.ReportRootResponse.root:type_name -> holdfast.peer.v1.Root
-	15, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
-	12, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
-	10, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
-	11, // 5: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
-	11, // 6: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
-	12, // 7: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
-	21, // 8: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
-	10, // 9: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
-	9,  // 10: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
-	13, // 11: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
-	9,  // 12: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
-	13, // 13: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
-	19, // 14: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
-	13, // 15: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
-	0,  // 16: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
-	2,  // 17: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
-	5,  // 18: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
-	7,  // 19: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
-	16, // 20: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
-	18, // 21: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
-	1,  // 22: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
-	3,  // 23: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
-	6,  // 24: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
-	8,  // 25: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
-	17, // 26: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
-	20, // 27: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
-	22, // [22:28] is the sub-list for method output_type
-	16, // [16:22] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	16, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
+	13, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
+	11, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
+	10, // 5: holdfast.peer.v1.NodeStatus.members:type_name -> holdfast.peer.v1.Member
+	12, // 6: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
+	12, // 7: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
+	13, // 8: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
+	22, // 9: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
+	11, // 10: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
+	9,  // 11: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
+	14, // 12: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
+	9,  // 13: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
+	14, // 14: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
+	20, // 15: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
+	14, // 16: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
+	0,  // 17: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
+	2,  // 18: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
+	5,  // 19: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
+	7,  // 20: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
+	17, // 21: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
+	19, // 22: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
+	1,  // 23: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
+	3,  // 24: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
+	6,  // 25: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
+	8,  // 26: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
+	18, // 27: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
+	21, // 28: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
+	23, // [23:29] is the sub-list for method output_type
+	17, // [17:23] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_peer_v1_peer_proto_init() }
@@ -1845,7 +1946,7 @@ func file_holdfast_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_peer_v1_peer_proto_rawDesc), len(file_holdfast_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
