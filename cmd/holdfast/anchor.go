@@ -126,7 +126,7 @@ func printAnchor(out *output, x *pb.InFlightAnchor) error {
 		row(w, "epoch", x.GetEpoch())
 		row(w, "status", anchorStatus(x))
 		row(w, "intent", timeText(x.GetIntentTimeMs()))
-		row(w, "estimated gas", dashZero(gas))
+		row(w, "estimated gas", fmt.Sprint(dashZero(gas), " at Osaka's prices"))
 		if x.GetBlock() > 0 {
 			row(w, "L1 block", fmt.Sprintf("%d %s", x.GetBlock(), hex.EncodeToString(x.GetBlockHash())))
 		}

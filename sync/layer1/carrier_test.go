@@ -38,7 +38,12 @@ type rawSender struct {
 
 func newRawSender(t *testing.T) *rawSender {
 	t.Helper()
-	chain := startChain(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth})
+	return newRawSenderOn(t, embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth})
+}
+
+func newRawSenderOn(t *testing.T, cfg embedded.Config) *rawSender {
+	t.Helper()
+	chain := startChain(t, cfg)
 	client := newClient(t, chain.ChainID(), chain.URL())
 	return &rawSender{
 		t: t, chain: chain, client: client, contract: layer1.NewContract(client, deploy(t, chain, client).Contract),

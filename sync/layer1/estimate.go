@@ -1,6 +1,6 @@
 package layer1
 
-// The cost of an anchor is estimated from its signed transaction, which the cursor holds. So every replica has the same estimate,
+// The work of an anchor is read from its signed transaction, which the cursor holds. So every replica finds the same,
 // before the send and after the receipt.
 
 import (
@@ -19,24 +19,38 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 )
 
-// EstimateAnchor estimates the signed transaction raw, which anchors so many batches from batch first on. cost.PerMille compares
-// the estimate with a receipt.
+// EstimateAnchor estimates an [AnchorWork] on contract version 1, at Osaka's prices. cost.PerMille compares the estimate
+// with a receipt.
 func EstimateAnchor(kind cursor.Kind, first uint64, batches int, raw []byte) (cost.Estimate, error) {
+	work, err := AnchorWork(kind, first, batches, raw, ContractVersion1)
+	if err != nil {
+		return cost.Estimate{}, err
+	}
+	return cost.Model{}.Estimate(work), nil
+}
+
+// AnchorWork returns the work of the signed transaction raw, which anchors so many batches from batch first on.
+func AnchorWork(kind cursor.Kind, first uint64, batches int, raw []byte, contractVersion uint32) (cost.Work, error) {
 	var tx types.Transaction
 	if err := tx.UnmarshalBinary(raw); err != nil {
-		return cost.Estimate{}, fmt.Errorf("estimate anchor: %w", err)
+		return cost.Work{}, fmt.Errorf("estimate anchor: %w", err)
 	}
 	switch kind {
 	case cursor.Commit:
-		return cost.Commit(tx.Data(), batches, len(tx.BlobHashes()), first == 1), nil
+		work := cost.CommitWork(tx.Data(), batches, len(tx.BlobHashes()))
+		if first == 1 {
+			headers, _ := headersIn(minedTx{input: tx.Data()}) // without them, the genesis counts as empty
+			work = work.FirstCommit(len(headers) > 0 && headers[0].PreRoot != [32]byte{})
+		}
+		return work, nil
 	case cursor.Verify:
 		proofs, err := proofsIn(tx.Data())
 		if err != nil {
-			return cost.Estimate{}, fmt.Errorf("estimate anchor: %w", err)
+			return cost.Work{}, fmt.Errorf("estimate anchor: %w", err)
 		}
-		return cost.Verify(tx.Data(), proofs), nil
+		return cost.VerifyWork(tx.Data(), proofs, contractVersion), nil
 	default:
-		return cost.Estimate{}, fmt.Errorf("estimate anchor: unknown kind %d", kind)
+		return cost.Work{}, fmt.Errorf("estimate anchor: unknown kind %d", kind)
 	}
 }
 
@@ -48,13 +62,26 @@ func proofsIn(data []byte) ([][]byte, error) {
 	return argumentOf[[][]byte](&contract.HoldfastMetaData, "verifyBatches", 2, data)
 }
 
-// EstimateCommit estimates the transaction that [TxManager.Commit] would send for the same arguments.
+// EstimateCommit estimates a [TxManager.CommitWork] at Osaka's prices.
 func (m *TxManager) EstimateCommit(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Estimate, error) {
-	data, err := m.contract.commitData(epoch, headers, cargo.Refs)
+	work, err := m.CommitWork(epoch, headers, cargo)
 	if err != nil {
 		return cost.Estimate{}, err
 	}
-	return cost.Commit(append(data, cargo.Tail...), len(headers), len(cargo.Hashes), headers[0].Number == 1), nil
+	return cost.Model{}.Estimate(work), nil
+}
+
+// CommitWork returns the work of the transaction that [TxManager.Commit] would send for the same arguments.
+func (m *TxManager) CommitWork(epoch uint64, headers []batch.Header, cargo da.Cargo) (cost.Work, error) {
+	data, err := m.contract.commitData(epoch, headers, cargo.Refs)
+	if err != nil {
+		return cost.Work{}, err
+	}
+	work := cost.CommitWork(append(data, cargo.Tail...), len(headers), len(cargo.Hashes))
+	if headers[0].Number == 1 {
+		work = work.FirstCommit(headers[0].PreRoot != [32]byte{})
+	}
+	return work, nil
 }
 
 // Fees are the prices of recent blocks, the oldest first, in wei per gas. The last ones are those of the next block. If the node

@@ -10,20 +10,39 @@ import (
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 )
 
 // The estimate of each DA mode is within 10 % of the receipt. If the contract's costs have changed, put the figures that this
 // test logs into package cost.
 func TestEstimatesAreWithinTenPercent(t *testing.T) {
 	t.Parallel()
-	w := newRawSender(t)
+	for name, fork := range map[string]cost.Fork{"Osaka": cost.Osaka, "Amsterdam": cost.Amsterdam} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			compareEstimates(t, fork)
+		})
+	}
+}
+
+func compareEstimates(t *testing.T, fork cost.Fork) {
+	t.Helper()
+	cfg := embedded.Config{SafeDepth: safeDepth, FinalizedDepth: finalizedDepth}
+	if fork == cost.Amsterdam {
+		cfg.AmsterdamBlock = 1
+	}
+	w := newRawSenderOn(t, cfg)
+	if got, err := w.client.Fork(t.Context(), layer1.Latest); got != fork || err != nil {
+		t.Fatalf("fork %d, %v", got, err)
+	}
 	check := func(what string, role int, kind cursor.Kind, first uint64, batches int, data []byte, blobs []da.Blob) {
 		t.Helper()
 		receipt, raw := w.sendRaw(role, data, blobs)
-		got, err := layer1.EstimateAnchor(kind, first, batches, raw)
+		work, err := layer1.AnchorWork(kind, first, batches, raw, layer1.ContractVersion1)
 		if err != nil {
 			t.Fatal(err)
 		}
+		got := cost.Model{}.Under(fork).Estimate(work)
 		perMille := cost.PerMille(got.Gas, receipt.GasUsed)
 		execution := int64(receipt.GasUsed) - int64(cost.Transaction(data, 0, 0).Gas)
 		t.Logf("%-24s gas %7d, estimated %7d (%4d per mille), beside call data %7d", what, receipt.GasUsed, got.Gas, perMille, execution)

@@ -1,13 +1,15 @@
 package layer1
 
-// The client asks the chain which fork is active, by a call that every node serves. No configuration key states it.
+// The client asks the chain which fork is active, by calls that every node serves. No configuration key states it.
 
 import (
 	"context"
 	"fmt"
 
 	"github.com/ethereum/go-ethereum/common"
+	"github.com/ethereum/go-ethereum/common/hexutil"
 
+	"github.com/holdfast-rollup/holdfast/sync/layer1/cost"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/kzg"
 )
 
@@ -35,4 +37,18 @@ func (c *Client) SidecarVersion(ctx context.Context) (byte, error) {
 	default:
 		return 0, fmt.Errorf("L1 fork: address %x answers %x", p256Verify, out)
 	}
+}
+
+// Fork returns the schedule of gas prices in a block. Amsterdam added the slot number to the header (EIP-7843).
+func (c *Client) Fork(ctx context.Context, at Tag) (cost.Fork, error) {
+	var header struct {
+		Slot *hexutil.Uint64 `json:"slotNumber"`
+	}
+	if err := c.router.call(ctx, &header, "eth_getBlockByNumber", string(at), false); err != nil {
+		return cost.Osaka, fmt.Errorf("L1 fork: %w", err)
+	}
+	if header.Slot != nil {
+		return cost.Amsterdam, nil
+	}
+	return cost.Osaka, nil
 }

@@ -247,8 +247,11 @@ func (c *Client) callWith(ctx context.Context, args callArgs, at Tag) error {
 // estimateGas asks how much gas a transaction would use on the latest block.
 func (c *Client) estimateGas(ctx context.Context, from [20]byte, to *common.Address, value *big.Int, data []byte) (uint64, error) {
 	sender := common.Address(from)
+	return c.estimateCall(ctx, callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data})
+}
+
+func (c *Client) estimateCall(ctx context.Context, args callArgs) (uint64, error) {
 	var gas hexutil.Uint64
-	args := callArgs{From: &sender, To: to, Value: (*hexutil.Big)(value), Data: data}
 	if err := c.router.call(ctx, &gas, "eth_estimateGas", args); err != nil {
 		return 0, fmt.Errorf("estimate gas: %w", err)
 	}

@@ -214,6 +214,9 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if cfg.AmsterdamBlock > 0 && kind != counterpart.Embedded {
+		t.Skipf("%s is not driven through the Amsterdam fork", kind)
+	}
 	chain, err := counterpart.Start(context.Background(), kind, cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -223,6 +226,11 @@ func startChain(t *testing.T, cfg embedded.Config) counterpart.Chain {
 			t.Error(err)
 		}
 	})
+	if cfg.AmsterdamBlock == 1 { // a deployment is estimated on the block before its own
+		if _, err = chain.Mine(1); err != nil {
+			t.Fatal(err)
+		}
+	}
 	return skippingChain{chain, t}
 }
 

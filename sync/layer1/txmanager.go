@@ -16,8 +16,6 @@ import (
 	"math/big"
 	"time"
 
-	"github.com/ethereum/go-ethereum/common"
-	"github.com/ethereum/go-ethereum/common/hexutil"
 	"github.com/ethereum/go-ethereum/params"
 
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
@@ -30,19 +28,9 @@ import (
 // send. An error keeps the transaction from being sent.
 type Fence func(ctx context.Context) error
 
-// Gas limits are generous constants. A node cannot estimate a transaction while
-// those before it in the pipeline are not in the chain, and unused gas costs nothing.
-// The floor price of call data is 40 gas per byte (EIP-7623), and 64 from the
-// Amsterdam fork on (EIP-7976).
 const (
-	gasBase          = 200_000
-	gasPerBatch      = 150_000
-	gasPerProof      = 500_000
-	gasPerByte       = 64
-	gasCancel        = 21_000
-	gasMost          = 1 << 24 // for one transaction (EIP-7825)
-	maxReplacements  = 32      // the cursor holds a bounded number of attempts
-	maxCancellations = 8       // on top of maxReplacements, so that rolled-back content can always be cancelled
+	maxReplacements  = 32 // the cursor holds a bounded number of attempts
+	maxCancellations = 8  // on top of maxReplacements, so that rolled-back content can always be cancelled
 	defaultInFlight  = 16
 	defaultReplaceAt = 5
 	defaultSign      = 10 * time.Second
@@ -143,6 +131,8 @@ type TxManager struct {
 	// accepted has, by nonce, the hash of the newest transaction that an endpoint accepted. A new leader begins without it,
 	// and learns it when Maintain sends again the transactions that the node does not show.
 	accepted map[uint64][32]byte
+	// stretch is the gas limit in thousandths of the allowance, once an estimate has raised it; 0 before.
+	stretch uint64
 }
 
 // NewTxManager makes a manager; it sends nothing yet.
@@ -263,7 +253,10 @@ func (m *TxManager) Commit(ctx context.Context, epoch uint64, headers []batch.He
 		return err
 	}
 	data = append(data, cargo.Tail...)
-	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerBatch, len(headers), len(data))}
+	c := content{to: m.cfg.Contract, data: data, gas: allowance(gasPerBatch, len(headers), len(data))}
+	if headers[0].Number == 1 {
+		c.gas += gasFirst
+	}
 	for _, h := range cargo.Hashes {
 		c.hashes = append(c.hashes, h)
 	}
@@ -294,13 +287,8 @@ func (m *TxManager) verify(ctx context.Context, epoch uint64, headers []batch.He
 	if m.cfg.Kind != cursor.Verify {
 		return errors.New("L1: this transaction manager does not verify")
 	}
-	c := content{to: m.cfg.Contract, data: data, gas: gasLimit(gasPerProof, proofs, len(data))}
+	c := content{to: m.cfg.Contract, data: data, gas: allowance(gasPerProof, proofs, len(data))}
 	return m.anchor(ctx, epoch, headers, c, nil)
-}
-
-// gasLimit is the gas limit of a transaction for so many batches, at most the chain's own limit for one transaction.
-func gasLimit(each, batches, bytes int) uint64 {
-	return min(uint64(gasBase+each*batches+gasPerByte*bytes), gasMost)
 }
 
 // anchor signs, records, fences and sends.
@@ -330,10 +318,8 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	if err = cur.NonceFree(in); err != nil {
 		return fmt.Errorf("batches %d to %d: %w", in.First, in.Last, explainNonce(cur, in.Kind, err))
 	}
-	if len(pending) == 0 {
-		if err = m.rehearse(ctx, c); err != nil {
-			return err
-		}
+	if c.gas, err = m.gasLimit(ctx, c, len(pending) == 0); err != nil {
+		return err
 	}
 	f, err := m.fees(ctx, outbid, c)
 	if err != nil {
@@ -359,17 +345,6 @@ func (m *TxManager) anchor(ctx context.Context, epoch uint64, headers []batch.He
 	}
 	a := cursor.Anchor{Kind: in.Kind, First: in.First, Last: in.Last, Account: in.Account, Nonce: in.Nonce}
 	return m.send(ctx, a, cursor.Attempt{TxHash: in.TxHash, RawTx: in.RawTx}, blobs)
-}
-
-// rehearse executes the call without sending it, with the transaction's gas limit, so that a definite refusal costs neither an
-// intent nor gas. All earlier anchors must be in the chain.
-func (m *TxManager) rehearse(ctx context.Context, c content) error {
-	from := common.Address(m.signer.Address())
-	err := m.client.callWith(ctx, callArgs{From: &from, To: &c.to, Gas: hexutil.Uint64(c.gas), Data: c.data, BlobHashes: c.hashes}, Latest)
-	if err != nil {
-		return fmt.Errorf("rehearse with %d gas: %w", c.gas, m.contract.decodeRevert(err))
-	}
-	return nil
 }
 
 // AccountError is an anchor that another account sent: only that account can

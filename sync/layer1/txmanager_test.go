@@ -2,12 +2,10 @@ package layer1_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"math/big"
 	"testing"
 
-	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/core/types"
 	"github.com/ethereum/go-ethereum/crypto"
 
@@ -272,41 +270,6 @@ func TestVerifierRefuses(t *testing.T) {
 	}
 	if r.rep.intents != 1 {
 		t.Error("a definite refusal cost an intent")
-	}
-}
-
-// A verification may need more gas than its transaction has, for example after a fork raises the price of proofs. It would fail
-// on L1 each time and pay for that. So the manager rehearses it with that gas limit, and does not send it.
-func TestTooLittleGasIsNotPaidFor(t *testing.T) {
-	t.Parallel()
-	r := newRig(t)
-	whileMining(t, r.chain, func(ctx context.Context) error {
-		// An adapter that takes every proof, and 800,000 gas for its memory.
-		adapter, err := layer1.Transact(ctx, r.client, signer(t, ownerKey), nil, nil, common.FromHex("0x66620983A05150005f5260076019f3"))
-		if err != nil {
-			return err
-		}
-		d, err := layer1.Deploy(ctx, r.client, signer(t, ownerKey), layer1.DeployParams{
-			Owner: embedded.DevAddress(ownerKey), Submitter: embedded.DevAddress(submitterKey), Prover: embedded.DevAddress(proverKey),
-			Guardian: embedded.DevAddress(guardianKey), GenesisRoot: genesisRoot, ProgramVersion: programVersion, Verifier: adapter.Contract,
-		})
-		r.contract = d.Contract
-		return err
-	})
-	r.reset()
-	r.rep.seal(t, 1)
-	r.mustCommit(1, 1)
-	r.settle("committed", committed(1))
-	for range 4 {
-		var answer *layer1.AnswerError
-		if err := r.verify(1, 1); !errors.As(err, &answer) {
-			t.Errorf("verify: %v", err)
-		}
-		r.mine(1 + depth)
-		r.poll()
-	}
-	if got := r.nonce(proverKey); got != 0 {
-		t.Errorf("%d verifications failed on L1", got)
 	}
 }
 

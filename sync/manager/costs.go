@@ -1,7 +1,7 @@
 package manager
 
-// What must hold here: an estimate is made before the transaction is signed, from the same bytes; the receipt only
-// measures it. No wait for cheaper blobs outlasts its limit of lag.
+// What must hold here: an estimate is made before the transaction is signed, from the same bytes; the receipt
+// measures it, and corrects later ones. No wait for cheaper blobs outlasts its limit of lag.
 
 import (
 	"context"
@@ -24,14 +24,18 @@ const feeHistory = 150
 
 // sendsNow says whether a commit goes out at the prices of the next block.
 func (a *Anchorer) sendsNow(ctx context.Context, cur *cursor.Cursor, headers []batch.Header, cargo da.Cargo) (bool, error) {
-	estimate, err := a.commits.EstimateCommit(cur.Epoch().Counter, headers, cargo)
+	if len(cargo.Hashes) == 0 || a.l1.config.Wait == (cost.Limits{}) {
+		return true, nil
+	}
+	work, err := a.commits.CommitWork(cur.Epoch().Counter, headers, cargo)
 	if err != nil {
 		return false, err
 	}
-	if estimate.BlobGas == 0 || a.l1.config.Wait == (cost.Limits{}) {
-		return true, nil
-	}
+	var fork cost.Fork
 	fees, err := a.l1.config.Client.Fees(ctx, feeHistory)
+	if err == nil {
+		fork, err = a.l1.config.Client.Fork(ctx, layer1.Latest)
+	}
 	if err != nil { // a wait only saves fees, so an unknown price must not hold up anchoring
 		a.log.WarnContext(ctx, "a commit does not wait for cheaper blobs: their price is not known", slog.Any("error", err))
 		return true, nil
@@ -40,7 +44,7 @@ func (a *Anchorer) sendsNow(ctx context.Context, cur *cursor.Cursor, headers []b
 	if oldest, ok := cur.Batch(headers[0].Number); ok {
 		lag.AgeMs = max(0, a.parts.Cluster.TimeMs()-oldest.SealedMs)
 	}
-	next := fees.Next()
+	next, estimate := fees.Next(), a.costs.commitModel().Under(fork).Estimate(work)
 	decision := cost.Decide(estimate, next, fees.Blob, lag, a.l1.config.Wait)
 	a.costs.waits(!decision.Send)
 	if !decision.Send {
@@ -69,8 +73,9 @@ type Cost struct {
 type costs struct {
 	landed []cursor.Anchor // of the follow duty alone: not measured yet
 
-	mu   sync.Mutex // guards sums
-	sums [2]Cost    // commits, verifications
+	mu     sync.Mutex // guards the fields below
+	sums   [2]Cost    // commits, verifications
+	models [2]cost.Model
 }
 
 func (c *costs) waits(waiting bool) {
@@ -82,12 +87,23 @@ func (c *costs) waits(waiting bool) {
 	}
 }
 
-func (c *costs) add(a cursor.Anchor, estimate cost.Estimate, receipt layer1.Receipt) {
+func (c *costs) commitModel() cost.Model {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := &c.sums[0]
+	return c.models[0]
+}
+
+func (c *costs) add(a cursor.Anchor, work cost.Work, fork cost.Fork, receipt layer1.Receipt) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, model := &c.sums[0], &c.models[0]
 	if a.Kind == cursor.Verify {
-		s = &c.sums[1]
+		s, model = &c.sums[1], &c.models[1]
+	}
+	*model = model.Under(fork)
+	estimate := model.Estimate(work)
+	if a.First > 1 { // the first anchor fills storage slots that no later one does
+		*model = model.Learned(work, receipt.GasUsed)
 	}
 	s.Receipts++
 	s.EstimatedGas += estimate.Gas
@@ -118,7 +134,8 @@ func (a *Anchorer) measure(ctx context.Context) error {
 		landed := a.costs.landed[0]
 		a.costs.landed = a.costs.landed[1:]
 		at := slices.IndexFunc(landed.Attempts, func(at cursor.Attempt) bool { return at.TxHash == landed.TxHash })
-		estimate, err := layer1.EstimateAnchor(landed.Kind, landed.First, int(landed.Last-landed.First+1), landed.Attempts[at].RawTx)
+		work, err := layer1.AnchorWork(landed.Kind, landed.First, int(landed.Last-landed.First+1), landed.Attempts[at].RawTx,
+			a.parts.Machine.Cursor().ContractVersion())
 		if err != nil {
 			return err
 		}
@@ -126,10 +143,14 @@ func (a *Anchorer) measure(ctx context.Context) error {
 		if errors.Is(err, layer1.ErrNotFound) {
 			continue
 		}
+		var fork cost.Fork
+		if err == nil {
+			fork, err = a.l1.config.Client.Fork(ctx, layer1.AtNumber(receipt.Block))
+		}
 		if err != nil {
 			return fmt.Errorf("measure the estimate of transaction %x: %w", landed.TxHash, err)
 		}
-		a.costs.add(landed, estimate, receipt)
+		a.costs.add(landed, work, fork, receipt)
 	}
 	return nil
 }

@@ -198,7 +198,11 @@ func (x *examination) program(ctx context.Context) Finding {
 
 // anchoring checks the verifier, the submitter and the prover.
 func (x *examination) anchoring(ctx context.Context) []Finding {
+	var fork cost.Fork
 	prices, err := x.l1.Fees(ctx, 1)
+	if err == nil {
+		fork, err = x.l1.Fork(ctx, layer1.Latest)
+	}
 	if err != nil {
 		return []Finding{wrong(endpointsKey, "use another endpoint", "the fees of the next block cannot be read: %v", err)}
 	}
@@ -209,7 +213,9 @@ func (x *examination) anchoring(ctx context.Context) []Finding {
 			proofs[i] = []byte{0} // any proof will do for an estimate
 		}
 	}
-	commit, verify := cost.Commit(nil, batches, 0, false).Wei(prices.Next()), cost.Verify(nil, proofs).Wei(prices.Next())
+	model := cost.Model{}.Under(fork)
+	commit := model.Estimate(cost.CommitWork(nil, batches, 0)).Wei(prices.Next())
+	verify := model.Estimate(cost.VerifyWork(nil, proofs, layer1.ContractVersion2)).Wei(prices.Next())
 	out := make([]Finding, 3)
 	var all sync.WaitGroup
 	all.Go(func() { out[0] = x.program(ctx) })

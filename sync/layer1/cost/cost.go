@@ -1,7 +1,7 @@
 package cost
 
-// Invariant of this file: an estimate depends only on the transaction's own bytes and on its batches, so every replica computes
-// the same one from a recorded intent.
+// The work of a transaction depends only on its own bytes and on its batches, so every replica finds the same in a
+// recorded intent. The figures of the contract's code are measured at Osaka's prices.
 
 import (
 	"bytes"
@@ -10,11 +10,8 @@ import (
 )
 
 const (
-	gasTransaction = 21_000
 	gasZeroByte    = 4
 	gasByte        = 16
-	gasFloorToken  = 10 // EIP-7623; a zero byte is one token, another byte four
-	tokensPerByte  = 4
 	blobGasPerBlob = 1 << 17
 	gasCommit      = 23_600 // a commit, without its batches
 	gasCommitBatch = 30_200 // the header hash stored, its checks, its event
@@ -22,6 +19,8 @@ const (
 	gasCommitFirst = 77_600 // on top for the first commit: it registers the lineage and uses storage slots for the first time
 	gasVerify      = 13_400
 	gasVerifyBatch = 7_170
+	gasVerifyRoot  = 6_000   // contract version 2 stores the verified root
+	gasFillSlot    = 17_100  // what a new storage slot costs more than a changed one
 	gasProof       = 250_000 // a Groth16 proof: four pairings, and the work of its adapter
 	gasTailPerWord = 12      // envelopes in the call data: copy, hash and memory
 	callPerBatch   = 640     // bytes of call data for a batch's header and reference
@@ -54,40 +53,75 @@ func Ether(wei *big.Int) string {
 	return fmt.Sprintf("%s.%09d", whole, rest.Uint64())
 }
 
-// Commit estimates a transaction with this call data that commits so many batches and carries so many blobs. The call data
-// includes the envelopes behind the call. first says that it is the contract's very first commit.
-func Commit(data []byte, batches, blobs int, first bool) Estimate {
-	execution := uint64(gasCommit + gasCommitBatch*batches + gasCommitBlob*blobs)
-	if first {
-		execution += gasCommitFirst
-	}
+// Work is what decides the gas of a transaction, whatever the prices.
+type Work struct {
+	zeros, others          uint64 // bytes of call data
+	blobs                  uint64
+	execution              uint64 // gas of the code at Osaka's prices, storage included
+	newSlots, changedSlots uint64
+}
+
+func workOf(data []byte, blobs int, execution uint64) Work {
+	zeros := uint64(bytes.Count(data, []byte{0}))
+	return Work{zeros: zeros, others: uint64(len(data)) - zeros, blobs: uint64(blobs), execution: execution}
+}
+
+// CommitWork is the work of a transaction with this call data that commits so many batches and carries so many blobs.
+// The call data includes the envelopes behind the call.
+func CommitWork(data []byte, batches, blobs int) Work {
+	w := workOf(data, blobs, uint64(gasCommit+gasCommitBatch*batches+gasCommitBlob*blobs))
+	w.newSlots, w.changedSlots = uint64(batches), 2 // the header hashes; the tip and the root
 	// The call data behind headers and references is envelopes, which the contract hashes.
 	if tail := len(data) - batches*callPerBatch; tail > 0 {
-		execution += uint64(tail / 32 * gasTailPerWord)
+		w.execution += uint64(tail / 32 * gasTailPerWord)
 	}
-	return Transaction(data, blobs, execution)
+	return w
 }
 
-// Verify estimates a transaction with this call data that verifies one batch with each of these proofs. Proofs for the
-// execution-only adapter are empty.
-func Verify(data []byte, proofs [][]byte) Estimate {
-	execution := uint64(gasVerify)
+// FirstCommit returns the work of a commit if it is the contract's first. imported says that the genesis root is not
+// zero, so that its slot is in use already.
+func (w Work) FirstCommit(imported bool) Work {
+	w.execution, w.newSlots, w.changedSlots = w.execution+gasCommitFirst, w.newSlots+4, 0
+	if imported {
+		w.execution, w.newSlots, w.changedSlots = w.execution-gasFillSlot, w.newSlots-1, 1
+	}
+	return w
+}
+
+// VerifyWork is the work of a transaction with this call data that verifies a batch or a range with each of these
+// proofs, on a version of the contract. Proofs for the execution-only adapter are empty.
+func VerifyWork(data []byte, proofs [][]byte, contractVersion uint32) Work {
+	w := workOf(data, 0, gasVerify)
+	w.changedSlots = 1
+	if contractVersion >= 2 {
+		w.execution, w.changedSlots = w.execution+gasVerifyRoot, 2
+	}
 	for _, p := range proofs {
-		execution += gasVerifyBatch
+		w.execution += gasVerifyBatch
 		if len(p) > 0 {
-			execution += gasProof
+			w.execution += gasProof
 		}
 	}
-	return Transaction(data, 0, execution)
+	return w
 }
 
-// Transaction estimates any transaction, given the gas that the execution of its code takes.
+// Commit estimates a [CommitWork] at Osaka's prices. first says that it is the contract's very first commit.
+func Commit(data []byte, batches, blobs int, first bool) Estimate {
+	w := CommitWork(data, batches, blobs)
+	if first {
+		w = w.FirstCommit(false)
+	}
+	return Model{}.Estimate(w)
+}
+
+// Verify estimates a [VerifyWork] on contract version 1, at Osaka's prices.
+func Verify(data []byte, proofs [][]byte) Estimate {
+	return Model{}.Estimate(VerifyWork(data, proofs, 1))
+}
+
+// Transaction estimates any transaction at Osaka's prices, given the gas that the execution of its code takes.
 func Transaction(data []byte, blobs int, execution uint64) Estimate {
-	zeros := uint64(bytes.Count(data, []byte{0}))
-	others := uint64(len(data)) - zeros
-	gas := gasTransaction + gasZeroByte*zeros + gasByte*others + execution
-	floor := gasTransaction + gasFloorToken*(zeros+tokensPerByte*others)
-	return Estimate{Gas: max(gas, floor), BlobGas: uint64(blobs) * blobGasPerBlob}
+	return Model{}.Estimate(workOf(data, blobs, execution))
 }
 
 // PerMille returns an estimate in thousandths of the amount that a receipt states: 1000 is exact.

@@ -14,11 +14,12 @@
 //
 // # Gas
 //
-// A transaction pays a base of 21,000 gas, its call data, and the execution of the contract's code. Call data costs 4 gas per
-// zero byte and 16 per other byte. But a transaction pays at least 21,000 gas and 10 gas per zero byte and 40 per other byte
-// (EIP-7623). That floor decides the cost of a commit with envelopes in its call data. Each blob costs 131,072 blob gas
-// (EIP-4844), at a price of its own. A linear model with measured figures estimates the execution. A test compares it with
-// receipts for every DA mode, and a metric does so for every anchor (PerMille).
+// A transaction pays a base, its call data, and the execution of the contract's code; or the base and a floor price for
+// its call data, if that is more. The floor decides the cost of a commit with envelopes in its call data. Each blob costs
+// 131,072 blob gas (EIP-4844), at a price of its own. [Work] counts bytes and storage slots, with measured figures for the
+// rest of the execution. A [Model] prices that for a fork, and learns from receipts what it has missed: a verifier that
+// costs more than most, or a fork that it does not know. A test compares estimates with receipts for every DA mode under
+// both forks, and a metric does so for every anchor (PerMille).
 //
 // # Waiting
 //

@@ -67,6 +67,9 @@ type Config struct {
 	// AllStates has the chain keep the state of every block. Otherwise it keeps those of the newest 128 blocks, as an L1 node
 	// that is no archive. With short intervals these may be gone before a reader has finished with a block.
 	AllStates bool
+	// AmsterdamBlock is the number of the first block with the Amsterdam fork; 0 means none. Forks begin at a time, so
+	// the chain's clock jumps to the year 2096 there.
+	AmsterdamBlock uint64
 	// DataDir keeps the chain on disk; empty keeps it in memory.
 	DataDir string
 	// Logger; nil discards.
@@ -189,14 +192,19 @@ func (c *Chain) startNode() error {
 	return nil
 }
 
+const amsterdamTime = 4_000_000_000
+
 // Genesis returns the first block of a chain of this configuration, also for nodes of
-// other makes. It activates every fork up to the newest one whose blocks the library can
-// build with ordinary payloads. BogotaTime is nil, because blocks of that fork need
+// other makes. It activates every fork up to Osaka, and Amsterdam if the configuration
+// says so. BogotaTime is nil, because blocks of that fork need
 // attributes that no consensus client sends yet.
 func Genesis(cfg Config) *core.Genesis {
 	chain := *params.AllDevChainProtocolChanges
 	chain.ChainID = new(big.Int).SetUint64(cfg.ChainID)
 	chain.BogotaTime = nil
+	if cfg.AmsterdamBlock > 0 {
+		chain.AmsterdamTime = new(uint64(amsterdamTime))
+	}
 	alloc := core.SystemContractAllocs()
 	wealth := new(big.Int).Mul(big.NewInt(10_000), big.NewInt(params.Ether))
 	for i := range DevKeys {
@@ -446,13 +454,17 @@ func (c *Chain) build(parent common.Hash, fill bool) (common.Hash, error) {
 	}
 	var random common.Hash
 	binary.BigEndian.PutUint64(random[24:], c.salt)
-	block, payload, err := c.backend.Miner().BuildTestingPayload(&miner.BuildPayloadArgs{
+	args := &miner.BuildPayloadArgs{
 		Parent:      parent,
 		Timestamp:   max(ph.Time+1, uint64(time.Now().Unix())),
 		Random:      random,
 		Withdrawals: types.Withdrawals{},
 		BeaconRoot:  &common.Hash{},
-	}, nil, !fill, nil)
+	}
+	if number := ph.Number.Uint64() + 1; c.cfg.AmsterdamBlock > 0 && number >= c.cfg.AmsterdamBlock {
+		args.Timestamp, args.SlotNum = max(args.Timestamp, amsterdamTime), &number
+	}
+	block, payload, err := c.backend.Miner().BuildTestingPayload(args, nil, !fill, nil)
 	if err != nil {
 		return common.Hash{}, fmt.Errorf("embedded L1: build block: %w", err)
 	}
