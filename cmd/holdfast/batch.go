@@ -114,6 +114,9 @@ func batchTable(w io.Writer, b *pb.Batch) {
 	}
 	if p := b.GetProof(); p != nil {
 		text := fmt.Sprintf("%s, program %s, by %s at %s", p.GetSystem(), hex.EncodeToString(p.GetProgram()), p.GetProver(), timeText(p.GetRecordedTimeMs()))
+		if p.GetFirstBatch() < p.GetLastBatch() {
+			text += fmt.Sprintf(", of batches %d to %d", p.GetFirstBatch(), p.GetLastBatch())
+		}
 		if p.GetSystem() == config.ProofsDevelopment {
 			text += " (" + config.Caveat(p.GetSystem()) + ")"
 		}

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -18,7 +17,7 @@ import (
 type anchorHistory struct {
 	executed  sync.Map // header hashes that an execution confirmed
 	misstated sync.Map // header hashes for which an executor stated a wrong root
-	proofs    sync.Map // the valid proof by header hash
+	proofs    sync.Map // a provedRange by each valid proof, as a string
 	recorded  sync.Map // hashes of the transactions that the cursor has held
 
 	mu      sync.Mutex // guards checked, and is held during a check
@@ -43,7 +42,7 @@ func (p *process) checkApplied(before *cursor.Cursor, entries int) error {
 	for n := heads.Proven + 1; n <= heads.Sealed && err == nil; n++ {
 		was, _ := before.Batch(n)
 		now, _ := after.Batch(n)
-		err = cmp.Or(s.checkEvidence(heads, now), s.checkProof(was, now))
+		err = cmp.Or(s.checkEvidence(heads, now), s.checkProof(was, now, before.RangeOf(n), after.RangeOf(n)))
 		if v, _ := after.LastVerdict(cursor.LocalZKVM); entries == 1 && now.Execution == nil &&
 			len(now.Mismatches) > len(was.Mismatches) && v.Finding != cursor.Divergent {
 			return fmt.Errorf("invariant 4: batch %d has another root in the zkVM, and the verdict is %+v", n, v)
@@ -72,13 +71,19 @@ func (s *simulation) checkEvidence(heads cursor.Heads, b cursor.Batch) error {
 	return nil
 }
 
-// checkProof checks that a newly recorded proof is valid.
-func (s *simulation) checkProof(was, now cursor.Batch) error {
-	if now.Proof == nil || now.Proof == was.Proof {
+// checkProof checks that a recorded proof is valid for the range that its batch is in now.
+func (s *simulation) checkProof(was, now cursor.Batch, wasIn, in cursor.Range) error {
+	if now.Number == in.First && wasIn.First < in.First && wasIn.Last == in.Last {
+		s.events.add(rangeHalved)
+	}
+	if now.Proof == nil || now.Proof == was.Proof && wasIn == in {
 		return nil
 	}
 	s.events.add(proofRecorded)
-	if valid, ok := s.anchors.proofs.Load(now.HeaderHash); !ok || !bytes.Equal(valid.([]byte), now.Proof.Proof) {
+	if in.First < in.Last {
+		s.events.add(rangeProved)
+	}
+	if of, _ := s.anchors.proofs.Load(string(now.Proof.Proof)); of != (provedRange{in.First, now.HeaderHash}) {
 		return fmt.Errorf("an invalid proof of batch %d by %s is recorded", now.Number, now.Proof.Prover)
 	}
 	return nil

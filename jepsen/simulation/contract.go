@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
@@ -58,6 +59,9 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 	if e, err := holdfast.UnpackBatchVerifiedEvent(log); err == nil {
 		c.verified = e.Number
 	}
+	if e, err := holdfast2.UnpackRangeVerifiedEvent(log); err == nil {
+		c.verified = e.Last
+	}
 	if e, err := holdfast.UnpackDepositedEvent(log); err == nil {
 		c.queue = append(c.queue, command.Transition{
 			Kind: command.Deposit, Inbox: e.Index, Asset: l.assets[e.Token], Address: command.Address(e.Account),
@@ -82,7 +86,7 @@ func (l *l1) applyLog(c *contractState, log *types.Log) error {
 
 // judgeFailure returns an error unless a transaction may fail. A verification may, because a reorganization can take
 // its commit away and bring it back later. With earlyCredit a commit may too: one with removed batches, or one that
-// follows it, may still be in flight.
+// follows it, may still be in flight. The verifier refuses the valid proof of a range only if the range is not the next.
 func (l *l1) judgeFailure(r *chain.Receipt) error {
 	var reason any = r.Err
 	if len(r.Revert()) >= 4 {
@@ -96,13 +100,22 @@ func (l *l1) judgeFailure(r *chain.Receipt) error {
 		return fmt.Errorf("invariant 7: L1 holds less than it owes: %+v", reason)
 	case !isAnchor(r.Tx):
 		return nil
-	case reason == nil:
+	case reason == nil && !l.sim.carriesValidRange(r.Tx.Data):
 		return fmt.Errorf("the verifier on L1 refuses the proofs at nonce %d: %x", r.Nonce, r.Revert())
 	case !errors.Is(r.Err, chain.ErrReverted), r.From == submitter.Address() && !l.sim.earlyCredit:
 		return fmt.Errorf("invariant 5: the anchor at nonce %d was sent for nothing or twice: %T%+[2]v", r.Nonce, reason)
 	}
 	l.sim.events.add(anchorFailed)
 	return nil
+}
+
+// carriesValidRange reports whether call data verifies a range with a proof that is valid for it.
+func (s *simulation) carriesValidRange(data []byte) (valid bool) {
+	s.anchors.proofs.Range(func(p, _ any) bool {
+		valid = bytes.HasPrefix(data, holdfast2.PackVerifyRange(nil, nil)[:4]) && bytes.Contains(data, []byte(p.(string)))
+		return !valid
+	})
+	return valid
 }
 
 var commitMethod = func() abi.Method {

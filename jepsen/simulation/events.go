@@ -36,6 +36,8 @@ const (
 	proverLate
 	proverWrongProof
 	proofRecorded
+	rangeProved
+	rangeHalved
 	exitPaid
 	exitCancel
 	failpointCrash
@@ -56,6 +58,7 @@ var eventNames = [eventCount]string{
 	executorWrongRoot: "executor wrong root",
 	proverGone:        "prover gone", proverLate: "prover late", proverWrongProof: "prover wrong proof",
 	proofRecorded: "proof recorded", failpointCrash: "crash at a failpoint", deposedAnchoring: "deposed leader anchoring",
+	rangeProved: "range proved", rangeHalved: "range halved",
 	exitPaid: "exit paid", exitCancel: "order cancelled for an exit",
 	cursorProbed: "cursor probed", contractProbed: "contract probed",
 }

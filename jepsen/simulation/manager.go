@@ -39,13 +39,17 @@ func (p *process) startManager(dir string, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
+	var commitWait time.Duration
+	if ranged(s.seed) {
+		commitWait = time.Second
+	}
 	p.manager, err = manager.New(manager.Config{
 		NodeID: p.replica.id, Seal: manager.SealPolicy{MaxTransitions: 24, MaxBytes: 1 << 20, MaxAge: time.Second},
 		Interval: 10 * time.Second, CensusInterval: 10 * time.Second, Strategy: consistency.L1Wins,
 		ExecutionPatience: executionTimeout, Proofs: proofs,
 		L1: &manager.L1Config{
 			Client: client, Contract: s.l1.address, Submitter: submitter, Prover: verifier,
-			PollInterval: blockTime * 3 / 4, Depth: anchorDepth, AnchorsInFlight: 3,
+			PollInterval: blockTime * 3 / 4, Depth: anchorDepth, AnchorsInFlight: 3, CommitWait: commitWait,
 		},
 	}, manager.Parts{
 		Machine: p.machine, Cluster: p.node, Executor: executor{p}, DA: providers, Logger: log, Failpoint: p.failpoint,
@@ -79,7 +83,11 @@ func (s *simulation) proofsConfig(dir string) (config *manager.ProofsConfig, err
 			System: cursor.ProofSP1, Programs: map[uint32][32]byte{uint32(programOf(s.seed)): programKey},
 			Verifier: hashVerifier{}, Lease: proofLease,
 		}
-		config.Inputs, err = inputs.Open(filepath.Join(dir, "inputs"), 0)
+		var limit int64
+		if ranged(s.seed) { // with space for the inputs of about two ranges
+			config.Ranges, limit = manager.RangePolicy{MaxAge: 3 * time.Second, MaxTransitions: 80}, 64<<10
+		}
+		config.Inputs, err = inputs.Open(filepath.Join(dir, "inputs"), limit)
 	}
 	return config, err
 }

@@ -9,7 +9,10 @@ import (
 	"github.com/ethereum/go-ethereum/common"
 	"github.com/ethereum/go-ethereum/crypto"
 
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
@@ -30,6 +33,11 @@ var (
 
 // proved reports whether finality needs proofs in a seed.
 func proved(seed uint64) bool { return seed%7%3 == 2 }
+
+// ranged reports whether one proof covers a range of batches in a seed. Commits then wait for more batches too.
+func ranged(seed uint64) bool {
+	return proved(seed) && programOf(seed) == state.Version2 && seed%4 != 3
+}
 
 // proofOf returns the only proof of a statement: the selector, and keccak256(abi.encode("sp1", program, public)).
 func proofOf(s proof.Statement) []byte {
@@ -57,7 +65,8 @@ func (s *simulation) prove(ctx context.Context, id byte) {
 		if leader == nil {
 			continue
 		}
-		job, err := leader.manager.Prover.LeaseProof(fmt.Sprint("prover-", id), queue.Worker{id}, 0)
+		request := queue.Request{Prover: fmt.Sprint("prover-", id), Worker: queue.Worker{id}, Ranges: true}
+		job, err := leader.manager.Prover.AssignProof(request)
 		if err != nil {
 			continue
 		}
@@ -82,22 +91,45 @@ func (s *simulation) prove(ctx context.Context, id byte) {
 	}
 }
 
-// proveJob runs the guest on an input that any replica keeps, and proves the journal. It returns nil without an input.
+// proveJob runs the guest on inputs that any replica keeps, and proves the journal. It returns nil without the inputs.
 func (s *simulation) proveJob(job queue.Assignment) []byte {
-	key := inputs.Key{Batch: job.Job.Batch, HeaderHash: job.Job.HeaderHash}
 	for _, r := range s.replicas {
-		input, _, err := r.current().manager.Prover.ProofInput(key)
-		if err != nil {
+		input, ok := r.current().jobInput(job.Job)
+		if !ok {
 			continue
 		}
-		result, err := runGuest(input)
-		if err != nil || !bytes.Equal(result.Journal.Append(nil), job.Public) {
-			s.checks.fail("the input of batch %d at %s does not give the journal to prove (%v)", job.Job.Batch, r.id, err)
+		output, err := guest.Run(input, guest.Host{})
+		if err != nil || !bytes.HasPrefix(output, job.Public) {
+			s.checks.fail("the input of %+v at %s does not give the journal to prove (%v)", job.Job, r.id, err)
 			return nil
 		}
 		p := proofOf(proof.Statement{Program: job.Program, Public: job.Public})
-		s.anchors.proofs.Store(job.Job.HeaderHash, bytes.Clone(p))
+		s.anchors.proofs.Store(string(p), provedRange{job.Job.First, job.Job.HeaderHash})
 		return p
 	}
 	return nil
+}
+
+// provedRange names the batches that a proof is of.
+type provedRange struct {
+	first uint64
+	last  cursor.Hash
+}
+
+// jobInput returns the guest's input for a job, if this process has the input of each batch.
+func (p *process) jobInput(job queue.Job) ([]byte, bool) {
+	cur := p.machine.Cursor()
+	if last, _ := cur.Batch(job.Batch); last.HeaderHash != job.HeaderHash {
+		return nil, false
+	}
+	whole := guest.AppendRangePrefix(nil, uint32(job.Batches()))
+	for n := job.First; n <= job.Batch; n++ {
+		record, _ := cur.Batch(n)
+		input, _, err := p.manager.Prover.ProofInput(inputs.Key{Batch: n, HeaderHash: record.HeaderHash})
+		if err != nil || job.Batches() == 1 {
+			return input, err == nil
+		}
+		whole = guest.AppendRangeBatch(whole, input)
+	}
+	return whole, true
 }

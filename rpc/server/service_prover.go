@@ -99,7 +99,7 @@ func proverError(err error) error {
 		return refused(err)
 	case errors.Is(err, inputs.ErrAbsent), errors.Is(err, inputs.ErrDamaged):
 		return fail(wire.ReasonNotFound, "%v", err)
-	case errors.Is(err, cursor.ErrHeaderMismatch), errors.Is(err, cursor.ErrUnknownBatch):
+	case errors.Is(err, cursor.ErrHeaderMismatch), errors.Is(err, cursor.ErrUnknownBatch), errors.Is(err, cursor.ErrNotARange):
 		return refused(err)
 	default:
 		return err
@@ -316,7 +316,7 @@ func (p *proverService) ProofQueue(ctx context.Context, req *pb.ProofQueueReques
 	}
 	cur := p.cfg.Machine.Cursor()
 	for n := cur.Heads().Proven + 1; n <= cur.Heads().Executed; n++ {
-		if b, ok := cur.Batch(n); ok && b.Proof != nil {
+		if _, recorded := cur.ProofOf(n); recorded != nil {
 			resp.Proved++
 		}
 	}

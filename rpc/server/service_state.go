@@ -266,9 +266,10 @@ func (s *stateService) batch(n uint64) (*pb.Batch, error) {
 			b.VerifyTx, b.VerifyBlock = hashBytes(rec.Verify.TxHash), rec.Verify.Block.Number
 			b.VerifyBlockHash = hashBytes(rec.Verify.Block.Hash)
 		}
-		if p := rec.Proof; p != nil {
+		if r, p := c.ProofOf(n); p != nil {
 			b.Proof = &pb.BatchProof{
 				System: p.System.String(), Program: hashBytes(p.Program), Prover: p.Prover, Proof: p.Proof, RecordedTimeMs: p.TimeMs,
+				FirstBatch: r.First, LastBatch: r.Last,
 			}
 		}
 		for _, r := range rec.Reports {

@@ -37,6 +37,8 @@ type L1Config struct {
 	AnchorsInFlight   int      // of one kind; 0 means the transaction manager's default
 	// BatchesPerAnchor bounds how many batches one transaction carries; 0 means 8.
 	BatchesPerAnchor int
+	// CommitWait is how long after its seal a batch waits for others to share its commit; 0 for no wait.
+	CommitWait       time.Duration
 	MaxBlobFeePerGas *big.Int // wei per blob gas; nil means the transaction manager's default
 	// Wait bounds the wait for cheaper blobs; its zero value never waits.
 	Wait cost.Limits
@@ -267,7 +269,7 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	heads := cur.Heads()
 	first, limit := cur.NextAnchor(cursor.Commit)
 	last := min(heads.Executed, heads.Published, cur.Anchorable(), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
-	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) {
+	if first > last || a.commits.Free() == 0 || time.Now().Before(a.waiting) || a.waitsForMore(cur, first, last) {
 		return false, nil
 	}
 	if err := a.checkCanAnchor(ctx, cursor.Commit); err != nil {
@@ -309,53 +311,9 @@ func (a *Anchorer) commitNext(ctx context.Context) (bool, error) {
 	return a.recordIfHeld(ctx, cursor.Commit, err)
 }
 
-// verifyNext sends one verification of the next committed batches that have none in flight and may have one. Where finality
-// rests on the execution, proofs are empty. Only the contract's development adapter accepts that, and only on development
-// chains.
-func (a *Anchorer) verifyNext(ctx context.Context) (bool, error) {
-	cur := a.parts.Machine.Cursor()
-	first, limit := cur.NextAnchor(cursor.Verify)
-	last := min(cur.Heads().Committed, cur.Anchorable(), limit, first+uint64(a.l1.config.BatchesPerAnchor)-1)
-	if first > last || a.verifies.Free() == 0 {
-		return false, nil
-	}
-	if err := a.checkCanAnchor(ctx, cursor.Verify); err != nil {
-		return false, err
-	}
-	headers, proofs, err := a.provedRun(ctx, cur, first, last)
-	if err != nil || len(headers) == 0 {
-		return false, err
-	}
-	return a.recordIfHeld(ctx, cursor.Verify, a.verifies.Verify(ctx, cur.Epoch().Counter, headers, proofs))
-}
-
-// maxProofsPerAnchor keeps a verification within the gas of one transaction.
-const maxProofsPerAnchor = 32
-
-// provedRun returns the headers and proofs that one verification carries. They begin at batch first and end before the
-// first batch without a proof that finality needs. This leader has verified each proof.
-func (a *Anchorer) provedRun(
-	ctx context.Context, cur *cursor.Cursor, first, last uint64,
-) (headers []batch.Header, proofs [][]byte, err error) {
-	for n := first; n <= min(last, first+maxProofsPerAnchor-1); n++ {
-		sealed, err := a.parts.Machine.SealedHeader(n)
-		if err != nil {
-			return nil, nil, fmt.Errorf("batch %d: %w", n, err)
-		}
-		var p []byte
-		if a.prover != nil {
-			record, ok := cur.Batch(n)
-			if p, err = a.prover.verifiedProof(ctx, sealed, record.Proof); err != nil {
-				return nil, nil, err
-			}
-			if !ok || p == nil {
-				break
-			}
-			if a.prover.proofs.Rehearsal {
-				p = nil
-			}
-		}
-		headers, proofs = append(headers, sealed.Header), append(proofs, p)
-	}
-	return headers, proofs, nil
+// waitsForMore reports whether a commit of these batches waits for further ones, which would share its fixed gas.
+func (a *Anchorer) waitsForMore(cur *cursor.Cursor, first, last uint64) bool {
+	config := &a.l1.config
+	return config.CommitWait > 0 && a.ageOf(cur, first) < config.CommitWait && last-first+1 < uint64(config.BatchesPerAnchor) &&
+		first > a.hurriedCommit.Load() && !cur.Urgent(cursor.Range{First: first, Last: last})
 }

@@ -41,9 +41,7 @@ func (a *Anchorer) sendsNow(ctx context.Context, cur *cursor.Cursor, headers []b
 		return true, nil
 	}
 	lag := cost.Lag{Batches: cur.Heads().Sealed - headers[0].Number + 1}
-	if oldest, ok := cur.Batch(headers[0].Number); ok {
-		lag.AgeMs = max(0, a.parts.Cluster.TimeMs()-oldest.SealedMs)
-	}
+	lag.AgeMs = a.ageOf(cur, headers[0].Number).Milliseconds()
 	next, estimate := fees.Next(), a.costs.commitModel().Under(fork).Estimate(work)
 	decision := cost.Decide(estimate, next, fees.Blob, lag, a.l1.config.Wait)
 	a.costs.waits(!decision.Send)

@@ -67,19 +67,23 @@
 //
 // # Proofs
 //
-// Where finality needs proofs ([Config].Proofs), external provers lease committed batches without a proof, the oldest first
-// (package queue; [Prover.LeaseProof]). The leader verifies a proof against the journal that it makes of the header, as the
-// contract does, and only then records it as Proved. Replicas trust the record, so the next leader needs no prover for it. It
+// Where finality needs proofs ([Config].Proofs), one proof covers a range of batches. The range duty closes ranges by a
+// [RangePolicy], and halves one whose proof fails twice. Without a policy each batch is a range of one.
+//
+// External provers lease committed ranges without a proof, the oldest first (package queue; [Prover.AssignProof]). The leader
+// verifies a proof against the journal that it makes of the headers, as the contract does, and only then records it.
+// Replicas trust the record, so the next leader needs no prover for it. It
 // verifies once more each proof that it sends to L1, after it has compared the contract's schedule of programs with its
 // configuration. The next proof replaces a recorded one that is invalid.
 //
-// Leases live in the leader's memory and end with it. A proof whose proposal is unknown may be submitted again: a batch has one
+// Leases live in the leader's memory and end with it. A proof whose proposal is unknown may be submitted again: a range has one
 // proof, whichever of several comes first.
 //
 // A prover needs the batch's input, which is made of versions that are released long before a proof comes. So every replica keeps
 // the input in a file while the batch waits (package inputs), and gives it to any prover. The replica that executes a batch keeps
-// its input before it states the result. After a recovery no replica has the input, so it is made again on a scratch state. At
-// the limit of these files no batch is executed until a proof frees space, and intake slows down as for any lag of the zkVM layer.
+// its input before it states the result. At the limit of these files batches are executed and committed all the same. Their
+// inputs are made again on a scratch state when proofs have freed space, as they are after a recovery, and their ranges are
+// handed out then. Payloads that are state diffs cannot be executed again, so with those execution waits at the limit.
 //
 // # On every replica
 //

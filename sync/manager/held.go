@@ -30,17 +30,27 @@ func (r *replica) nextHeld(ctx context.Context, cur *cursor.Cursor, kind cursor.
 }
 
 // recordIfHeld handles the outcome of an anchor. If the contract refuses the anchor because it already holds the next batch,
-// recordIfHeld records that. An adopted batch has no anchor of its own by which the follower could find it.
+// recordIfHeld records that. An adopted batch has no anchor of its own by which the follower could find it. It records all
+// such batches at once: the rest of a range would need a new proof before the contract could refuse it.
 func (a *Anchorer) recordIfHeld(ctx context.Context, kind cursor.Kind, outcome error) (bool, error) {
 	if _, refused := errors.AsType[*layer1.RevertError](outcome); !refused {
 		return outcome == nil, outcome
 	}
-	cur := a.parts.Machine.Cursor()
-	n, seen, done, err := a.nextHeld(ctx, cur, kind, cur.Heads().Sealed)
-	if next, _ := cur.NextAnchor(kind); err != nil || done || next != n { // or an anchor in flight brought it
-		return false, errors.Join(outcome, err)
+	for recorded := 0; recorded < cursor.MaxRange; recorded++ {
+		cur := a.parts.Machine.Cursor()
+		last := min(cur.Heads().Executed, cur.Heads().Published)
+		if kind == cursor.Verify {
+			last = cur.Heads().Committed
+		}
+		n, seen, done, err := a.nextHeld(ctx, cur, kind, last)
+		if next, _ := cur.NextAnchor(kind); err != nil || done || next != n { // or an anchor in flight brought it
+			return recorded > 0, errors.Join(outcome, err)
+		}
+		if outcome = a.recordHeldBatch(ctx, kind, seen); outcome != nil {
+			break
+		}
 	}
-	return true, a.recordHeldBatch(ctx, kind, seen)
+	return true, outcome
 }
 
 // recordHeldBatch records the transaction and the block by which L1 took a batch.

@@ -1,6 +1,7 @@
 package manager
 
-// What must hold here: at least one replica has the guest's input of every executed batch that still needs a proof.
+// What must hold here: the guest's input of every executed batch that needs a proof is kept by a replica, or can be
+// rebuilt by any of them.
 
 import (
 	"context"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -36,31 +38,41 @@ func (p *Prover) ProofInputs() (count int, bytes int64) {
 	return p.proofs.Inputs.Kept()
 }
 
-// roomFor returns an error if there is no free space for the input of a batch. Such a batch is not executed, because it could
-// not be proved.
+// rebuildable reports whether inputs can be made from the archive. They cannot if it holds only state diffs.
+func (p *Prover) rebuildable() bool {
+	return batch.PayloadKind(p.parts.Machine.Status().Genesis.PayloadKind) == batch.PayloadTransitions
+}
+
+// roomFor returns an error if the input of a batch can be neither kept nor rebuilt. Such a batch is not executed, because
+// it could not be proved.
 func (p *Prover) roomFor(k inputs.Key) error {
-	if p == nil || !p.proofs.Inputs.Full(k) {
+	if p == nil || p.rebuildable() || !p.proofs.Inputs.Full(k) {
 		return nil
 	}
 	return fmt.Errorf("batch %d waits until provers have caught up: %w", k.Batch, inputs.ErrFull)
 }
 
 // keepExecuted keeps the input of a batch before its execution is stated. Replicas release the versions behind the executed
-// head. So at least one replica must have the input of every executed batch, however far the others are behind.
+// head, and rebuilding an input without them is slow.
 func (p *Prover) keepExecuted(k inputs.Key, input []byte) error {
 	if p == nil || p.proofs.Inputs.Has(k) {
 		return nil
 	}
-	return p.proofs.Inputs.Save(k, input)
+	if err := p.proofs.Inputs.Save(k, input); !errors.Is(err, inputs.ErrFull) || !p.rebuildable() {
+		return err
+	}
+	return nil
 }
 
 // keepInputs writes down the inputs of batches that need a proof, on every replica, until ctx ends.
 func (p *Prover) keepInputs(ctx context.Context) {
-	const every = 100 * time.Millisecond
+	const every = 100 * time.Millisecond // a round goes through all batches that wait, so rounds are rarer if many do
 	failed := map[inputs.Key]time.Time{}
+	defer p.scratch.release()
 	for ctx.Err() == nil {
 		p.keepInputsOnce(ctx, failed)
-		duty.Pause(ctx, every, nil)
+		heads := p.parts.Machine.Cursor().Heads()
+		duty.Pause(ctx, every*time.Duration(1+(heads.Sealed-heads.Proven)/manyUnfinalized), nil)
 	}
 }
 
@@ -74,39 +86,41 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 	store := p.proofs.Inputs
 	cur := p.parts.Machine.Cursor()
 	heads := cur.Heads()
-	wanted, full := map[inputs.Key]bool{}, false
-	for n := heads.Proven + 1; n <= heads.Sealed && ctx.Err() == nil; n++ {
-		record, ok := cur.Batch(n)
-		if !ok {
-			continue
-		}
-		k := inputs.Key{Batch: n, HeaderHash: record.HeaderHash}
-		wanted[k] = true
-		last, before := failed[k]
-		if full || store.Has(k) || before && time.Since(last) < inputRetry {
-			continue
-		}
-		if full = store.Full(k); full {
-			continue // the store is full for later batches too
-		}
-		if err := p.keepInput(ctx, k); err != nil && !errors.Is(err, inputs.ErrFull) && ctx.Err() == nil {
-			if !before {
-				p.log.WarnContext(ctx, "the input of a batch cannot be kept for provers", slog.Uint64("batch", n), slog.Any("error", err))
+	store.Admit(cur.RangeOf(heads.Proven + 1).Last)
+	to := heads.Proven
+	for ; to < heads.Sealed && ctx.Err() == nil; to++ {
+		record, _ := cur.Batch(to + 1)
+		k := inputs.Key{Batch: to + 1, HeaderHash: record.HeaderHash}
+		if last, before := failed[k]; !store.Has(k) && (!before || time.Since(last) >= inputRetry) {
+			err := p.keepInput(ctx, k)
+			if errors.Is(err, inputs.ErrFull) || ctx.Err() != nil {
+				break // the store is full for later batches too
 			}
-			failed[k] = time.Now()
+			if err != nil && !before {
+				p.log.WarnContext(ctx, "the input of a batch cannot be kept for provers", slog.Uint64("batch", k.Batch),
+					slog.Any("error", err))
+			}
+			if err != nil {
+				failed[k] = time.Now()
+			}
 		}
+		p.inputsTo.Store(max(p.inputsTo.Load(), k.Batch)) // a round that rebuilds may take minutes
 	}
 	if ctx.Err() != nil {
 		return
 	}
-	maps.DeleteFunc(failed, func(k inputs.Key, _ time.Time) bool { return !wanted[k] })
+	p.inputsTo.Store(to)
+	if to == heads.Sealed {
+		p.scratch.release()
+	}
 	_, before := store.Kept()
 	now := p.parts.Machine.Cursor() // making inputs takes time, and a batch that was executed meanwhile has its input kept already
-	err := store.Keep(func(k inputs.Key) bool {
+	wanted := func(k inputs.Key) bool {
 		record, ok := now.Batch(k.Batch)
 		return k.Batch > now.Heads().Sealed || ok && k.Batch > now.Heads().Proven && record.HeaderHash == k.HeaderHash
-	})
-	if err != nil {
+	}
+	maps.DeleteFunc(failed, func(k inputs.Key, _ time.Time) bool { return !wanted(k) })
+	if err := store.Keep(wanted); err != nil {
 		p.log.WarnContext(ctx, "cannot remove inputs that no prover needs", slog.Any("error", err))
 	}
 	if _, after := store.Kept(); after < before {
@@ -115,6 +129,9 @@ func (p *Prover) keepInputsOnce(ctx context.Context, failed map[inputs.Key]time.
 }
 
 func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
+	if p.proofs.Inputs.Full(k) {
+		return inputs.ErrFull
+	}
 	input, err := zkvm.InputOf(p.parts.Machine, k.Batch, p.deployment())
 	if errors.Is(err, fsm.ErrVersionReleased) {
 		input, err = p.rebuildInput(ctx, k.Batch)
@@ -132,9 +149,32 @@ func (p *Prover) keepInput(ctx context.Context, k inputs.Key) error {
 	return p.proofs.Inputs.Save(k, input)
 }
 
-// rebuildInput makes the input of a batch whose versions were released, on a scratch state. After a recovery no replica has
-// the inputs of the batches that L1 holds without a proof.
-func (p *Prover) rebuildInput(ctx context.Context, n uint64) ([]byte, error) {
+// scratch is the state on which inputs are rebuilt. It outlasts a round, because the nearest kept version may be hours of
+// batches behind, and each proof frees space for only a few.
+type scratch struct {
+	replayer *fsm.Replayer // nil while there is none
+	done     func()
+}
+
+func (s *scratch) release() {
+	if s.replayer != nil {
+		s.done()
+	}
+	*s = scratch{}
+}
+
+// endsAt reports whether the state is the one that a batch begins with.
+func (s *scratch) endsAt(next batch.Header) bool {
+	if s.replayer == nil {
+		return false
+	}
+	n, root := s.replayer.Newest()
+	return n+1 == next.Number && root == next.PreRoot
+}
+
+// rebuildInput makes the input of a batch whose versions were released, by executing it again. That is needed for
+// batches that came while the store was full, and after a recovery for those that L1 holds without a proof.
+func (p *Prover) rebuildInput(ctx context.Context, n uint64) (input []byte, err error) {
 	sealed, err := p.sealedWithContent(ctx, n)
 	if err != nil {
 		return nil, err
@@ -142,11 +182,18 @@ func (p *Prover) rebuildInput(ctx context.Context, n uint64) ([]byte, error) {
 	if sealed.Payload == nil { // the archive has only the state diff, from which the transitions cannot be executed
 		return nil, fmt.Errorf("transitions of batch %d: %w", n, fsm.ErrVersionReleased)
 	}
-	replayer, done, err := p.scratchState(ctx, n-1)
-	if err != nil {
-		return nil, err
+	if !p.scratch.endsAt(sealed.Header) {
+		p.scratch.release()
+		if p.scratch.replayer, p.scratch.done, err = p.scratchState(ctx, n-1); err != nil {
+			return nil, err
+		}
 	}
-	defer done()
+	defer func() {
+		if err != nil {
+			p.scratch.release()
+		}
+	}()
+	replayer := p.scratch.replayer
 	before, err := replayer.View()
 	if err != nil {
 		return nil, err

@@ -203,6 +203,9 @@ func (m *Manager) duties() []duty.Loop {
 			duty.Loop{Name: "credit", Idle: 50 * time.Millisecond, Step: m.Anchorer.creditStep},
 			duty.Loop{Name: "anchor", Idle: 50 * time.Millisecond, MaxBackoff: poll, Step: m.Anchorer.anchorStep},
 		)
+		if m.Prover != nil {
+			ds = append(ds, duty.Loop{Name: "range", Idle: 50 * time.Millisecond, Step: m.Prover.rangeStep})
+		}
 		if m.config.CensusInterval > 0 {
 			ds = append(ds, duty.Loop{Name: "census", Idle: m.config.CensusInterval, Step: m.Census.censusStep})
 		}

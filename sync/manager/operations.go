@@ -99,6 +99,12 @@ func (m *Manager) Synchronize(ctx context.Context, until Head, progress Progress
 	if err != nil {
 		return cursor.Heads{}, err
 	}
+	if until == HeadProven || until == HeadFinalized {
+		m.hurriedProof.Store(target)
+	}
+	if until == HeadCommitted || until == HeadProven || until == HeadFinalized {
+		m.hurriedCommit.Store(target)
+	}
 	var told cursor.Heads
 	for {
 		cur := m.parts.Machine.Cursor()

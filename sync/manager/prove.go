@@ -10,10 +10,10 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
-	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
@@ -35,6 +35,8 @@ type ProofsConfig struct {
 	Verifier Verifier
 	// Rehearsal keeps the proofs from L1, whose contract takes batches without them. Batches still wait for their proofs.
 	Rehearsal bool
+	// Ranges says which batches share a proof.
+	Ranges RangePolicy
 	// Inputs keeps the inputs of batches that wait for provers.
 	Inputs *inputs.Store
 	// Lease is how long a prover keeps a job without extending its lease; 0 for a minute.
@@ -59,6 +61,9 @@ type Prover struct {
 	queue  *queue.Queue
 	slots  chan struct{} // a token for each verification under way
 	room   chan struct{} // notified when the inputs have room again
+	// inputsTo is the batch up to which this replica has kept the inputs, or has failed to. Other replicas may have those.
+	inputsTo atomic.Uint64
+	scratch  scratch // of keepInputs alone
 
 	mu        sync.Mutex            // guards the fields below
 	wrong     map[[32]byte][32]byte // digests of recorded proofs that do not hold, by header hash
@@ -76,20 +81,32 @@ func newProver(r *replica, config ProofsConfig) *Prover {
 	return p
 }
 
-// unproved returns the executed batches without a proof that the contract would accept, oldest first. Those that are
-// committed on L1 are ready to be handed out.
+// unproved returns the executed ranges without a proof that the contract would accept, oldest first. One is ready to be
+// handed out once it is committed on L1, and its inputs no longer wait for space.
 func (p *Prover) unproved() []queue.Job {
 	cur := p.parts.Machine.Cursor()
 	heads := cur.Heads()
+	end, ready := heads.Executed, min(heads.Committed, p.inputsTo.Load())
+	if p.closesRanges(cur) {
+		end = min(end, cur.NextRange()-1)
+	}
 	var jobs []queue.Job
-	for n := heads.Proven + 1; n <= heads.Executed; n++ {
-		record, ok := cur.Batch(n)
+	for r := cur.RangeOf(heads.Proven + 1); r.Last <= end; r = cur.RangeOf(r.Last + 1) {
+		record, ok := cur.Batch(r.Last)
 		if !ok || record.Verify != nil || record.Proof != nil && p.accepted(record) && p.replaces(record) == (cursor.Hash{}) {
 			continue
 		}
-		jobs = append(jobs, queue.Job{Batch: n, HeaderHash: record.HeaderHash, SealedMs: record.SealedMs, Ready: n <= heads.Committed})
+		job := jobOf(cur, r)
+		job.Ready = r.Last <= ready
+		jobs = append(jobs, job)
 	}
 	return jobs
+}
+
+func jobOf(cur *cursor.Cursor, r cursor.Range) queue.Job {
+	first, _ := cur.Batch(r.First)
+	last, _ := cur.Batch(r.Last)
+	return queue.Job{First: r.First, Batch: r.Last, HeaderHash: last.HeaderHash, SealedMs: first.SealedMs}
 }
 
 // replaces returns the digest of a batch's recorded proof if that proof does not hold; zero otherwise.
@@ -221,10 +238,10 @@ func (p *Prover) SubmitProof(ctx context.Context, id queue.ID, submitted []byte)
 	}
 	took := time.Since(began)
 	before, _ := p.parts.Machine.Cursor().Batch(lease.Job.Batch)
-	err = p.record(ctx, cursor.Proved{
+	err = p.record(ctx, cursor.ProofEvent(lease.Job.First, cursor.Proved{
 		Batch: lease.Job.Batch, HeaderHash: lease.Job.HeaderHash, System: p.proofs.System, Program: s.Program,
 		Prover: lease.Prover, Proof: submitted, Replaces: p.replaces(before),
-	})
+	}))
 	if err != nil {
 		return 0, false, fmt.Errorf("record the proof of batch %d: %w", lease.Job.Batch, err)
 	}
@@ -233,6 +250,7 @@ func (p *Prover) SubmitProof(ctx context.Context, id queue.ID, submitted []byte)
 		p.proofs.Proved(time.Since(lease.Began))
 	}
 	p.log.InfoContext(ctx, "a batch is proved", slog.Uint64("batch", lease.Job.Batch), slog.String("prover", lease.Prover),
+		slog.Uint64("first_batch", lease.Job.First),
 		slog.String("system", p.proofs.System.String()), slog.Duration("verification", took))
 	return lease.Job.Batch, false, nil
 }
@@ -277,30 +295,44 @@ func (p *Prover) statement(job queue.Job) (s proof.Statement, version uint32, er
 	if !ok {
 		return s, 0, fmt.Errorf("version %d: %w", version, queue.ErrProgramUnknown)
 	}
-	journal := zkvm.Expected(sealed.Header, p.deployment())
+	if job.Batches() == 1 {
+		journal := zkvm.Expected(sealed.Header, p.deployment())
+		return proof.Statement{Program: program, Public: journal.Append(nil)}, version, nil
+	}
+	first, err := p.parts.Machine.SealedHeader(job.First)
+	if err != nil {
+		return s, 0, err
+	}
+	journal := zkvm.ExpectedRange(first.Header, sealed.Header, p.deployment())
 	return proof.Statement{Program: program, Public: journal.Append(nil)}, version, nil
 }
 
-// verifiedProof returns a batch's proof as it goes to L1; nil if there is none that the contract would accept.
-func (p *Prover) verifiedProof(ctx context.Context, b *fsm.SealedBatch, kept *cursor.Proof) ([]byte, error) {
-	version := b.Header.ProgramVersion
+// verifiedProof returns the proof of a range as it goes to L1; nil if there is none that the contract would accept.
+func (p *Prover) verifiedProof(ctx context.Context, cur *cursor.Cursor, r cursor.Range) ([]byte, error) {
+	sealed, err := p.parts.Machine.SealedHeader(r.Last)
+	if err != nil {
+		return nil, fmt.Errorf("batch %d: %w", r.Last, err)
+	}
+	version := sealed.Header.ProgramVersion
+	_, kept := cur.ProofOf(r.Last)
 	program, known := p.proofs.Programs[version]
 	if !known || !kept.Of(p.proofs.System, program) {
 		return nil, nil
 	}
-	if err := p.checkProgram(ctx, version); err != nil {
+	if err = p.checkProgram(ctx, version); err != nil {
 		return nil, err
 	}
-	_, err := p.check(queue.Job{Batch: b.Header.Number, HeaderHash: b.Hash}, kept.Proof)
+	job := jobOf(cur, r)
+	_, err = p.check(job, kept.Proof)
 	if refused, ok := errors.AsType[*queue.RefusedError](err); ok {
-		if p.distrust(b.Hash, kept.Digest()) {
-			p.log.ErrorContext(ctx, "a recorded proof does not hold; its batch waits for another one", slog.Uint64("batch", b.Header.Number),
+		if p.distrust(job.HeaderHash, kept.Digest()) {
+			p.log.ErrorContext(ctx, "a recorded proof does not hold; its batch waits for another one", slog.Uint64("batch", r.Last),
 				slog.String("prover", kept.Prover), slog.Any("error", refused.Err))
 		}
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the recorded proof of batch %d: %w", b.Header.Number, err)
+		return nil, fmt.Errorf("the recorded proof of batch %d: %w", r.Last, err)
 	}
 	return kept.Proof, nil
 }

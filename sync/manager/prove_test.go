@@ -49,8 +49,8 @@ func (r *rig) proofsConfig(x *replica) *manager.ProofsConfig {
 	store, err := inputs.Open(filepath.Join(x.dir, "inputs"), r.inputs)
 	r.check(err)
 	return &manager.ProofsConfig{
-		System: cursor.ProofDevelopment, Programs: map[uint32][32]byte{1: developmentProgram}, Verifier: twoVersions{registry}, Inputs: store,
-		Lease: cmp.Or(r.leaseTime, time.Hour),
+		System: cursor.ProofDevelopment, Programs: map[uint32][32]byte{1: developmentProgram, 2: developmentProgram},
+		Verifier: twoVersions{registry}, Inputs: store, Lease: cmp.Or(r.leaseTime, time.Hour), Ranges: r.ranges,
 	}
 }
 
@@ -73,7 +73,7 @@ func (r *rig) lease(name string, worker byte) (x *replica, a queue.Assignment) {
 	r.eventually("a job for "+name, func() bool {
 		x = r.leader()
 		var err error
-		a, err = x.manager.Prover.LeaseProof(name, queue.Worker{worker}, 0)
+		a, err = x.manager.Prover.AssignProof(queue.Request{Prover: name, Worker: queue.Worker{worker}, Ranges: true})
 		return err == nil
 	})
 	return x, a
@@ -92,12 +92,27 @@ func (r *rig) makeProof(a queue.Assignment) []byte {
 
 // input returns the input of a job, if a replica has it.
 func (r *rig) input(a queue.Assignment) (input []byte, ok bool) {
+	if a.Job.Batches() == 1 {
+		return r.batchInput(inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash})
+	}
+	input = guest.AppendRangePrefix(nil, uint32(a.Job.Batches()))
+	for n := a.Job.First; n <= a.Job.Batch; n++ {
+		var part []byte
+		if part, ok = r.batchInput(inputs.Key{Batch: n, HeaderHash: r.sealedHeader(n).Hash}); !ok {
+			return nil, false
+		}
+		input = guest.AppendRangeBatch(input, part)
+	}
+	return input, true
+}
+
+func (r *rig) batchInput(k inputs.Key) (input []byte, ok bool) {
 	ok = slices.ContainsFunc(r.replicas, func(x *replica) bool {
 		if x.node == nil {
 			return false
 		}
 		var err error
-		input, _, err = x.manager.Prover.ProofInput(inputs.Key{Batch: a.Job.Batch, HeaderHash: a.Job.HeaderHash})
+		input, _, err = x.manager.Prover.ProofInput(k)
 		return err == nil
 	})
 	return input, ok
@@ -107,7 +122,7 @@ func (r *rig) proveInput(a queue.Assignment, input []byte) []byte {
 	r.t.Helper()
 	output, err := guest.Run(input, guest.Host{})
 	r.check(err)
-	p, err := develop.Prove(proof.Statement{Program: a.Program, Public: output[:guest.JournalSize]})
+	p, err := develop.Prove(proof.Statement{Program: a.Program, Public: output[:len(a.Public)]})
 	r.check(err)
 	return p
 }
@@ -117,7 +132,8 @@ func (r *rig) proveAll() {
 	r.t.Helper()
 	r.eventually("everything proved", func() bool {
 		x := r.leader()
-		if a, err := x.manager.Prover.LeaseProof("honest", queue.Worker{1}, 0); err == nil {
+		request := queue.Request{Prover: "honest", Worker: queue.Worker{1}, Ranges: true}
+		if a, err := x.manager.Prover.AssignProof(request); err == nil {
 			_, _, err = x.manager.Prover.SubmitProof(r.t.Context(), a.ID, r.makeProof(a))
 			if !r.late(err) {
 				r.check(err)

@@ -3,14 +3,12 @@ package manager_test
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cluster"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
-	"github.com/holdfast-rollup/holdfast/sync/manager"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/inputs"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
@@ -187,36 +185,30 @@ func isNotLeader(err error) bool {
 	return ok
 }
 
-// The inputs that wait for provers take bounded room on every replica. At the limit batches wait for their execution, under any
-// leader, and each proof makes room for another one.
+// The inputs that wait for provers take bounded space on every replica, and batches are committed all the same. When
+// provers come, the other inputs are rebuilt, a whole range at a time.
 func TestInputsThatWaitForProversAreBounded(t *testing.T) {
 	t.Parallel()
-	r := startRig(&rig{t: t, proofs: true, inputs: 1}) // there is room for one input,
-	const beside = 5                                   // and for those that are saved at the same time
-	waits := func() bool {
-		return slices.ContainsFunc(r.leader().manager.Status(), func(d manager.DutyStatus) bool {
-			return d.Name == "execute" && d.Err != nil && strings.Contains(d.Err.Error(), inputs.ErrFull.Error())
-		})
-	}
+	r := rangeRig(t, 4)
+	r.inputs = 1       // there is space for the oldest range,
+	const most = 4 + 5 // and for inputs that are saved at the same time
+	startRig(r)
 	bounded := func() {
 		t.Helper()
 		for _, x := range r.replicas {
-			if n, bytes := x.manager.Prover.ProofInputs(); n > beside || (n == 0) != (bytes == 0) {
+			if n, bytes := x.manager.Prover.ProofInputs(); n > most || (n == 0) != (bytes == 0) {
 				t.Errorf("%s keeps %d inputs, %d bytes", x.id, n, bytes)
 			}
 		}
 	}
-	for range 2 * beside {
-		r.submit(200)
-		r.awaitSealed()
-	}
-	r.eventually("executions wait for provers", waits)
+	r.sealSingles(16)
+	r.eventually("commits without a prover", func() bool { return r.heads().Committed == 16 })
 	bounded()
 	r.failover()
-	r.eventually("so they do under the next leader", waits)
-	bounded()
-	if h := r.heads(); h.Executed >= h.Sealed || h.Executed > beside*uint64(len(r.replicas)) {
-		t.Errorf("heads %+v", h)
+	r.leaseRange("honest", 1, 1, 4)
+	request := queue.Request{Prover: "early", Worker: queue.Worker{2}, Ranges: true}
+	if a, err := r.leader().manager.Prover.AssignProof(request); err == nil {
+		t.Errorf("%+v is handed out without its inputs", a.Job)
 	}
 	r.proveAll()
 	bounded()

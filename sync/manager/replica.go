@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -22,6 +23,9 @@ type replica struct {
 	log    *slog.Logger
 	l1     *l1Reader     // nil without an L1
 	term   atomic.Uint64 // of the duties that run
+	// hurriedCommit and hurriedProof are the newest batches whose commit and whose proof an operator has waited for. No
+	// batch up to them waits for later ones.
+	hurriedCommit, hurriedProof atomic.Uint64
 	// leading is the duties' context while they run.
 	leading atomic.Pointer[context.Context]
 }
@@ -92,3 +96,9 @@ func (r *replica) halt(ctx context.Context, scopes command.Scope, reason, exit s
 // clip makes another program's text fit to be recorded: at most limit bytes of valid UTF-8. An endpoint's error may
 // hold a whole page.
 func clip(s string, limit int) string { return cursor.Clip(strings.ToValidUTF8(s, "?"), limit) }
+
+// ageOf returns the time since the seal of a batch that the cursor records.
+func (r *replica) ageOf(cur *cursor.Cursor, n uint64) time.Duration {
+	record, _ := cur.Batch(n)
+	return time.Duration(max(0, r.parts.Cluster.TimeMs()-record.SealedMs)) * time.Millisecond
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/layer1/contract"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/quirk"
 )
@@ -94,6 +95,14 @@ func (r *rig) guardianReverts(from uint64, parent *batch.Header) {
 	r.t.Helper()
 	c := r.l1Contract()
 	_, err := c.Send(r.t.Context(), r.signer(guardianKey), c.RevertOrder(from, parent))
+	r.check(err)
+}
+
+// verifyRangeElsewhere has L1 verify the batches up to last, without the cluster.
+func (r *rig) verifyRangeElsewhere(last uint64, proof []byte) {
+	r.t.Helper()
+	data := contract.NewHoldfast2().PackVerifyRange(r.sealedHeader(last).Header.Append(nil), proof)
+	_, err := r.l1Contract().Send(r.t.Context(), r.signer(proverKey), layer1.Order{Name: "verifyRange", Data: data})
 	r.check(err)
 }
 

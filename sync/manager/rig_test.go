@@ -116,22 +116,24 @@ type rig struct {
 	prover         *kzg.Prover
 	alt            *flakyAltDA // the alt-DA server, if that is the primary
 	// submitter signs the commits of every replica.
-	submitter *flakySigner
-	proofs    bool                        // finality wants development proofs
-	leaseTime time.Duration               // length of a prover's lease; 0: longer than a test takes
-	inputs    int64                       // limit of the inputs that wait for provers, in bytes; 0: no limit
-	interval  time.Duration               // between checks; 0: 100 ms
-	silence   time.Duration               // Config.ExecutionPatience; 0: the manager's default
-	strategy  consistency.Strategy        // empty: the leader does not reconcile by itself
-	failing   atomic.Pointer[string]      // place at which a duty's steps end; nil for none
-	executor  manager.Executor            // an *zkvm.Executor unless the test says otherwise
-	executors map[string]manager.Executor // of single replicas instead
-	death     *death                      // of leaders, by place; nil for none
-	fatal     func(id string, err error)  // of a replica that ends itself; nil: the test fails
-	tune      func(*cluster.Config)       // nil for none
-	unheard   atomic.Uint64               // no replica reports a root of batches up to this one
-	peers     []cluster.Peer
-	replicas  []*replica
+	submitter  *flakySigner
+	proofs     bool // finality wants development proofs
+	ranges     manager.RangePolicy
+	commitWait time.Duration
+	leaseTime  time.Duration               // length of a prover's lease; 0: longer than a test takes
+	inputs     int64                       // limit of the inputs that wait for provers, in bytes; 0: no limit
+	interval   time.Duration               // between checks; 0: 100 ms
+	silence    time.Duration               // Config.ExecutionPatience; 0: the manager's default
+	strategy   consistency.Strategy        // empty: the leader does not reconcile by itself
+	failing    atomic.Pointer[string]      // place at which a duty's steps end; nil for none
+	executor   manager.Executor            // an *zkvm.Executor unless the test says otherwise
+	executors  map[string]manager.Executor // of single replicas instead
+	death      *death                      // of leaders, by place; nil for none
+	fatal      func(id string, err error)  // of a replica that ends itself; nil: the test fails
+	tune       func(*cluster.Config)       // nil for none
+	unheard    atomic.Uint64               // no replica reports a root of batches up to this one
+	peers      []cluster.Peer
+	replicas   []*replica
 	// wrapExecutor, if not nil, makes the rig's executor out of the real one.
 	wrapExecutor func(manager.Executor) manager.Executor
 
@@ -311,7 +313,8 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 		L1: &manager.L1Config{
 			Client: client, Contract: r.contract, Submitter: r.submitter, Prover: r.signer(proverKey),
 			PollInterval: time.Duration(slower) * poll, Depth: cmp.Or(r.anchorDepth, 1), BatchesPerAnchor: 4, Sidecars: r.prover,
-			Wait: cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
+			CommitWait: r.commitWait,
+			Wait:       cost.Limits{Batches: 64, AgeMs: 60_000, Patience: 250},
 		},
 	}, manager.Parts{
 		Machine: x.machine, Cluster: deafNode{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),

@@ -273,6 +273,9 @@ func (r *replica) scratchState(ctx context.Context, to uint64) (*fsm.Replayer, f
 	if err == nil {
 		replayer, err = fsm.ReplayOn(fsm.Config{Hasher: fast.Hash}, view, parent)
 	}
+	if err == nil {
+		replayer.KeepNewest()
+	}
 	for n := from + 1; err == nil && n <= to; n++ {
 		var own *fsm.SealedBatch
 		if own, err = r.sealedWithContent(ctx, n); err == nil {

@@ -241,7 +241,7 @@ func (l *layers) openL1(cfg *config.Config, log *slog.Logger) error {
 		Client: client, Contract: cfg.ContractAddress(), Submitter: submitter, Prover: prover,
 		PollInterval: cfg.L1.PollInterval, Depth: cfg.L1.Confirmations,
 		MaxFeePerGas: fee, MaxTipPerGas: tip, MaxBlobFeePerGas: blobFee,
-		AnchorsInFlight: cfg.L1.AnchorsInFlight, BatchesPerAnchor: cfg.L1.BatchesPerAnchor,
+		AnchorsInFlight: cfg.L1.AnchorsInFlight, BatchesPerAnchor: cfg.L1.BatchesPerAnchor, CommitWait: cfg.L1.CommitWait,
 		Wait: cost.Limits{
 			Batches: cfg.L1.BlobWaitBatches, AgeMs: cfg.L1.BlobWait.Milliseconds(), Patience: cfg.L1.BlobPatience,
 		},

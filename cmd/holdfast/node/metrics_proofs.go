@@ -43,5 +43,5 @@ func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
 	}
 	inputs, bytes := m.Prover.ProofInputs()
 	w.gauge("proof_inputs", "Inputs that this replica keeps for provers.", float64(inputs))
-	w.gauge("proof_inputs_bytes", "Size of these inputs; at zkvm.max_inputs_bytes no batch is executed until a proof frees some.", float64(bytes))
+	w.gauge("proof_inputs_bytes", "Size of these inputs; beyond zkvm.max_inputs_bytes they are rebuilt later.", float64(bytes))
 }

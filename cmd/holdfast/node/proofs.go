@@ -37,6 +37,7 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	}
 	p := &manager.ProofsConfig{
 		System: cfg.ZKVM.System(), Programs: programs, Verifier: registry, Inputs: store, Lease: cfg.ZKVM.Lease,
+		Ranges:    manager.RangePolicy{MaxAge: cfg.ZKVM.RangeAge, MaxTransitions: cfg.ZKVM.RangeTransitions},
 		Rehearsal: cfg.ZKVM.Rehearsal,
 	}
 	if cfg.ZKVM.Proofs == config.ProofsDevelopment {
@@ -47,7 +48,14 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	}
 	ctx, cancel := context.WithTimeout(ctx, cfg.L1.RequestTimeout) // longer than checkLimit: a slow L1 must not skip this check
 	defer cancel()
-	return p, checkPrograms(ctx, p, layer1.NewContract(l1.Client, l1.Contract), log)
+	contract := layer1.NewContract(l1.Client, l1.Contract)
+	if p.Ranges.MaxAge > 0 {
+		terms, _ := contract.Terms(ctx, layer1.Latest) // if L1 is down, the duty says it later
+		if err = manager.CheckRanges(terms.Version); err != nil {
+			return nil, err
+		}
+	}
+	return p, checkPrograms(ctx, p, contract, log)
 }
 
 // OpenRegistry reads the verifying keys of the proof system, and the key of each program version.

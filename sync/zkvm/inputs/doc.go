@@ -23,14 +23,16 @@
 //
 // # Limit
 //
-// Provers may be away for days. Once the files of the batches before one have reached the limit, [Store.Save] returns [ErrFull]
-// for that batch, and it is not executed until a proof frees space. The input of the oldest batch without a proof is always taken,
-// even if later ones came first. Inputs that fill such gaps may take the files beyond the limit: to at most twice the limit, and
-// one input more for each that is saved at the same time.
+// Provers may be away for days. Once the files of the batches before one have reached the limit, [Store.Save] returns
+// [ErrFull] for that batch, and the caller makes its input again when a proof has freed space. The inputs of the oldest
+// range without a proof are always taken ([Store.Admit]), even if later ones came first. Inputs that fill such gaps may
+// take the files beyond the limit: to at most twice the limit, one range, and one input for each that is saved at the
+// same time.
 //
 // # Why not make an input when a prover asks
 //
-// A prover may ask hours after the batch was executed. By then the replica may have released the tree versions that the input is
-// made of: it keeps only some of the older ones (fsm/retention.go). An input depends on sealed versions alone: every replica
-// writes the same bytes, and a prover may get them from any replica.
+// A prover may ask hours after the batch was executed. By then the replica may have released the tree versions that the
+// input is made of: it keeps only some of the older ones (fsm/retention.go). It must then execute the batches again from
+// a kept version, which is cheap only in their order. An input depends on sealed versions alone: every replica writes
+// the same bytes, and a prover may get them from any replica.
 package inputs

@@ -62,9 +62,10 @@ type Store struct {
 	dir   string
 	limit int64 // bytes; 0 for none
 
-	mu    sync.Mutex    // guards kept and bytes
-	kept  map[Key]int64 // sizes of files
-	bytes int64         // their sum
+	mu       sync.Mutex    // guards the fields below
+	admitted uint64        // the limit does not apply to batches up to this one
+	kept     map[Key]int64 // sizes of files
+	bytes    int64         // their sum
 }
 
 // Open makes the directory if it is not there, and removes files that a crash left half written. An input is taken while
@@ -108,12 +109,19 @@ func (s *Store) Kept() (count int, bytes int64) {
 	return len(s.kept), s.bytes
 }
 
+// Admit lifts the limit for the batches up to last. A proof of a range needs all its inputs at once.
+func (s *Store) Admit(last uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.admitted = last
+}
+
 // Full says whether Save refuses an input now. The inputs of later batches do not count: they stay until the earlier
 // batch is proved, so they would keep it out for ever.
 func (s *Store) Full(k Key) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, ok := s.kept[k]; ok || s.limit == 0 {
+	if _, ok := s.kept[k]; ok || s.limit == 0 || k.Batch <= s.admitted {
 		return false
 	}
 	earlier := int64(0)

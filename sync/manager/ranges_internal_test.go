@@ -1,0 +1,71 @@
+package manager
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+)
+
+// sealedHeaders is a machine of which only the headers are read.
+type sealedHeaders struct {
+	Machine
+	headers []batch.Header
+}
+
+func (m sealedHeaders) SealedHeader(n uint64) (*fsm.SealedBatch, error) {
+	return &fsm.SealedBatch{Header: m.headers[n-1]}, nil
+}
+
+// logTime is a cluster of which only the time is read.
+type logTime struct {
+	Cluster
+	now time.Duration
+}
+
+func (c logTime) TimeMs() int64 { return c.now.Milliseconds() }
+
+func TestWhereTheOpenRangeEnds(t *testing.T) {
+	long := make([]uint32, cursor.MaxRange+1)
+	for i := range long {
+		long[i] = 2
+	}
+	for name, c := range map[string]struct {
+		programs    []uint32 // of each batch, which has 10 transitions and was sealed at time 0
+		proved      uint64   // a batch with its own proof
+		transitions uint64
+		now         time.Duration
+		want        uint64 // 0 if the range stays open
+	}{
+		"young":                {programs: []uint32{2, 2, 2}, now: time.Minute - time.Millisecond},
+		"empty":                {now: time.Hour},
+		"by age":               {programs: []uint32{2, 2, 2}, now: time.Minute, want: 3},
+		"by cost":              {programs: []uint32{2, 2, 2}, transitions: 11, want: 2},
+		"by length":            {programs: long, want: cursor.MaxRange},
+		"at another program":   {programs: []uint32{2, 2, 3}, want: 2},
+		"under program 1":      {programs: []uint32{1, 1, 2}, want: 1},
+		"before a proof":       {programs: []uint32{2, 2, 2}, proved: 3, want: 2},
+		"at a first one alone": {programs: []uint32{2, 2, 2}, proved: 1, want: 1},
+	} {
+		cur, machine := cursor.New(), sealedHeaders{}
+		for i, program := range c.programs {
+			machine.headers = append(machine.headers, batch.Header{ProgramVersion: program, Transitions: 10})
+			cur.Seal(cursor.Batch{Number: uint64(i + 1)})
+		}
+		for _, e := range []cursor.Event{
+			cursor.Executed{Batch: c.proved}, cursor.Proved{Batch: c.proved, System: cursor.ProofSP1, Proof: []byte{1}},
+		} {
+			if err := cur.Apply(e, cursor.Context{}); (err != nil) != (c.proved == 0) {
+				t.Fatalf("%s: %v", name, err)
+			}
+		}
+		p := newProver(&replica{parts: Parts{Machine: machine, Cluster: logTime{now: c.now}}},
+			ProofsConfig{Ranges: RangePolicy{MaxAge: time.Minute, MaxTransitions: c.transitions}})
+		r, due, err := p.openRange(cur)
+		if err != nil || due != (c.want > 0) || due && r != (cursor.Range{First: 1, Last: c.want}) {
+			t.Errorf("%s: %+v, due %t, want an end at %d: %v", name, r, due, c.want, err)
+		}
+	}
+}
