@@ -17,7 +17,7 @@
 //	                           hang and arrive late; late and lost answers; HTTP status 429 and 503
 //	archive (archive.go)       errors, lost answers, operations that hang and take effect late
 //	executor (executor.go)     crashes, hangs, late answers, and a wrong root, once for a batch
-//	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs
+//	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs, crashes on long ranges
 //
 // [Summary] counts each kind, and the test fails if one never occurs. The seed also selects the configuration:
 //
@@ -28,7 +28,8 @@
 //	          wait for the attestations of a slow trading core (sequencers.go)
 //	2 of 7    finality needs proofs
 //	2 of 13   commits carry the payloads in call data instead of naming the archive
-//	6 of 17   version 2 of the program and the contract, with exit requests (exits.go); in rollup mode with call data
+//	6 of 17   version 2 of the program and the contract, with exit requests (exits.go); in rollup mode with call data;
+//	          with proofs, mostly by ranges and with little space for their inputs
 //
 // A seed fixes the faults and scenes, but not Raft's timers or the order of goroutines. So a failing seed need not fail
 // again, and the test keeps its logs in a file.

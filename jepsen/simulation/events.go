@@ -35,6 +35,7 @@ const (
 	proverGone
 	proverLate
 	proverWrongProof
+	proverCrash
 	proofRecorded
 	rangeProved
 	rangeHalved
@@ -58,7 +59,7 @@ var eventNames = [eventCount]string{
 	executorWrongRoot: "executor wrong root",
 	proverGone:        "prover gone", proverLate: "prover late", proverWrongProof: "prover wrong proof",
 	proofRecorded: "proof recorded", failpointCrash: "crash at a failpoint", deposedAnchoring: "deposed leader anchoring",
-	rangeProved: "range proved", rangeHalved: "range halved",
+	proverCrash: "prover crash", rangeProved: "range proved", rangeHalved: "range halved",
 	exitPaid: "exit paid", exitCancel: "order cancelled for an exit",
 	cursorProbed: "cursor probed", contractProbed: "contract probed",
 }

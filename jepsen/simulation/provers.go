@@ -74,6 +74,10 @@ func (s *simulation) prove(ctx context.Context, id byte) {
 		if p == nil {
 			continue // the lease expires
 		}
+		if job.Job.Batches() > 2 && s.drawFault(70, proverCrash) != noFault {
+			_ = leader.manager.Prover.FailProofLease(job.ID, "out of memory") // or the lease has ended already
+			continue
+		}
 		switch s.drawFault(30, proverGone, proverLate, proverWrongProof) {
 		case proverGone:
 			harness.Sleep(ctx, 2*proofLease)

@@ -45,7 +45,7 @@ func chosen(t *testing.T) (first, count uint64) {
 // rareEvents need not occur within ten seeds.
 var rareEvents = []event{
 	anchorCancelled, anchorFailed, anchorReplaced, l1Refused, failpointCrash, deposedAnchoring,
-	proverGone, proverLate, proverWrongProof, exitCancel, rangeHalved,
+	proverGone, proverLate, proverWrongProof, proverCrash, exitCancel, rangeProved, rangeHalved,
 }
 
 // Invariants 1, 2 and 4 to 8, under seeded faults. A deposit that a reorganization orphans is taken back, one that L1 keeps

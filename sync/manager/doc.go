@@ -72,9 +72,9 @@
 //
 // External provers lease committed ranges without a proof, the oldest first (package queue; [Prover.AssignProof]). The leader
 // verifies a proof against the journal that it makes of the headers, as the contract does, and only then records it.
-// Replicas trust the record, so the next leader needs no prover for it. It
-// verifies once more each proof that it sends to L1, after it has compared the contract's schedule of programs with its
-// configuration. The next proof replaces a recorded one that is invalid.
+// Replicas trust the record, so the next leader needs no prover for it. It verifies once more each proof that it sends to
+// L1, after it has compared the contract's schedule of programs with its configuration. The next proof replaces a
+// recorded one that is invalid.
 //
 // Leases live in the leader's memory and end with it. A proof whose proposal is unknown may be submitted again: a range has one
 // proof, whichever of several comes first.
