@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"github.com/hashicorp/raft"
-
 )
 
 // Checkpoint takes a snapshot and opens it. If nothing was applied since the newest

@@ -61,6 +61,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		for _, left := range n.dir.Swept {
 			n.logger.Info("left-over file removed", slog.String("path", left))
 		}
+		n.logRepairs(n.dir.Repaired)
 		if err = n.peers.Load(n.dir.Path); err != nil {
 			return err
 		}
@@ -85,10 +86,23 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err = n.openNetwork(ctx, raftLog); err != nil {
 		return err
 	}
-	if err = n.openRaft(raftLog); err != nil && n.repairable(err) {
+	if err = n.openRaft(raftLog); isDamage(err) && errors.Is(err, storage.ErrDamagedSnapshot) {
+		err = n.replayLog(err, raftLog)
+	}
+	switch {
+	case n.repairable(err):
 		return n.startOver(err, raftLog)
+	case isDamage(err) && len(n.peers.Others()) == 0:
+		return fmt.Errorf("%w; no other replica has this data: keep %s as it is, "+
+			"and see deploy/runbooks/corrupted-node.md", err, cfg.DataDir)
 	}
 	return err
+}
+
+func (n *Node) logRepairs(repaired []string) {
+	for _, what := range repaired {
+		n.logger.Error("damaged data was corrected, or is not needed: check the disk", slog.String("damage", what))
+	}
 }
 
 // openNetwork listens for Raft and the peer service, unless the caller gave a transport.
@@ -132,6 +146,7 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	if err = n.stores.CheckLog(n.dir.Initialized()); err != nil {
 		return err
 	}
+	n.logRepairs(n.stores.Repaired)
 	rc := cfg.raftConfig()
 	rc.Logger, rc.NotifyCh = raftLog, n.leaderHints
 	err = n.gate.Guard(n.stores, func() error {
@@ -148,9 +163,11 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 		return fmt.Errorf("cluster: start Raft: %w", errors.Join(err, n.stores.DamagedSnapshot(cfg.DataDir)))
 	}
 	n.raft = &consensus{Raft: r, config: n.stores.Config}
-	if n.damaged, err = n.stores.Started(r, cfg.DataDir); err != nil {
+	aside, err := n.stores.Started(r, cfg.DataDir)
+	if err != nil {
 		return err
 	}
+	n.damaged = append(n.damaged, aside...)
 	n.network.Attach(r, n.stores.Config)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {
@@ -160,9 +177,9 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	return nil
 }
 
-// repairable reports whether an error of openRaft is damage that the other replicas can repair. A disk that is full, or
-// that this process may not use, is not damaged.
-func (n *Node) repairable(err error) bool {
+// isDamage reports whether an error of openRaft is damage. A disk that is full, or that this process may not use, is not
+// damaged.
+func isDamage(err error) bool {
 	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
 		return false
 	}
@@ -173,8 +190,28 @@ func (n *Node) repairable(err error) bool {
 			return false
 		}
 	}
-	return n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 &&
+	return true
+}
+
+// repairable reports whether an error of openRaft is damage that the other replicas can repair.
+func (n *Node) repairable(err error) bool {
+	return isDamage(err) && n.dir != nil && n.mux != nil && !n.cfg.Seams.anyStore() && len(n.peers.Others()) > 0 &&
 		n.machine.AppliedIndex() == 0
+}
+
+// replayLog opens Raft without the damaged snapshots, if the log has all their entries. Otherwise it returns cause.
+func (n *Node) replayLog(cause error, raftLog *raftLogger) error {
+	if n.stores == nil || n.machine.AppliedIndex() != 0 {
+		return cause
+	}
+	aside, err := n.stores.DropSnapshots(n.cfg.DataDir)
+	if err != nil || len(aside) == 0 {
+		return errors.Join(cause, err)
+	}
+	if n.damaged, err = aside, n.stores.Close(); err != nil {
+		return err
+	}
+	return n.openRaft(raftLog)
 }
 
 // startOver quarantines the stores because of cause, and opens Raft with empty ones.

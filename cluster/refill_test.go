@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -70,6 +71,18 @@ func damageRecord(t *testing.T, r *replica) {
 	}
 }
 
+// damageTerm overwrites the term of a replica that is down.
+func damageTerm(t *testing.T, r *replica) {
+	t.Helper()
+	bolt, err := raftboltdb.NewBoltStore(filepath.Join(r.cfg.DataDir, stableFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err = errors.Join(bolt.Set(keyTerm, []byte("garbage")), bolt.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // refillLog is shortLog with enough trailing entries for a replica to follow under load after it has installed a snapshot.
 func refillLog(c *Config) {
 	shortLog(c)
@@ -103,7 +116,7 @@ func (g *group) awaitRefilled(t *testing.T, victim *replica) {
 	})
 }
 
-// A replica with a damaged record, snapshot or stable store sets its stores aside, and the others fill it under load. Its
+// A replica with a damaged term, snapshot or stable store sets its stores aside, and the others fill it under load. Its
 // vote counts again afterwards. After the fourth damage it refuses to start, so that an operator looks at the disk.
 func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	t.Parallel()
@@ -111,7 +124,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	victim := g.followers(g.leader())[0]
 	f := g.startLoad(t)
 	for i, damage := range []func(){
-		func() { damageRecord(t, victim) },
+		func() { damageTerm(t, victim) },
 		func() { damageSnapshots(t, victim) },
 		func() { remove(t, filepath.Join(victim.cfg.DataDir, stableFile)) },
 	} {
@@ -138,7 +151,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 		f.awaitProgress(t)
 	}
 	g.crash(victim)
-	damageRecord(t, victim)
+	damageTerm(t, victim)
 	if err := mustFail(t, g, victim); !errors.Is(err, storage.ErrDamagedLog) || !strings.Contains(err.Error(), "look at the disk") {
 		t.Errorf("damaged for the fourth time: %v", err)
 	}
@@ -346,7 +359,7 @@ func TestAMemberAddedAtRunTimeWithTLS(t *testing.T) {
 			return err == nil && json.Unmarshal(raw, &members) == nil && slices.EqualFunc(members, g.replicas, func(p Peer, r *replica) bool { return p.ID == r.id })
 		})
 		g.crash(victim)
-		damageRecord(t, victim)
+		damageTerm(t, victim)
 		g.open(victim)
 		g.awaitRefilled(t, victim)
 		f.awaitProgress(t)

@@ -44,7 +44,7 @@ func TestRaftBoltCommitsWhenItOpens(t *testing.T) {
 // raft-wal still reads deleted entries from its newest file. A follower that needs them gets them instead of a snapshot.
 func TestRaftWALReadsDeletedEntries(t *testing.T) {
 	t.Parallel()
-	log, err := openWAL(t.TempDir(), hclog.NewNullLogger())
+	log, err := openWAL(t.TempDir(), &inspection{}, hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}

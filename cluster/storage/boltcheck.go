@@ -5,12 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/hashicorp/raft-wal/metadb"
 	"go.etcd.io/bbolt"
@@ -47,16 +45,12 @@ func checkStable(path string, mustExist bool) error {
 	if err := checkBolt(path, mustExist); err != nil || !mustExist {
 		return err
 	}
-	return checkBuckets(path, "logs", "conf")
+	return checkBuckets(path, "logs", stableBucket)
 }
 
 // checkBuckets refuses a file that lacks one of the named buckets. The file's pages must have been checked before.
 func checkBuckets(path string, names ...string) error {
-	db, err := bbolt.Open(path, 0, &bbolt.Options{Timeout: time.Second, ReadOnly: true})
-	if err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrDamagedLog, path, err)
-	}
-	err = db.View(func(tx *bbolt.Tx) error {
+	return useBolt(path, true, func(tx *bbolt.Tx) error {
 		for _, name := range names {
 			if tx.Bucket([]byte(name)) == nil {
 				return fmt.Errorf("%w: %s has no bucket %q", ErrDamagedLog, path, name)
@@ -64,7 +58,6 @@ func checkBuckets(path string, names ...string) error {
 		}
 		return nil
 	})
-	return errors.Join(err, db.Close())
 }
 
 // checkBolt refuses a file that has no valid meta page, that is shorter than the newest valid one says, or whose pages do
@@ -125,12 +118,7 @@ func newestMeta(r io.ReaderAt) (newest boltMeta, err error) {
 			continue
 		}
 		m := page[boltPageHeader:]
-		if binary.NativeEndian.Uint32(m) != boltMagic {
-			continue
-		}
-		sum := fnv.New64a()
-		_, _ = sum.Write(m[:boltMetaSize-8])
-		if sum.Sum64() != binary.NativeEndian.Uint64(m[boltMetaSize-8:]) {
+		if !validMeta(m) {
 			continue
 		}
 		seen := boltMeta{
@@ -275,13 +263,17 @@ func (w *boltWalk) elements(name string, kind []byte, at, size int64, depth int)
 	if _, err := w.r.ReadAt(table, at); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
+	// bbolt leaves no gaps between the table, the keys and the values. So a wrong count or length shows, which would
+	// otherwise hide a record or cut off its checksum.
+	next := count * boltElement
 	for i := range count {
 		e, from := table[i*boltElement:], i*boltElement
 		word := func(n int) int64 { return int64(binary.NativeEndian.Uint32(e[4*n:])) }
 		if flags == boltBranch {
-			if from+word(0)+word(1) > size {
-				return fmt.Errorf("%s: the key of element %d lies outside", name, i)
+			if from+word(0) != next || next+word(1) > size {
+				return fmt.Errorf("%s: the key of element %d is out of place", name, i)
 			}
+			next += word(1)
 			if err := w.key(name, i, at+from+word(0), word(1)); err != nil {
 				return err
 			}
@@ -291,9 +283,10 @@ func (w *boltWalk) elements(name string, kind []byte, at, size int64, depth int)
 			continue
 		}
 		value := from + word(1) + word(2)
-		if value+word(3) > size {
-			return fmt.Errorf("%s: element %d lies outside", name, i)
+		if from+word(1) != next || value+word(3) > size {
+			return fmt.Errorf("%s: element %d is out of place", name, i)
 		}
+		next = value + word(3)
 		if err := w.key(name, i, at+from+word(1), word(2)); err != nil {
 			return err
 		}

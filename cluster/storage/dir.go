@@ -57,10 +57,11 @@ func (r versionRecord) lineage() (l [16]byte) {
 
 // Directory is the locked data directory. A nil directory keeps nothing.
 type Directory struct {
-	Path   string
-	lock   *flock.Flock
-	Swept  []string               // files that an earlier process left unfinished, and that were removed
-	opened map[string]os.FileInfo // by path, see dirwatch.go; never changed after open
+	Path     string
+	lock     *flock.Flock
+	Swept    []string               // files that an earlier process left unfinished, and that were removed
+	Repaired []string               // damage that did not stop the start
+	opened   map[string]os.FileInfo // by path, see dirwatch.go; never changed after open
 
 	mu     sync.Mutex // guards record and the VERSION file
 	record versionRecord
@@ -89,6 +90,9 @@ func OpenDirectory(cfg Config) (_ *Directory, err error) {
 	if err := d.sweep(); err != nil {
 		return nil, err
 	}
+	in := &inspection{dir: d.Path}
+	in.files()
+	d.Repaired = in.found
 	// The text names this process to another one that finds the lock held. A failure is ignored: the node has to start on
 	// a full disk too.
 	_ = os.WriteFile(d.lock.Path(), fmt.Appendf(nil, lockText, os.Getpid()), 0o600)
@@ -138,6 +142,18 @@ func holder(path string) string {
 	return fmt.Sprintf(", held by process %d", pid)
 }
 
+// readVersionFile returns the JSON in a directory's VERSION file.
+func readVersionFile(dir string) ([]byte, error) {
+	raw, err := ReadChecked(filepath.Join(dir, versionFile))
+	if errors.Is(err, ErrChecksum) {
+		return nil, fmt.Errorf("%s: %w: %w", dir, ErrVersionFile, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cluster: read version file: %w", err)
+	}
+	return raw, nil
+}
+
 // decodeVersion reads a VERSION file. Of another layout it returns only the layout's number.
 func decodeVersion(raw []byte) (versionRecord, error) {
 	var r versionRecord
@@ -173,7 +189,7 @@ func (d *Directory) checkVersion(cfg Config) error {
 // readVersion compares the VERSION file with the configuration. named is false if there is no such file, or if the file
 // names no node yet.
 func (d *Directory) readVersion(cfg Config) (named bool, err error) {
-	raw, err := os.ReadFile(filepath.Join(d.Path, versionFile))
+	raw, err := readVersionFile(d.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = os.Stat(filepath.Join(d.Path, stableFile)); err == nil {
 			return false, fmt.Errorf("%w: %s holds a Raft store but no %s file", ErrDamagedLog, d.Path, versionFile)
@@ -182,7 +198,7 @@ func (d *Directory) readVersion(cfg Config) (named bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cluster: read version file: %w", err)
+		return false, err
 	}
 	if d.record, err = decodeVersion(raw); err != nil {
 		return false, fmt.Errorf("%s: %w", d.Path, err)
@@ -252,7 +268,7 @@ func (d *Directory) SetInitialized() error {
 
 // write replaces the VERSION file; mu is held or the directory not shared yet.
 func (d *Directory) write() error {
-	if err := durable.WriteJSON(filepath.Join(d.Path, versionFile), d.record); err != nil {
+	if err := WriteChecked(filepath.Join(d.Path, versionFile), d.record); err != nil {
 		return fmt.Errorf("cluster: write version file: %w", err)
 	}
 	return nil

@@ -41,13 +41,37 @@
 //	raft.db           stable store, and the log of the boltdb store
 //	wal/              the log of the wal store
 //	snapshots/        Raft snapshots, each with a checksum of its meta.json
-//	damaged/          snapshots that could not be restored, when an older one could;
+//	damaged/          damaged snapshots, segments and small records;
 //	                  refill-N/: stores that were quarantined, at most three times
 //
 // Left-over *.tmp here and among the snapshots are removed at open.
 //
-// Each record of the log carries a checksum. All records are read at open, once and in order, and the log's budget limits
-// how many there are. A record that fails its checksum is reported ([RecordError]) before the replica serves anything, and
-// the stores are quarantined. [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a
-// recovered cluster begins with.
+// [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a recovered cluster begins with.
+//
+// # Damage
+//
+// A start checks everything below before the replica serves anything, and [Offline.Damage] and [Offline.Record] do the
+// same for a stopped one. One flipped bit in a small record is corrected (checksum.go). The damaged bytes are kept in
+// damaged/.
+//
+//	data                         checksum in        worse damage
+//	VERSION, ADDRESSES           checkedfiles.go    stops the start
+//	MEMBERS                      checkedfiles.go    is ignored: the configured peers are asked
+//	REFILL                       checkedfiles.go    quarantines the stores
+//	term and vote                checksumstable.go  is ErrDamagedLog
+//	log mark, record of promises checksumstable.go  is removed: they only detect other faults
+//	bbolt's meta pages           boltmeta.go        is ErrDamagedLog, unless it is in the older page
+//	raft-wal's list of segments  segmentlist.go     is ErrDamagedLog, and no segment is deleted
+//
+// Larger data is only checked:
+//
+//	bbolt's other pages          boltcheck.go       ErrDamagedLog
+//	a record of the log          checksumlog.go     ErrDamagedLog, unless a snapshot covers it (checklog.go)
+//	a snapshot                   snapshotfiles.go   ErrDamagedSnapshot, unless the log replaces it (fallback.go)
+//
+// LOCK, SEEDING, QUARANTINED and the beat file count by their existence or name. The identity of raft.db that is stored
+// in it has no checksum, because any change makes the directory a copy, which waits.
+//
+// raft-wal cannot tell a damaged end of its log from a torn write, and drops it. The log mark detects that after an
+// orderly stop, and after a crash for all but the last second. For that second, only the other replicas' records do.
 package storage

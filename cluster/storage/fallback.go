@@ -12,13 +12,15 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// If the newest snapshot is damaged, an older one and the log take its place.
+// If the newest snapshot is damaged, an older one and the log take its place, or the
+// log alone if it was never compacted.
 
 // usableSnapshots shows the newest snapshot, and of the older ones only those that the log continues. Raft falls back to an
 // older one when the newest is damaged, and would otherwise go on after a gap.
 type usableSnapshots struct {
 	raft.SnapshotStore
-	log raft.LogStore
+	log  raft.LogStore
+	hole uint64 // the last record that could not be read at the start
 
 	mu     sync.Mutex
 	opened []string // ids, in the order in which Raft tried them at its start
@@ -57,7 +59,7 @@ func (r *usableSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	}
 	kept := all[:1:1]
 	for _, m := range all[1:] {
-		if first > 0 && first <= m.Index+1 {
+		if first > 0 && first <= m.Index+1 && r.hole <= m.Index {
 			kept = append(kept, m)
 		}
 	}
@@ -96,5 +98,28 @@ func (s *Stores) DamagedSnapshot(dir string) error {
 		_ = content.Close()
 		errs = append(errs, fmt.Errorf("%s: the state machine refuses it", filepath.Join(dir, snapshotsDir, m.ID)))
 	}
-	return fmt.Errorf("%w: %w; exit: move %s away; %s", ErrDamagedSnapshot, errors.Join(errs...), dir, refillExit)
+	return fmt.Errorf("%w: %w", ErrDamagedSnapshot, errors.Join(errs...))
+}
+
+// DropSnapshots quarantines the snapshots if all are damaged and the log can do without them. It returns their new
+// paths; the stores must then be opened again.
+func (s *Stores) DropSnapshots(dir string) (paths []string, err error) {
+	if !s.whole || s.files == nil {
+		return nil, nil
+	}
+	list, err := s.files.List()
+	if err != nil {
+		return nil, fmt.Errorf("cluster: list snapshots: %w", err)
+	}
+	var ids []string
+	for _, m := range list {
+		if _, content, failed := s.files.Open(m.ID); failed == nil {
+			return nil, content.Close()
+		}
+		ids = append(ids, m.ID)
+	}
+	if err = s.setAside(dir, ids); err != nil {
+		return nil, err
+	}
+	return s.aside, nil
 }

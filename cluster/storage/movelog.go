@@ -45,7 +45,7 @@ func MoveLog(path, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, bolt.Close()) }()
-	wal, err := openWAL(filepath.Join(path, walDir), hclog.NewNullLogger())
+	wal, err := openWAL(filepath.Join(path, walDir), &inspection{dir: path}, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}

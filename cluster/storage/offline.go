@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -25,6 +26,7 @@ type Offline struct {
 	NodeID, Cluster, LogStore string
 	Lineage                   [16]byte // zero while it is not known
 
+	in     *inspection
 	log    raft.LogStore // checks every record
 	stable raft.StableStore
 	files  *snapshotFiles
@@ -35,10 +37,10 @@ type Offline struct {
 // such directory, or it is no node's), ErrLocked, ErrDamagedLog. It reads raft-wal's log from a
 // copy, because opening the log repairs its tail.
 func OpenOffline(path string) (_ *Offline, err error) {
-	o := &Offline{Path: path}
-	raw, err := os.ReadFile(filepath.Join(path, versionFile))
+	o := &Offline{Path: path, in: &inspection{dir: path, readOnly: true}}
+	raw, err := readVersionFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: read version file: %w", err)
+		return nil, err
 	}
 	record, err := decodeVersion(raw)
 	if err != nil {
@@ -58,6 +60,7 @@ func OpenOffline(path string) (_ *Offline, err error) {
 			err = errors.Join(err, o.Close())
 		}
 	}()
+	o.in.files()
 	if err = o.openStores(); err != nil {
 		return nil, err
 	}
@@ -66,7 +69,7 @@ func OpenOffline(path string) (_ *Offline, err error) {
 
 func (o *Offline) openStores() error {
 	stable := filepath.Join(o.Path, stableFile)
-	if err := checkStable(stable, true); err != nil {
+	if err := o.in.stable(true); err != nil {
 		return err
 	}
 	bolt, err := raftboltdb.New(raftboltdb.Options{
@@ -77,7 +80,7 @@ func (o *Offline) openStores() error {
 		return fmt.Errorf("%w: open Raft store: %w", ErrDamagedLog, err)
 	}
 	o.closers = append(o.closers, bolt.Close)
-	o.stable, o.log = bolt, &checksumLog{bolt}
+	o.stable, o.log = checksumStable{store: bolt}, &checksumLog{bolt}
 	if o.LogStore == StoreWAL {
 		if err = o.openWAL(); err != nil {
 			return err
@@ -92,7 +95,7 @@ func (o *Offline) openStores() error {
 
 func (o *Offline) openWAL() error {
 	from := filepath.Join(o.Path, walDir)
-	if err := checkWAL(from, true); err != nil {
+	if err := o.in.wal(true); err != nil {
 		return err
 	}
 	scratch, err := os.MkdirTemp("", "holdfast-log-")
@@ -103,13 +106,51 @@ func (o *Offline) openWAL() error {
 	if err = os.CopyFS(scratch, os.DirFS(from)); err != nil {
 		return fmt.Errorf("cluster: copy the log: %w", err)
 	}
-	log, err := openWAL(scratch, hclog.NewNullLogger())
+	log, err := openWAL(scratch, o.in, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}
 	o.closers = append(o.closers, log.Close)
 	o.log = &checksumLog{log}
 	return nil
+}
+
+// Damage describes the damage outside the log's records: in the directory's small files, the stable store, the list of
+// segments, the snapshots, and at the log's two ends. It reads every snapshot.
+func (o *Offline) Damage() ([]string, error) {
+	found := slices.Clone(o.in.found)
+	list, err := o.Snapshots()
+	if err != nil {
+		return nil, err
+	}
+	var newest uint64
+	for _, meta := range list {
+		_, content, failed := o.Open(meta.ID)
+		if newest = max(newest, meta.Index); failed != nil {
+			found = append(found, failed.Error())
+		} else if err = content.Close(); err != nil {
+			return nil, err
+		}
+	}
+	if o.files != nil {
+		ids, failed := o.files.damaged()
+		if failed != nil {
+			return nil, failed
+		}
+		for _, id := range ids {
+			if !slices.ContainsFunc(list, func(m *raft.SnapshotMeta) bool { return m.ID == id }) {
+				found = append(found, fmt.Sprintf("%v: %s: its meta.json is unusable", ErrDamagedSnapshot, id))
+			}
+		}
+	}
+	first, last, err := o.Range()
+	if err != nil {
+		return nil, err
+	}
+	if err = checkRange(first, last, newest, o.Vote().Committed); err != nil {
+		found = append(found, err.Error())
+	}
+	return found, nil
 }
 
 // Vote is the content of the stable store.
@@ -121,7 +162,16 @@ type Vote struct {
 // Vote reads the stable store.
 func (o *Offline) Vote() Vote {
 	var v Vote
-	v.Term, _ = o.stable.GetUint64(keyTerm) // "not found" is an error of each store's own
+	var err error
+	if v.Term, err = o.stable.GetUint64(keyTerm); err != nil { // it is damaged: take the newest term that has an entry
+		if list, _ := o.Snapshots(); len(list) > 0 {
+			v.Term = list[0].Term
+		}
+		_, last, _ := o.Range()
+		if record, failed := o.Record(last); failed == nil {
+			v.Term = max(v.Term, record.Term)
+		}
+	}
 	v.Committed, _ = o.stable.GetUint64(logMarkKey)
 	return v
 }

@@ -43,7 +43,7 @@ func (r *RefillRecord) WantsVote() bool { return r != nil && r.Voter }
 // Refill reads the record of a refill, nil if there is none. It completes a move of the stores that a crash interrupted. If the
 // file cannot be read, the stores may be incomplete, and are set aside.
 func (d *Directory) Refill() (*RefillRecord, error) {
-	raw, err := os.ReadFile(filepath.Join(d.Path, refillFile))
+	raw, err := ReadChecked(filepath.Join(d.Path, refillFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -62,7 +62,7 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 
 // WriteRefill replaces the record of a refill.
 func (d *Directory) WriteRefill(r *RefillRecord) error {
-	if err := durable.WriteJSON(filepath.Join(d.Path, refillFile), r); err != nil {
+	if err := WriteChecked(filepath.Join(d.Path, refillFile), r); err != nil {
 		return fmt.Errorf("cluster: write %s: %w", refillFile, err)
 	}
 	return nil
@@ -89,7 +89,11 @@ func (d *Directory) SetAside(reason error) (*RefillRecord, error) {
 		return nil, fmt.Errorf("%w; the stores were quarantined %d times before: look at the disk, remove %s, and start again",
 			reason, len(entries), filepath.Join(kept, refillPrefix+"*"))
 	}
-	r := &RefillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, len(entries)+1))}
+	n := 1 // the first number that is free: an operator may have removed some
+	for slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == fmt.Sprint(refillPrefix, n) }) {
+		n++
+	}
+	r := &RefillRecord{Reason: reason.Error(), Aside: filepath.Join(damagedDir, fmt.Sprint(refillPrefix, n))}
 	if err = d.WriteRefill(r); err != nil {
 		return nil, err
 	}

@@ -99,13 +99,13 @@ func seedStores(dir string, c SeedConfig) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(bolt.SetUint64(keyTerm, c.Term), bolt.Close()); err != nil {
+	if err = errors.Join(checksumStable{store: bolt}.SetUint64(keyTerm, c.Term), bolt.Close()); err != nil {
 		return err
 	}
 	if c.LogStore != StoreWAL {
 		return nil
 	}
-	log, err := openWAL(filepath.Join(dir, walDir), hclog.NewNullLogger())
+	log, err := openWAL(filepath.Join(dir, walDir), &inspection{dir: dir}, hclog.NewNullLogger())
 	if err != nil {
 		return err
 	}

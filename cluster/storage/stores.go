@@ -2,7 +2,6 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -26,10 +25,13 @@ type Stores struct {
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 	files     *usableSnapshots // snapshots, if they are this directory's
+	Repaired  []string         // damage that did not stop the start
+	records   raft.LogStore    // the log, as the disk has it
 	aside     []string         // damaged snapshots that were set aside, by their new paths
 	Writes    *WriteWatch
 	Config    *ConfigWatch
 	guard     *DiskGuard
+	whole     bool // the log has every entry from the first on, so it needs no snapshot
 	closers
 }
 
@@ -68,7 +70,8 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 		s.Log = cfg.Seams.WrapLogStore(s.Log)
 	}
 	stop := &failStop{fatal: cfg.OnFatal}
-	s.Log = &failStopLog{LogStore: &checksumLog{s.Log}, stop: stop, transactional: !wal}
+	s.records = &checksumLog{s.Log}
+	s.Log = &failStopLog{LogStore: &coveredLog{LogStore: s.records, snapshots: s.Config}, stop: stop, transactional: !wal}
 	cache, err := raft.NewLogCache(logCacheEntries, &watchedLog{LogStore: s.Log, watch: s.Writes, config: s.Config})
 	if err != nil {
 		return nil, fmt.Errorf("cluster: log cache: %w", err)
@@ -79,8 +82,10 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 }
 
 func (s *Stores) openDisk(cfg Config, dir *Directory, logger hclog.Logger) error {
+	in := &inspection{dir: cfg.DataDir}
+	defer func() { s.Repaired = in.found }()
 	path := filepath.Join(cfg.DataDir, stableFile)
-	if err := checkStable(path, dir.Initialized()); err != nil {
+	if err := in.stable(dir.Initialized()); err != nil {
 		return err
 	}
 	bolt, err := openBolt(path)
@@ -89,7 +94,7 @@ func (s *Stores) openDisk(cfg Config, dir *Directory, logger hclog.Logger) error
 	}
 	s.closers = append(s.closers, bolt.Close)
 	if s.Stable == nil {
-		s.Stable = bolt
+		s.Stable = checksumStable{store: bolt, fatal: cfg.OnFatal}
 	}
 	if s.Log != nil {
 		return nil
@@ -99,10 +104,10 @@ func (s *Stores) openDisk(cfg Config, dir *Directory, logger hclog.Logger) error
 		return nil
 	}
 	wal := filepath.Join(cfg.DataDir, walDir)
-	if err = checkWAL(wal, dir.Initialized()); err != nil {
+	if err = in.wal(dir.Initialized()); err != nil {
 		return err
 	}
-	log, err := openWAL(wal, logger)
+	log, err := openWAL(wal, in, logger)
 	if err != nil {
 		return err
 	}
@@ -125,13 +130,14 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 }
 
 // openWAL opens the log of the wal store, and makes it if there is none.
-func openWAL(dir string, logger hclog.Logger) (*raftwal.WAL, error) {
+func openWAL(dir string, in *inspection, logger hclog.Logger) (*raftwal.WAL, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("cluster: create log directory: %w", err)
 	}
-	log, err := raftwal.Open(dir, raftwal.WithLogger(logger))
+	list := &segmentList{in: in}
+	log, err := raftwal.Open(dir, raftwal.WithLogger(logger), raftwal.WithMetaStore(list))
 	if err != nil {
-		return nil, fmt.Errorf("%w: open log: %w", ErrDamagedLog, err)
+		return nil, fmt.Errorf("%w: open log: %w", ErrDamagedLog, errors.Join(err, list.Close()))
 	}
 	return log, nil
 }
@@ -179,61 +185,6 @@ func (s *Stores) NewestSnapshot() (raft.SnapshotMeta, error) {
 	return *list[0], nil
 }
 
-// logMarkKey holds a commit index in the stable store, so that a log whose end
-// was lost is noticed: raft-wal, for one, takes an empty last segment for one
-// that was just created.
-var logMarkKey = []byte("HoldfastLogMark")
-
-const logMarkInterval = time.Second
-
-// CheckLog refuses a log with a damaged record, with a missing record that no snapshot covers, or with an end below an
-// index that was committed. Below the newest snapshot records may be missing: a follower that took it from the leader
-// keeps some from before the gap, and goes on after it.
-func (s *Stores) CheckLog(initialized bool) error {
-	first, last, err := rangeOf(s.Log)
-	if err != nil {
-		return fmt.Errorf("%w: first and last index: %w", ErrDamagedLog, err)
-	}
-	newest, err := s.NewestSnapshot()
-	if err != nil {
-		return err
-	}
-	snapshot := newest.Index
-	if first > snapshot+1 {
-		return fmt.Errorf("%w: it begins at %d, the newest whole snapshot ends at %d", ErrDamagedLog, first, snapshot)
-	}
-	for index := max(first, 1); index <= last; index++ { // Raft ends the process at one that it cannot read
-		var l raft.Log
-		if err = s.Log.GetLog(index, &l); errors.Is(err, raft.ErrLogNotFound) && index <= snapshot {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("%w: entry %d of %d to %d: %w", ErrDamagedLog, index, first, last, err)
-		}
-		if l.Type == raft.LogConfiguration {
-			s.Config.noteEntry(index)
-		}
-		s.guard.countEntry(index, len(l.Data))
-		s.Config.last.Store(&LogPoint{Index: index, Term: l.Term})
-	}
-	if newest.ID != "" {
-		s.Config.noteSnapshot(newest.ConfigurationIndex)
-		s.Config.newest.Store(&LogPoint{Index: newest.Index, Term: newest.Term})
-	}
-	reach := max(last, snapshot)
-	mark, err := s.Stable.GetUint64(logMarkKey)
-	if err != nil {
-		mark = 0 // stores answer "not found" with errors of their own
-	}
-	if initialized {
-		mark = max(mark, 1) // the bootstrap configuration
-	}
-	if reach < mark {
-		return fmt.Errorf("%w: it ends at %d, %d was committed", ErrDamagedLog, reach, mark)
-	}
-	return nil
-}
-
 // Reach returns the last index that an entry or a snapshot has; 0 if there is neither.
 func (s *Stores) Reach() (uint64, error) {
 	last, err := s.Log.LastIndex()
@@ -242,27 +193,6 @@ func (s *Stores) Reach() (uint64, error) {
 	}
 	newest, err := s.NewestSnapshot()
 	return max(last, newest.Index), err
-}
-
-// MarkLog keeps the mark near the commit index until ctx ends. Committed
-// entries are in this replica's log and are never removed from its end.
-func (s *Stores) MarkLog(ctx context.Context, commit func() uint64) error {
-	tick := time.NewTicker(logMarkInterval)
-	defer tick.Stop()
-	var marked uint64
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-		if now := commit(); now > marked {
-			if err := s.Stable.SetUint64(logMarkKey, now); err != nil {
-				return fmt.Errorf("cluster: mark the log: %w", err)
-			}
-			marked = now
-		}
-	}
 }
 
 // Gate makes the stores refuse a vote while mayVote returns an error, and refuse votes and snapshots once the directory was

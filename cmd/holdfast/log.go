@@ -55,7 +55,8 @@ func recordKind(l *raft.Log) (string, error) {
 	return kind.String(), nil
 }
 
-// readLog reads every record from one index to another. With entries it also lists them.
+// readLog reads every record from one index to another. With entries it lists them; otherwise it checks the rest of
+// the directory too.
 func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error) {
 	o, err := openOffline(dir)
 	if err != nil {
@@ -91,7 +92,12 @@ func readLog(dir string, from, to uint64, entries bool) (doc *logDoc, err error)
 			doc.Entries = append(doc.Entries, recordDoc{Index: index, Term: record.Term, Kind: kind, Bytes: len(record.Data)})
 		}
 	}
-	return doc, nil
+	if entries {
+		return doc, nil
+	}
+	others, err := o.Damage()
+	doc.Damaged = append(doc.Damaged, others...)
+	return doc, err
 }
 
 // printLog reads a log as readLog does, and prints it.
@@ -112,7 +118,8 @@ func printLog(out *output, dir string, from, to uint64, entries bool) error {
 		}
 	})
 	if len(doc.Damaged) > 0 {
-		return errors.Join(err, inconsistent("%d records are damaged, the first: %s; refill the replica from the others (deploy/runbooks/corrupted-node.md)", len(doc.Damaged), doc.Damaged[0]))
+		return errors.Join(err, inconsistent("%d records are damaged, the first: %s; see deploy/runbooks/corrupted-node.md",
+			len(doc.Damaged), doc.Damaged[0]))
 	}
 	return err
 }
@@ -146,7 +153,7 @@ func newLogInspect(a *app) *cobra.Command {
 func newLogVerify(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "verify", Short: "Read every record and compare its checksum", Args: noArgs,
+		Use: "verify", Short: "Compare the log, the votes and the snapshots with their checksums", Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			return printLog(a.output, dir, 0, 0, false)
 		},

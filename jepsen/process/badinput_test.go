@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -58,6 +59,9 @@ func (c *cluster) expectRefusal(t *testing.T, r *replica, env []string, words ..
 	t.Logf("%s", bytes.TrimSpace(message))
 }
 
+// repaired matches the end of a resync, or the start on a log that has every entry of the damaged snapshots.
+var repaired = regexp.MustCompile("resynced from the other replicas|snapshot could not be restored")
+
 // expectRefill starts a replica on damaged stores. Its log must name the damage with all the words, and the others must
 // refill it.
 func (c *cluster) expectRefill(t *testing.T, r *replica, words ...string) {
@@ -71,7 +75,7 @@ func (c *cluster) expectRefill(t *testing.T, r *replica, words ...string) {
 		if err != nil {
 			return err
 		}
-		if said = bytes.TrimPrefix(log, before); !bytes.Contains(said, []byte("resynced from the other replicas")) {
+		if said = bytes.TrimPrefix(log, before); !repaired.Match(said) {
 			return errors.New("not yet")
 		}
 		return nil
@@ -150,7 +154,7 @@ func TestBadStarts(t *testing.T) {
 		})
 		c.kill(victim)
 		flipBit(t, snapshots(t, data)...)
-		c.expectRefill(t, victim, "snapshot is damaged", data)
+		c.expectRefill(t, victim, "snapshot", "quarantined", data)
 		c.kill(victim)
 	})
 	if t.Failed() {

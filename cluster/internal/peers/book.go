@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
@@ -64,11 +62,11 @@ func NewBook(self string, configured []Peer) *Book {
 }
 
 // Load reads the members of the previous run, and their new addresses, from a data directory. A members file that
-// cannot be decoded is ignored: the replica then asks the configured peers.
+// is damaged is ignored: the replica then asks the configured peers.
 func (b *Book) Load(dir string) error {
 	b.dir = dir
-	raw, err := os.ReadFile(filepath.Join(dir, membersFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	raw, err := storage.ReadChecked(filepath.Join(dir, membersFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, storage.ErrChecksum) {
 		return fmt.Errorf("cluster: read %s: %w", membersFile, err)
 	}
 	var members []Peer
@@ -87,7 +85,7 @@ func (b *Book) Save(logger *slog.Logger) {
 	if b.dir == "" || len(members) == 0 || slices.Equal(members, b.saved) {
 		return
 	}
-	if err := durable.WriteJSON(filepath.Join(b.dir, membersFile), members); err == nil {
+	if err := storage.WriteChecked(filepath.Join(b.dir, membersFile), members); err == nil {
 		b.saved, b.saveFailed = members, false
 	} else if !b.saveFailed { // logged once: each call retries, and a disk may stay full for long
 		b.saveFailed = true

@@ -17,7 +17,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-rollup/holdfast/cluster/durable"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
@@ -71,7 +70,7 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 	if changed = moves(b.stored, peers); len(changed) == 0 {
 		return nil, nil
 	}
-	if err = durable.WriteJSON(filepath.Join(dir, addressesFile), to); err != nil {
+	if err = storage.WriteChecked(filepath.Join(dir, addressesFile), to); err != nil {
 		return nil, fmt.Errorf("cluster: write %s: %w", addressesFile, err)
 	}
 	return changed, nil
@@ -79,7 +78,7 @@ func Readdress(dir string, peers []Peer) (changed []Move, err error) {
 
 // loadMoves reads the addresses that Readdress wrote.
 func (b *Book) loadMoves() error {
-	raw, err := os.ReadFile(filepath.Join(b.dir, addressesFile))
+	raw, err := storage.ReadChecked(filepath.Join(b.dir, addressesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
