@@ -5,6 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,26 +41,85 @@ func queueTable(w io.Writer, q *pb.ProofQueueResponse) {
 	row(w, "leader", fmt.Sprintf("%s, term %d", q.GetLeader(), q.GetTerm()))
 	row(w, "waiting", q.GetWaitingTotal())
 	row(w, "proved, not verified on L1", q.GetProved())
+	if q.GetGraceMs() > 0 {
+		row(w, "kept for resuming workers", milliseconds(q.GetGraceMs()))
+	}
 	_, _ = fmt.Fprintln(w)
 	row(w, "BATCH", "HEADER", "AGE", "PROVER", "HELD", "EXPIRES IN", "FAILURES")
 	for _, x := range q.GetWaiting() {
 		holder, held, expires := "-", "-", "-"
 		if x.GetProver() != "" {
-			holder, held, expires = x.GetProver(), milliseconds(x.GetHeldMs()), milliseconds(x.GetExpiresMs())
+			holder = strings.Join(append([]string{x.GetProver()}, x.GetOtherProvers()...), ",")
+			held, expires = milliseconds(x.GetHeldMs()), milliseconds(x.GetExpiresMs())
 		}
-		row(w, x.GetBatch(), shortHash(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
+		row(w, jobBatches(x), shortHash(x.GetHeaderHash()), milliseconds(x.GetAgeMs()), holder, held, expires, x.GetFailures())
 	}
 	if len(q.GetWaiting()) == 0 {
 		row(w, "no batch waits")
 	}
 	_, _ = fmt.Fprintln(w)
-	row(w, "PROVER", "LEASES", "PROVED", "INVALID", "MALFORMED", "EXPIRED", "BACK-OFF")
+	row(w, "PROVER", "LEASES", "PROVED", "INVALID", "MALFORMED", "EXPIRED", "BACK-OFF", "FAILED")
 	for _, p := range q.GetProvers() {
-		row(w, p.GetProver(), p.GetLeases(), p.GetProved(), p.GetRefusedInvalid(), p.GetRefusedMalformed(), p.GetExpired(), milliseconds(p.GetBackoffMs()))
+		row(w, p.GetProver(), p.GetLeases(), p.GetProved(), p.GetRefusedInvalid(), p.GetRefusedMalformed(), p.GetExpired(),
+			milliseconds(p.GetBackoffMs()), p.GetFailed())
 	}
 	if len(q.GetProvers()) == 0 {
 		row(w, "no prover has asked this leader for a batch")
 	}
+	troubleRows(w, q.GetWaiting())
+}
+
+// troubleRows lists the jobs that are overdue or have failed.
+func troubleRows(w io.Writer, jobs []*pb.QueuedProof) {
+	header := sync.OnceFunc(func() {
+		_, _ = fmt.Fprintln(w)
+		row(w, "JOB", "TROUBLE")
+	})
+	for _, x := range jobs {
+		if x.GetOverdue() {
+			header()
+			row(w, "batch "+jobBatches(x), "overdue")
+		}
+		if x.GetLastFailure() != "" {
+			header()
+			row(w, "batch "+jobBatches(x), "last failure: "+x.GetLastFailure())
+		}
+	}
+}
+
+// jobBatches formats the batches of a job: "7", or "7-12".
+func jobBatches(x *pb.QueuedProof) string {
+	if x.GetFirstBatch() == 0 {
+		return strconv.FormatUint(x.GetBatch(), 10)
+	}
+	return fmt.Sprintf("%d-%d", x.GetFirstBatch(), x.GetBatch())
+}
+
+func newProofRevoke(a *app) *cobra.Command {
+	var batch uint64
+	c := &cobra.Command{
+		Use: "revoke", Short: "Take a job away from its provers, so that another one gets it", Args: noArgs,
+		Long: `Revoke ends the leases on the job that contains a batch. Their workers stop proving at their
+next keepalive, and their provers get no job for the time of zkvm.lease.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if batch == 0 {
+				return usage("--batch must name a batch of the job; `holdfast proof queue` lists them")
+			}
+			var resp *pb.RevokeLeasesResponse
+			err := a.withClient(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				resp, err = c.RevokeLeases(ctx, batch)
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			return a.print(document(resp), func(w io.Writer) {
+				row(w, "revoked from", cmp.Or(strings.Join(resp.GetProvers(), ", "), "nobody: the job has no lease"))
+			})
+		},
+	}
+	c.Flags().Uint64Var(&batch, "batch", 0, "any batch of the job")
+	return c
 }
 
 // milliseconds formats a time in milliseconds for people.

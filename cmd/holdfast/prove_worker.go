@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/prover"
 	"github.com/holdfast-rollup/holdfast/fsm/textfile"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm/queue"
 )
 
 // Events of jobs go to standard output. The error output of a prover program goes to standard error.
@@ -22,13 +24,15 @@ type workerFlags struct {
 	sp1Flags           string
 	sp1, dry           bool
 	parallel, jobs     int
+	timeout            time.Duration
 }
 
 func newProveWorker(a *app) *cobra.Command {
 	var f workerFlags
 	c := &cobra.Command{
 		Use: "prove-worker", Short: "Prove batches: lease, prove, submit, until interrupted", Args: noArgs,
-		Long: `Prove-worker takes jobs from the cluster's prover queue, the oldest batch first.
+		Long: `Prove-worker takes jobs from the cluster's prover queue, the oldest first.
+A job is one batch, or a range of batches.
 
 --prover development executes the guest and makes a development proof, which proves
 nothing. Only clusters with zkvm.proofs: development accept it.
@@ -40,16 +44,17 @@ prints the batch's cost, gives the job back and ends.
 --exec attaches any other prover. The program is run once per job, without a shell:
   standard input   the guest's input
   standard output  the proof's bytes, selector first, and nothing else
-  environment      HOLDFAST_BATCH, HOLDFAST_HEADER_HASH, HOLDFAST_SYSTEM,
-                   HOLDFAST_PROGRAM, HOLDFAST_PROGRAM_VERSION,
+  environment      HOLDFAST_BATCH, HOLDFAST_FIRST_BATCH, HOLDFAST_HEADER_HASH,
+                   HOLDFAST_SYSTEM, HOLDFAST_PROGRAM, HOLDFAST_PROGRAM_VERSION,
                    HOLDFAST_PUBLIC_VALUES, HOLDFAST_MAX_PROOF_BYTES
                    (hashes and public values in hexadecimal)
-  exit status      0 with a proof; any other gives the job back
-It gets SIGTERM when its job is lost, and SIGKILL 10 s later.
+  exit status      0 with a proof; any other without one is a failure
+The program and all its children get SIGTERM when the job is lost or has timed out, and
+SIGKILL 10 s later. The leader counts failures; "holdfast proof queue" shows them.
 
-If the leader changes, the worker takes its leases anew, and does not make a finished
-proof again. When it is interrupted, it gives its jobs back and ends. With -o json each
-event is one line of JSON.`,
+If the leader changes, running proofs continue, and the worker takes its leases anew. When
+it is interrupted, it gives its jobs back and ends. With -o json each event is one line of
+JSON.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runProveWorker(cmd.Context(), a, f) },
 	}
 	c.Flags().StringVar(&f.name, "name", proverName(os.Hostname()), "name of the prover, for which the leader counts refusals and back-offs (default: the name of this host)")
@@ -59,7 +64,9 @@ event is one line of JSON.`,
 	c.Flags().BoolVar(&f.sp1, "sp1", false, "prove with SP1, by the program prover-sp1")
 	c.Flags().StringVar(&f.sp1Flags, "sp1-flags", "", "flags for prover-sp1, separated by spaces, such as --memory=16")
 	c.Flags().BoolVar(&f.dry, "dry-run", false, "with --sp1: execute one batch, and prove nothing")
-	c.Flags().IntVar(&f.parallel, "parallel", 1, "jobs at a time, 1 to 16")
+	c.Flags().IntVar(&f.parallel, "parallel", 1, fmt.Sprintf("jobs at a time, 1 to %d", queue.MaxParallel))
+	c.Flags().DurationVar(&f.timeout, "job-timeout", prover.DefaultJobTimeout,
+		"time after which a job's prover is stopped, and has failed")
 	c.Flags().IntVar(&f.jobs, "jobs", 0, "number of proofs after which to end (default: never end)")
 	return c
 }
@@ -87,6 +94,9 @@ func (f workerFlags) make(out *output) (prover.Prover, error) {
 		if len(command) == 0 {
 			return nil, usage("--exec names no program")
 		}
+		if _, err := exec.LookPath(command[0]); err != nil {
+			return nil, usage("--exec: %v", err)
+		}
 		return prover.Exec{Command: command, Stderr: out.stderr}, nil
 	case f.prover != "development":
 		return nil, usage("--prover is %q; must be development; attach other provers with --sp1 or --exec", f.prover)
@@ -100,8 +110,11 @@ func runProveWorker(ctx context.Context, a *app, f workerFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	if f.parallel < 1 || f.parallel > 16 || f.jobs < 0 {
-		return usage("--parallel must be 1 to 16, and --jobs not negative")
+	if f.parallel < 1 || f.parallel > queue.MaxParallel || f.jobs < 0 {
+		return usage("--parallel must be 1 to %d, and --jobs not negative", queue.MaxParallel)
+	}
+	if f.timeout <= 0 {
+		return usage("--job-timeout must be positive")
 	}
 	c, err := a.newClient()
 	if err != nil {
@@ -109,7 +122,7 @@ func runProveWorker(ctx context.Context, a *app, f workerFlags) (err error) {
 	}
 	defer func() { err = cmp.Or(err, c.Close()) }()
 	_, err = prover.Run(ctx, c, prover.Config{
-		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry,
+		Name: f.name, Parallel: f.parallel, Jobs: f.jobs, Prover: p, DryRun: f.dry, Ranges: true, JobTimeout: f.timeout,
 		Report: func(e prover.Event) { printProverEvent(a.output, e) },
 	})
 	return err
@@ -121,7 +134,9 @@ func printProverEvent(out *output, e prover.Event) {
 		return
 	}
 	line := e.Event
-	if e.Batch > 0 {
+	if e.First > 0 {
+		line += fmt.Sprintf(" batches %d-%d", e.First, e.Batch)
+	} else if e.Batch > 0 {
 		line += fmt.Sprintf(" batch %d", e.Batch)
 	}
 	if e.System == "development" && e.Event == prover.Proved {

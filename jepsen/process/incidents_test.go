@@ -247,6 +247,12 @@ func proofIncidents() []incident {
 			return nil
 		},
 	}, {
+		name: "prover crashes", fires: []string{"HoldfastProofStuck"}, spares: []string{"HoldfastProofsRefused"}, options: proofs,
+		cause: func(w *watched) func() {
+			stop := prover(w, "--exec", "false")
+			return func() { stop(); prover(w, "--prover", "development") }
+		},
+	}, {
 		name: "guardian takes batches back", fires: []string{"HoldfastDivergence finding=reverted", "HoldfastAnchoringHalted"}, options: proofs,
 		cause: func(w *watched) func() {
 			revert(w)

@@ -51,7 +51,7 @@ func TestProofsAndBack(t *testing.T) {
 		c.expectOutput(waiting[1], "units of prover gas")
 	}
 
-	reconfigure("zkvm: {proofs: development, rehearsal: true}\n")
+	reconfigure("zkvm: {proofs: development, rehearsal: true, lease: 2s}\n")
 	stuck := c.awaitUnproved(w)
 	c.runBlock([]string{"holdfast prove-worker --prover development --jobs 1 --endpoints " + c.awaitLeader().rpc})
 	await(t, "the proved batch to be verified on L1", func(ctx context.Context) error {

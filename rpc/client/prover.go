@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
-// Every call about a lease may be repeated: a worker holds at most one lease, and each proof is recorded once.
+// Every call of a worker may be repeated: a worker holds at most one lease, and each proof is recorded once.
 
 // LeaseJob leases a batch to prove.
 func (c *Client) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.LeaseJobResponse, error) {
@@ -39,10 +39,11 @@ func (c *Client) FailLease(ctx context.Context, lease *pb.ProofLease, reason str
 	return withAction("release the lease", err)
 }
 
-// RevokeLeases ends the leases on the job that contains a batch.
+// RevokeLeases ends the leases on the job that contains a batch. It is not repeated, because a second call could end the
+// lease of the prover that has taken over.
 func (c *Client) RevokeLeases(ctx context.Context, batch uint64) (*pb.RevokeLeasesResponse, error) {
 	req := &pb.RevokeLeasesRequest{Batch: batch}
-	resp, err := ask(ctx, c.write, pb.NewProverServiceClient, pb.ProverServiceClient.RevokeLeases, req)
+	resp, err := Order(ctx, c, pb.NewProverServiceClient, pb.ProverServiceClient.RevokeLeases, req)
 	return resp, withAction("revoke the leases", err)
 }
 

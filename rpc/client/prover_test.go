@@ -201,6 +201,61 @@ func TestProverCallsThroughAFollower(t *testing.T) {
 	}
 }
 
+// jobProver is a replica's view of a queue that has ranges.
+type jobProver struct{ replicaProver }
+
+func (p jobProver) AssignProof(r queue.Request) (queue.Assignment, error) {
+	l, err := p.Assign(r)
+	return queue.Assignment{Lease: l}, err
+}
+
+func (p jobProver) FailProofLease(id queue.ID, reason string) error { return p.Fail(id, reason) }
+
+func (p jobProver) RevokeProofLeases(batch uint64) ([]string, error) { return p.Revoke(batch) }
+
+// Ranges, resumed jobs, failures and revocations pass through a follower, and the queue's report shows them.
+func TestProverJobsThroughAFollower(t *testing.T) {
+	p := newProofQueue(5)
+	p.jobs[0].First = 2
+	g := startGroup(t, options{replicas: 3, server: func(c *server.Config) { c.Prover = jobProver{replicaProver{p, c.NodeID}} }})
+	p.Begin(5)
+	c := g.client(nil, g.follower().rpc)
+	lease := func(name string, resume uint64) (*pb.LeaseJobResponse, error) {
+		return c.LeaseJob(t.Context(), &pb.LeaseJobRequest{
+			Prover: name, Worker: make([]byte, 16), Ranges: true, ResumeBatch: resume, ResumeOnly: resume > 0,
+		})
+	}
+	if old := mustLease(t, c, "old", 1); old.GetJob() != nil {
+		t.Errorf("a worker that knows no ranges got %v", old)
+	}
+	first, err := lease("a", 0)
+	if err != nil || first.GetJob().GetFirstBatch() != 2 || first.GetJob().GetBatch() != 5 {
+		t.Fatalf("%v, %v", first, err)
+	}
+	_, errB := lease("b", 5)
+	_, errC := lease("c", 5)
+	if err = errors.Join(errB, errC, c.FailLease(t.Context(), first.GetLease(), "out of memory")); err != nil {
+		t.Fatal(err)
+	}
+	q, err := c.ProofQueue(t.Context())
+	if err != nil || q.GetWaitingTotal() != 4 || q.GetProvers()[0].GetFailed() != 1 {
+		t.Fatalf("%v, %v", q, err)
+	}
+	if w := q.GetWaiting()[0]; w.GetFirstBatch() != 2 || w.GetProver() != "b" || !slices.Equal(w.GetOtherProvers(), []string{"c"}) ||
+		w.GetLastFailure() != "a: out of memory" {
+		t.Errorf("%v", w)
+	}
+	if r, failed := c.RevokeLeases(t.Context(), 3); failed != nil || !slices.Equal(r.GetProvers(), []string{"b", "c"}) {
+		t.Errorf("revoke: %v, %v", r, failed)
+	}
+	if _, err = c.RevokeLeases(t.Context(), 6); wire.ErrorDetails(err).Reason != wire.ReasonNotFound {
+		t.Errorf("revoking a batch that does not wait: %v", err)
+	}
+	if _, err = lease("d", 6); client.LeaseEnded(err) != "gone" {
+		t.Errorf("resuming a batch that does not wait: %v", err)
+	}
+}
+
 // A malformed request of a prover is refused as INVALID.
 func TestProverRequestsAreChecked(t *testing.T) {
 	g := newProofQueue(1).group(t, 1)

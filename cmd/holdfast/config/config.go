@@ -369,8 +369,12 @@ type ZKVM struct {
 	// Rehearsal makes batches wait for proofs although the contract takes them without. The leader verifies each proof, and L1
 	// gets none. It is for trying provers on a development chain whose cluster began with "execution".
 	Rehearsal bool `yaml:"rehearsal"`
-	// Lease is how long a prover keeps a job without reporting.
+	// Lease is how long a prover keeps a job without reporting. For the same time a new leader keeps the jobs that it finds
+	// for the provers that are working on them.
 	Lease time.Duration `yaml:"lease"`
+	// OverdueAfter is how long a prover has a job before a second prover gets it too, and HoldfastProofStuck fires. Set it
+	// well above the time of a proof. 0 means 30m.
+	OverdueAfter time.Duration `yaml:"overdue_after,omitempty"`
 	// RangeAge makes one proof cover a range of batches. The leader closes a range this long after the seal of its first
 	// batch. 0 for one proof of each batch. Ranges need program 2 and contract 2.
 	RangeAge time.Duration `yaml:"range_age,omitempty"`

@@ -30,6 +30,9 @@ func (c *Config) validateZKVM(v *validator) {
 		v.fault("zkvm.genesis_version", fmt.Sprintf("is %d; the newest is %d", z.GenesisVersion, guest.ProgramVersion))
 	}
 	v.positive("zkvm.lease", z.Lease)
+	if z.OverdueAfter != 0 {
+		v.positive("zkvm.overdue_after", z.OverdueAfter)
+	}
 	v.notNegative("zkvm.range_age", z.RangeAge)
 	if z.RangeAge > 0 && z.Proofs == ProofsExecution {
 		v.fault("zkvm.range_age", "needs a proof system in zkvm.proofs")

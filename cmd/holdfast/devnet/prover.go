@@ -20,7 +20,7 @@ func startProver(ctx context.Context, c *client.Client, log *slog.Logger) (stop 
 	ended := make(chan error, 1)
 	go func() {
 		_, err := prover.Run(ctx, c, prover.Config{
-			Name: "devnet", Parallel: 2, Prover: prover.Development{},
+			Name: "devnet", Parallel: 2, Prover: prover.Development{}, Ranges: true,
 			Report: func(e prover.Event) {
 				log.Debug("prover", slog.String("event", e.Event), slog.Uint64("batch", e.Batch), slog.String("detail", e.Detail))
 			},

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
@@ -108,6 +109,7 @@ func newReplicas(ctx context.Context, o Options, dir string, chain *l1, log *slo
 		}
 		c.ZKVM.Proofs, c.Core = cmp.Or(o.Proofs, c.ZKVM.Proofs), o.core
 		c.ZKVM.GenesisVersion = o.Program
+		c.ZKVM.Lease = 3 * time.Second // a new leader keeps its waiting batches from the prover for so long
 		if chain != nil {
 			chain.configure(&c, o.DA)
 		}

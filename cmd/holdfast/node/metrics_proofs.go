@@ -18,14 +18,23 @@ func (m *metrics) proved(took time.Duration) { m.proving.Observe(took.Seconds())
 func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
 	w.gauge("proof_policy", "1 for the effective policy: execution, or the proof system that finality needs.", 1, "policy", policy)
 	s, _ := m.Prover.ProofQueue()
-	held, oldest := 0, 0.0
-	for i := range s.Waiting {
-		if s.Waiting[i].Lease != nil {
-			held++
+	var batches, held, overdue uint64
+	var failures uint32
+	oldest := 0.0
+	for _, job := range s.Waiting {
+		batches += job.Batches()
+		if job.Lease != nil {
+			held += job.Batches()
 		}
-		oldest = max(oldest, now.Sub(time.UnixMilli(s.Waiting[i].SealedMs)).Seconds())
+		if job.Overdue {
+			overdue++
+		}
+		failures = max(failures, job.Failures)
+		oldest = max(oldest, now.Sub(time.UnixMilli(job.SealedMs)).Seconds())
 	}
-	w.gauge("proof_queue_batches", "Committed batches that wait for a proof, as the leader has them.", float64(len(s.Waiting)))
+	w.gauge("proof_jobs_overdue", "Jobs that provers have held for longer than zkvm.overdue_after.", float64(overdue))
+	w.gauge("proof_job_failures", "Most failed attempts at one job that still waits for a proof.", float64(failures))
+	w.gauge("proof_queue_batches", "Committed batches that wait for a proof, as the leader has them.", float64(batches))
 	w.gauge("proof_queue_age_seconds", "Age of the oldest batch that waits for a proof, as the leader has it; 0 when none waits.", oldest)
 	w.gauge("proof_leases", "Batches that provers hold, as the leader has them.", float64(held))
 	w.gauge("proof_provers", "Provers that the leader has heard of since it leads.", float64(len(s.Provers)))
@@ -38,6 +47,8 @@ func (w writer) proofs(m *manager.Manager, policy string, now time.Time) {
 		{"malformed", s.Totals.Malformed},
 		{"expired", s.Totals.Expired},
 		{"released", s.Totals.Released},
+		{"failed", s.Totals.Failed},
+		{"revoked", s.Totals.Revoked},
 	} {
 		w.counter("proof_leases_total", "Leases of provers that ended while this replica led, by outcome.", x.count, "outcome", x.outcome)
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
@@ -37,7 +39,8 @@ func openProofs(ctx context.Context, cfg *config.Config, l1 *manager.L1Config, l
 	}
 	p := &manager.ProofsConfig{
 		System: cfg.ZKVM.System(), Programs: programs, Verifier: registry, Inputs: store, Lease: cfg.ZKVM.Lease,
-		Ranges:    manager.RangePolicy{MaxAge: cfg.ZKVM.RangeAge, MaxTransitions: cfg.ZKVM.RangeTransitions},
+		Ranges: manager.RangePolicy{MaxAge: cfg.ZKVM.RangeAge, MaxTransitions: cfg.ZKVM.RangeTransitions},
+		Grace:  cfg.ZKVM.Lease, Overdue: cmp.Or(cfg.ZKVM.OverdueAfter, 30*time.Minute),
 		Rehearsal: cfg.ZKVM.Rehearsal,
 	}
 	if cfg.ZKVM.Proofs == config.ProofsDevelopment {

@@ -1,4 +1,4 @@
-// Package prover is the reference client of the prover queue. A worker leases a batch, fetches the guest's input, has it
+// Package prover is the reference client of the prover queue. A worker leases a job, fetches the guest's input, has it
 // proved, and submits the proof.
 //
 //	holdfast prove-worker --exec ./my-prover --parallel 2
@@ -14,9 +14,10 @@
 // [Development] executes the guest natively and makes a development proof of the result. [SP1] runs cmd/prover-sp1 through
 // [Exec]. Exec runs any program, so it can attach a prover of any system. The program has this contract:
 //
-//	standard input     the guest's input (package guest has its layout)
-//	environment        HOLDFAST_BATCH            number of the batch
-//	                   HOLDFAST_HEADER_HASH      hash of its header, 64 hex digits
+//	standard input     the guest's input (package guest has its layout), of one batch or of a range
+//	environment        HOLDFAST_BATCH            number of the batch; of a range, the last one
+//	                   HOLDFAST_FIRST_BATCH      first batch of a range; otherwise the same number
+//	                   HOLDFAST_HEADER_HASH      hash of the last header, 64 hex digits
 //	                   HOLDFAST_SYSTEM           sp1, risc0, ziren or development
 //	                   HOLDFAST_PROGRAM          verifying key's hash or image id, 64 hex digits
 //	                   HOLDFAST_PROGRAM_VERSION  program version
@@ -24,14 +25,22 @@
 //	                   HOLDFAST_MAX_PROOF_BYTES  longest proof that is taken
 //	standard output    the proof's bytes, selector first, and nothing else
 //	standard error     for people; it is passed on
-//	exit status        0 with a proof; any other gives the job back
-//	SIGTERM            the job is lost or the worker ends; SIGKILL follows after 10 s
+//	exit status        0 with a proof; any other without one is a failure, which the leader counts
+//	SIGTERM            the job is lost or has timed out, or the worker ends; SIGKILL follows after 10 s
+//
+// A well-formed proof on standard output is submitted even if the program prints more, fails afterwards, or has not
+// exited 10 s later. The signals go to every process that the program has started, and none outlives the job. If the
+// worker itself is killed, so is the program's process group.
 //
 // # How a worker handles a job
 //
 // A worker extends its lease after each third of the lease's time. If the lease has expired or was lost with its leader, the
-// worker leases the same batch again. If that fails, or if the lease ended for another reason, it stops the job. A finished proof
-// is kept and submitted under a new lease, so a proof outlives the leader that ordered it.
+// worker leases the same job again, and its prover continues meanwhile. It stops the prover if the job no longer waits, if an
+// operator has revoked the lease, and after [Config].JobTimeout. A finished proof is kept and submitted under a new lease, so a
+// proof outlives the leader that ordered it.
+//
+// The input of one batch may have 256 MiB, and is held in memory. That of a range may have 1 GiB, and is written to a file in the
+// directory for temporary files.
 //
 // A worker that has to end gives its job back; the lease of one that crashes expires. A worker refuses an input that belongs to
 // another batch than the leased one.

@@ -2,16 +2,12 @@ package prover
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"encoding/hex"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"strconv"
-	"syscall"
-	"time"
 
 	"github.com/holdfast-rollup/holdfast/fsm/tree/fast"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
@@ -21,17 +17,30 @@ import (
 
 // A prover returns a proof of exactly the wanted statement, or an error.
 
-// Job is a batch to prove.
+// Job is a batch to prove, or with Config.Ranges a range of batches.
 type Job struct {
-	Batch          uint64
+	Batch          uint64 // of a range, the last batch
 	HeaderHash     [32]byte
 	System         string
 	Program        [32]byte
 	ProgramVersion uint32
 	Public         []byte // the public values that the program must write
 	MaxProofBytes  int
-	Input          []byte
+	Input          []byte // of one batch; nil for a range
+
+	First uint64            // the first batch of a range; 0 for one batch
+	Range *io.SectionReader // the input of a range, which is in a file; nil for one batch
 }
+
+// input returns a new reader of the guest's input.
+func (j Job) input() io.Reader {
+	if j.Range != nil {
+		return io.NewSectionReader(j.Range, 0, j.Range.Size())
+	}
+	return bytes.NewReader(j.Input)
+}
+
+func (j Job) first() uint64 { return cmp.Or(j.First, j.Batch) }
 
 // Prover makes proofs. It must be safe for concurrent use, and return soon after ctx ends.
 type Prover interface {
@@ -49,68 +58,61 @@ func (Development) Prove(ctx context.Context, job Job) ([]byte, error) {
 	if job.System != string(proof.Development) {
 		return nil, fmt.Errorf("%w: %s; attach one with --sp1 or --exec", ErrWrongSystem, job.System)
 	}
-	output, err := guest.Run(job.Input, guest.Host{Hasher: fast.Hash})
+	journal, err := execute(ctx, job)
 	if err != nil {
 		return nil, fmt.Errorf("execute batch %d: %w", job.Batch, err)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if journal := output[:guest.JournalSize]; !bytes.Equal(journal, job.Public) {
+	if !bytes.Equal(journal, job.Public) {
 		return nil, fmt.Errorf("batch %d: the execution gives the journal %x, but the cluster wants a proof of %x", job.Batch, journal, job.Public)
 	}
 	return develop.Prove(proof.Statement{Program: job.Program, Public: job.Public})
 }
 
-// Exec runs a program for each proof. The package comment describes the program's contract.
-type Exec struct {
-	Command []string  // program and arguments
-	Stderr  io.Writer // if nil, the output is discarded
-}
-
-// killDelay is the time between SIGTERM and SIGKILL.
-const killDelay = 10 * time.Second
-
-// Prove implements Prover.
-func (e Exec) Prove(ctx context.Context, job Job) ([]byte, error) {
-	c := exec.CommandContext(ctx, e.Command[0], e.Command[1:]...)
-	c.Cancel = func() error { return c.Process.Signal(syscall.SIGTERM) }
-	c.WaitDelay = killDelay
-	c.Env = append(os.Environ(),
-		"HOLDFAST_BATCH="+strconv.FormatUint(job.Batch, 10),
-		"HOLDFAST_HEADER_HASH="+hex.EncodeToString(job.HeaderHash[:]),
-		"HOLDFAST_SYSTEM="+job.System,
-		"HOLDFAST_PROGRAM="+hex.EncodeToString(job.Program[:]),
-		"HOLDFAST_PROGRAM_VERSION="+strconv.FormatUint(uint64(job.ProgramVersion), 10),
-		"HOLDFAST_PUBLIC_VALUES="+hex.EncodeToString(job.Public),
-		"HOLDFAST_MAX_PROOF_BYTES="+strconv.Itoa(job.MaxProofBytes),
-	)
-	c.Stdin = bytes.NewReader(job.Input)
-	out := &limitedBuffer{limit: job.MaxProofBytes}
-	c.Stdout, c.Stderr = out, e.Stderr
-	if err := c.Run(); err != nil {
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
+// execute returns the journal of a job. It holds one batch of a range in memory at a time.
+func execute(ctx context.Context, job Job) ([]byte, error) {
+	host := guest.Host{Hasher: fast.Hash}
+	if job.Range == nil {
+		output, err := guest.Run(job.Input, host)
+		if err != nil {
+			return nil, err
 		}
-		return nil, fmt.Errorf("%s: %w", e.Command[0], errors.Join(out.err, err))
+		return output[:guest.JournalSize], nil
 	}
-	if out.b.Len() == 0 {
-		return nil, fmt.Errorf("%s wrote no proof to its standard output", e.Command[0])
+	var executed guest.Range
+	in := io.NewSectionReader(job.Range, guest.RangePrefixSize, job.Range.Size()-guest.RangePrefixSize)
+	for n := job.First; n <= job.Batch && ctx.Err() == nil; n++ {
+		var length uint32
+		if err := binary.Read(in, binary.BigEndian, &length); err != nil {
+			return nil, fmt.Errorf("read the input of batch %d: %w", n, err)
+		}
+		input, err := io.ReadAll(io.LimitReader(in, int64(length)))
+		if err != nil {
+			return nil, fmt.Errorf("read the input of batch %d: %w", n, err)
+		}
+		if err := extend(&executed, input, host); err != nil {
+			return nil, fmt.Errorf("batch %d of the range: %w", n, err)
+		}
 	}
-	return out.b.Bytes(), nil
+	journal := executed.Journal()
+	return journal.Append(nil), nil
 }
 
-// limitedBuffer is a buffer that refuses to grow beyond its limit.
-type limitedBuffer struct {
-	b     bytes.Buffer
-	limit int
-	err   error
-}
-
-func (l *limitedBuffer) Write(b []byte) (int, error) {
-	if l.b.Len()+len(b) > l.limit {
-		l.err = fmt.Errorf("more than %d bytes on standard output, which is only for the proof", l.limit)
-		return 0, l.err
+// extend executes the next batch of a range.
+func extend(r *guest.Range, input []byte, host guest.Host) error {
+	header, err := headerOf(input)
+	if err != nil {
+		return err
 	}
-	return l.b.Write(b)
+	output, err := guest.Run(input, host)
+	if err != nil {
+		return err
+	}
+	journal, err := guest.DecodeJournal(output[:guest.JournalSize])
+	if err != nil {
+		return err
+	}
+	return r.Extend(header, journal)
 }

@@ -1,13 +1,12 @@
 package prover
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,11 +14,10 @@ import (
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
-	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
 
-// A worker holds one lease at most, and stops working for a job when it learns that the lease has ended. It submits a
-// finished proof as long as the batch needs one.
+// A worker holds one lease at most. It continues to prove a job, and submits a finished proof, as long as the job needs
+// one.
 
 // Queue is the cluster's prover queue, such as a *client.Client. Each call lasts until there is an answer or ctx ends.
 type Queue interface {
@@ -28,6 +26,12 @@ type Queue interface {
 	ReleaseLease(ctx context.Context, lease *pb.ProofLease) error
 	SubmitProof(ctx context.Context, lease *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error)
 	FetchInput(ctx context.Context, batch uint64, headerHash []byte, limit int) ([]byte, error)
+}
+
+// FailureQueue is a Queue that counts the failures of provers, as that of a *client.Client does.
+type FailureQueue interface {
+	Queue
+	FailLease(ctx context.Context, lease *pb.ProofLease, reason string) error
 }
 
 // Kinds of events.
@@ -48,6 +52,11 @@ type Event struct {
 	System string `json:"system,omitempty"`
 	TookMs int64  `json:"took_ms,omitempty"` // for Proved: the time from the lease to the recorded proof
 	Detail string `json:"detail,omitempty"`
+	First  uint64 `json:"first_batch,omitempty"` // of a range, whose last batch is Batch
+}
+
+func event(kind string, j *pb.ProofJob, detail string) Event {
+	return Event{Event: kind, Batch: j.GetBatch(), First: j.GetFirstBatch(), System: j.GetSystem(), Detail: detail}
 }
 
 // Config configures the workers.
@@ -58,13 +67,18 @@ type Config struct {
 	Prover   Prover
 	DryRun   bool        // end after one job, which is given back without a submission
 	Report   func(Event) // may be nil; called by one goroutine at a time
+
+	Ranges     bool          // whether Prover takes ranges; see Job.Range
+	JobTimeout time.Duration // after which a Prover is stopped, and has failed; 0 for DefaultJobTimeout
 }
 
+// DefaultJobTimeout leaves enough time for a proof on a small machine.
+const DefaultJobTimeout = 12 * time.Hour
+
 const (
-	maxInputBytes = 256 << 20
-	releaseLimit  = 5 * time.Second
-	firstPause    = time.Second // after a failed job; it doubles with each further failure
-	maxPause      = time.Minute
+	releaseLimit = 5 * time.Second // for the last calls about a job after its end
+	firstPause   = time.Second     // after a failed job; it doubles with each further failure
+	maxPause     = time.Minute
 )
 
 // errEnough ends the workers once they have made the wanted number of proofs.
@@ -119,28 +133,25 @@ type worker struct {
 	pause time.Duration // the delay after the next failure
 }
 
-// finishedProof is a finished proof with the batch and the program that it belongs to.
+// finishedProof is a finished proof with its job.
 type finishedProof struct {
-	batch      uint64
-	headerHash string
-	program    string
-	proof      []byte
+	job   *pb.ProofJob
+	proof []byte
 }
 
 func (w *worker) loop(ctx context.Context) error {
 	for {
-		resp, err := w.queue.LeaseJob(ctx, &pb.LeaseJobRequest{Prover: w.config.Name, Worker: w.id[:], ResumeBatch: w.kept.batch})
+		resp, err := w.lease(ctx, w.kept.job, 0)
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the worker has to end; a lease that it got meanwhile expires
 		}
 		switch {
+		case client.LeaseEnded(err) != "" && w.kept.job != nil:
+			w.kept = finishedProof{}
 		case err != nil && permanent(err):
 			return err
-		case err != nil:
-			w.report(Event{Event: Trouble, Detail: err.Error()})
-			sleep(ctx, firstPause)
-		case resp.GetJob() == nil:
-			sleep(ctx, max(time.Duration(resp.GetRetryAfterMs())*time.Millisecond, 10*time.Millisecond))
+		case err != nil || resp.GetJob() == nil:
+			w.idle(ctx, resp, err)
 		default:
 			if err := w.job(ctx, resp); err != nil {
 				return err
@@ -155,51 +166,62 @@ func permanent(err error) bool {
 	return reason == wire.ReasonInvalid || reason == wire.ReasonRefused
 }
 
-// leaseEnd is the reason why a lease ended during its job.
-type leaseEnd struct{ how string }
+// failure is an error that the cluster counts against the prover and the job.
+type failure struct{ error }
 
-func (e *leaseEnd) Error() string { return "the lease ended: " + e.how }
+func (f *failure) Unwrap() error { return f.error }
 
-// job proves and submits one batch. It returns only errors that a retry cannot fix.
+// job proves and submits one job. It returns only errors that a retry cannot fix.
 func (w *worker) job(ctx context.Context, resp *pb.LeaseJobResponse) error {
 	j, lease := resp.GetJob(), new(currentLease)
 	lease.Store(resp.GetLease())
 	began := time.Now()
-	w.report(Event{Event: Leased, Batch: j.GetBatch(), System: j.GetSystem()})
+	w.report(event(Leased, j, ""))
 
 	work, stop := context.WithCancelCause(ctx)
 	var extending sync.WaitGroup
-	extending.Go(func() { w.extend(work, stop, j, lease, time.Duration(resp.GetExpiresMs())*time.Millisecond) })
+	extending.Go(func() { stop(w.keep(work, resp, lease)) })
 	proof, err := w.prove(work, j)
 	var submitted *pb.SubmitProofResponse
 	if err == nil && !w.config.DryRun {
-		submitted, err = w.queue.SubmitProof(work, lease.Load(), proof)
+		submitted, err = w.submit(work, lease.Load(), proof)
 	}
-	if cause := context.Cause(work); cause != nil && err != nil {
+	if cause := context.Cause(work); cause != nil && err != nil && !errors.Is(err, cause) {
 		err = errors.Join(cause, err)
 	}
 	stop(nil)
 	extending.Wait()
 
 	if w.config.DryRun {
-		w.release(ctx, lease.Load())
-		w.report(Event{Event: Gave, Batch: j.GetBatch(), System: j.GetSystem(), Detail: "dry run"})
+		w.release(ctx, lease.Load(), nil)
+		w.report(event(Gave, j, "dry run"))
 		return cmp.Or(err, errEnough)
 	}
-	if err == nil {
-		w.kept, w.pause = finishedProof{}, 0
-		took := time.Since(began).Milliseconds()
-		detail := ""
-		if submitted.GetDuplicate() {
-			detail = "it had been recorded before"
-		}
-		w.report(Event{Event: Proved, Batch: j.GetBatch(), System: j.GetSystem(), TookMs: took, Detail: detail})
-		if n := w.proved.Add(1); w.config.Jobs > 0 && n >= int64(w.config.Jobs) {
-			w.cancel(errEnough)
-		}
-		return nil
+	if err != nil {
+		return w.failed(ctx, j, lease.Load(), err)
 	}
-	return w.failed(ctx, j, lease.Load(), err)
+	w.kept, w.pause = finishedProof{}, 0
+	proved := event(Proved, j, "")
+	proved.TookMs = time.Since(began).Milliseconds()
+	if submitted.GetDuplicate() {
+		proved.Detail = "it had been recorded before"
+	}
+	w.report(proved)
+	if n := w.proved.Add(1); w.config.Jobs > 0 && n >= int64(w.config.Jobs) {
+		w.cancel(errEnough)
+	}
+	return nil
+}
+
+// submit submits a proof. The call outlasts ctx a little, so that an interrupted worker does not drop a finished proof.
+func (w *worker) submit(ctx context.Context, lease *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error) {
+	call, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		sleep(call, releaseLimit)
+		cancel()
+	})()
+	return w.queue.SubmitProof(call, lease, proof)
 }
 
 // failed handles a job without a recorded proof.
@@ -208,121 +230,76 @@ func (w *worker) failed(ctx context.Context, j *pb.ProofJob, lease *pb.ProofLeas
 	if end, ok := errors.AsType[*leaseEnd](err); ok {
 		how = end.how
 	}
-	event := Event{Event: Failed, Batch: j.GetBatch(), System: j.GetSystem(), Detail: err.Error()}
+	e := event(Failed, j, err.Error())
 	switch how {
 	case "invalid", "malformed":
-		event.Event = Refused
+		e.Event = Refused
 		w.kept = finishedProof{}
 	case "gone":
-		event.Event = Lost
+		e.Event = Lost
 		w.kept = finishedProof{}
 	case "":
-		w.release(ctx, lease)
+		counted, _ := errors.AsType[*failure](err)
+		w.release(ctx, lease, counted)
 		if ctx.Err() != nil {
-			event.Event, event.Detail = Gave, ""
+			e = event(Gave, j, "")
 		}
 	default:
-		event.Event = Lost
+		e.Event = Lost
 	}
-	w.report(event)
-	if errors.Is(err, ErrWrongSystem) || errors.Is(err, ErrWrongProgram) {
+	w.report(e)
+	if unfit(err) {
 		return err
 	}
-	if event.Event == Failed || event.Event == Refused {
+	if e.Event == Failed || e.Event == Refused {
 		w.pause = min(max(2*w.pause, firstPause), maxPause)
 		sleep(ctx, w.pause)
 	}
 	return nil
 }
 
-// release gives a job back, even after ctx has ended.
-func (w *worker) release(ctx context.Context, lease *pb.ProofLease) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseLimit)
-	defer cancel()
-	if err := w.queue.ReleaseLease(ctx, lease); err != nil && client.LeaseEnded(err) == "" {
-		w.report(Event{Event: Trouble, Detail: err.Error()})
-	}
-}
+// unfit reports whether a prover can prove no job of this cluster.
+func unfit(err error) bool { return errors.Is(err, ErrWrongSystem) || errors.Is(err, ErrWrongProgram) }
 
 // prove returns the proof that the worker has kept for this job. Without one it makes a proof and keeps it.
-func (w *worker) prove(ctx context.Context, j *pb.ProofJob) ([]byte, error) {
-	hash, program := string(j.GetHeaderHash()), string(j.GetProgram())
-	if k := w.kept; k.proof != nil && k.headerHash == hash && k.program == program {
-		return k.proof, nil
+func (w *worker) prove(ctx context.Context, j *pb.ProofJob) (proof []byte, err error) {
+	if w.kept.job != nil && sameJob(w.kept.job, j) {
+		return w.kept.proof, nil
 	}
 	w.kept = finishedProof{}
-	if len(hash) != 32 || len(program) != 32 {
+	if len(j.GetHeaderHash()) != 32 || len(j.GetProgram()) != 32 {
 		return nil, errors.New("the job's hashes do not have 32 bytes")
 	}
-	input, err := w.queue.FetchInput(ctx, j.GetBatch(), j.GetHeaderHash(), maxInputBytes)
+	job := Job{
+		Batch: j.GetBatch(), First: j.GetFirstBatch(), HeaderHash: [32]byte(j.GetHeaderHash()), System: j.GetSystem(),
+		Program: [32]byte(j.GetProgram()), ProgramVersion: j.GetProgramVersion(), Public: j.GetPublicValues(),
+		MaxProofBytes: int(j.GetMaxProofBytes()),
+	}
+	limit := cmp.Or(w.config.JobTimeout, DefaultJobTimeout)
+	limited, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no proof within the job timeout of %v", limit))
+	defer cancel()
+	if job.First == 0 {
+		job.Input, err = w.fetchBatch(limited, job)
+	} else {
+		var f *os.File
+		if f, err = tempFile(); err != nil {
+			return nil, err
+		}
+		defer func() { _ = f.Close() }() // nothing in the file is needed afterwards
+		job.Range, err = w.fetchRange(limited, job, f)
+	}
 	if err != nil {
 		return nil, err
 	}
-	decoded, err := guest.DecodeInput(input)
-	if err != nil {
-		return nil, fmt.Errorf("the input of batch %d: %w", j.GetBatch(), err)
-	}
-	if sha256.Sum256(decoded.Header) != [32]byte(j.GetHeaderHash()) {
-		return nil, fmt.Errorf("the input does not belong to batch %d", j.GetBatch())
-	}
-	proof, err := w.config.Prover.Prove(ctx, Job{
-		Batch: j.GetBatch(), HeaderHash: [32]byte(j.GetHeaderHash()), System: j.GetSystem(), Program: [32]byte(j.GetProgram()),
-		ProgramVersion: j.GetProgramVersion(), Public: j.GetPublicValues(), MaxProofBytes: int(j.GetMaxProofBytes()), Input: input,
-	})
-	if err != nil {
+	proof, err = w.config.Prover.Prove(limited, job)
+	switch {
+	case err == nil:
+		w.kept = finishedProof{j, proof}
+		return proof, nil
+	case ctx.Err() != nil || unfit(err):
 		return nil, err
-	}
-	w.kept = finishedProof{batch: j.GetBatch(), headerHash: hash, program: program, proof: proof}
-	return proof, nil
-}
-
-// currentLease is the lease of a job. A new lease replaces it if the leader changes.
-type currentLease = atomic.Pointer[pb.ProofLease]
-
-// extend renews the lease until ctx ends. If the lease was lost with its leader, or has expired, it leases the batch again.
-// If that fails, it stops the job.
-func (w *worker) extend(ctx context.Context, stop context.CancelCauseFunc, j *pb.ProofJob, h *currentLease, left time.Duration) {
-	for {
-		sleep(ctx, left/3)
-		if ctx.Err() != nil {
-			return
-		}
-		resp, err := w.queue.ExtendLease(ctx, h.Load())
-		how := client.LeaseEnded(err)
-		if how == "stale" || how == "expired" {
-			if again := w.leaseAgain(ctx, j); again != nil {
-				h.Store(again.GetLease())
-				left = time.Duration(again.GetExpiresMs()) * time.Millisecond
-				continue
-			}
-		}
-		switch {
-		case ctx.Err() != nil:
-			return
-		case how != "":
-			stop(&leaseEnd{how})
-			return
-		case err == nil:
-			left = time.Duration(resp.GetExpiresMs()) * time.Millisecond
-		}
-	}
-}
-
-// leaseAgain leases the batch of a job once more. It returns nil if that is not possible.
-func (w *worker) leaseAgain(ctx context.Context, j *pb.ProofJob) *pb.LeaseJobResponse {
-	for {
-		resp, err := w.queue.LeaseJob(ctx, &pb.LeaseJobRequest{Prover: w.config.Name, Worker: w.id[:], ResumeBatch: j.GetBatch()})
-		switch {
-		case err != nil || ctx.Err() != nil:
-			return nil
-		case resp.GetJob() == nil && resp.GetRetryAfterMs() > 0:
-			sleep(ctx, time.Duration(resp.GetRetryAfterMs())*time.Millisecond)
-		case bytes.Equal(resp.GetJob().GetHeaderHash(), j.GetHeaderHash()) && bytes.Equal(resp.GetJob().GetProgram(), j.GetProgram()):
-			return resp
-		default: // another batch, which loop leases again when the worker is free
-			w.release(ctx, resp.GetLease())
-			return nil
-		}
+	default:
+		return nil, &failure{cmp.Or(context.Cause(limited), err)}
 	}
 }
 

@@ -37,9 +37,17 @@ type cluster struct {
 	fetched   int
 	spoil     func([]byte) []byte // of the input
 	resumed   []uint64
+	older     bool // the leader is of release 0.2.0, which ignores the newer fields of a request
+	down      bool // LeaseJob fails
 }
 
-func header(n uint64) batch.Header { return batch.Header{Number: n} }
+func header(n uint64) batch.Header {
+	h := batch.Header{Number: n, PayloadKind: batch.PayloadTransitions, Transitions: 1, FirstSequence: n, LastSequence: n}
+	if n > 1 {
+		h.ParentHash = header(n - 1).Hash()
+	}
+	return h
+}
 
 func newCluster(t *testing.T, n uint64) *cluster {
 	t.Helper()
@@ -70,6 +78,9 @@ func answer(err error) error {
 	if lost, ok := errors.AsType[*queue.LeaseError](err); ok {
 		return refusal(wire.ReasonLeaseLost, wire.MetaEnd, lost.End.String())
 	}
+	if errors.Is(err, queue.ErrNoJob) {
+		return refusal(wire.ReasonLeaseLost, wire.MetaEnd, queue.Gone.String())
+	}
 	return err
 }
 
@@ -83,18 +94,26 @@ func (c *cluster) LeaseJob(ctx context.Context, req *pb.LeaseJobRequest) (*pb.Le
 	}
 	c.mu.Lock()
 	c.resumed = append(c.resumed, req.GetResumeBatch())
+	r := queue.Request{Prover: req.GetProver(), Worker: queue.Worker(req.GetWorker()), Resume: req.GetResumeBatch()}
+	if !c.older {
+		r.Ranges, r.ResumeOnly = req.GetRanges(), req.GetResumeOnly()
+	}
+	down := c.down
 	c.mu.Unlock()
-	l, err := c.q.Take(req.GetProver(), queue.Worker(req.GetWorker()), req.GetResumeBatch())
+	if down {
+		return nil, status.Error(codes.Unavailable, "no leader")
+	}
+	l, err := c.q.Assign(r)
 	if wait, ok := errors.AsType[*queue.WaitError](err); ok {
 		return &pb.LeaseJobResponse{RetryAfterMs: uint64(wait.After.Milliseconds()) + 1}, nil
 	}
 	if err != nil {
-		return nil, err
+		return nil, answer(err)
 	}
 	return &pb.LeaseJobResponse{
 		Job: &pb.ProofJob{
 			Batch: l.Job.Batch, HeaderHash: l.Job.HeaderHash[:], System: "development", Program: make([]byte, 32),
-			ProgramVersion: 1, PublicValues: []byte("public"), MaxProofBytes: 64,
+			ProgramVersion: 1, PublicValues: []byte("public"), MaxProofBytes: 64, FirstBatch: l.Job.First,
 		},
 		Lease:     &pb.ProofLease{Term: l.ID.Term, Number: l.ID.Number, Worker: l.ID.Worker[:]},
 		ExpiresMs: uint64(time.Until(l.Expires).Milliseconds()),
@@ -113,7 +132,14 @@ func (c *cluster) ReleaseLease(_ context.Context, l *pb.ProofLease) error {
 	return answer(c.q.Release(id(l)))
 }
 
-func (c *cluster) SubmitProof(_ context.Context, l *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error) {
+func (c *cluster) FailLease(_ context.Context, l *pb.ProofLease, reason string) error {
+	return answer(c.q.Fail(id(l), reason))
+}
+
+func (c *cluster) SubmitProof(ctx context.Context, l *pb.ProofLease, proof []byte) (*pb.SubmitProofResponse, error) {
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	claimed, err := c.q.Claim(id(l))
 	if err != nil {
 		return nil, answer(err)
@@ -138,7 +164,7 @@ func (c *cluster) FetchInput(_ context.Context, n uint64, headerHash []byte, _ i
 	defer c.mu.Unlock()
 	c.fetched++
 	h := header(n)
-	if hash := h.Hash(); !bytes.Equal(hash[:], headerHash) {
+	if hash := h.Hash(); headerHash != nil && !bytes.Equal(hash[:], headerHash) {
 		return nil, errors.New("no such input")
 	}
 	in := guest.Input{Header: h.Append(nil)}

@@ -350,6 +350,16 @@ groups:
             Nothing becomes final without a proof, and provers do not keep up or do not work. `holdfast proof queue`
             shows the batches that wait, who holds them, and what each prover did.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofsWaiting.md
+      - alert: HoldfastProofStuck
+        expr: max by (job) (holdfast_proof_jobs_overdue) > 0 or max by (job) (holdfast_proof_job_failures) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: a proof is overdue, or fails again and again"
+          description: >-
+            A prover hangs or crashes, and no later batch becomes final. `holdfast proof queue` shows the job, its
+            provers and its last failure.
+          runbook_url: deploy/runbooks/HoldfastProofStuck.md
       - alert: HoldfastProofsRefused
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}

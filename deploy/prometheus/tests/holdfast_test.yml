@@ -661,6 +661,20 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastHeadStalled",alertstate="firing",head="proven",job="holdfast",severity="critical"}', value: 1}
 
+  - name: a job that is overdue, and one that has failed three times; two failures are too few
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_proof_jobs_overdue{job="holdfast-a",instance="n1"}', values: '0x4 1x5'}
+      - {series: 'holdfast_proof_job_failures{job="holdfast-b",instance="n1"}', values: '0x4 3x5'}
+      - {series: 'holdfast_proof_job_failures{job="holdfast-c",instance="n1"}', values: '2x10'}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 4m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 8m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastProofStuck",alertstate="firing",job="holdfast-a",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastProofStuck",alertstate="firing",job="holdfast-b",severity="warning"}', value: 1}
+
   - name: a prover whose proofs are refused; one wrong proof is none
     interval: 1m
     input_series:

@@ -22,7 +22,7 @@ var (
 	needMetrics = []string{
 		"AnchorPending", "CertificateExpiring", "CertificateReloadFailing", "ClockSkewed", "DepositsWaiting", "DiskSlow",
 		"DutyHangs", "ExecutionFailing", "IntakeSlowed", "L1AnotherChain", "L1BudgetLow", "L1FeeCapReached", "L1FundsLow",
-		"L1Stalled", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
+		"L1Stalled", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
 		"VerificationSlow",
 	}
 )

@@ -149,10 +149,7 @@ func (r *Registry) Verify(system System, s Statement, proof []byte) error {
 
 // verify checks the bytes after the selector.
 func (v *verifier) verify(s Statement, rest []byte) error {
-	want := bodySize
-	if v.layout == layoutFive {
-		want += 3 * 32
-	}
+	want := v.size()
 	if len(rest) != want {
 		return v.malformed("proof", fmt.Errorf("%w: %d bytes, %s has %d", errLength, 4+len(rest), v.Name, 4+want))
 	}

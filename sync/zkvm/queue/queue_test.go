@@ -366,7 +366,8 @@ func TestQueueProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		steps := rapid.SliceOfN(rapid.Custom(drawStep), 1, 120).Draw(rt, "steps")
 		synctest.Test(t, func(t *testing.T) { // draws nothing: its goroutine is not rapid's
-			x := &trial{bench: newBench(t, queue.Config{Lease: time.Minute, MaxHold: 10 * time.Minute, MaxLeases: 2, MaxProvers: 4}, 1, 2, 3), next: 4, term: 7}
+			x := &trial{bench: newBench(t, queue.Config{Lease: time.Minute, MaxHold: 10 * time.Minute, MaxLeases: 2, MaxProvers: 4,
+				Grace: time.Minute, Overdue: 2 * time.Minute}, 1, 2, 3), next: 4, term: 7}
 			for _, s := range steps {
 				x.do(s)
 				x.holds()
@@ -402,7 +403,14 @@ func (x *trial) do(s step) {
 	case 3:
 		_, _ = x.Extend(l.ID)
 	case 4:
-		_ = x.Release(l.ID)
+		switch s.worker {
+		case 1:
+			_ = x.Release(l.ID)
+		case 2:
+			_ = x.Fail(l.ID, "failed")
+		default:
+			_, _ = x.Revoke(l.Job.Batch)
+		}
 	case 5:
 		if c, err := x.Claim(l.ID); err == nil {
 			if slices.ContainsFunc(x.claimed, func(o queue.Lease) bool { return o.ID == c.ID }) {
@@ -427,8 +435,8 @@ func (x *trial) do(s step) {
 
 func (x *trial) asks(s step) {
 	name := string(rune('a' + s.name))
-	l, err := x.Take(name, worker(byte(s.worker)), uint64(s.resume))
-	if _, wait := errors.AsType[*queue.WaitError](err); wait {
+	l, err := x.Assign(queue.Request{Prover: name, Worker: worker(byte(s.worker)), Resume: uint64(s.resume), ResumeOnly: s.pick < 30})
+	if _, wait := errors.AsType[*queue.WaitError](err); wait || errors.Is(err, queue.ErrNoJob) {
 		return
 	}
 	if err != nil || l.ID.Term != x.term || l.Prover != name {
@@ -446,12 +454,13 @@ func (x *trial) holds() {
 	seen := map[queue.ID]bool{}
 	now := time.Now()
 	for _, w := range s.Waiting {
-		l := w.Lease
-		if l == nil {
-			continue
+		if w.Lease != nil && w.Lease.Job.HeaderHash != w.HeaderHash {
+			x.t.Fatalf("lease %+v shown for %+v", w.Lease, w.Job)
 		}
-		if seen[l.ID] || l.Job.HeaderHash != w.HeaderHash {
-			x.t.Fatalf("lease %+v shown for %+v", l, w.Job)
+	}
+	for _, l := range s.Leases {
+		if seen[l.ID] {
+			x.t.Fatalf("lease %s is shown twice", l.ID)
 		}
 		seen[l.ID] = true
 		byProver[l.Prover]++
