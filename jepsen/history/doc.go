@@ -11,4 +11,5 @@
 //
 // [Replay] checks that each accepted receipt has a number of its own (invariant 8), that no number is missing (invariant 6),
 // and that a model which executes the transitions in that order trades as the receipts say (package models).
+// [Anchored] reads the history from L1 and the archive instead, and [MatchPayloads] compares the receipts with that.
 package history

@@ -9,20 +9,17 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/url"
 	"path/filepath"
 	"testing"
 
 	"google.golang.org/grpc"
 
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/jepsen/history"
 	"github.com/holdfast-rollup/holdfast/jepsen/models"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 	"github.com/holdfast-rollup/holdfast/rpc/wire"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 )
 
 // awaitDrained waits until everything accepted is in batches that are final on every replica.
@@ -48,52 +45,13 @@ func (c *cluster) awaitDrained() {
 	})
 }
 
-// anchored is one batch as L1 and the archive have it, with its decoded payload.
-type anchored struct {
-	header  batch.Header
-	payload []command.Transition
-}
-
-// anchoredChain reads the batches that L1 has committed. It checks that they form one chain, each once and in order
-// (invariants 3 and 5).
-func (c *cluster) anchoredChain() []anchored {
-	t := c.t
-	t.Helper()
-	events, err := c.contract.Commits(t.Context(), 0, c.l1.Head().Number)
-	must(t, err)
-	archiveURL := url.URL{Scheme: "file", Path: filepath.Join(c.home, "archive")}
-	archive, err := da.OpenArchive(t.Context(), archiveURL.String(), da.ArchiveOptions{})
-	must(t, err)
-	defer archive.Close() //nolint:errcheck // only read from
-	var chain []anchored
-	for i, e := range events {
-		if e.Number != uint64(i)+1 {
-			t.Fatalf("L1's commit event %d is of batch %d: a batch is missing, doubled or out of order", i+1, e.Number)
-		}
-		object, err := archive.Load(t.Context(), e.HeaderHash)
-		if err != nil {
-			t.Fatalf("batch %d is on L1 and not in the archive: %v", e.Number, err)
-		}
-		h := object.Header
-		if h.Number != e.Number || h.PostRoot != e.PostRoot {
-			t.Fatalf("batch %d on L1 is batch %d in the archive, or has another root", e.Number, h.Number)
-		}
-		if i > 0 {
-			follows := h.Follows
-			if c.recovered {
-				follows = h.Continues
-			}
-			if broken := follows(chain[i-1].header); broken != nil {
-				t.Fatalf("batch %d does not follow batch %d: %v", e.Number, i, broken)
-			}
-		}
-		payload, err := batch.DecodePayload(object.Payload, batch.DefaultLimits())
-		must(t, err)
-		if len(payload) != int(h.Transitions) || h.LastSequence-h.FirstSequence+1 != uint64(len(payload)) {
-			t.Fatalf("batch %d has %d transitions, its header says %d", h.Number, len(payload), h.Transitions)
-		}
-		chain = append(chain, anchored{header: h, payload: payload})
-	}
+// anchoredChain reads the batches that L1 has committed, and checks that they form one chain.
+func (c *cluster) anchoredChain() []history.Batch {
+	c.t.Helper()
+	commits, err := c.contract.Commits(c.t.Context(), 0, c.l1.Head().Number)
+	must(c.t, err)
+	chain, err := history.Anchored(c.t.Context(), commits, filepath.Join(c.home, "archive"), c.recovered)
+	must(c.t, err)
 	return chain
 }
 
@@ -108,16 +66,16 @@ func (c *cluster) verify(l *load) {
 	l.checkFlows()
 	c.checkResubmission(l)
 	c.checkConsistent()
-	c.t.Logf("%d batches, %d transitions accepted, reads checked %v", len(chain), chain[len(chain)-1].header.LastSequence, l.reads)
+	c.t.Logf("%d batches, %d transitions accepted, reads checked %v", len(chain), chain[len(chain)-1].Header.LastSequence, l.reads)
 }
 
 // checkRoots checks that every replica states the chain's root for each batch that it keeps (invariant 1).
-func (c *cluster) checkRoots(chain []anchored) {
+func (c *cluster) checkRoots(chain []history.Batch) {
 	t := c.t
 	t.Helper()
 	for _, r := range c.replicas {
 		s := c.statusOf(r)
-		last := chain[len(chain)-1].header
+		last := chain[len(chain)-1].Header
 		if s.GetHeads().GetSealed() != last.Number || s.GetHeads().GetApplied() != last.LastSequence {
 			t.Errorf("%s has heads %v, L1 has %d batches with %d transitions", r.id, s.GetHeads(), last.Number, last.LastSequence)
 		}
@@ -125,15 +83,15 @@ func (c *cluster) checkRoots(chain []anchored) {
 		for _, a := range chain {
 			got, refused := askUntilAnswered(c, r, func(ctx context.Context, conn grpc.ClientConnInterface) (*pb.GetRootResponse, error) {
 				return pb.NewStateServiceClient(conn).GetRoot(ctx, &pb.GetRootRequest{
-					Number: a.header.Number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL},
+					Number: a.Header.Number, Read: &pb.ReadOptions{Consistency: pb.Consistency_CONSISTENCY_LOCAL},
 				})
 			}, wire.ReasonVersionReleased, wire.ReasonNotFound)
 			if refused != nil {
 				continue
 			}
 			stated++
-			if [32]byte(got.GetRoot()) != a.header.PostRoot {
-				t.Errorf("%s states root %x for batch %d, the anchored one is %x", r.id, got.GetRoot(), a.header.Number, a.header.PostRoot)
+			if [32]byte(got.GetRoot()) != a.Header.PostRoot {
+				t.Errorf("%s states root %x for batch %d, the anchored one is %x", r.id, got.GetRoot(), a.Header.Number, a.Header.PostRoot)
 			}
 		}
 		if stated == 0 {
@@ -143,71 +101,22 @@ func (c *cluster) checkRoots(chain []anchored) {
 }
 
 // checkReceipts checks that accepted receipts and the transitions of the payloads match one to one (invariants 6 and 8).
-func (c *cluster) checkReceipts(chain []anchored, histories []*history.Session) {
-	t := c.t
-	t.Helper()
-	sequence := uint64(0) // accounted for
-	number := 0           // index into chain
+func (c *cluster) checkReceipts(chain []history.Batch, histories []*history.Session) {
+	c.t.Helper()
 	accepted, err := history.Accepted(histories)
-	must(t, err)
-	for _, s := range accepted {
-		r, sent := s.Receipt, s.Transition
-		at := r.GetAcceptedSequence()
-		for number < len(chain) && chain[number].header.LastSequence < at {
-			number++
-		}
-		if number == len(chain) {
-			t.Fatalf("lost: %v was acknowledged, the last anchored sequence is %d", r, chain[number-1].header.LastSequence)
-		}
-		in := chain[number]
-		if r.GetBatch() != in.header.Number {
-			t.Fatalf("%v names batch %d, its sequence is in batch %d", r, r.GetBatch(), in.header.Number)
-		}
-		if at <= sequence || (at != sequence+1 && sent.Kind != command.CancelAll) {
-			t.Fatalf("%v: the accepted sequence before it is %d", r, sequence)
-		}
-		if err = sameTransition(sent, in.payload[at-in.header.FirstSequence], r); err != nil {
-			t.Fatalf("session %d, sequence %d, accepted as %d: %v", r.GetSession(), r.GetSequence(), at, err)
-		}
-		sequence = at
-	}
-	if last := chain[len(chain)-1].header.LastSequence; sequence != last {
-		t.Fatalf("%d transitions are anchored, receipts account for %d", last, sequence)
-	}
-}
-
-// sameTransition compares a submitted transition with its normalised form in the payload.
-func sameTransition(sent, recorded command.Transition, r *pb.Receipt) error {
-	var same bool
-	switch sent.Kind {
-	case command.Place:
-		same = recorded.Kind == command.Place && recorded.Market == sent.Market && recorded.Account == sent.Account &&
-			recorded.Side == sent.Side && recorded.Size == sent.Size && recorded.Price == sent.Price
-	case command.Cancel:
-		same = recorded.Kind == command.Cancel && recorded.Order == r.GetOrderId()
-	case command.CancelAll:
-		same = recorded.Kind == command.Cancel
-	case command.Amend:
-		same = recorded.Kind == command.Amend && recorded.Size == sent.Size
-	default:
-		same = recorded.Kind == sent.Kind && recorded.Account == sent.Account && recorded.Asset == sent.Asset &&
-			recorded.Amount == sent.Amount && recorded.Recipient() == sent.Recipient()
-	}
-	if !same {
-		return fmt.Errorf("submitted %+v, recorded %+v", sent, recorded)
-	}
-	return nil
+	must(c.t, err)
+	must(c.t, history.MatchPayloads(accepted, chain))
 }
 
 // checkModel replays the payloads. The model must accept each transition, with the fills of its receipt.
-func checkModel(t *testing.T, chain []anchored, histories []*history.Session) *models.Exchange {
+func checkModel(t *testing.T, chain []history.Batch, histories []*history.Session) *models.Exchange {
 	t.Helper()
 	accepted, err := history.Accepted(histories)
 	must(t, err)
 	exchange := models.NewExchange()
 	for _, a := range chain {
-		for i := range a.payload {
-			r, tr := accepted[0].Receipt, a.payload[i]
+		for i := range a.Payload {
+			r, tr := accepted[0].Receipt, a.Payload[i]
 			if tr.Kind == command.Cancel || tr.Kind == command.Amend {
 				tr.Account = accepted[0].Transition.Account // the id suffices for the cluster, the model wants the owner
 			}
@@ -298,7 +207,7 @@ func (c *cluster) checkResubmission(l *load) {
 	}
 	before := c.anchoredChain()
 	s := c.statusOf(c.awaitLeader())
-	if last := before[len(before)-1].header.LastSequence; s.GetHeads().GetApplied() != last {
+	if last := before[len(before)-1].Header.LastSequence; s.GetHeads().GetApplied() != last {
 		t.Errorf("asking again executed something: %d transitions applied, %d anchored", s.GetHeads().GetApplied(), last)
 	}
 }

@@ -65,7 +65,7 @@ func (c *cluster) checkRecovered(l *load) {
 	c.checkReceipts(chain, l.histories())
 	c.checkBooks(checkModel(c.t, chain, l.histories()), l)
 	c.checkConsistent()
-	first, last := chain[0].header, chain[len(chain)-1].header
+	first, last := chain[0].Header, chain[len(chain)-1].Header
 	if first.Lineage == last.Lineage {
 		c.t.Errorf("the last batch on L1, %d, is of the lineage that was lost", last.Number)
 	}
@@ -103,7 +103,7 @@ func TestBootstrap(t *testing.T) {
 		c.runBlock(commands)
 	}
 	c.awaitDrained()
-	if chain := c.anchoredChain(); len(chain) == 0 || chain[0].header.Transitions != 1 {
+	if chain := c.anchoredChain(); len(chain) == 0 || chain[0].Header.Transitions != 1 {
 		t.Errorf("%d batches on L1, the first of them %+v", len(chain), chain)
 	}
 }

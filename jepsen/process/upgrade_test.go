@@ -175,15 +175,15 @@ func (c *cluster) checkVersions(to uint32) {
 	switched := 0
 	chain := c.anchoredChain()
 	for i := range chain[1:] {
-		was, is := chain[i].header.ProgramVersion, chain[i+1].header.ProgramVersion
+		was, is := chain[i].Header.ProgramVersion, chain[i+1].Header.ProgramVersion
 		if was != is {
 			switched++
 		}
 		if is < was {
-			c.t.Errorf("batch %d is of program %d after %d", chain[i+1].header.Number, is, was)
+			c.t.Errorf("batch %d is of program %d after %d", chain[i+1].Header.Number, is, was)
 		}
 	}
-	first, last := chain[0].header, chain[len(chain)-1].header
+	first, last := chain[0].Header, chain[len(chain)-1].Header
 	if switched != 1 || first.ProgramVersion != 1 || last.ProgramVersion != to {
 		c.t.Errorf("the versions of the batches on L1 switch %d times, from %d to %d", switched, first.ProgramVersion, last.ProgramVersion)
 	}
@@ -197,13 +197,13 @@ func (c *cluster) checkRuleChanged() {
 	store := state.NewTreeStore(records, state.NewMapIndex())
 	for _, a := range c.anchoredChain() {
 		paid := false
-		must(c.t, state.Version1.ReplayEach(store, a.payload, func(_ int, r *state.Receipt) {
+		must(c.t, state.Version1.ReplayEach(store, a.Payload, func(_ int, r *state.Receipt) {
 			paid = paid || slices.ContainsFunc(r.Fills, func(f state.Fill) bool { return f.MakerFee+f.TakerFee > 0 })
 		}))
-		changed := paid && a.header.ProgramVersion == nextProgram
-		if differs := records.Root() != a.header.PostRoot; differs != changed {
+		changed := paid && a.Header.ProgramVersion == nextProgram
+		if differs := records.Root() != a.Header.PostRoot; differs != changed {
 			c.t.Fatalf("batch %d of version %d, fees paid: %v; the old rules give another root: %v",
-				a.header.Number, a.header.ProgramVersion, paid, differs)
+				a.Header.Number, a.Header.ProgramVersion, paid, differs)
 		}
 		if changed {
 			return
