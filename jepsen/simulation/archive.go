@@ -26,6 +26,21 @@ var errArchive = errors.New("simulation: the object store fails")
 
 func init() { blob.DefaultURLMux().RegisterBucket(archiveScheme, bucketOpener{}) }
 
+// hungArchive has no call to the archive return, while leadership moves and the former leader restarts. The cluster must
+// be whole before the archive is back.
+func hungArchive(s *simulation, _ *replica) {
+	if !s.stopFaults() {
+		return
+	}
+	ended, cast := make(chan struct{}), s.leaderFirst()
+	s.archiveHung.Store(&ended)
+	defer close(ended)
+	time.Sleep(time.Second) // a batch is sealed, and its publication hangs
+	s.makeLeader(cast[1])
+	s.restart(cast[0])
+	s.recovers()
+}
+
 // bucketOpener opens the bucket of the process that the context has under the key bucketOpener{}.
 type bucketOpener struct{}
 
@@ -45,6 +60,9 @@ type bucket struct {
 // request performs one operation, unless it fails first.
 func (b bucket) request(ctx context.Context, operation func() error) error {
 	p, d := b.process, b.process.sim.random
+	if ended := p.sim.archiveHung.Load(); ended != nil {
+		<-*ended // like a system call on a lost network file system, it ignores ctx
+	}
 	if err := p.wait(ctx, d.upTo(10*time.Millisecond)); err != nil {
 		return err
 	}

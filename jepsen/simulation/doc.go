@@ -15,7 +15,8 @@
 //
 //	L1 (l1.go, endpoints.go)   reorgs, dropped transactions, fee spikes, outages, an endpoint that stalls; requests that
 //	                           hang and arrive late; late and lost answers; HTTP status 429 and 503
-//	archive (archive.go)       errors, lost answers, operations that hang and take effect late
+//	archive (archive.go)       errors, lost answers, operations that hang and take effect late; a hang of all
+//	                           operations, which outlasts a change of leader and a restart
 //	executor (executor.go)     crashes, hangs, late answers, and a wrong root, once for a batch
 //	provers (provers.go)       abandoned leases, proofs after the lease has expired, invalid proofs, crashes on long ranges
 //

@@ -23,7 +23,7 @@ type fault func(s *simulation, r *replica)
 // faults are drawn, each entry with the same probability.
 var faults = []fault{
 	powerCut, powerCutOfAll, isolation, slowSuccession, succession, stumblingLeader,
-	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump, crashAtFailpoint, deposedLeader,
+	outageOfL1, wornDisk, exceededQuota, recentCopy, clockJump, crashAtFailpoint, deposedLeader, hungArchive,
 }
 
 // injectFaults plays all acts, and leaves the run calm.

@@ -46,7 +46,8 @@ type simulation struct {
 	schedule    *random // draws the faults, so that the order of goroutines does not change them
 	net         *network
 	l1          *l1
-	archive     sync.Map // content by name
+	archive     sync.Map                      // content by name
+	archiveHung atomic.Pointer[chan struct{}] // closed at the end of the latest hang of the whole archive
 	anchors     anchorHistory
 	events      eventCounters
 	unreliable  atomic.Bool // L1, archive, executors and provers fail now and then
