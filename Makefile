@@ -23,7 +23,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -88,6 +88,9 @@ mutants: ## removes each safeguard of cluster/README.md and of an anchor, and pr
 jepsen: build ## faults on isolated hosts, by SEED= and for DURATION= (jepsen/README.md); needs root
 	$(GO) build -o bin/jepsen-hosts ./jepsen/hosts
 	./bin/jepsen-hosts -seed '$(or $(SEED),0)' -duration '$(DURATION)' -replicas '$(REPLICAS)' -pause '$(PAUSE)' -faults '$(FAULTS)'
+
+jepsen-mutants: ## builds that lose or repeat orders, which the check of receipts on hosts must find; needs root
+	$(GO) test -count 1 -v -timeout 0 -run '^TestMutants$$' ./jepsen/hosts -mutants
 
 bench: build ## every figure of this tree, as ratios within one run where there is something to compare with
 	./bin/holdfast bench state

@@ -95,27 +95,36 @@ func checkLinearizable(all []operation, picture string) error {
 			})
 		}
 	}
-	result, info := porcupine.CheckOperationsVerbose(registerModel, ops, 2*time.Minute)
+	result, info := porcupine.CheckOperationsVerbose(registerModel, ops, stretched(2*time.Minute))
 	switch result {
 	case porcupine.Ok:
 		return nil
 	case porcupine.Unknown:
-		return fmt.Errorf("%d operations on registers could not be checked within 2 minutes", len(ops))
+		return fmt.Errorf("%d operations on registers could not be checked in time", len(ops))
 	default:
 		return errors.Join(errors.New("registers are not linearizable: see "+picture), porcupine.VisualizePath(registerModel, info, picture))
 	}
 }
 
+// errReceipts marks the findings of the checks that compare receipts with the cluster's history.
+var errReceipts = errors.New("check of receipts")
+
+// checkNotLost checks that a linearizable read has reached a receipt that a client had before the read began (invariant 6).
+// Readers check this at once, because a cluster that has lost a transition often halts, and then no later check can run.
+func checkNotLost(read operation, acknowledged *pb.Receipt) error {
+	if read.Level == pb.Consistency_CONSISTENCY_LINEARIZABLE && read.Index < acknowledged.GetIndex() {
+		return fmt.Errorf("%w: an acknowledged transition is lost: the history of %s ends at index %d, before %v",
+			errReceipts, read.Host, read.Index, acknowledged)
+	}
+	return nil
+}
+
 // checkHistory checks that receipts account for the cluster's whole history (invariants 6 and 8), and that every replica's
 // books and balances are those of the models (invariant 7).
-func (c *cluster) checkHistory(ctx context.Context, sessions []*history.Session) (accepted int, err error) {
-	all, err := history.Accepted(sessions)
-	if err != nil {
-		return 0, err
-	}
+func (c *cluster) checkHistory(ctx context.Context, all []history.Submission) error {
 	exchange, ledger, err := history.Replay(all)
 	if err != nil {
-		return len(all), err
+		return err
 	}
 	markets, accounts := map[uint32]bool{}, map[uint64]bool{0: true} // account 0 gets the fees
 	for _, s := range all {
@@ -125,21 +134,21 @@ func (c *cluster) checkHistory(ctx context.Context, sessions []*history.Session)
 	for _, h := range c.members {
 		s, err := askUntilAnswered(ctx, c, h, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 		if err != nil {
-			return len(all), err
+			return err
 		}
 		if applied := s.GetHeads().GetApplied(); applied != exchange.Sequence() {
-			return len(all), fmt.Errorf("%s has applied %d transitions, receipts account for %d", h.id, applied, exchange.Sequence())
+			return fmt.Errorf("%s has applied %d transitions, receipts account for %d", h.id, applied, exchange.Sequence())
 		}
 		for market := range markets {
 			if err = c.checkBook(ctx, h, market, exchange); err != nil {
-				return len(all), err
+				return err
 			}
 		}
 		if err = c.checkBalances(ctx, h, accounts, ledger); err != nil {
-			return len(all), err
+			return err
 		}
 	}
-	return len(all), nil
+	return nil
 }
 
 func (c *cluster) checkBook(ctx context.Context, h *host, market uint32, exchange *models.Exchange) error {

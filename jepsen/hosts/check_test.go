@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -62,6 +63,18 @@ func TestCheckLinearizable(t *testing.T) {
 	}
 	if pictures, err := filepath.Glob(picture); err != nil || len(pictures) != 1 {
 		t.Errorf("no picture: %v", err)
+	}
+}
+
+// Only a linearizable read must reach the receipts that clients had before it.
+func TestCheckNotLost(t *testing.T) {
+	acknowledged := &pb.Receipt{Index: 30}
+	for read, lost := range map[operation]bool{
+		{Level: linearizable, Index: 30}: false, {Level: linearizable, Index: 29}: true, {Level: local, Index: 29}: false,
+	} {
+		if err := checkNotLost(read, acknowledged); errors.Is(err, errReceipts) != lost {
+			t.Errorf("%+v: %v", read, err)
+		}
 	}
 }
 

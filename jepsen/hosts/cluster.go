@@ -23,26 +23,37 @@ import (
 // cluster is the hosts of a run.
 type cluster struct {
 	net     *network
+	l1      *l1
 	hosts   []*host // all
 	members []*host
 	spare   *host
 	client  *client.Client // for the faults and checks; the load has one of its own
 }
 
-// settings make snapshots, and thus restores, part of a short run, and fit a small disk.
+// batchAge is how often the leader seals a batch.
+const batchAge = 3 * time.Second
+
+// settings make snapshots, and thus restores, and checkpoints part of a short run with few orders. They fit a small disk,
+// and keep the periodic work cheap.
 var settings = []string{
-	"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=1000", "HOLDFAST_RAFT_TRAILING_ENTRIES=200", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=2s",
+	"HOLDFAST_RAFT_SNAPSHOT_ENTRIES=300", "HOLDFAST_RAFT_TRAILING_ENTRIES=60", "HOLDFAST_RAFT_SNAPSHOT_INTERVAL=2s",
+	"HOLDFAST_CHECKPOINTS_BATCHES=20",
 	"HOLDFAST_DISK_RESERVE_BYTES=67108864", "HOLDFAST_DISK_LOG_BUDGET_BYTES=268435456",
+	"HOLDFAST_BATCHES_MAX_AGE=" + batchAge.String(), "HOLDFAST_L1_POLL_INTERVAL=" + blockInterval.String(),
+	"HOLDFAST_CONSISTENCY_VERIFICATION_INTERVAL=5s",
 }
 
-// newCluster makes n hosts with replicas and a spare one. Nothing runs yet.
-func newCluster(o *options, logStore string) (*cluster, error) {
+// newCluster makes an L1, the hosts of the replicas and a spare one. No replica runs yet.
+func newCluster(ctx context.Context, o *options, logStore string) (*cluster, error) {
 	net, err := newNetwork(o.replicas + 1)
 	if err != nil {
 		return nil, err
 	}
 	c := &cluster{net: net}
-	env := append([]string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(context.Background())}, settings...)
+	if c.l1, err = newL1(ctx, o.program, address(o.replicas+1)); err != nil {
+		return nil, fmt.Errorf("start L1: %w", err)
+	}
+	env := append([]string{"HOLDFAST_RAFT_LOG_STORE=" + logStore, "HOLDFAST_ZKVM_CACHE_DIR=" + zkvm.SharedCache(ctx)}, settings...)
 	for i := range o.replicas + 1 {
 		id := fmt.Sprintf("node%d", i+1)
 		h := &host{
@@ -52,10 +63,13 @@ func newCluster(o *options, logStore string) (*cluster, error) {
 		if h.disk, err = newDisk(id); err != nil {
 			return nil, fmt.Errorf("make the disk of %s: %w", id, err)
 		}
+		if err = h.mountArchive(); err != nil {
+			return nil, fmt.Errorf("mount the archive on %s: %w", id, err)
+		}
 		c.hosts = append(c.hosts, h)
 	}
 	c.members, c.spare = slices.Clone(c.hosts[:o.replicas]), c.hosts[o.replicas]
-	if err = c.configure(c.members); err != nil {
+	if err = c.configure(c.members, c.hosts...); err != nil {
 		return nil, err
 	}
 	c.client, err = newClient(c.hosts)
@@ -70,21 +84,21 @@ func newClient(hosts []*host) (*client.Client, error) {
 	return client.New(client.Config{Endpoints: endpoints, TryTimeout: tryTimeout})
 }
 
-// configure writes the configuration of every host, with these members as its peers.
-func (c *cluster) configure(members []*host) error {
+// configure writes the configuration of hosts, with these members as their peers.
+func (c *cluster) configure(members []*host, hosts ...*host) error {
 	var peers []byte
 	for _, m := range members {
 		peers = fmt.Appendf(peers, "  - {id: %s, address: '%s', rpc_address: '%s'}\n", m.id, m.raft(), m.rpc())
 	}
-	return atOnce(c.hosts, func(h *host) error {
-		const text = "node: {id: %s}\nrpc: {bind: '%s'}\nda: {archive: archive}\nraft:\n  bind: %s\n  insecure: true\n  peers:\n%s"
-		return os.WriteFile(h.config, fmt.Appendf(nil, text, h.id, h.rpc(), h.raft(), peers), 0o600)
+	return atOnce(hosts, func(h *host) error {
+		const text = "node: {id: %s}\nrpc: {bind: '%s'}\nda: {archive: %s}\n%sraft:\n  bind: %s\n  insecure: true\n  peers:\n%s"
+		return os.WriteFile(h.config, fmt.Appendf(nil, text, h.id, h.rpc(), h.archive(), c.l1.config, h.raft(), peers), 0o600)
 	})
 }
 
-// await polls until ok returns nil, or returns its last error when the limit has passed.
+// await polls until ok returns nil, or returns its last error when the stretched limit has passed.
 func await(ctx context.Context, limit time.Duration, ok func(ctx context.Context) error) error {
-	return harness.Await(ctx, limit, 100*time.Millisecond, ok)
+	return harness.Await(ctx, stretched(limit), 200*time.Millisecond, ok)
 }
 
 // askAt calls a method once, at one replica.
@@ -130,6 +144,35 @@ func (c *cluster) leader(ctx context.Context) (*host, error) {
 		}
 	}
 	return nil, errors.New("no replica leads")
+}
+
+func (c *cluster) leaderStatus(ctx context.Context) (*pb.StatusResponse, error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.status(ctx, leader)
+}
+
+// transferTo returns a call that asks the present leader to hand over to a member, unless that one leads.
+func (c *cluster) transferTo(to *host) func(context.Context) error {
+	return func(ctx context.Context) error {
+		leader, err := c.leader(ctx)
+		if err != nil || leader == to {
+			return err
+		}
+		request := &pb.TransferLeadershipRequest{To: to.id}
+		_, err = askAt(ctx, c, leader, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, request)
+		return err
+	}
+}
+
+// exits returns how often replicas have ended by themselves.
+func (c *cluster) exits() (n int) {
+	for _, h := range c.hosts {
+		n += h.exitCount()
+	}
+	return n
 }
 
 // membership returns the list of members as their leader sees it.

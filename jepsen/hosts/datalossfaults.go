@@ -23,6 +23,9 @@ func dataLossFaults() []fault {
 		{name: "older-copy", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
 			return r.loseData(ctx, (*host).copyData, (*host).putBack)
 		}},
+		{name: "copied-over", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
+			return r.loseData(ctx, (*host).copyData, (*host).copyOver)
+		}},
 		{name: "older-volume", alone: true, begin: func(ctx context.Context, r *run) (activeFault, error) {
 			return r.loseData(ctx, func(h *host) error { return r.copyVolume(ctx, h) }, (*host).putVolumeBack)
 		}},
@@ -51,6 +54,9 @@ func (h *host) putBack() error {
 	}
 	return execute("cp", "-a", h.copied(), h.data())
 }
+
+// copyOver copies the copy over the data directory. Files that exist keep their identity, and newer files stay.
+func (h *host) copyOver() error { return execute("cp", "-a", h.copied()+"/.", h.data()) }
 
 // copyVolume copies a host's whole disk, and then lets the replica run on beside the others. Their memory of that time is
 // the only way to recognize the copy as old.
@@ -97,7 +103,8 @@ func (r *run) loseData(ctx context.Context, keep, forget func(*host) error) (act
 	if err := errors.Join(atOnce(majority, powerOff), forget(victim), victim.start(), atOnce(away, switchOn)); err != nil {
 		return activeFault{}, err
 	}
-	reported := r.reportedInLogs(before, "forgotten")
+	harness.Sleep(ctx, stretched(stepPause)) // time for an election that must not happen
+	reported := r.reportedInLogs(before, "forgotten", "lost its durable state")
 	heal := func(ctx context.Context) error { // perhaps only the replicas that are down can notice the loss
 		return errors.Join(atOnce(down, switchOn), await(ctx, recoveryLimit, reported))
 	}

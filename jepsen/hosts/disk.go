@@ -6,6 +6,7 @@ package main
 // failure does.
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -32,7 +33,8 @@ func execute(name string, args ...string) error {
 }
 
 func newDisk(name string) (*disk, error) {
-	d := &disk{image: filepath.Join(home, name+".ext4"), dir: filepath.Join(home, name)}
+	// Loop devices belong to the whole machine, and mount may take one whose file has the same path for its own.
+	d := &disk{image: filepath.Join(home, name+"-"+rand.Text()+".ext4"), dir: filepath.Join(home, name)}
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -61,7 +63,7 @@ func (d *disk) remount() error {
 }
 
 func (d *disk) unmount() error {
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(stretched(recoveryLimit)); ; time.Sleep(20 * time.Millisecond) {
 		err := unix.Unmount(d.dir, 0)
 		if err == nil {
 			return nil

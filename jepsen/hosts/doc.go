@@ -16,5 +16,10 @@
 //
 // A host is a network namespace with one interface, a disk (an ext4 file system in a file in memory) and a clock. The
 // interfaces are taps, and this program is the switch between them (network.go): each ordered pair of hosts has a rule that
-// drops, loses or delays its packets. The program is a host itself, the one of the clients.
+// drops, loses or delays its packets. The program is a host itself, the one of the clients and of L1 (l1.go).
+// The archive is a directory that every host has mounted.
+//
+// # Adding a fault
+//
+// Add it to the list of its family, which allFaults names, and give it a row in jepsen/README.md. Every deck then has it.
 package main

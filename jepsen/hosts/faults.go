@@ -13,8 +13,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // fault begins at victims that the run's random numbers choose.
@@ -37,7 +35,8 @@ type activeFault struct {
 }
 
 func allFaults() []fault {
-	return slices.Concat(networkFaults(), processFaults(), diskFaults(), dataLossFaults(), clockFaults(), memberFaults())
+	return slices.Concat(networkFaults(), processFaults(), diskFaults(), dataLossFaults(), flipFaults(), clockFaults(),
+		memberFaults(), outsideFaults())
 }
 
 func chosenFaults(names string) ([]fault, error) {
@@ -297,13 +296,7 @@ func names(hosts []*host) string {
 func transferLeadership(ctx context.Context, r *run) (activeFault, error) {
 	others := r.others(r.leader)
 	to := others[r.random.IntN(len(others))]
-	transfer := func(ctx context.Context) error {
-		if now, err := r.cluster.leader(ctx); err != nil || now == to {
-			return err
-		}
-		_, err := askAt(ctx, r.cluster, r.leader, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, &pb.TransferLeadershipRequest{To: to.id})
-		return err
-	}
+	transfer := r.cluster.transferTo(to)
 	what := r.leader.id + " to " + to.id
 	if err := transfer(ctx); err != nil {
 		return activeFault{what: fmt.Sprintf("%s fails: %v", what, err), reported: transfer}, nil // by itself, it must succeed in the end

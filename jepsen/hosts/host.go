@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,6 +32,7 @@ type host struct {
 	mu     sync.Mutex // guards the fields below
 	extra  []string   // environment of the runs that begin now
 	off    bool       // the replica is not started again
+	exits  int        // how often the replica has ended by itself
 	offset time.Duration
 	run    *harness.Process
 }
@@ -83,8 +85,15 @@ func (h *host) relaunch(p *harness.Process) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !h.off && h.run == p {
+		h.exits++
 		_ = h.launch() // if this fails, the checks find that the replica is missing
 	}
+}
+
+func (h *host) exitCount() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.exits
 }
 
 // shift gives the running replica the host's clock. The caller holds mu.
@@ -129,18 +138,24 @@ func (h *host) stop(s syscall.Signal) error {
 	if err := h.signal(s); err != nil {
 		return err
 	}
+	limit := stretched(recoveryLimit)
 	select {
 	case <-p.Ended():
 		return nil
-	case <-time.After(time.Minute):
-		return fmt.Errorf("%s has not ended a minute after %v", h.id, s)
+	case <-time.After(limit):
+		return fmt.Errorf("%s has not ended %v after the signal %q", h.id, limit, s)
 	}
 }
 
 // warned reports whether the replica has logged a warning or an error with one of the words, since a position in its log.
 func (h *host) warned(since int64, words ...string) bool {
-	b, _ := os.ReadFile(h.log)
-	for line := range bytes.Lines(b[min(since, int64(len(b))):]) {
+	f, err := os.Open(h.log)
+	if err != nil {
+		return false
+	}
+	defer f.Close() //nolint:errcheck // only read from
+	b, _ := io.ReadAll(io.NewSectionReader(f, since, h.logEnd()-since))
+	for line := range bytes.Lines(b) {
 		line = bytes.ToLower(line)
 		serious := bytes.Contains(line, []byte("level=warn")) || bytes.Contains(line, []byte("level=error"))
 		if serious && slices.ContainsFunc(words, func(word string) bool { return bytes.Contains(line, []byte(word)) }) {

@@ -68,6 +68,7 @@ type load struct {
 	client   *client.Client
 	hosts    []*host // that are read from
 	leased   bool    // competing sequencers write, instead of plain sessions
+	abort    func()  // ends the run after a client's error
 	sessions []*history.Session
 	stop     context.CancelFunc
 	life     context.Context //nolint:containedctx // of calls under way, which outlive stop; ended by end
@@ -78,12 +79,13 @@ type load struct {
 	errs       []error
 	operations []operation
 	epochs     []epoch
-	value      uint64   // newest that a writer took
-	perSecond  []uint64 // accepted, by second
+	value      uint64      // newest that a writer took
+	perSecond  []uint64    // accepted, by second
+	newest     *pb.Receipt // that a client has
 }
 
-func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host) (*load, error) {
-	l := &load{began: began, pause: o.pause, hosts: hosts, leased: o.seed%5 == 0}
+func newLoad(ctx context.Context, o *options, began time.Time, hosts []*host, abort func()) (*load, error) {
+	l := &load{began: began, pause: o.pause, hosts: hosts, abort: abort, leased: o.seed%5 == 0}
 	var err error
 	if l.client, err = newClient(hosts); err != nil {
 		return nil, err
@@ -148,6 +150,7 @@ func (l *load) report(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.errs = append(l.errs, err)
+	l.abort()
 }
 
 // err returns the clients' errors: answers that they must never get, and failures.
@@ -208,22 +211,33 @@ func (l *load) add(o operation) {
 	l.operations = append(l.operations, o)
 }
 
-// count notes accepted submissions for the timeline.
-func (l *load) count(accepted int) {
+// note keeps the newest of the receipts, and counts them for the timeline.
+func (l *load) note(receipts ...*pb.Receipt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	second := int(l.now() / time.Second)
 	for len(l.perSecond) <= second {
 		l.perSecond = append(l.perSecond, 0)
 	}
-	l.perSecond[second] += uint64(accepted)
+	l.perSecond[second] += uint64(len(receipts))
+	for _, r := range receipts {
+		if r.GetIndex() > l.newest.GetIndex() {
+			l.newest = r
+		}
+	}
+}
+
+func (l *load) newestReceipt() *pb.Receipt {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.newest
 }
 
 // flow submits orders until ctx ends, and then waits for every receipt.
 func (l *load) flow(ctx context.Context, s *client.Session, h *history.Session, i int, g *workload.Market) error {
 	stream := s.Stream(l.life, client.StreamConfig{}, func(r client.Result) {
 		h.Answer(r.Receipts...)
-		l.count(len(r.Receipts))
+		l.note(r.Receipts...)
 	})
 	tick := time.NewTicker(l.pause)
 	defer tick.Stop()
@@ -286,7 +300,7 @@ func (l *load) submit(s *client.Session, h *history.Session, t command.Transitio
 	}
 	if err == nil {
 		h.Answer(r)
-		l.count(1)
+		l.note(r)
 	}
 	return r, err
 }
@@ -312,6 +326,7 @@ func (l *load) read(ctx context.Context, id int) {
 		if o.Level == pb.Consistency_CONSISTENCY_LOCAL {
 			o.MinIndex, options.MinIndex = seen, seen // the client must not see an older state than before
 		}
+		acknowledged := l.newestReceipt()
 		try, cancel := context.WithTimeout(l.life, tryTimeout)
 		got, err := client.AskAt(try, l.client, at.rpc(), pb.NewStateServiceClient, pb.StateServiceClient.ListBalances,
 			&pb.ListBalancesRequest{Account: registerAccount + uint64(o.Register), Read: options})
@@ -325,6 +340,9 @@ func (l *load) read(ctx context.Context, id int) {
 			if o.Value = b.GetLocked(); b.GetAvailable()+b.GetLocked() != registerFunds {
 				l.report(fmt.Errorf("not conserved: %s shows a register with %v, its account was funded with %d", at.id, b, uint64(registerFunds)))
 			}
+		}
+		if err = checkNotLost(o, acknowledged); err != nil {
+			l.report(err)
 		}
 		seen = max(seen, o.Index)
 		l.add(o)

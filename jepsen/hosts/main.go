@@ -22,6 +22,7 @@ type options struct {
 	duration time.Duration
 	pause    time.Duration
 	faults   string
+	kinds    []fault // that faults names
 	replicas int
 	program  string
 	dir      string
@@ -75,7 +76,7 @@ func parse(args []string, errs io.Writer) (*options, error) {
 	f := flag.NewFlagSet("hosts", flag.ContinueOnError)
 	f.SetOutput(errs)
 	f.Uint64Var(&o.seed, "seed", 0, "decides faults, victims and times; 0 for one of the clock's")
-	f.DurationVar(&o.duration, "duration", time.Minute, "how long new faults begin")
+	f.DurationVar(&o.duration, "duration", time.Minute, "how long new faults begin; longer if a kind has not had its turn")
 	f.DurationVar(&o.pause, "pause", 30*time.Millisecond, "of each client between two calls")
 	f.StringVar(&o.faults, "faults", "", "names of faults, separated by commas; all if empty: "+faultNames(allFaults()))
 	f.IntVar(&o.replicas, "replicas", 3, "3 or 5")
@@ -87,13 +88,13 @@ func parse(args []string, errs io.Writer) (*options, error) {
 	if f.NArg() > 0 || (o.replicas != 3 && o.replicas != 5) || o.duration <= 0 || o.pause <= 0 {
 		return nil, errors.New("-replicas must be 3 or 5, -duration and -pause above 0, and nothing may follow the flags")
 	}
-	if _, err := chosenFaults(o.faults); err != nil {
+	var err error
+	if o.kinds, err = chosenFaults(o.faults); err != nil {
 		return nil, err
 	}
 	if o.seed == 0 {
 		o.seed = uint64(time.Now().UnixMilli())
 	}
-	var err error
 	if o.dir == "" {
 		o.dir = filepath.Join("data", "jepsen", fmt.Sprint(o.seed))
 	}
@@ -115,7 +116,7 @@ func missingPrerequisites() string {
 			missing = append(missing, fmt.Sprintf("%s (Debian's package %s)", command, of))
 		}
 	}
-	for _, device := range []string{"/dev/net/tun", "/dev/loop-control"} {
+	for _, device := range []string{"/dev/net/tun", "/dev/loop-control", "/dev/fuse"} {
 		if _, err := os.Stat(device); err != nil {
 			missing = append(missing, device)
 		}

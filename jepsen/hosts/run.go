@@ -10,14 +10,15 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/jepsen/harness"
+	"github.com/holdfast-rollup/holdfast/jepsen/history"
 )
 
 // recoveryLimit bounds the time from the end of a fault until every member votes, is healthy and has caught up, and every
-// client gets answers again. saidLimit bounds the time until the cluster reports a fault to its operators.
+// client gets answers again. reportLimit bounds the time until the cluster reports a fault to its operators. Both are
+// stretched on an overloaded machine.
 const (
 	recoveryLimit = time.Minute
 	reportLimit   = 20 * time.Second
@@ -25,101 +26,111 @@ const (
 
 // run is one run of faults and checks on a cluster.
 type run struct {
+	summary
 	o          *options
+	build      string // identifies the program
 	random     *rand.Rand
 	cluster    *cluster
 	load       *load
 	timeline   *timeline
-	slowest    time.Duration // recovery
-	begun      int           // faults
-	unreported []error       // faults that the cluster did not report; the run goes on, and fails in the end
+	unreported []error // faults that the cluster did not report; the run goes on, and fails in the end
 
 	leader     *host // at the beginning of the present step
 	lastVictim *host // the victim of the step so far
 }
 
-// play makes a cluster, breaks it for the run's duration, and checks everything.
+// play does a run, and writes its summary.
 func play(ctx context.Context, o *options, out io.Writer) (err error) {
-	if err = mountPrivately(); err != nil {
-		return err
-	}
-	if err = os.MkdirAll(o.dir, 0o755); err != nil { //nolint:gosec // no secret
-		return err
-	}
 	r := &run{o: o, random: rand.New(rand.NewPCG(o.seed, 0)), timeline: &timeline{began: time.Now(), out: out}}
+	r.begun = map[string]int{}
+	if r.build, err = fingerprint(o.program); err != nil {
+		return err
+	}
+	if err = errors.Join(mountPrivately(), os.MkdirAll(o.dir, 0o755)); err != nil { //nolint:gosec // no secret
+		return err
+	}
+	go promoteExecutors(ctx)
+	if err = r.startCluster(ctx); err == nil {
+		err = r.breakAndCheck(ctx)
+	}
+	if ctx.Err() != nil {
+		err = errors.Join(errors.New("interrupted"), err)
+	}
+	text := r.summarize(err)
+	_, _ = fmt.Fprint(out, "\n", text)
+	return errors.Join(err, os.WriteFile(filepath.Join(o.dir, "summary.txt"), []byte(text), 0o644)) //nolint:gosec // no secret
+}
+
+func (r *run) startCluster(ctx context.Context) (err error) {
+	o := r.o
 	logStore := []string{"wal", "boltdb"}[o.seed%2]
 	r.timeline.add("seed %d, %d replicas, log store %s; history, logs and timeline are in %s", o.seed, o.replicas, logStore, o.dir)
-	if r.cluster, err = newCluster(o, logStore); err != nil {
+	if r.cluster, err = newCluster(ctx, o, logStore); err != nil {
 		return err
 	}
-	for _, h := range r.cluster.members {
-		if err = h.start(); err != nil {
-			return err
-		}
+	if err = atOnce(r.cluster.members, switchOn); err != nil {
+		return err
 	}
 	if err = await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
 		return fmt.Errorf("the cluster does not begin: %w", err)
 	}
-	if r.load, err = newLoad(ctx, o, r.timeline.began, r.cluster.hosts); err != nil {
+	return nil
+}
+
+// breakAndCheck injects faults while clients work, and checks everything.
+func (r *run) breakAndCheck(ctx context.Context) (err error) {
+	faulty, abort := context.WithCancel(ctx)
+	defer abort()
+	if r.load, err = newLoad(faulty, r.o, r.timeline.began, r.cluster.hosts, abort); err != nil {
 		return fmt.Errorf("start the clients: %w", err)
 	}
-	err = r.injectFaults(ctx)
-	err = errors.Join(err, r.load.finish(recoveryLimit))
-	err = errors.Join(err, writeHistory(o.dir, r.load.operations, r.load.histories()))
+	limit := stepPause // after a failure the outstanding receipts may never come
+	if err = r.injectFaults(faulty); err == nil {
+		limit = stretched(recoveryLimit)
+	}
+	err = errors.Join(r.load.finish(limit), err)
+	err = errors.Join(err, writeHistory(r.o.dir, r.load.operations, r.load.histories()))
 	if err == nil {
 		err = r.check(ctx)
 	}
-	if err != nil {
+	if err = errors.Join(err, errors.Join(r.unreported...)); err != nil {
 		r.timeline.add("FAILED: %v", err)
 	}
-	return errors.Join(err, r.timeline.write(filepath.Join(o.dir, "timeline.txt"), r.load.perSecond))
+	return errors.Join(err, r.timeline.write(filepath.Join(r.o.dir, "timeline.txt"), r.load.perSecond))
 }
 
-// injectFaults begins faults until the duration has passed, in rounds.
-func (r *run) injectFaults(ctx context.Context) error {
-	faults, err := chosenFaults(r.o.faults)
-	if err != nil {
-		return err
-	}
-	var next [][]fault
-	for end := time.Now().Add(r.o.duration); time.Now().Before(end); {
-		if err = ctx.Err(); err != nil {
+// injectFaults deals decks of faults until the duration has passed, but at least until every kind has had its turn.
+func (r *run) injectFaults(ctx context.Context) (err error) {
+	began := time.Now()
+	defer func() { r.faulty = time.Since(began) }()
+	var steps [][]fault
+	batch, noted := uint64(0), began // the newest batch of some time ago
+	for dealt := 0; dealt < len(r.o.kinds) || time.Since(began) < r.o.duration; dealt++ {
+		if len(steps) == 0 {
+			steps = deck(r.random, r.o.kinds)
+		}
+		if err = r.step(ctx, steps[0]); err != nil {
 			return err
 		}
-		if len(next) == 0 {
-			next = r.round(faults)
+		if steps = steps[1:]; time.Since(noted) < finalityInterval {
+			continue
 		}
-		if err = r.step(ctx, next[0]); err != nil {
+		if err = r.cluster.awaitFinal(ctx, batch); err != nil {
 			return err
 		}
-		next = next[1:]
+		if batch, err = r.cluster.newestBatch(ctx); err != nil {
+			return err
+		}
+		noted = time.Now()
 	}
 	return nil
 }
 
-// round returns each fault alone and as many pairs, in an order that the seed decides.
-func (r *run) round(faults []fault) (steps [][]fault) {
-	for i := range faults {
-		steps = append(steps, faults[i:i+1])
-	}
-	mixed := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.alone })
-	var pairs [][]fault
-	for _, a := range mixed {
-		for _, b := range mixed {
-			if a.name != b.name && (!a.everyHost || b.network) && (!b.everyHost || a.network) {
-				pairs = append(pairs, []fault{a, b})
-			}
-		}
-	}
-	for _, i := range r.random.Perm(len(pairs))[:min(len(pairs), len(faults))] {
-		steps = append(steps, pairs[i])
-	}
-	r.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
-	return steps
-}
-
 // step begins faults, lets them overlap, ends them, and waits until the cluster is healthy.
 func (r *run) step(ctx context.Context, faults []fault) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	r.lastVictim = nil
 	if err := await(ctx, recoveryLimit, func(ctx context.Context) (err error) {
 		r.leader, err = r.cluster.leader(ctx)
@@ -136,15 +147,12 @@ func (r *run) step(ctx context.Context, faults []fault) error {
 			continue
 		}
 		r.timeline.add("%s: %s", f.name, i.what)
-		r.begun++
+		r.begun[f.name]++
 		active = append(active, i)
 		harness.Sleep(ctx, time.Duration(r.random.IntN(1000))*time.Millisecond)
 	}
 	if len(faults) == 1 && len(active) == 1 && active[0].reported != nil { // two may hide each other
-		if err := await(ctx, reportLimit, active[0].reported); err != nil {
-			r.timeline.add("NOT REPORTED: %v", err)
-			r.unreported = append(r.unreported, fmt.Errorf("%s: the cluster does not report it: %w", faults[0].name, err))
-		}
+		r.noteUnreported(faults[0].name, await(ctx, reportLimit, active[0].reported))
 	}
 	harness.Sleep(ctx, time.Second+time.Duration(r.random.IntN(3000))*time.Millisecond)
 	for _, i := range active {
@@ -158,18 +166,29 @@ func (r *run) step(ctx context.Context, faults []fault) error {
 	return r.recover(ctx)
 }
 
-// recover waits until the cluster is healthy and every client gets answers.
-func (r *run) recover(ctx context.Context) error {
-	began, answered := time.Now(), r.load.progressCheck()
-	err := await(ctx, recoveryLimit, func(ctx context.Context) error {
-		if err := r.load.err(); err != nil {
-			return err
-		}
+// noteUnreported fails the run in the end, if err says that operators were not told of a fault.
+func (r *run) noteUnreported(fault string, err error) {
+	if err != nil {
+		r.timeline.add("NOT REPORTED: %v", err)
+		r.unreported = append(r.unreported, fmt.Errorf("%s: the cluster does not report it: %w", fault, err))
+	}
+}
+
+// whole returns a check that fails until the cluster is healthy and every client has had another answer.
+func (r *run) whole() func(context.Context) error {
+	answered := r.load.progressCheck()
+	return func(ctx context.Context) error {
 		if err := r.cluster.healthy(ctx); err != nil {
 			return err
 		}
 		return answered(ctx)
-	})
+	}
+}
+
+// recover waits until the cluster is whole, and notes how long that took.
+func (r *run) recover(ctx context.Context) error {
+	began := time.Now()
+	err := await(ctx, recoveryLimit, r.whole())
 	took := time.Since(began)
 	r.slowest = max(r.slowest, took)
 	if err != nil {
@@ -179,31 +198,26 @@ func (r *run) recover(ctx context.Context) error {
 	return nil
 }
 
-// check compares everything that clients were told with the cluster and the models.
+// check compares everything that clients were told with the cluster, the models and L1.
 func (r *run) check(ctx context.Context) error {
-	operations := r.load.operations
 	if err := await(ctx, recoveryLimit, r.cluster.healthy); err != nil {
 		return err
 	}
-	accepted, err := r.cluster.checkHistory(ctx, r.load.histories())
+	accepted, err := history.Accepted(r.load.histories())
+	if err == nil {
+		r.accepted, err = len(accepted), r.cluster.checkHistory(ctx, accepted)
+	}
 	if err != nil {
+		return fmt.Errorf("%w: %w", errReceipts, err)
+	}
+	if r.batches, err = r.cluster.checkAnchors(ctx, accepted); err != nil {
+		return fmt.Errorf("check of L1: %w", err)
+	}
+	if r.roots, err = r.cluster.checkRoots(ctx); err != nil {
 		return err
 	}
-	roots, err := r.cluster.checkRoots(ctx)
-	if err != nil {
-		return err
-	}
-	if err = errors.Join(checkReads(operations), checkEpochs(r.load.epochs)); err != nil {
-		return err
-	}
-	if err = checkLinearizable(operations, filepath.Join(r.o.dir, "registers.html")); err != nil {
-		return err
-	}
-	if err = errors.Join(append(r.unreported, r.load.checkResubmission(ctx))...); err != nil {
-		return err
-	}
-	r.timeline.add("holds: %d faults, %d accepted submissions, %d operations on registers, %d equal roots, "+
-		"%d epochs of the lease; slowest recovery %v",
-		r.begun, accepted, len(operations), roots, len(r.load.epochs), r.slowest.Round(time.Millisecond))
-	return nil
+	return errors.Join(
+		checkReads(r.load.operations), checkEpochs(r.load.epochs),
+		checkLinearizable(r.load.operations, filepath.Join(r.o.dir, "registers.html")),
+		r.load.checkResubmission(ctx), checkDrawn(r.o.kinds, r.begun))
 }

@@ -1,8 +1,6 @@
 package simulation
 
 import (
-	"encoding/json"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -13,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/holdfast-rollup/holdfast/jepsen/internal/mutation"
 	"github.com/holdfast-rollup/holdfast/jepsen/seeds"
 )
 
@@ -136,25 +135,10 @@ var coreMutants = []coreMutant{
 	},
 }
 
-// apply returns the path of the mutant's file, and the file's text with the edits.
-func (m mutant) apply(t *testing.T) (path, text string) {
+// overlay returns the mutant as a file for the go command's flag -overlay.
+func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
-	path, err := filepath.Abs(filepath.Join("..", "..", "cluster", m.file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text = string(raw)
-	for from, to := range m.edits {
-		if n := strings.Count(text, from); n != 1 {
-			t.Fatalf("mutant %q: %s has %q %d times, want once; adapt the mutant and run `make mutants`", m.what, path, from, n)
-		}
-		text = strings.Replace(text, from, to, 1)
-	}
-	return path, text
+	return mutation.Overlay(t, filepath.Join("..", "..", "cluster", m.file), m.edits)
 }
 
 var flagged = regexp.MustCompile(`seed (\d+) is flagged: (.*)`)
@@ -162,16 +146,9 @@ var flagged = regexp.MustCompile(`seed (\d+) is flagged: (.*)`)
 // run runs the tests of a package that match a pattern, with the mutant, until one fails.
 func (m mutant) run(t *testing.T, pkg, pattern string) (output string, err error) {
 	t.Helper()
-	dir := t.TempDir()
-	path, text := m.apply(t)
-	source, overlay := filepath.Join(dir, "mutant.go"), filepath.Join(dir, "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{path: source}})
-	if err = errors.Join(err, os.WriteFile(source, []byte(text), 0o600), os.WriteFile(overlay, replace, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-vet=off", "-count=1", "-failfast", "-timeout=30m",
+	run := exec.CommandContext(t.Context(), "go", "test", "-overlay", m.overlay(t), "-vet=off", "-count=1", "-failfast", "-timeout=30m",
 		"-run="+pattern, "../../"+pkg)
-	run.Env = append(os.Environ(), "TMPDIR="+dir, seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds))
+	run.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), seeds.One+"=", fmt.Sprint(seeds.Many, "=", mutantSeeds))
 	out, err := run.CombinedOutput()
 	return string(out), err
 }
@@ -212,13 +189,13 @@ func (m coreMutant) hunt(t *testing.T) (seed uint64, finding string) {
 // Every mutant still fits the source.
 func TestEditsMatchTheSource(t *testing.T) {
 	for _, m := range mutants {
-		m.apply(t)
+		m.overlay(t)
 	}
 	for _, m := range coreMutants {
-		m.apply(t)
+		m.overlay(t)
 	}
 	for _, m := range anchorMutants() {
-		m.apply(t)
+		m.overlay(t)
 	}
 }
 
