@@ -30,6 +30,7 @@ import (
 //	filled ID             waits until all are healthy voters
 //	orders                asks each running replica which orders it holds
 //	problem ID            asks why it takes no part; numbers are shown as N
+//	remedy ID...          asks for the last clause of its problem
 //	health ID of=         asks what it reports of another member
 func TestStories(t *testing.T) {
 	t.Parallel()
@@ -59,7 +60,7 @@ func (s *story) step(d *datadriven.TestData) (answer string) {
 		s.orders = append(s.orders, 0)
 		d.ScanArgs(s.t, "order", &s.orders[len(s.orders)-1])
 		s.g.submitIn(s.t, s.orders[len(s.orders)-1])
-	case "orders", "problem", "health":
+	case "orders", "problem", "health", "remedy":
 		_ = poll(s.t, func() bool { answer = s.ask(d); return answer == d.Expected }) // datadriven shows the difference
 	default:
 		for _, r := range s.g.replicas {
@@ -94,6 +95,9 @@ func (s *story) ask(d *datadriven.TestData) string {
 			var of string
 			d.ScanArgs(s.t, "of", &of)
 			fmt.Fprintln(&b, r.node.member(r.node.raft.Servers()[of], "").Problem)
+		} else if d.Cmd == "remedy" && d.HasArg(r.id) {
+			problem := r.node.gate.Problem()
+			fmt.Fprintf(&b, "%s:%s\n", r.id, problem[strings.LastIndex(problem, ";")+1:])
 		} else if d.HasArg(r.id) {
 			fmt.Fprintf(&b, "%s (votes: %t)\n", regexp.MustCompile(`\d+`).ReplaceAllString(r.node.gate.Problem(), "N"), r.node.gate.MayVote() == nil)
 		} else if d.Cmd == "orders" && r.node != nil {

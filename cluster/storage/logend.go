@@ -3,26 +3,11 @@ package storage
 import (
 	"cmp"
 	"fmt"
-
-	"github.com/hashicorp/raft"
 )
 
 // Compare orders the ends of two logs as Raft's elections do: by term, then by index.
 func (p LogPoint) Compare(other LogPoint) int {
 	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index))
-}
-
-// LogEnd returns the last entry of the log or of the newest snapshot, whichever is later.
-func (s *Stores) LogEnd() (LogPoint, error) {
-	last, snapshot := s.LastIndex(), s.SnapshotEnd()
-	if last <= snapshot.Index {
-		return snapshot, nil
-	}
-	var entry raft.Log
-	if err := s.Log.GetLog(last, &entry); err != nil {
-		return LogPoint{}, fmt.Errorf("cluster: read the log's last entry: %w", err)
-	}
-	return LogPoint{Index: last, Term: entry.Term}, nil
 }
 
 // RaiseTermToLog makes Raft's term at least that of the log's end. Call it before Raft starts.
@@ -31,14 +16,11 @@ func (s *Stores) LogEnd() (LogPoint, error) {
 // over a directory with a newer snapshot. Such a replica would append entries of an earlier term than its last one, and
 // a log without them would then win the next election.
 func (s *Stores) RaiseTermToLog() error {
-	end, err := s.LogEnd()
-	if err != nil {
-		return err
-	}
+	end := s.End()
 	if term, _ := s.Stable.GetUint64(keyTerm); term >= end.Term { // stores answer "not found" with errors of their own
 		return nil
 	}
-	if err = s.Stable.SetUint64(keyTerm, end.Term); err != nil {
+	if err := s.Stable.SetUint64(keyTerm, end.Term); err != nil {
 		return fmt.Errorf("cluster: raise the term: %w", err)
 	}
 	return nil

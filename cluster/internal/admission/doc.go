@@ -63,14 +63,30 @@
 // majority has lost state, nobody leads. That is right, because nobody knows which entries they acknowledged.
 // deploy/runbooks/HoldfastReplicaForgot.md has the remedies.
 //
+// # A restored majority
+//
+// Backups that were taken one after the other remember each other's later runs, so after a restore of all of them a
+// majority has lost promises. Whether newer directories exist, only the operator knows. On the operator's command
+// (AwaitNever), such a replica rejoins without a leader (rejoin.go). It needs one round in which all voters answer,
+// none knows a leader, none lacks an entry that it has committed, and the newest log covers every ack that any of them
+// has recorded. It then replaces its promises by a floor: the highest term and the newest log of that round.
+//
+// A replica with a floor acts as Raft would with that term and that log, and with a vote given in that term. It takes
+// no entry and confirms no read in an earlier term, votes only in later terms, and only for a log that is at least as
+// new, its own included. Every lost promise that has left a trace on any voter is implied by this. A majority has a
+// replica with a floor in it, or consists of replicas that kept their promises. So the next leader has every committed
+// entry that any voter still holds, and a term in which no voter has an entry. The argument needs no agreement between
+// the replicas on a round: each floor is safe alone. Entries from after the newest backup are on no voter; package
+// manager finds their trace in the archive, and halts.
+//
 // # Limits, and the last line of defence
 //
 // A loss goes unnoticed while every replica that recorded the promise is down. So a replica whose files are visibly
-// copies, or were overwritten with copies, waits for all voters (copied.go).
-// With three replicas, losing an entry then takes three faults at once: a
-// whole volume is restored and the operator does not say so; the replica that shared its acks is lost; and the third
-// one has been down since the copy was made, or since at most a second later. When the replica with the entry returns,
-// it refuses to delete committed entries or to follow a leader that lacks them, and reports the fork (history.go).
+// copies, or were overwritten with copies, waits for all voters (copied.go). With three replicas, losing an entry then
+// takes three faults at once: a whole volume is restored and the operator does not say so; the replica that shared its
+// acks is lost; and the third one has been down since the copy was made, or since at most a second later. When the
+// replica with the entry returns, it refuses to delete committed entries or to follow a leader that lacks them, and
+// reports the fork (history.go).
 //
 // A clone, a second process on a copy of a running member's directory, would vote twice under one id. A starting
 // process therefore calls its own member address, and stays excluded while another process answers there (clone.go). A

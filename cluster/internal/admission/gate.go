@@ -93,6 +93,7 @@ type Gate struct {
 	wake       chan struct{}                        // another replica's status has changed
 
 	awaited  atomic.Pointer[string]         // the voters that a possible copy waits for
+	remedy   atomic.Pointer[string]         // what the operator can do while no leader can resync this replica
 	unproven sync.Map                       // peers.Heard by id: the last status of a replica that had not verified its state
 	conflict atomic.Pointer[CommittedError] // committed entries that a leader tried to delete
 	forks    sync.Map                       // *CommittedError by id of a replica with another history
@@ -216,7 +217,10 @@ func (g *Gate) MayConfirm() error {
 	if g.uninvited.Load() {
 		return ErrUninvited
 	}
-	return g.MayVote()
+	if err := g.MayVote(); err != nil {
+		return err
+	}
+	return g.MayTake(g.raft.CurrentTerm(), nil)
 }
 
 // Describe fills in the fields of this replica's status that the other gates read.
@@ -225,6 +229,7 @@ func (g *Gate) Describe(s *peerv1.NodeStatus) {
 	s.EmptyDirectory, s.BeganWith = g.empty.Load(), g.cfg.Dir.Began()
 	s.Process, s.Unproven = g.clones.process, g.unverified.Load()
 	s.Biography, s.MemoryProblem, s.History = g.record.runs(), g.Problem(), g.record.history()
+	g.describeLog(s)
 }
 
 // Observe records the runs and the committed terms in another replica's status.
@@ -263,6 +268,9 @@ func (g *Gate) Problem() string {
 	case clone != nil: // first, because a clone also lacks the later promises of its original
 		return "takes no part: another process runs under its name at " + *clone
 	case r != nil && r.Forgot:
+		if remedy := g.remedy.Load(); remedy != nil {
+			return "lost durable state: " + r.Reason + "; " + *remedy
+		}
 		return "lost durable state: " + r.Reason
 	case awaited != nil:
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited +

@@ -25,7 +25,8 @@ import (
 // replica is a gate on in-memory stores. It stands in for the gate's Raft and state machine, and for the peers b and c.
 type replica struct {
 	*Gate
-	store *raft.InmemStore
+	store  *raft.InmemStore
+	leader string // that it knows; it does not change after the start
 
 	mu       sync.Mutex
 	answer   *peerv1.ExchangeResponse // of each peer; nil if they are down
@@ -39,7 +40,7 @@ const term, entries = 5, 10
 func (r *replica) CurrentTerm() uint64                             { return term }
 func (r *replica) LastIndex() uint64                               { return r.stores.LastIndex() }
 func (r *replica) AppliedIndex() uint64                            { return r.CommitIndex() }
-func (r *replica) LeaderID() string                                { return "b" }
+func (r *replica) LeaderID() string                                { return r.leader }
 func (r *replica) ConfigCommitted() bool                           { return true }
 func (r *replica) Position() fsm.Position                          { return fsm.Position{Lineage: [16]byte{1}} }
 func (r *replica) WaitApplied(context.Context, uint64) error       { return errors.ErrUnsupported }
@@ -108,7 +109,7 @@ func must(err error) {
 
 // newReplica returns replica a, which last voted in the current term. It has not started yet.
 func newReplica(awaitVoters string) *replica {
-	r := &replica{store: raft.NewInmemStore()}
+	r := &replica{store: raft.NewInmemStore(), leader: "b"}
 	founders := []peers.Peer{{ID: "a"}, {ID: "b"}, {ID: "c"}}
 	var err error
 	r.Gate, err = New(Config{

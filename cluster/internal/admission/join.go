@@ -54,7 +54,8 @@ func (g *Gate) awaitInvitation() {
 // joinRound asks every known replica once, acts on the answers, and reports whether the wait is over.
 func (g *Gate) joinRound(collect *doubleCollect) (done bool, err error) {
 	heard, inviter, voter := map[string]*peerv1.NodeStatus{}, "", false
-	for id, resp := range g.askAll(peers.ExchangeTimeout) {
+	answers := g.askAll(peers.ExchangeTimeout)
+	for id, resp := range answers {
 		heard[id], voter = resp.GetStatus(), voter || resp.GetVoter()
 		if resp.GetInvited() {
 			inviter = id
@@ -68,6 +69,9 @@ func (g *Gate) joinRound(collect *doubleCollect) (done bool, err error) {
 		if err = g.requestDemotion(); err != nil {
 			return false, err
 		}
+	}
+	if r := g.resync.Load(); r != nil && r.Forgot {
+		return g.tryRejoin(answers)
 	}
 	if g.empty.Load() == 0 {
 		return false, nil

@@ -160,13 +160,35 @@ func (m *record) runs() *peerv1.Biography {
 	return m.durable
 }
 
-// resetRuns begins a new run list, because the promises before the invitation are void.
-func (m *record) resetRuns(committed uint64) error {
+// resetRuns begins a new run list, because the promises before the invitation are void. floor takes their place; it
+// is nil after a leader's invitation.
+func (m *record) resetRuns(committed uint64, floor *peerv1.Floor) error {
 	m.mu.Lock()
+	m.memory.Floor = floor
 	b := m.memory.GetBiography()
 	m.memory.Biography = &peerv1.Biography{Invited: committed, Runs: 1, Latest: b.GetLatest()[len(b.GetLatest())-1:]}
 	m.mu.Unlock()
 	return m.write()
+}
+
+// floor returns the floor that resetRuns stored; nil if there is none.
+func (m *record) floor() *peerv1.Floor {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.memory.GetFloor()
+}
+
+// newestEntry returns the newest entry that this replica knows another one to have held.
+func (m *record) newestEntry() storage.LogPoint {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	newest := pointOf(m.memory.GetFloor().GetLog())
+	for _, p := range m.memory.GetOthers() {
+		if held := (storage.LogPoint{Index: p.GetIndex(), Term: p.GetTerm()}); held.Compare(newest) > 0 {
+			newest = held
+		}
+	}
+	return newest
 }
 
 // promise returns the record about another replica; nil if there is none.

@@ -82,7 +82,7 @@ func (g *Gate) requestDemotion() error {
 func (g *Gate) acceptInvitation(committed uint64) error {
 	r := g.currentResync("empty")
 	r.Since = committed
-	if err := errors.Join(g.record.resetRuns(committed), g.persistResync(r)); err != nil {
+	if err := errors.Join(g.record.resetRuns(committed, nil), g.persistResync(r)); err != nil {
 		return err
 	}
 	g.resync.Store(r)

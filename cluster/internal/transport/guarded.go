@@ -26,6 +26,9 @@ type Guard interface {
 	MayVote() error
 	// MayFollow returns an error if the replica must take no entries, or no snapshot, from a leader.
 	MayFollow(leader string, snapshot bool) error
+	// MayTake returns an error if the replica must neither send nor take a message of this term. candidate is the end
+	// of the log that the message asks a vote for, and nil for a leader's message.
+	MayTake(term uint64, candidate *storage.LogPoint) error
 	// NoteLogEnd records that a replica holds the log of term's leader up to index.
 	NoteLogEnd(id string, term, index uint64)
 	// NoteVote records that a replica voted for this one.
@@ -124,9 +127,13 @@ func (t *Guarded) admit(message any) error {
 	}
 	switch q := message.(type) {
 	case *raft.AppendEntriesRequest:
-		return t.guard.MayFollow(string(q.ID), false)
+		return errors.Join(t.guard.MayTake(q.Term, nil), t.guard.MayFollow(string(q.ID), false))
 	case *raft.InstallSnapshotRequest:
-		return t.guard.MayFollow(string(q.ID), true)
+		return errors.Join(t.guard.MayTake(q.Term, nil), t.guard.MayFollow(string(q.ID), true))
+	case *raft.RequestPreVoteRequest:
+		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
+	case *raft.RequestVoteRequest:
+		return t.guard.MayTake(q.Term, &storage.LogPoint{Index: q.LastLogIndex, Term: q.LastLogTerm})
 	}
 	return nil
 }
@@ -257,7 +264,7 @@ func (t *Guarded) noteFollowerLog(id raft.ServerID, q *raft.AppendEntriesRequest
 func (t *Guarded) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
 ) error {
-	if err := errors.Join(t.excluded(), t.guard.MayVote()); err != nil {
+	if err := errors.Join(t.admit(q), t.guard.MayVote()); err != nil { // a candidate votes for itself
 		return err
 	}
 	return t.Wire.RequestPreVote(id, target, q, p)
@@ -267,7 +274,7 @@ func (t *Guarded) RequestPreVote(
 func (t *Guarded) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
 ) error {
-	if err := errors.Join(t.excluded(), t.guard.MayVote()); err != nil {
+	if err := errors.Join(t.admit(q), t.guard.MayVote()); err != nil {
 		return err
 	}
 	err := t.Wire.RequestVote(id, target, q, p)

@@ -181,6 +181,7 @@ func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
 
 // fakeGuard gives fixed answers, and lists what it is told.
 type fakeGuard struct {
+	take         error
 	excluded     bool
 	vote, follow error
 
@@ -191,6 +192,7 @@ type fakeGuard struct {
 func (g *fakeGuard) Excluded() bool                           { return g.excluded }
 func (g *fakeGuard) MayVote() error                           { return g.vote }
 func (g *fakeGuard) MayFollow(string, bool) error             { return g.follow }
+func (g *fakeGuard) MayTake(uint64, *storage.LogPoint) error  { return g.take }
 func (g *fakeGuard) NoteLogEnd(id string, term, index uint64) { g.note([]any{"log", id, term, index}) }
 func (g *fakeGuard) NoteVote(id string, term uint64)          { g.note([]any{"vote", id, term}) }
 
@@ -252,10 +254,12 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 		"open": {
 			&fakeGuard{}, &fakeGuard{}, "[entries prevote snapshot vote] [[log b 2 6] [vote b 2]] [[log a 2 6]]",
 		},
-		"sender excluded":   {&fakeGuard{excluded: true}, &fakeGuard{}, "[] [] []"},
-		"receiver excluded": {&fakeGuard{}, &fakeGuard{excluded: true}, "[] [] []"},
-		"may not vote":      {&fakeGuard{vote: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
-		"may not follow":    {&fakeGuard{}, &fakeGuard{follow: no}, "[prevote vote] [[vote b 2]] []"},
+		"sender excluded":      {&fakeGuard{excluded: true}, &fakeGuard{}, "[] [] []"},
+		"receiver excluded":    {&fakeGuard{}, &fakeGuard{excluded: true}, "[] [] []"},
+		"may not vote":         {&fakeGuard{vote: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
+		"receiver has a floor": {&fakeGuard{}, &fakeGuard{take: no}, "[] [] []"},
+		"sender has a floor":   {&fakeGuard{take: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
+		"may not follow":       {&fakeGuard{}, &fakeGuard{follow: no}, "[prevote vote] [[vote b 2]] []"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := pair(c.a, c.b)

@@ -62,7 +62,8 @@ type Raft struct {
 	Join bool `yaml:"join"`
 	// AwaitVoters says when a starting replica takes no part until the other voters have said what they remember of it:
 	// "if-copied", if the files of its data directory are copies; "always", which also covers a volume or virtual machine
-	// that was put back, but keeps two of three from starting without the third; or "never".
+	// that was put back, but keeps two of three from starting without the third; or "never", which also lets a majority that
+	// was restored from backups of different ages continue from the newest one. Use "never" for one start only.
 	AwaitVoters string `yaml:"await_voters"`
 	// CleanUpAfter is how long a voter may be silent before the leader removes it; 0 for never.
 	CleanUpAfter time.Duration `yaml:"clean_up_after"`

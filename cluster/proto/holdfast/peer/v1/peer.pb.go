@@ -592,6 +592,10 @@ type NodeStatus struct {
 	MemoryProblem string `protobuf:"bytes,23,opt,name=memory_problem,json=memoryProblem,proto3" json:"memory_problem,omitempty"`
 	// The newest terms of its committed entries, oldest first.
 	History []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
+	// The last entry of its log; absent while it knows a leader.
+	LogEnd *LogPoint `protobuf:"bytes,32,opt,name=log_end,json=logEnd,proto3" json:"log_end,omitempty"`
+	// The newest entry that it knows another replica to have held; absent while it knows a leader.
+	Recorded *LogPoint `protobuf:"bytes,33,opt,name=recorded,proto3" json:"recorded,omitempty"`
 	// Term of the last entry in the log.
 	LastTerm uint64 `protobuf:"varint,40,opt,name=last_term,json=lastTerm,proto3" json:"last_term,omitempty"`
 	// The latest configuration in the log, committed or not.
@@ -798,6 +802,20 @@ func (x *NodeStatus) GetHistory() []*Span {
 	return nil
 }
 
+func (x *NodeStatus) GetLogEnd() *LogPoint {
+	if x != nil {
+		return x.LogEnd
+	}
+	return nil
+}
+
+func (x *NodeStatus) GetRecorded() *LogPoint {
+	if x != nil {
+		return x.Recorded
+	}
+	return nil
+}
+
 func (x *NodeStatus) GetLastTerm() uint64 {
 	if x != nil {
 		return x.LastTerm
@@ -808,6 +826,116 @@ func (x *NodeStatus) GetLastTerm() uint64 {
 func (x *NodeStatus) GetMembers() []*Member {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+// LogPoint names an entry of a log.
+type LogPoint struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Term of the leader whose log it is in.
+	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	// Index of the entry.
+	Index         uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogPoint) Reset() {
+	*x = LogPoint{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogPoint) ProtoMessage() {}
+
+func (x *LogPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogPoint.ProtoReflect.Descriptor instead.
+func (*LogPoint) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *LogPoint) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *LogPoint) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+// Floor stands in for the lost promises of a restored replica that took part again without a leader's invitation.
+type Floor struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It follows no leader of an earlier term, and votes only in later terms.
+	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	// It votes for no log that ends before this entry.
+	Log           *LogPoint `protobuf:"bytes,2,opt,name=log,proto3" json:"log,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Floor) Reset() {
+	*x = Floor{}
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Floor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Floor) ProtoMessage() {}
+
+func (x *Floor) ProtoReflect() protoreflect.Message {
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Floor.ProtoReflect.Descriptor instead.
+func (*Floor) Descriptor() ([]byte, []int) {
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Floor) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
+func (x *Floor) GetLog() *LogPoint {
+	if x != nil {
+		return x.Log
 	}
 	return nil
 }
@@ -827,7 +955,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -839,7 +967,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -852,7 +980,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Member) GetNode() string {
@@ -893,7 +1021,7 @@ type Span struct {
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +1033,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +1046,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Span) GetTerm() uint64 {
@@ -962,7 +1090,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1102,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1115,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Run) GetId() uint64 {
@@ -1021,7 +1149,7 @@ type Biography struct {
 
 func (x *Biography) Reset() {
 	*x = Biography{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1161,7 @@ func (x *Biography) String() string {
 func (*Biography) ProtoMessage() {}
 
 func (x *Biography) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1174,7 @@ func (x *Biography) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Biography.ProtoReflect.Descriptor instead.
 func (*Biography) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Biography) GetInvited() uint64 {
@@ -1091,7 +1219,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1231,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1244,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Promise) GetInvited() uint64 {
@@ -1173,14 +1301,16 @@ type Memory struct {
 	// The record of its refill, for a replica without a directory.
 	Refill []byte `protobuf:"bytes,4,opt,name=refill,proto3" json:"refill,omitempty"`
 	// The newest terms of its committed entries, oldest first.
-	History       []*Span `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`
+	History []*Span `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`
+	// Its floor; absent if it never needed one.
+	Floor         *Floor `protobuf:"bytes,6,opt,name=floor,proto3" json:"floor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Memory) Reset() {
 	*x = Memory{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1322,7 @@ func (x *Memory) String() string {
 func (*Memory) ProtoMessage() {}
 
 func (x *Memory) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1335,7 @@ func (x *Memory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Memory.ProtoReflect.Descriptor instead.
 func (*Memory) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Memory) GetBiography() *Biography {
@@ -1243,6 +1373,13 @@ func (x *Memory) GetHistory() []*Span {
 	return nil
 }
 
+func (x *Memory) GetFloor() *Floor {
+	if x != nil {
+		return x.Floor
+	}
+	return nil
+}
+
 // Audit is the result of comparing the leader's record of L1 with a replica's own L1 endpoints.
 type Audit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1266,7 +1403,7 @@ type Audit struct {
 
 func (x *Audit) Reset() {
 	*x = Audit{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1415,7 @@ func (x *Audit) String() string {
 func (*Audit) ProtoMessage() {}
 
 func (x *Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1428,7 @@ func (x *Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audit.ProtoReflect.Descriptor instead.
 func (*Audit) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Audit) GetTerm() uint64 {
@@ -1358,7 +1495,7 @@ type ExchangeRequest struct {
 
 func (x *ExchangeRequest) Reset() {
 	*x = ExchangeRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1370,7 +1507,7 @@ func (x *ExchangeRequest) String() string {
 func (*ExchangeRequest) ProtoMessage() {}
 
 func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1520,7 @@ func (x *ExchangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeRequest.ProtoReflect.Descriptor instead.
 func (*ExchangeRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExchangeRequest) GetStatus() *NodeStatus {
@@ -1427,7 +1564,7 @@ type ExchangeResponse struct {
 
 func (x *ExchangeResponse) Reset() {
 	*x = ExchangeResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1576,7 @@ func (x *ExchangeResponse) String() string {
 func (*ExchangeResponse) ProtoMessage() {}
 
 func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1589,7 @@ func (x *ExchangeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeResponse.ProtoReflect.Descriptor instead.
 func (*ExchangeResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExchangeResponse) GetStatus() *NodeStatus {
@@ -1507,7 +1644,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1656,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1669,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExecuteRequest) GetNode() string {
@@ -1586,7 +1723,7 @@ type Execution struct {
 
 func (x *Execution) Reset() {
 	*x = Execution{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1735,7 @@ func (x *Execution) String() string {
 func (*Execution) ProtoMessage() {}
 
 func (x *Execution) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1748,7 @@ func (x *Execution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Execution.ProtoReflect.Descriptor instead.
 func (*Execution) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Execution) GetNode() string {
@@ -1674,7 +1811,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1823,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_holdfast_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1836,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_holdfast_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExecuteResponse) GetExecution() *Execution {
@@ -1744,7 +1881,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\x81\a\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xee\a\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -1776,9 +1913,17 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\bunproven\x18\x15 \x01(\bR\bunproven\x129\n" +
 	"\tbiography\x18\x16 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12%\n" +
 	"\x0ememory_problem\x18\x17 \x01(\tR\rmemoryProblem\x120\n" +
-	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x12\x1b\n" +
+	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x123\n" +
+	"\alog_end\x18  \x01(\v2\x1a.holdfast.peer.v1.LogPointR\x06logEnd\x126\n" +
+	"\brecorded\x18! \x01(\v2\x1a.holdfast.peer.v1.LogPointR\brecorded\x12\x1b\n" +
 	"\tlast_term\x18( \x01(\x04R\blastTerm\x122\n" +
-	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\"L\n" +
+	"\amembers\x18) \x03(\v2\x18.holdfast.peer.v1.MemberR\amembers\"4\n" +
+	"\bLogPoint\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"I\n" +
+	"\x05Floor\x12\x12\n" +
+	"\x04term\x18\x01 \x01(\x04R\x04term\x12,\n" +
+	"\x03log\x18\x02 \x01(\v2\x1a.holdfast.peer.v1.LogPointR\x03log\"L\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -1801,13 +1946,14 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x03run\x18\x03 \x01(\v2\x15.holdfast.peer.v1.RunR\x03run\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05voted\x18\x06 \x01(\x04R\x05voted\"\xbf\x02\n" +
+	"\x05voted\x18\x06 \x01(\x04R\x05voted\"\xee\x02\n" +
 	"\x06Memory\x129\n" +
 	"\tbiography\x18\x01 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12<\n" +
 	"\x06others\x18\x02 \x03(\v2$.holdfast.peer.v1.Memory.OthersEntryR\x06others\x12\x1c\n" +
 	"\tcommitted\x18\x03 \x01(\x04R\tcommitted\x12\x16\n" +
 	"\x06refill\x18\x04 \x01(\fR\x06refill\x120\n" +
-	"\ahistory\x18\x05 \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x1aT\n" +
+	"\ahistory\x18\x05 \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x12-\n" +
+	"\x05floor\x18\x06 \x01(\v2\x17.holdfast.peer.v1.FloorR\x05floor\x1aT\n" +
 	"\vOthersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.holdfast.peer.v1.PromiseR\x05value:\x028\x01\"\xa3\x01\n" +
@@ -1872,7 +2018,7 @@ func file_holdfast_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_holdfast_peer_v1_peer_proto_rawDescData
 }
 
-var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_holdfast_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*ConfirmTermRequest)(nil),  // 0: holdfast.peer.v1.ConfirmTermRequest
 	(*ConfirmTermResponse)(nil), // 1: holdfast.peer.v1.ConfirmTermResponse
@@ -1884,55 +2030,61 @@ var file_holdfast_peer_v1_peer_proto_goTypes = []any{
 	(*LeaderGoneRequest)(nil),   // 7: holdfast.peer.v1.LeaderGoneRequest
 	(*LeaderGoneResponse)(nil),  // 8: holdfast.peer.v1.LeaderGoneResponse
 	(*NodeStatus)(nil),          // 9: holdfast.peer.v1.NodeStatus
-	(*Member)(nil),              // 10: holdfast.peer.v1.Member
-	(*Span)(nil),                // 11: holdfast.peer.v1.Span
-	(*Run)(nil),                 // 12: holdfast.peer.v1.Run
-	(*Biography)(nil),           // 13: holdfast.peer.v1.Biography
-	(*Promise)(nil),             // 14: holdfast.peer.v1.Promise
-	(*Memory)(nil),              // 15: holdfast.peer.v1.Memory
-	(*Audit)(nil),               // 16: holdfast.peer.v1.Audit
-	(*ExchangeRequest)(nil),     // 17: holdfast.peer.v1.ExchangeRequest
-	(*ExchangeResponse)(nil),    // 18: holdfast.peer.v1.ExchangeResponse
-	(*ExecuteRequest)(nil),      // 19: holdfast.peer.v1.ExecuteRequest
-	(*Execution)(nil),           // 20: holdfast.peer.v1.Execution
-	(*ExecuteResponse)(nil),     // 21: holdfast.peer.v1.ExecuteResponse
-	nil,                         // 22: holdfast.peer.v1.Memory.OthersEntry
+	(*LogPoint)(nil),            // 10: holdfast.peer.v1.LogPoint
+	(*Floor)(nil),               // 11: holdfast.peer.v1.Floor
+	(*Member)(nil),              // 12: holdfast.peer.v1.Member
+	(*Span)(nil),                // 13: holdfast.peer.v1.Span
+	(*Run)(nil),                 // 14: holdfast.peer.v1.Run
+	(*Biography)(nil),           // 15: holdfast.peer.v1.Biography
+	(*Promise)(nil),             // 16: holdfast.peer.v1.Promise
+	(*Memory)(nil),              // 17: holdfast.peer.v1.Memory
+	(*Audit)(nil),               // 18: holdfast.peer.v1.Audit
+	(*ExchangeRequest)(nil),     // 19: holdfast.peer.v1.ExchangeRequest
+	(*ExchangeResponse)(nil),    // 20: holdfast.peer.v1.ExchangeResponse
+	(*ExecuteRequest)(nil),      // 21: holdfast.peer.v1.ExecuteRequest
+	(*Execution)(nil),           // 22: holdfast.peer.v1.Execution
+	(*ExecuteResponse)(nil),     // 23: holdfast.peer.v1.ExecuteResponse
+	nil,                         // 24: holdfast.peer.v1.Memory.OthersEntry
 }
 var file_holdfast_peer_v1_peer_proto_depIdxs = []int32{
 	4,  // 0: holdfast.peer.v1.ReportRootRequest.root:type_name -> holdfast.peer.v1.Root
 	4,  // 1: holdfast.peer.v1.ReportRootResponse.root:type_name -> holdfast.peer.v1.Root
-	16, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
-	13, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
-	11, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
-	10, // 5: holdfast.peer.v1.NodeStatus.members:type_name -> holdfast.peer.v1.Member
-	12, // 6: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
-	12, // 7: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
-	13, // 8: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
-	22, // 9: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
-	11, // 10: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
-	9,  // 11: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
-	14, // 12: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
-	9,  // 13: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
-	14, // 14: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
-	20, // 15: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
-	14, // 16: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
-	0,  // 17: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
-	2,  // 18: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
-	5,  // 19: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
-	7,  // 20: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
-	17, // 21: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
-	19, // 22: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
-	1,  // 23: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
-	3,  // 24: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
-	6,  // 25: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
-	8,  // 26: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
-	18, // 27: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
-	21, // 28: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
-	23, // [23:29] is the sub-list for method output_type
-	17, // [17:23] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	18, // 2: holdfast.peer.v1.NodeStatus.audit:type_name -> holdfast.peer.v1.Audit
+	15, // 3: holdfast.peer.v1.NodeStatus.biography:type_name -> holdfast.peer.v1.Biography
+	13, // 4: holdfast.peer.v1.NodeStatus.history:type_name -> holdfast.peer.v1.Span
+	10, // 5: holdfast.peer.v1.NodeStatus.log_end:type_name -> holdfast.peer.v1.LogPoint
+	10, // 6: holdfast.peer.v1.NodeStatus.recorded:type_name -> holdfast.peer.v1.LogPoint
+	12, // 7: holdfast.peer.v1.NodeStatus.members:type_name -> holdfast.peer.v1.Member
+	10, // 8: holdfast.peer.v1.Floor.log:type_name -> holdfast.peer.v1.LogPoint
+	14, // 9: holdfast.peer.v1.Biography.latest:type_name -> holdfast.peer.v1.Run
+	14, // 10: holdfast.peer.v1.Promise.run:type_name -> holdfast.peer.v1.Run
+	15, // 11: holdfast.peer.v1.Memory.biography:type_name -> holdfast.peer.v1.Biography
+	24, // 12: holdfast.peer.v1.Memory.others:type_name -> holdfast.peer.v1.Memory.OthersEntry
+	13, // 13: holdfast.peer.v1.Memory.history:type_name -> holdfast.peer.v1.Span
+	11, // 14: holdfast.peer.v1.Memory.floor:type_name -> holdfast.peer.v1.Floor
+	9,  // 15: holdfast.peer.v1.ExchangeRequest.status:type_name -> holdfast.peer.v1.NodeStatus
+	16, // 16: holdfast.peer.v1.ExchangeRequest.remembered:type_name -> holdfast.peer.v1.Promise
+	9,  // 17: holdfast.peer.v1.ExchangeResponse.status:type_name -> holdfast.peer.v1.NodeStatus
+	16, // 18: holdfast.peer.v1.ExchangeResponse.remembered:type_name -> holdfast.peer.v1.Promise
+	22, // 19: holdfast.peer.v1.ExecuteResponse.execution:type_name -> holdfast.peer.v1.Execution
+	16, // 20: holdfast.peer.v1.Memory.OthersEntry.value:type_name -> holdfast.peer.v1.Promise
+	0,  // 21: holdfast.peer.v1.PeerService.ConfirmTerm:input_type -> holdfast.peer.v1.ConfirmTermRequest
+	2,  // 22: holdfast.peer.v1.PeerService.ReadIndex:input_type -> holdfast.peer.v1.ReadIndexRequest
+	5,  // 23: holdfast.peer.v1.PeerService.ReportRoot:input_type -> holdfast.peer.v1.ReportRootRequest
+	7,  // 24: holdfast.peer.v1.PeerService.LeaderGone:input_type -> holdfast.peer.v1.LeaderGoneRequest
+	19, // 25: holdfast.peer.v1.PeerService.Exchange:input_type -> holdfast.peer.v1.ExchangeRequest
+	21, // 26: holdfast.peer.v1.PeerService.Execute:input_type -> holdfast.peer.v1.ExecuteRequest
+	1,  // 27: holdfast.peer.v1.PeerService.ConfirmTerm:output_type -> holdfast.peer.v1.ConfirmTermResponse
+	3,  // 28: holdfast.peer.v1.PeerService.ReadIndex:output_type -> holdfast.peer.v1.ReadIndexResponse
+	6,  // 29: holdfast.peer.v1.PeerService.ReportRoot:output_type -> holdfast.peer.v1.ReportRootResponse
+	8,  // 30: holdfast.peer.v1.PeerService.LeaderGone:output_type -> holdfast.peer.v1.LeaderGoneResponse
+	20, // 31: holdfast.peer.v1.PeerService.Exchange:output_type -> holdfast.peer.v1.ExchangeResponse
+	23, // 32: holdfast.peer.v1.PeerService.Execute:output_type -> holdfast.peer.v1.ExecuteResponse
+	27, // [27:33] is the sub-list for method output_type
+	21, // [21:27] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_holdfast_peer_v1_peer_proto_init() }
@@ -1946,7 +2098,7 @@ func file_holdfast_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_holdfast_peer_v1_peer_proto_rawDesc), len(file_holdfast_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
