@@ -174,8 +174,15 @@ func (f *recoverFlags) requireConsent(out *output, r *recovery.Report) error {
 	return usage("the data that the plan calls lost may be lost for good: give --accept-data-loss to accept that, or bring back a replica that still has it")
 }
 
+// recoveryPlan is a planned recovery or restore.
+type recoveryPlan interface {
+	Check(ctx context.Context) error
+	DryRun() *recovery.Report
+	Run(ctx context.Context) (*recovery.Report, error)
+}
+
 // runPlan prints a plan or carries it out.
-func (f *recoverFlags) runPlan(ctx context.Context, out *output, plan *recovery.Plan) error {
+func (f *recoverFlags) runPlan(ctx context.Context, out *output, plan recoveryPlan) error {
 	if f.dry || !f.accept {
 		failed := plan.Check(ctx)
 		dry := plan.DryRun()
@@ -191,9 +198,13 @@ func (f *recoverFlags) runPlan(ctx context.Context, out *output, plan *recovery.
 	if err != nil {
 		return recoveryError(err)
 	}
-	if r.TakeOver == "" && !f.sign.key.Given() && plan.Report.L1Block > 0 {
+	if r.TakeOver == "" && !f.sign.key.Given() && r.L1Block > 0 {
+		last, hash := r.Batch, r.HeaderHash
+		if r.Batch > r.L1Last { // a restore goes beyond L1
+			last, hash = r.L1Last, r.L1HeaderHash
+		}
 		out.progress("the new cluster accepts nothing until the guardian has handed the contract over: `holdfast contract take-over --lineage %s --last %d --header-hash %s`",
-			r.Lineage, r.Batch, r.HeaderHash)
+			r.Lineage, last, hash)
 	}
 	return out.printReport(r, r.Text)
 }

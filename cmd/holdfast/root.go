@@ -80,7 +80,9 @@ func helpSections(a *app) []helpSection {
 			newReverted(a),
 		}},
 		{"Get money out", []*cobra.Command{newWithdrawals(a), newClaim(a), newExit(a), newWatcher(a)}},
-		{"Bring it back", []*cobra.Command{newRecover(a), newCheckpoint(a), newSnapshot(a), newLog(a)}},
+		{"Bring it back", []*cobra.Command{
+			newBackup(a), newRestore(a), newRecover(a), newCheckpoint(a), newSnapshot(a), newLog(a),
+		}},
 	}
 }
 

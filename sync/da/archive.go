@@ -140,6 +140,16 @@ func (a *Archive) Publish(ctx context.Context, header batch.Header, payload []by
 	if err != nil {
 		return cursor.Ref{}, fmt.Errorf("da: archive batch %d: %w", header.Number, err)
 	}
+	return a.publish(ctx, header, object)
+}
+
+// Store is Publish for a batch that was loaded from another archive. It does not pack the payload again.
+func (a *Archive) Store(ctx context.Context, o Object) error {
+	_, err := a.publish(ctx, o.Header, appendObject(nil, o.Header, o.Envelope))
+	return err
+}
+
+func (a *Archive) publish(ctx context.Context, header batch.Header, object []byte) (cursor.Ref, error) {
 	hash := header.Hash()
 	var conflict error
 	for k := range MaxCopies {

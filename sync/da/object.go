@@ -51,13 +51,17 @@ func EncodeObject(dst []byte, header batch.Header, codec Codec, payload []byte) 
 	if err != nil {
 		return nil, err
 	}
+	return appendObject(dst, header, envelope), nil
+}
+
+func appendObject(dst []byte, header batch.Header, envelope Envelope) []byte {
 	start := len(dst)
 	dst = append(dst, objectMagic...)
 	dst = append(dst, objectVersion)
 	dst = header.Append(dst)
 	dst = envelope.Append(dst)
 	sum := sha256.Sum256(dst[start:])
-	return append(dst, sum[:]...), nil
+	return append(dst, sum[:]...)
 }
 
 // DecodeObject reads an object that fills b exactly and unpacks its payload, at most limit bytes. The caller must compare the

@@ -27,7 +27,7 @@ func PlanDA(ctx context.Context, c Config, root [32]byte) (*Plan, error) {
 	p := newPlan(c, "da", Target{Kind: ToRoot, Root: root}.String())
 	r := &p.Report
 	p.config.Progress(Progress{Stage: StageAnchors})
-	all, unread, err := archivedHeaders(ctx, c.Set.Archive())
+	all, unread, err := archivedHeaders(ctx, c.Set.Archive(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -90,14 +90,17 @@ const headerConcurrency = 64
 // archivedHeaders reads the header of every batch in the archive, without payloads, and returns them by hash. They may belong to
 // several clusters and lineages. It leaves out objects that cannot be read, such as those in an archive tier, because
 // the caller may not need them. It fails if the store does not answer for many.
-func archivedHeaders(ctx context.Context, archive *da.Archive) (map[[32]byte]batch.Header, unreadObjects, error) {
+// It skips the batches in known.
+func archivedHeaders(
+	ctx context.Context, archive *da.Archive, known map[[32]byte]bool,
+) (map[[32]byte]batch.Header, unreadObjects, error) {
 	var mu sync.Mutex // guards all and unread
 	var unread unreadObjects
 	all := map[[32]byte]batch.Header{}
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(headerConcurrency)
 	err := archive.Entries(ctx, "", func(e da.Entry) error {
-		if !da.IsBatch(e.Name) {
+		if hash, ok := headerHashOf(e.Name); !ok || known[hash] {
 			return nil
 		}
 		reads.Go(func() error {

@@ -59,7 +59,7 @@ func unanswered(err error) bool {
 // gaps fetches the payloads after a batch, and returns those that no source gives. It ends at a source that does not answer,
 // because each further request may take a whole timeout.
 func (p *Plan) gaps(ctx context.Context, after uint64) (gaps []Gap, err error) {
-	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: func(string, error) {}}
+	f := p.fetcher()
 	n := after
 	err = f.each(ctx, p.chain.after(after), func(got Fetched) error {
 		n++
@@ -107,7 +107,11 @@ func (p *Plan) waysBack(ctx context.Context, gaps []Gap) (ways []string) {
 	}
 	ways = append(ways, "if a replica's data directory is left, it needs no payloads: `holdfast recover quorum --survivor DIR`")
 	if n := first.First - 1; n > 0 && p.config.Contract != nil {
-		ways = append(ways, fmt.Sprintf("give up the batches from %d on (`--to \"batch %d\"`); %s", first.First, n, p.Report.belowL1(n)))
+		how := fmt.Sprintf("`--to \"batch %d\"`", n)
+		if p.backup != nil {
+			how = "restore again once L1 no longer holds them"
+		}
+		ways = append(ways, fmt.Sprintf("give up the batches from %d on (%s); %s", first.First, how, p.Report.belowL1(n)))
 	}
 	return ways
 }

@@ -41,6 +41,13 @@
 //
 // A span of time is written into the work directory too, and gets its own name when it is whole and proved.
 //
+// # Backups
+//
+// [MakeBackup] copies a checkpoint and the archive's payloads into another store (backup.go). [PlanRestore] plans the
+// recovery above with that store as a further source, and does not stop at L1's newest batch: it continues through the
+// archived batches that L1 lacks, or keeps the backup's whole state if nothing is newer (restore.go). L1 proves the
+// batches that it holds. For the later ones a restore trusts the backup and the archive, as [PlanQuorum] trusts a disk.
+//
 // # Following L1
 //
 // A [Follower] runs steps 1 to 3 without end, for a watcher. It keeps an [fsm.Mirror] at the newest batch that L1 holds

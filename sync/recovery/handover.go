@@ -30,6 +30,12 @@ func (p *Plan) handover(ctx context.Context, newest *fsm.SealedBatch) (fsm.Hando
 		Lineage: lineage, Committed: h.Number, HeaderHash: newest.Hash, Witness: "recovery",
 		TimeMs: genesis.TimeMs, FirstSession: firstSession(max(genesis.TimeMs, sealedMs)),
 	}
+	if p.backup != nil { // the batches that L1 lacks continue under the new lineage
+		standing.Committed, standing.HeaderHash = p.history.State.LastCommitted, p.history.State.LastHash
+		if p.config.Contract == nil { // this cluster has no L1
+			return fsm.Handover{Genesis: genesis, Index: 1, Standing: standing}, nil
+		}
+	}
 	if p.config.Contract == nil {
 		standing.Proven, standing.Finalized = h.Number, h.Number // the cluster stays halted until a recovery from L1
 		standing.Halt, standing.Exit = unconfirmed(p.config)

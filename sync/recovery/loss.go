@@ -8,8 +8,8 @@ import (
 
 // Loss states which part of the history a recovery cannot bring back.
 type Loss struct {
-	// Basis is "evidence" (exact, up to the last entry of that node), "mark" (a bound, signed by the submitter) or "none"
-	// (the loss is unknown).
+	// Basis is "evidence" (exact, up to the last entry of that node), "mark" (a bound, signed by the submitter),
+	// "archive" (batches that a restore cannot reach) or "none" (the loss is unknown).
 	Basis string `json:"basis"`
 	// Transitions that were accepted after the recovered state, according to the basis.
 	Transitions   uint64 `json:"transitions"`
@@ -37,8 +37,7 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 			r.Lost = Loss{Basis: "evidence", Batches: held.Batch - min(held.Batch, r.Batch), LastSequence: held.Sequence, AsOfMs: held.ClockMs}
 		}
 	}
-	by := Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
-	marks, err := ReadMarks(ctx, p.config.Set.Archive(), p.lineage, by, p.history.State.Submitter)
+	marks, err := p.readMarks(ctx, p.lineage)
 	if err != nil {
 		r.refuse("high-water marks", err)
 		return
@@ -49,6 +48,12 @@ func (p *Plan) estimateLoss(ctx context.Context) {
 	if m := marks.Newest; m.Sequence > r.Lost.LastSequence { // the mark is further ahead than the evidence
 		r.Lost = Loss{Basis: "mark", Batches: m.Batch - min(m.Batch, r.Batch), LastSequence: m.Sequence, AsOfMs: m.TimeMs, By: hexOf(marks.By[:])}
 	}
+}
+
+// readMarks reads the marks that the contract's submitter has signed for a lineage.
+func (p *Plan) readMarks(ctx context.Context, lineage [16]byte) (Marks, error) {
+	by := Authority{ChainID: p.config.Genesis.ChainID, Contract: p.config.Genesis.Contract}
+	return ReadMarks(ctx, p.config.Set.Archive(), lineage, by, p.history.State.Submitter)
 }
 
 // settleLoss counts the loss once the recovered state's newest transition is known.
@@ -69,6 +74,11 @@ func (r *Report) settleLoss(sequence uint64) {
 		if l.Transitions == 0 {
 			l.Text = "nothing that the node of the evidence held (" + at + ")"
 		}
+		return
+	}
+	if l.Basis == "archive" {
+		l.Text = fmt.Sprintf("%d transitions, sequences %d to %d, in %d batches that were sealed by %s, and all later ones",
+			l.Transitions, l.FirstSequence, l.LastSequence, l.Batches, at)
 		return
 	}
 	by := "the leader's signed mark"

@@ -5,6 +5,7 @@ package recovery
 // recovered from it.
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -118,6 +119,7 @@ func RemoveOldMarks(ctx context.Context, archive *da.Archive, by Authority, sign
 type Marks struct {
 	Newest Mark // of the highest sequence; zero if there is none
 	By     [20]byte
+	Latest Mark // the one that was written last; after a rollback it is below Newest
 	// Refused has the reason for each mark, by name, that is damaged or not signed by the submitter.
 	Refused map[string]string
 }
@@ -140,11 +142,14 @@ func ReadMarks(ctx context.Context, archive *da.Archive, lineage [16]byte, by Au
 			err = fmt.Errorf("%w of the submitter: %x signed it", ErrMark, who)
 		}
 		if err != nil {
-			if ctx.Err() != nil {
-				return ctx.Err()
+			if ctx.Err() != nil || errors.Is(err, da.ErrUnreachable) {
+				return cmp.Or(ctx.Err(), err)
 			}
 			out.Refused[e.Name] = err.Error()
 			return nil
+		}
+		if m.TimeMs >= out.Latest.TimeMs {
+			out.Latest = m
 		}
 		if m.Sequence >= out.Newest.Sequence {
 			out.Newest, out.By = m, who

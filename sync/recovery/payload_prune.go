@@ -100,7 +100,7 @@ func (p *Plan) bases(ctx context.Context) (found []start, err error) {
 
 // oldPayloads returns the names of those objects of some batches that may be removed, and counts them in out.
 func oldPayloads(ctx context.Context, archive *da.Archive, of []Wanted, before time.Time, out *PrunedPayloads) ([]string, error) {
-	all, _, err := archivedHeaders(ctx, archive) // an object that cannot be read stays
+	all, _, err := archivedHeaders(ctx, archive, nil) // an object that cannot be read stays
 	if err != nil {
 		return nil, err
 	}

@@ -83,6 +83,7 @@ type Plan struct {
 
 	config  Config
 	work    workDir
+	backup  *da.Archive    // a further source of payloads; nil unless this is a restore
 	history layer1.History // zero without an L1
 	chain   headerChain
 	starts  []start  // to be tried in order
@@ -179,6 +180,7 @@ func (p *Plan) readAnchors(ctx context.Context) (committed uint64, err error) {
 	r := &p.Report
 	p.history, p.chain.genesis = h, h.GenesisRoot
 	r.L1Block, r.L1Last, r.Verified = h.Block.Number, h.State.LastCommitted, h.State.LastVerified
+	r.L1HeaderHash = hexOf(h.State.LastHash[:])
 	if committed, r.Finalized, err = finalizedCount(ctx, p.config.Contract); err != nil {
 		return 0, fmt.Errorf("recovery: read finality: %w", err)
 	}

@@ -126,7 +126,8 @@ func (q *QuorumPlan) newStanding(ctx context.Context) (fsm.Standing, error) {
 	s := fsm.Standing{
 		Lineage: lineage, Witness: "recovery", TimeMs: now,
 		// The lost nodes may have opened sessions that the survivor does not know: their ids must not be given again.
-		FirstSession: firstSession(max(now, q.Held.ClockMs)), KeepSessions: true,
+		FirstSession: firstSession(max(now, q.Held.ClockMs)),
+		KeepSessions: p.backup == nil, // a backup's sessions may lack receipts that their clients have seen
 	}
 	if err != nil || c.Contract == nil {
 		return s, err

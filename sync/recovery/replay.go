@@ -45,7 +45,8 @@ func (p *Plan) replay(ctx context.Context, state *fsm.Replayer, after uint64) er
 // execute fetches and executes every batch after the given one, and calls done after each. If a payload is missing, the error
 // names the ways back.
 func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, done func(Fetched) error) error {
-	f := &fetcher{set: p.config.Set, contract: p.config.Contract, refused: p.refusedPayload}
+	f := p.fetcher()
+	f.refused = p.refusedPayload
 	err := f.each(ctx, p.chain.after(after), func(got Fetched) error {
 		if got.err != nil {
 			return p.withWaysBack(ctx, got.err, state)
@@ -62,6 +63,11 @@ func (p *Plan) execute(ctx context.Context, state *fsm.Replayer, after uint64, d
 	})
 	p.Report.Bytes = f.reads.Load()
 	return err
+}
+
+// fetcher returns a fetcher of the plan's sources that reports nothing.
+func (p *Plan) fetcher() *fetcher {
+	return &fetcher{set: p.config.Set, other: p.backup, contract: p.config.Contract, refused: func(string, error) {}}
 }
 
 // refusedPayload warns of the first payload that the archive does not give. A lost archive lacks all of them.

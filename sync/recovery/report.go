@@ -22,7 +22,7 @@ type Stage string
 const (
 	StageAnchors    Stage = "anchors"    // reading L1's events
 	StageCheckpoint Stage = "checkpoint" // loading the state that the replay begins at
-	StagePayloads   Stage = "payloads"   // a check reads them, in place of the stages after it
+	StagePayloads   Stage = "payloads"   // a check reads them, in place of the later stages; a restore copies them
 	StageReplay     Stage = "replay"
 	StageTakeOver   Stage = "take_over" // and its finality
 	StageWrite      Stage = "write"     // the new data directory
@@ -65,19 +65,20 @@ const shownGaps = 10
 
 // Report of a plan or of a recovery.
 type Report struct {
-	Way       string `json:"way"` // "l1", "da", "checkpoint", "quorum" or "range"
+	Way       string `json:"way"` // "l1", "da", "checkpoint", "quorum", "restore" or "range"
 	DryRun    bool   `json:"dry_run"`
 	Target    string `json:"target"`
 	Directory string `json:"directory,omitempty"`
 
-	Batch      uint64 `json:"batch"`
-	HeaderHash string `json:"header_hash"`
-	Root       string `json:"root"`
-	Sequence   uint64 `json:"sequence,omitempty"` // newest transition of the recovered state
-	L1Block    uint64 `json:"l1_block,omitempty"`
-	L1Last     uint64 `json:"l1_last_batch"`
-	Verified   uint64 `json:"l1_verified"`
-	Finalized  uint64 `json:"l1_finalized"`
+	Batch        uint64 `json:"batch"`
+	HeaderHash   string `json:"header_hash"`
+	Root         string `json:"root"`
+	Sequence     uint64 `json:"sequence,omitempty"` // newest transition of the recovered state
+	L1Block      uint64 `json:"l1_block,omitempty"`
+	L1Last       uint64 `json:"l1_last_batch"`
+	L1HeaderHash string `json:"l1_header_hash,omitempty"` // of L1's last batch
+	Verified     uint64 `json:"l1_verified"`
+	Finalized    uint64 `json:"l1_finalized"`
 
 	From        string   `json:"from"` // "genesis", "state N" of an interrupted run, or a checkpoint's name
 	FromBatch   uint64   `json:"from_batch"`

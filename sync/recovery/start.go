@@ -16,14 +16,15 @@ import (
 type start struct {
 	name     string
 	batch    uint64
-	manifest *Manifest // nil for a saved state and for the empty one
-	path     string    // file of a saved state
+	manifest *Manifest   // nil for a saved state and for the empty one
+	path     string      // file of a saved state
+	archive  *da.Archive // that holds the checkpoint; nil for the cluster's
 }
 
 // open streams the snapshot of a checkpoint or of a saved state.
 func (s start) open(ctx context.Context, archive *da.Archive) (io.ReadCloser, error) {
 	if s.manifest != nil {
-		return NewCheckpoints(archive).Open(ctx, s.manifest)
+		return NewCheckpoints(cmp.Or(s.archive, archive)).Open(ctx, s.manifest)
 	}
 	f, err := os.Open(s.path)
 	if err != nil {

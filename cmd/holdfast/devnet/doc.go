@@ -47,6 +47,8 @@
 //	replace-node     a follower is killed, its data directory is removed, and it starts again
 //	cluster-loss     every replica is killed and every data directory removed. `holdfast recover l1` restores the state from L1
 //	                 and the archive, with the guardian's key, and the replicas start on copies of it
+//	backup-restore   `holdfast backup` runs under load. Once L1 is ahead of the backup, the cluster is lost, with the
+//	                 archive's checkpoints and older payloads. `holdfast restore` brings it back
 //	sequencer-kill   the holder of the lease loses all its connections for good, so it does not resign. When the standby
 //	                 trades, an order arrives late in the dead one's session, and must be fenced
 //	core-drift       the holder's core charges one unit too much for an order. In checked mode the order is undone. In

@@ -149,6 +149,7 @@ type drill struct {
 	anchored   uint64   // newest batch that was final on L1 before the loss
 	lost       uint64   // acknowledged transitions that are newer than the recovered state
 	unanchored []string // batches that were final on L1 and were not recovered
+	backedUp   []string // files of the archive that the round's backup holds
 }
 
 func (d *drill) report(s *Summary) *DrillReport {
@@ -214,6 +215,11 @@ func (d *drill) once(ctx context.Context) error {
 	leader, err := d.awaitSteady(ctx)
 	if err != nil {
 		return fmt.Errorf("before the fault: %w", err)
+	}
+	if d.kind.prepare != nil {
+		if err = d.kind.prepare(ctx, d, leader); err != nil {
+			return fmt.Errorf("before the fault: %w", err)
+		}
 	}
 	if d.kind.losesCluster {
 		if err = d.prepareForLoss(ctx); err != nil {

@@ -26,9 +26,11 @@ type drillKind struct {
 	drifts       bool   // it makes a trading core differ
 	// modes, if not nil, sends the flow through a primary and a standby sequencer. The fault ends the holder's lease, and
 	// each round causes it once in each mode.
-	modes  []pb.CoreMode
-	hold   time.Duration
-	healed string // event in the timeline at its end
+	modes []pb.CoreMode
+	hold  time.Duration
+	// prepare, if not nil, runs in a steady cluster before each fault.
+	prepare func(ctx context.Context, d *drill, leader *member) error
+	healed  string // event in the timeline at its end
 	// whole, if not nil, runs the whole drill, without the order flow and the rounds of the others.
 	whole func(ctx context.Context, d *drill, dir string) (*DrillReport, error)
 	// inject causes the fault and describes it. heal, if not nil, ends the fault. A second call of heal does nothing.
@@ -73,6 +75,11 @@ func drillKinds() []drillKind {
 		{
 			name: "cluster-loss", short: "all replicas and all disks are lost, and the cluster is recovered from L1 and DA",
 			losesCluster: true, healed: "all replicas started on the recovered state", inject: loseCluster,
+		},
+		{
+			name: "backup-restore", short: "a backup is taken, all replicas are lost later, and the cluster is restored",
+			losesCluster: true, healed: "all replicas started on the restored state",
+			prepare: backUp, inject: loseAllButBackup,
 		},
 		{
 			name: "sequencer-kill", short: "the primary sequencer dies without resigning, and its standby takes over",

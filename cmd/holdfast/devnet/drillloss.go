@@ -26,23 +26,28 @@ const recoverTries = 5
 
 // loseCluster kills every replica at once and removes their data directories.
 func loseCluster(ctx context.Context, d *drill, _ *member) (heal func() error, what string, err error) {
+	heal, err = d.loseReplicas(ctx, "recover", "l1")
+	return heal, "all replicas killed, all disks lost", err
+}
+
+// loseReplicas does the work of loseCluster. heal brings the cluster back with the operator's command way.
+func (d *drill) loseReplicas(ctx context.Context, way ...string) (heal func() error, err error) {
 	for _, m := range d.replicas.members {
 		m.killed.Store(true)
 		err = errors.Join(err, m.process.Process.Kill())
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("kill all replicas: %w", err)
+		return nil, fmt.Errorf("kill all replicas: %w", err)
 	}
 	for _, m := range d.replicas.members {
 		<-m.done
 		err = errors.Join(err, child.RemoveAll(m.config.Node.DataDir))
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("take the disks: %w", err)
+		return nil, fmt.Errorf("take the disks: %w", err)
 	}
 	life := context.WithoutCancel(ctx) // an interrupt must not leave a dead cluster to the audit
-	heal = sync.OnceValue(func() error { return d.recoverCluster(life) })
-	return heal, "all replicas killed, all disks lost", nil
+	return sync.OnceValue(func() error { return d.recoverCluster(life, way) }), nil
 }
 
 // recovered has the fields that the drill reads in the report of `holdfast recover`.
@@ -58,7 +63,7 @@ type recovered struct {
 }
 
 // recoverCluster recovers one data directory from L1 and DA, gives each replica a copy, and starts them.
-func (d *drill) recoverCluster(ctx context.Context) error {
+func (d *drill) recoverCluster(ctx context.Context, way []string) error {
 	ctx, cancel := context.WithTimeout(ctx, d.o.Settle)
 	defer cancel()
 	first := d.replicas.members[0]
@@ -66,7 +71,7 @@ func (d *drill) recoverCluster(ctx context.Context) error {
 	var report recovered
 	var err error
 	for range recoverTries {
-		if report, err = d.recoverL1(ctx, first, dir); err == nil || ctx.Err() != nil {
+		if report, err = d.runRecovery(ctx, way, first, dir); err == nil || ctx.Err() != nil {
 			break
 		}
 		d.event("recovery began again: %v", err)
@@ -79,7 +84,7 @@ func (d *drill) recoverCluster(ctx context.Context) error {
 	if report.Batch < d.anchored {
 		d.unanchored = append(d.unanchored, fmt.Sprintf("batch %d was final on L1 and batch %d came back", d.anchored, report.Batch))
 	}
-	d.event("batch %d came back from L1 and DA (%s) in %s, as lineage %s; %d acknowledged transitions had not reached L1 (%s)",
+	d.event("batch %d came back from L1 and DA (%s) in %s, as lineage %s; %d acknowledged transitions were newer (%s)",
 		report.Batch, report.From, report.Took, report.Lineage, lost, report.Lost.Text)
 	for _, m := range d.replicas.members {
 		if err = os.CopyFS(m.config.Node.DataDir, os.DirFS(dir)); err != nil {
@@ -92,10 +97,11 @@ func (d *drill) recoverCluster(ctx context.Context) error {
 	return nil
 }
 
-// recoverL1 runs the command with the guardian's key, as the runbook says.
-func (d *drill) recoverL1(ctx context.Context, m *member, dir string) (r recovered, err error) {
-	out, err := d.command(ctx, "recover", "l1", "--config", m.path, "--dir", dir,
-		"--key-file", d.chain.submitter, "--accept-data-loss", "-o", "json")
+// runRecovery runs the command with the guardian's key, as the runbook says.
+func (d *drill) runRecovery(ctx context.Context, way []string, m *member, dir string) (r recovered, err error) {
+	out, err := d.command(ctx, slices.Concat(way, []string{
+		"--config", m.path, "--dir", dir, "--key-file", d.chain.submitter, "--accept-data-loss", "-o", "json",
+	})...)
 	if err != nil {
 		return r, err
 	}

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+func newRestore(a *app) *cobra.Command {
+	var f recoverFlags
+	c := &cobra.Command{
+		Use: "restore BACKUP", Short: "Bring a cluster back from a backup, and catch up from the archive and L1",
+		Args: exactArgs("BACKUP"),
+		Long: `Restore reads a backup that ` + "`holdfast backup`" + ` made: a file, a directory or a bucket. It
+executes every later batch that L1 or the archive has, also those that had not reached
+L1, and writes the state to a new data directory. It puts the backup's payloads back
+into the archive if they are missing there. The report says which transitions are lost.
+Stop the replicas first. Their sessions end.
+
+` + recoverHelp + takeOverHelp,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.needsDir(); err != nil {
+				return err
+			}
+			return withBackup(cmd.Context(), args[0], func(b *recovery.Backup) error {
+				return f.restore(cmd.Context(), a, b)
+			})
+		},
+	}
+	f.add(c, true)
+	c.Flags().StringVar(&f.evidence, "evidence", "", "data directory of an old replica, to report exactly what is lost")
+	return c
+}
+
+func (f *recoverFlags) restore(ctx context.Context, a *app, b *recovery.Backup) (err error) {
+	if f.file == "" {
+		return usage("--config must name a voter's configuration")
+	}
+	cfg, err := a.loadConfig(f.file, nil)
+	if err != nil {
+		return err
+	}
+	s, err := f.open(ctx, a, cfg.Anchoring())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.close()) }()
+	plan, err := recovery.PlanRestore(ctx, s.config, b)
+	if err != nil {
+		return err
+	}
+	defer plan.Close()
+	return f.runPlan(ctx, a.output, plan)
+}

@@ -1,0 +1,266 @@
+package recovery
+
+// A backup is an archive of its own: one checkpoint, the books and the payloads of the cluster's archive, and a
+// description, which is written last. It has no high-water mark: a mark as old as the backup would claim that nothing
+// was lost.
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/holdfast-rollup/holdfast/fsm"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+)
+
+const (
+	backupName   = "backup.json"
+	backupFormat = 1
+	// copyConcurrency is how many payloads are copied or verified at a time.
+	copyConcurrency = 8
+)
+
+// copiedPrefixes begin the names of the objects that a backup holds besides checkpoints and payloads.
+var copiedPrefixes = []string{prunedPrefix, "audit/"}
+
+// Errors about backups.
+var (
+	// ErrNoBackup says that a file or a bucket holds no complete backup.
+	ErrNoBackup = errors.New("recovery: no complete backup")
+	// ErrOwnArchive says that a backup would be written into the archive that it copies.
+	ErrOwnArchive = errors.New("recovery: this is the cluster's own archive, and a backup belongs somewhere else")
+)
+
+// backupDescription is the content of backupName.
+type backupDescription struct {
+	Format     int    `json:"format"`
+	Checkpoint string `json:"checkpoint"`
+	Payloads   int    `json:"payloads"`
+}
+
+// Backup is a complete backup.
+type Backup struct {
+	Manifest *Manifest // of its checkpoint
+	Payloads int       // how many it holds
+
+	store *da.Archive
+}
+
+// Copied says what a backup took from the archive.
+type Copied struct {
+	Payloads int       // that the backup did not hold yet
+	Damaged  []Refusal // payloads of which the archive has no intact copy
+}
+
+// OpenBackup reads the description of the newest backup in a store.
+func OpenBackup(ctx context.Context, store *da.Archive) (*Backup, error) {
+	raw, err := store.Get(ctx, backupName, maxManifest)
+	if errors.Is(err, da.ErrAbsent) {
+		return nil, fmt.Errorf("%w: %s is missing, so this is no backup, or it was interrupted", ErrNoBackup, backupName)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var d backupDescription
+	if err = json.Unmarshal(raw, &d); err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrDamaged, backupName, err)
+	}
+	if d.Format != backupFormat {
+		return nil, fmt.Errorf("%w: it has format %d, and this release reads %d", ErrNoBackup, d.Format, backupFormat)
+	}
+	m, err := NewCheckpoints(store).Load(ctx, d.Checkpoint)
+	if errors.Is(err, ErrNoCheckpoint) {
+		err = fmt.Errorf("%w: the backup lacks its checkpoint %s", ErrDamaged, d.Checkpoint)
+	}
+	return &Backup{Manifest: m, Payloads: d.Payloads, store: store}, err
+}
+
+// MakeBackup copies a checkpoint and the payloads of an archive into a store. It copies only what the store lacks, so
+// it resumes after an interruption, and the store's earlier backup stays valid until the new one is complete. It reads
+// everything back that it wrote, and builds the checkpoint's state from the copy.
+func MakeBackup(
+	ctx context.Context, archive, store *da.Archive, m *Manifest, config fsm.Config,
+) (*Backup, Copied, error) {
+	if err := checkDistinct(ctx, archive, store, m); err != nil {
+		return nil, Copied{}, err
+	}
+	if err := copyCheckpoints(ctx, archive, store, m); err != nil {
+		return nil, Copied{}, err
+	}
+	if _, err := NewCheckpoints(store).Verify(ctx, m, config); err != nil {
+		return nil, Copied{}, err
+	}
+	held, copied, err := copyObjects(ctx, archive, store)
+	if err != nil {
+		return nil, copied, err
+	}
+	raw, err := json.Marshal(backupDescription{Format: backupFormat, Checkpoint: m.Name(), Payloads: held})
+	if err == nil {
+		err = store.Put(ctx, backupName, append(raw, '\n'))
+	}
+	return &Backup{Manifest: m, Payloads: held, store: store}, copied, err
+}
+
+// checkDistinct refuses a store that is the archive under any name. Only a store that has the checkpoint already can be
+// the archive; an object that is then written to it shows whether it is.
+func checkDistinct(ctx context.Context, archive, store *da.Archive, m *Manifest) (err error) {
+	if _, err = NewCheckpoints(store).Load(ctx, m.Name()); err != nil {
+		return nil //nolint:nilerr // the copy reports a store that fails
+	}
+	name := "backup-probe-" + rand.Text()
+	if err = store.Put(ctx, name, []byte("probe\n")); err != nil {
+		return err
+	}
+	defer func() { _ = store.Remove(ctx, name) }() // a bucket for backups may forbid it
+	if _, err = archive.Head(ctx, name, 1); errors.Is(err, da.ErrAbsent) {
+		return nil
+	}
+	return cmp.Or(err, ErrOwnArchive)
+}
+
+// Verify reads the whole backup. It builds the checkpoint's state, and compares each payload with its header.
+func (b *Backup) Verify(ctx context.Context, config fsm.Config) error {
+	if _, err := NewCheckpoints(b.store).Verify(ctx, b.Manifest, config); err != nil {
+		return err
+	}
+	held, _, err := listObjects(ctx, b.store)
+	if err != nil {
+		return err
+	}
+	if len(held) < b.Payloads {
+		return fmt.Errorf("%w: the backup holds %d of its %d payloads", ErrDamaged, len(held), b.Payloads)
+	}
+	damaged, err := eachPayload(ctx, b.store, held, func(context.Context, da.Object) error { return nil })
+	if err == nil && len(damaged) > 0 {
+		err = fmt.Errorf("%w: %d payloads of the backup, first %s: %s",
+			ErrDamaged, len(damaged), damaged[0].What, damaged[0].Why)
+	}
+	return err
+}
+
+// copyCheckpoints copies a checkpoint, and the books that histories began with.
+func copyCheckpoints(ctx context.Context, from, to *da.Archive, m *Manifest) error {
+	source := NewCheckpoints(from)
+	list, err := source.List(ctx)
+	if err != nil {
+		return err
+	}
+	wanted := []*Manifest{m}
+	for _, l := range list {
+		if l.Manifest != nil && l.Manifest.isBook() && l.Name != m.Name() {
+			wanted = append(wanted, l.Manifest)
+		}
+	}
+	for _, w := range wanted {
+		content, err := source.Open(ctx, w)
+		if err != nil {
+			return err
+		}
+		_, _, err = NewCheckpoints(to).Create(ctx, Source{
+			Snapshot: content, Term: w.Term, Node: w.Node, NowMs: w.MadeMs,
+			Anchor: func(uint64, [32]byte) *Anchor { return w.L1 },
+		})
+		if err = errors.Join(err, content.Close()); err != nil {
+			return fmt.Errorf("copy checkpoint %s: %w", w.Name(), err)
+		}
+	}
+	return nil
+}
+
+// copyObjects copies the payloads and the other objects that the target lacks. held is how many payloads it has then.
+func copyObjects(ctx context.Context, from, to *da.Archive) (held int, copied Copied, err error) {
+	have, haveOthers, err := listObjects(ctx, to)
+	if err != nil {
+		return 0, copied, err
+	}
+	lacking, others, err := listObjects(ctx, from)
+	if err != nil {
+		return 0, copied, err
+	}
+	for hash := range have {
+		delete(lacking, hash)
+	}
+	copied.Damaged, err = eachPayload(ctx, from, lacking, to.Store)
+	if err != nil {
+		return 0, copied, err
+	}
+	copied.Payloads = len(lacking) - len(copied.Damaged)
+	for name := range others {
+		if haveOthers[name] {
+			continue
+		}
+		content, failed := from.Get(ctx, name, maxManifest)
+		if failed == nil {
+			failed = to.Put(ctx, name, content)
+		}
+		if failed != nil && !errors.Is(failed, da.ErrAbsent) { // absent: it was removed meanwhile
+			return 0, copied, failed
+		}
+	}
+	return len(have) + copied.Payloads, copied, nil
+}
+
+// listObjects returns the header hashes of a store's payloads, and the names of its objects under copiedPrefixes.
+func listObjects(ctx context.Context, store *da.Archive) (map[[32]byte]bool, map[string]bool, error) {
+	payloads, others := map[[32]byte]bool{}, map[string]bool{}
+	err := store.Entries(ctx, "", func(e da.Entry) error {
+		if hash, ok := headerHashOf(e.Name); ok {
+			payloads[hash] = true
+		} else if slices.ContainsFunc(copiedPrefixes, func(p string) bool { return strings.HasPrefix(e.Name, p) }) {
+			others[e.Name] = true
+		}
+		return nil
+	})
+	return payloads, others, err
+}
+
+// headerHashOf returns the header hash in the name of a batch's object.
+func headerHashOf(name string) (hash [32]byte, ok bool) {
+	digits, _, _ := strings.Cut(name, ".")
+	if !da.IsBatch(name) || len(digits) != hex.EncodedLen(len(hash)) {
+		return hash, false
+	}
+	_, err := hex.Decode(hash[:], []byte(digits))
+	return hash, err == nil
+}
+
+// eachPayload loads payloads concurrently, and calls fn for the intact ones. It returns the others, sorted.
+func eachPayload(
+	ctx context.Context, store *da.Archive, hashes map[[32]byte]bool, fn func(context.Context, da.Object) error,
+) (damaged []Refusal, _ error) {
+	var mu sync.Mutex // guards damaged
+	loads, running := errgroup.WithContext(ctx)
+	loads.SetLimit(copyConcurrency)
+	for hash := range hashes {
+		if running.Err() != nil {
+			break
+		}
+		loads.Go(func() error {
+			object, err := store.Load(running, hash)
+			switch {
+			case err == nil:
+				return fn(running, object)
+			case !errors.Is(err, da.ErrAbsent):
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			damaged = append(damaged, Refusal{What: da.ObjectName(hash), Why: err.Error()})
+			return nil
+		})
+	}
+	if err := loads.Wait(); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(damaged, func(a, b Refusal) int { return strings.Compare(a.What, b.What) })
+	return damaged, context.Cause(ctx)
+}
