@@ -76,6 +76,7 @@ type committer struct {
 	writes   *writeGate
 	proposer *proposer
 	intake   *intake
+	guard    atomic.Pointer[func() string] // see GuardIntake
 	clock    *logclock.Clock
 	disk     *diskwatch.Watch
 	tasks    *task.Group
@@ -144,6 +145,13 @@ func (n *Node) SubmitAsync(ctx context.Context, subs []command.Submission, acks 
 	return n.commits.submit(&call{ctx: ctx, subs: subs, acks: acks, done: done})
 }
 
+// guardRetry is when a caller that the intake's guard has refused may try again.
+const guardRetry = 100 * time.Millisecond
+
+// GuardIntake has the leader call refusal before it admits transitions, and refuse them as overload while that returns
+// a reason. Call it before the first Submit.
+func (n *Node) GuardIntake(refusal func() string) { n.commits.guard.Store(&refusal) }
+
 // submit admits a call and queues it.
 func (cm *committer) submit(c *call) error {
 	if c.ctx.Err() != nil {
@@ -165,6 +173,11 @@ func (cm *committer) admit(subs, acks int) error {
 	}
 	if !cm.writes.accepting() {
 		return cm.writes.NotLeader()
+	}
+	if guard := cm.guard.Load(); guard != nil && subs > 0 {
+		if why := (*guard)(); why != "" {
+			return &OverloadError{RetryAfter: guardRetry, Reason: why}
+		}
 	}
 	if why := cm.disk.Refusal(); why != "" {
 		return newDiskError(cm.cfg.NodeID, why)

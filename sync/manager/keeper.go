@@ -33,6 +33,20 @@ type CheckpointPolicy struct {
 	Keep     int           // of this lineage; 0 keeps all
 }
 
+// Due reports whether the policy wants a checkpoint of a state whose newest batch is batch. newest is nil if the
+// lineage has no checkpoint.
+func (p CheckpointPolicy) Due(newest *recovery.Manifest, batch uint64, nowMs int64) bool {
+	if batch == 0 || p.Interval == 0 && p.Batches == 0 {
+		return false
+	}
+	if newest == nil {
+		return true
+	}
+	ageMs := nowMs - newest.MadeMs // negative if a wrong clock dated it
+	old := p.Interval > 0 && (ageMs >= p.Interval.Milliseconds() || ageMs < 0)
+	return old && batch > newest.Batch || p.Batches > 0 && batch >= newest.Batch+p.Batches
+}
+
 // ErrNoCheckpoints says that this replica takes no snapshots.
 var ErrNoCheckpoints = errors.New("this replica makes no checkpoints")
 
@@ -49,9 +63,10 @@ const (
 // Keeper makes checkpoints and marks, from which a lost cluster can be recovered.
 type Keeper struct {
 	*replica
-	making chan struct{} // has a token while a checkpoint is made, or some are pruned
-	newest atomic.Pointer[recovery.Manifest]
-	marked atomic.Pointer[recovery.Mark] // never nil
+	continuity *continuity
+	making     chan struct{} // has a token while a checkpoint is made, or some are pruned
+	newest     atomic.Pointer[recovery.Manifest]
+	marked     atomic.Pointer[recovery.Mark] // never nil
 
 	// Of the checkpoint duty alone:
 	looked  uint64    // the term in which it last listed the archive
@@ -88,6 +103,18 @@ func (k *Keeper) RecoveryStatus() RecoveryStatus {
 	return RecoveryStatus{Newest: k.newest.Load(), Mark: *k.marked.Load(), Damaged: damaged}
 }
 
+// CheckpointAge returns how old the lineage's newest checkpoint is, or the lineage if it has none, and whether the next
+// one is due. Only the leader knows.
+func (k *Keeper) CheckpointAge() (age time.Duration, due, known bool) {
+	s, newest, nowMs := k.parts.Machine.Status(), k.newest.Load(), k.parts.Cluster.TimeMs()
+	sinceMs := s.Genesis.TimeMs
+	if newest != nil {
+		sinceMs = newest.MadeMs
+	}
+	age = time.Duration(max(0, nowMs-sinceMs)) * time.Millisecond
+	return age, k.config.Checkpoints.Due(newest, s.Batch, nowMs), k.leading.Load() != nil
+}
+
 // duties returns the leader's duties for checkpoints and marks.
 func (k *Keeper) duties() []duty.Loop {
 	if k.parts.Snapshots == nil {
@@ -103,9 +130,12 @@ func (k *Keeper) duties() []duty.Loop {
 	return ds
 }
 
-// markStep writes how far this history has come, signed by the submitter. After the first mark of a term it removes
-// those that are no longer needed.
+// markStep writes how far this history has come, signed by the submitter, once the earlier marks agree with the state.
+// After the first mark of a term it removes those that are no longer needed.
 func (k *Keeper) markStep(ctx context.Context) (bool, error) {
+	if err := k.continuity.step(ctx); err != nil || !k.continuity.confirmed.Load() {
+		return false, err // a new mark would hide that the state is behind
+	}
 	s, last := k.parts.Machine.Status(), k.marked.Load()
 	mark := recovery.Mark{
 		Lineage: s.Lineage, Term: k.term.Load(), Index: s.Index, Sequence: s.Heads.Applied, Batch: s.Batch,
@@ -135,24 +165,12 @@ func (k *Keeper) markStep(ctx context.Context) (bool, error) {
 // checkpointStep makes a checkpoint when one is due, and removes those beyond the retention.
 func (k *Keeper) checkpointStep(ctx context.Context) (bool, error) {
 	p := k.config.Checkpoints
-	if p.Interval == 0 && p.Batches == 0 {
-		return false, nil
-	}
 	newest, err := k.newestCheckpoint(ctx)
 	if err != nil {
 		return false, err
 	}
-	s := k.parts.Machine.Status()
-	if s.Batch == 0 {
+	if !p.Due(newest, k.parts.Machine.Status().Batch, k.parts.Cluster.TimeMs()) {
 		return false, nil
-	}
-	if newest != nil {
-		ageMs := k.parts.Cluster.TimeMs() - newest.MadeMs // negative if a wrong clock dated it
-		old := p.Interval > 0 && (ageMs >= p.Interval.Milliseconds() || ageMs < 0)
-		due := old && s.Batch > newest.Batch || p.Batches > 0 && s.Batch >= newest.Batch+p.Batches
-		if !due {
-			return false, nil
-		}
 	}
 	_, _, err = k.create(ctx, k.scheduledSnapshot, nil)
 	if err == nil || errors.Is(err, recovery.ErrDamaged) {

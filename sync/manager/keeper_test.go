@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm"
 	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
@@ -110,4 +111,20 @@ func TestTheScheduleLeavesCheckpointsThatAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	step(3, 1)
+}
+
+// A mark is ahead of a state that was rolled back after the mark was written, and that is no sign of an older copy.
+func TestARollbackExplainsAMarkThatIsAhead(t *testing.T) {
+	a, m := newFakeReplica(t)
+	a.sealedTo(2)
+	if _, err := a.cursor.RollbackTo(1, 1, "test", nil, cursor.Context{Index: 50}); err != nil {
+		t.Fatal(err)
+	}
+	for mark, ahead := range map[recovery.Mark]bool{
+		{Sequence: 2, Index: 49}: false, {Sequence: 2, Index: 51}: true, {Sequence: 1, Index: 51}: false,
+	} {
+		if m.continuity.markAhead(mark, 1) != ahead {
+			t.Errorf("%+v: ahead: %t", mark, !ahead)
+		}
+	}
 }

@@ -120,6 +120,7 @@ type Manager struct {
 	publisher  *publisher
 	verdicts   *verdicts
 	reconciler *reconciler
+	continuity *continuity
 	late       sync.Map // see dispatcher
 }
 
@@ -131,6 +132,8 @@ func New(config Config, parts Parts) (*Manager, error) {
 		runner: duty.NewRunner(r.log),
 		sealer: &sealer{replica: r}, publisher: &publisher{r}, reconciler: &reconciler{replica: r, mailbox: make(mailbox)},
 	}
+	m.continuity = newContinuity(r)
+	m.Keeper.continuity = m.continuity
 	m.Census, m.verdicts = &Census{publisher: m.publisher}, &verdicts{Checker: m.Checker}
 	if config.Proofs != nil {
 		m.Prover = newProver(r, *config.Proofs)
@@ -159,6 +162,7 @@ func (m *Manager) Duties(ctx context.Context, term uint64) error {
 	}
 	m.leading.Store(&ctx)
 	defer m.leading.Store(nil)
+	m.continuity.begin(ctx)
 	var group sync.WaitGroup
 	for _, d := range m.duties() {
 		group.Go(func() { m.runner.Run(ctx, d) })
@@ -179,7 +183,7 @@ func (m *Manager) duties() []duty.Loop {
 		room = m.Prover.room
 	}
 	ds := []duty.Loop{
-		{Name: "seal", Idle: 10 * time.Millisecond, Step: m.sealer.sealStep},
+		{Name: "seal", Idle: 10 * time.Millisecond, Step: m.continuity.unlessBehind(m.sealer.sealStep)},
 		{
 			Name: "execute", Idle: 50 * time.Millisecond, MaxBackoff: maxExecuteDelay, Wake: room,
 			Step: dispatch.step, End: dispatch.wait,
@@ -227,6 +231,7 @@ func (m *Manager) Watch(ctx context.Context) {
 	if m.Anchorer != nil {
 		beside.Go(func() { m.Anchorer.watchFunds(ctx) })
 	}
+	beside.Go(func() { m.continuity.prepare(ctx) })
 	m.Checker.watch(ctx)
 }
 

@@ -112,6 +112,7 @@ type rig struct {
 	anchorDepth    uint64        // depth at which an anchor counts; 0: 1
 	exitDeadline   time.Duration // of contract 2, which runs program 2; 0: contract 1
 	rollup         bool
+	marks          bool // the leader writes high-water marks, and checks them at its start
 	archiveDir     string
 	prover         *kzg.Prover
 	alt            *flakyAltDA // the alt-DA server, if that is the primary
@@ -304,6 +305,10 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 	if r.clientOf != nil {
 		client = r.clientOf(x.id)
 	}
+	var snapshots manager.Snapshots
+	if r.marks {
+		snapshots = x.node
+	}
 	slower := pace(r.chain.Kind())
 	x.manager, err = manager.New(manager.Config{
 		NodeID:   x.id,
@@ -319,7 +324,7 @@ func (r *rig) attach(on *inprocess.Replica) (detach func(), err error) {
 	}, manager.Parts{
 		Machine: x.machine, Cluster: deafNode{x.node, &r.unheard}, Executor: cmp.Or(r.executors[x.id], r.executor),
 		Evidence: evidence.NewStore(filepath.Join(x.dir, "evidence"), evidence.Limits{}),
-		DA:       r.da, Logger: on.Logger, Failpoint: r.failpoint,
+		DA:       r.da, Logger: on.Logger, Failpoint: r.failpoint, Snapshots: snapshots,
 	})
 	if err != nil {
 		return nil, err

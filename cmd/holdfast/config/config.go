@@ -321,6 +321,9 @@ type DA struct {
 	// Archive is the URL of a blob bucket, or a directory. It must be the same for every replica. A single replica may leave
 	// it empty for a directory in its data directory.
 	Archive string `yaml:"archive"`
+	// ArchiveReplicated says that the archive's store keeps a second copy of every object as soon as it is written. Without
+	// that or another primary, `holdfast doctor` and the metrics report that each batch has only one copy.
+	ArchiveReplicated bool `yaml:"archive_replicated,omitempty"`
 	// Codec is the compression of payloads: "range" (smallest), "zstd" or "raw". Every replica reads all of them.
 	Codec string `yaml:"codec"`
 	// Beacon are the base URLs of consensus clients' Beacon APIs, the preferred one first. The replica reads blobs back from
@@ -339,6 +342,11 @@ type DA struct {
 	// CensusInterval is the time between two checks in which the leader asks every provider for one of the newest batches; 0
 	// for no checks.
 	CensusInterval time.Duration `yaml:"census_interval"`
+}
+
+// ArchiveIsOnlyCopy reports whether L1 anchors batches whose payloads exist only once, in the archive.
+func (c *Config) ArchiveIsOnlyCopy() bool {
+	return c.Anchoring() && c.DA.Primary == "archive" && !c.DA.ArchiveReplicated
 }
 
 // Values of ZKVM.Executor.

@@ -60,6 +60,8 @@ type source struct {
 	manager   *manager.Manager
 	anchoring bool   // whether an L1 is configured
 	policy    string // zkvm.proofs: the proofs that finality needs
+	// archiveOnly says that no other provider and no replica of the archive has the payloads.
+	archiveOnly bool
 	// credentials are nil without TLS.
 	credentials *mtls.Store
 	archive     *archiveSpace
@@ -155,6 +157,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	w.archive(s.archive)
 	w.money(s.money, s.machine.Cursor())
 	w.duties(s.manager)
+	w.recovery(s, status.Accepting)
 	w.proofs(s.manager, s.policy, time.Now())
 	if s.credentials != nil {
 		w.credentials(s.credentials.Status(), time.Now())
@@ -449,7 +452,6 @@ func (w writer) duties(m *manager.Manager) {
 			w.counter("l1_transactions_total", "Transactions of the accounts on L1 that this replica sent or observed, by outcome.", x.count, "outcome", x.outcome)
 		}
 	}
-	w.gauge("da_single_copy_batches", "Sampled batches that one DA provider alone still has, as the leader last saw; 0 on the other replicas.", float64(m.Census.Alone()))
 	for _, c := range m.Anchorer.Costs() {
 		kind := c.Kind.String()
 		w.counter("l1_receipts_total", "Receipts of anchors that were compared with their estimates.", c.Receipts, "kind", kind)

@@ -112,6 +112,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	metrics.source.Store(&source{
 		machine: machine, cluster: raft, manager: mgr, anchoring: cfg.Anchoring(), policy: cfg.ZKVM.Proofs, credentials: credentials,
 		archive: newArchiveSpace(cfg.ArchiveDirectory(), storage.FileSystemOf), money: money,
+		archiveOnly: cfg.ArchiveIsOnlyCopy(),
 	})
 
 	p := &parts{
@@ -201,6 +202,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	if err != nil {
 		return nil, fmt.Errorf("make manager: %w", err)
 	}
+	raft.GuardIntake(mgr.IntakeRefusal)
 	raft.RunDuties(mgr.Duties, dutyLimit)
 	raft.ServeExecutions(mgr.Executions.Execute)
 	return mgr, nil

@@ -1,0 +1,205 @@
+package manager
+
+// What must hold here: a process takes no order as leader before it has looked for a later part of its history, or
+// has tried to for a few seconds. If it finds one, it takes none until an operator has decided.
+//
+// Replicas that all come back from backups agree with each other, so Raft cannot tell that they are behind. The
+// archive can: the last high-water mark is ahead of the state, which a mark of this history never is, unless the state
+// was rolled back since. L1 can too, if it holds a batch above the newest one. Each replica looks once, when it starts,
+// so a failover waits for nothing. After an operator's resume, the next mark supersedes the one that was ahead.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/fsm/command"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/consistency"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+const (
+	// firstMarkTimeout and firstL1Timeout bound how long a cluster that starts waits for its archive and for L1.
+	firstMarkTimeout = 3 * time.Second
+	firstL1Timeout   = time.Second
+
+	olderCopy     = "the replicas run on older copies of their data"
+	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast restore` or " +
+		"`holdfast recover l1`; to continue from this state instead, run `holdfast reconcile --accept-foreign " +
+		"--reason WHY` and then `holdfast resume` (deploy/backups.md)"
+	behindL1Exit = "`holdfast reconcile --dry-run` says what can be done"
+)
+
+// traces are the signs of how far the history had come.
+type traces struct {
+	mark    recovery.Mark // the last one that a leader wrote
+	markErr error
+	l1Batch uint64 // the newest that L1 holds; 0 if it did not answer
+}
+
+// continuity checks that the state is the end of its history.
+type continuity struct {
+	*replica
+	first     sync.Once
+	found     atomic.Pointer[traces]
+	confirmed atomic.Bool // it is the end, or an operator has made it so; this never ends
+	behind    atomic.Bool // it is not, and no operator has decided
+	began     uint64      // of the duties alone: the newest accepted transition when the leadership began
+}
+
+// newContinuity returns a check that has passed if this replica writes no marks.
+func newContinuity(r *replica) *continuity {
+	c := &continuity{replica: r}
+	c.confirmed.Store(r.config.L1 == nil || r.parts.Snapshots == nil || r.config.SealOnly)
+	return c
+}
+
+// IntakeRefusal says why this leader must not take orders yet; empty if it may. It has the form that
+// cluster.Node.GuardIntake wants. In the first seconds of a process it may wait for the archive.
+func (m *Manager) IntakeRefusal() string {
+	c := m.continuity
+	if c.confirmed.Load() {
+		return ""
+	}
+	found, s := c.firstLook(context.Background()), c.parts.Machine.Status()
+	if s.IntakeHalted || !c.behind.Load() && !c.markAhead(found.mark, s.Heads.Applied) && !c.l1Ahead(found) {
+		return "" // during a halt, the receipt tells more
+	}
+	return "the state is behind the archive or L1, and is being compared with them"
+}
+
+// prepare looks as soon as the lineage is known.
+func (c *continuity) prepare(ctx context.Context) {
+	for ; ctx.Err() == nil && !c.confirmed.Load(); duty.Pause(ctx, watchInterval, nil) {
+		if c.parts.Machine.Status().Lineage != ([16]byte{}) {
+			c.firstLook(ctx)
+			return
+		}
+	}
+}
+
+// firstLook returns the newest traces, after it has waited for the first ones.
+func (c *continuity) firstLook(ctx context.Context) *traces {
+	c.first.Do(func() { c.look(context.WithoutCancel(ctx), firstMarkTimeout) })
+	return c.found.Load()
+}
+
+// look reads the marks and L1 concurrently.
+func (c *continuity) look(ctx context.Context, timeout time.Duration) *traces {
+	found, lineage := &traces{}, c.parts.Machine.Status().Lineage
+	var l1 sync.WaitGroup
+	l1.Go(func() {
+		limited, cancel := context.WithTimeout(ctx, firstL1Timeout)
+		defer cancel()
+		seen, err := c.l1.contract.Inspect(limited, 0, layer1.Latest)
+		if err == nil && seen.State.Lineage == lineage { // otherwise the checker reports it
+			found.l1Batch = seen.State.LastCommitted
+		}
+	})
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	by := recovery.Authority{ChainID: c.l1.config.Client.ChainID(), Contract: c.l1.config.Contract}
+	marks, err := recovery.ReadMarks(limited, c.parts.DA.Archive(), lineage, by, c.l1.config.Submitter.Address())
+	found.mark, found.markErr = marks.Latest, err
+	l1.Wait()
+	c.found.Store(found)
+	return found
+}
+
+// markAhead reports whether a mark counts more transitions than applied, and no rollback explains that.
+func (c *continuity) markAhead(mark recovery.Mark, applied uint64) bool {
+	return mark.Sequence > applied && !slices.ContainsFunc(c.parts.Machine.Cursor().Rollbacks(),
+		func(r cursor.RollbackRecord) bool { return r.Index > mark.Index })
+}
+
+// l1Ahead reports whether L1 holds batches above the state's, and the strategy halts intake for that.
+func (c *continuity) l1Ahead(found *traces) bool {
+	halts := c.config.Strategy != "" && c.config.Strategy != consistency.AlertOnly
+	return halts && found.l1Batch > c.parts.Machine.Status().Batch
+}
+
+// begin decides by the first look, before the duties of a leadership start. If that is not enough, step goes on.
+func (c *continuity) begin(ctx context.Context) {
+	if c.confirmed.Load() {
+		return
+	}
+	c.began = c.parts.Machine.Status().Heads.Applied
+	found := c.firstLook(ctx)
+	if c.markAhead(found.mark, c.began) || c.l1Ahead(found) {
+		c.behind.Store(true)
+		_ = c.step(ctx) // so that nothing is anchored meanwhile; the mark duty repeats it, and reports its error
+	} else if found.markErr == nil && !c.behind.Load() {
+		c.confirmed.Store(true)
+	}
+}
+
+// step looks again, because the first look may have failed or be out of date, and halts if the state is behind.
+func (c *continuity) step(ctx context.Context) error {
+	if c.confirmed.Load() {
+		return nil
+	}
+	if haltedAsOlder(c.parts.Machine.Cursor()) {
+		return nil
+	}
+	known := c.found.Load().mark
+	found := c.look(ctx, markTimeout)
+	if found.markErr != nil {
+		found = &traces{mark: known, markErr: found.markErr, l1Batch: found.l1Batch}
+		c.found.Store(found)
+	}
+	resumed := resumedDespite(c.parts.Machine.Cursor(), found.mark)
+	const both = command.ScopeIntake | command.ScopeAnchoring
+	if m := found.mark; !resumed && c.markAhead(m, c.began) {
+		c.behind.Store(true)
+		return c.halt(ctx, both, fmt.Sprintf("%s: the state ends at transition %d, but %s had accepted %d "+
+			"transitions in %d batches at %s", olderCopy, c.began, m.Node, m.Sequence, m.Batch, markTime(m)), olderCopyExit)
+	}
+	if c.l1Ahead(found) {
+		reason := fmt.Sprintf("L1 holds batches up to %d that this history does not", found.l1Batch)
+		if err := c.halt(ctx, both, cursor.L1Differs.Mark(reason), behindL1Exit); err != nil {
+			return err
+		}
+	}
+	c.behind.Store(false)
+	if found.markErr != nil && !resumed {
+		return fmt.Errorf("read the high-water marks: %w", found.markErr)
+	}
+	c.confirmed.Store(true)
+	return nil
+}
+
+// haltedAsOlder reports whether intake is halted because the state is an older copy.
+func haltedAsOlder(cur *cursor.Cursor) bool {
+	return slices.ContainsFunc(cur.Halts(), func(h cursor.HaltRecord) bool {
+		return h.Scope == command.ScopeIntake && strings.HasPrefix(h.Reason, olderCopy)
+	})
+}
+
+// resumedDespite reports whether an operator has ended a halt of intake that named this mark.
+func resumedDespite(cur *cursor.Cursor, mark recovery.Mark) bool {
+	entries, _, _ := cur.Audit()
+	return !haltedAsOlder(cur) && slices.ContainsFunc(entries, func(e cursor.AuditEntry) bool {
+		return e.Kind == cursor.AuditHalt && e.Subject == "intake" && strings.HasPrefix(e.Detail, olderCopy) &&
+			strings.HasSuffix(e.Detail, markTime(mark))
+	})
+}
+
+func markTime(m recovery.Mark) string { return time.UnixMilli(m.TimeMs).UTC().Format(time.RFC3339Nano) }
+
+// unlessBehind returns a step that does nothing while the state is known to be an older copy. A batch that such a state
+// sealed would be the newest in the archive, and a restore would follow it.
+func (c *continuity) unlessBehind(step func(context.Context) (bool, error)) func(context.Context) (bool, error) {
+	return func(ctx context.Context) (bool, error) {
+		if c.behind.Load() {
+			return false, nil
+		}
+		return step(ctx)
+	}
+}
