@@ -63,7 +63,8 @@ func safety() dashboard {
 					queries: []query{{`max(holdfast_quarantined_members{job="$job"})`, ""}},
 				},
 				{
-					title: "Batches with one copy", kind: stat, bad: ">=1", words: map[int]string{0: "none"}, about: "Sampled batches that one DA provider alone still has.",
+					title: "Batches with one copy", kind: stat, bad: ">=1", words: map[int]string{0: "none"},
+					about:   "Sampled batches that one DA provider alone still has; all committed ones if the archive is the only copy.",
 					queries: []query{{`max(holdfast_da_single_copy_batches{job="$job"})`, ""}},
 				},
 				{

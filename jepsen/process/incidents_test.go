@@ -158,6 +158,16 @@ func layerIncidents() []incident {
 			return func() { rename(".lost", "") }
 		},
 	}, {
+		name: "archive takes no checkpoint", fires: []string{"HoldfastCheckpointOld"},
+		options: options{env: []string{"HOLDFAST_CHECKPOINTS_BATCHES=2"}},
+		cause: func(w *watched) func() {
+			dir := filepath.Join(w.home, "archive", "checkpoints")
+			for os.WriteFile(dir, nil, 0o600) != nil { // a file in the directory's place
+				_ = os.RemoveAll(dir) // a checkpoint in flight may make it again
+			}
+			return func() { must(w.t, os.Remove(dir)) }
+		},
+	}, {
 		name: "alt-DA server loses batches", fires: []string{"HoldfastSingleCopy"},
 		options: options{env: []string{"HOLDFAST_DA_PRIMARY=altda", "HOLDFAST_DA_CENSUS_INTERVAL=300ms"}},
 		prepare: func(w *watched) {

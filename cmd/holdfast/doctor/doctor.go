@@ -114,6 +114,7 @@ func (x *examination) parts(ctx context.Context, limit time.Duration) []Finding 
 		{"l1", x.layer1},
 		{"verifiers", x.verifiers},
 		{"payloads", x.payloads},
+		{"recovery", x.recovery},
 		{"members", x.members},
 		{"money", x.money},
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
 	"github.com/holdfast-rollup/holdfast/rpc/client"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 const (
@@ -156,7 +157,7 @@ func lineage(s *pb.StatusResponse) []byte {
 
 // members checks the cluster through the answers of its replicas.
 func (x *examination) members(ctx context.Context) []Finding {
-	out := x.self()
+	out := x.self(ctx)
 	answers := make([][]Finding, len(x.view.others))
 	var all sync.WaitGroup
 	for i, m := range x.view.others {
@@ -168,8 +169,22 @@ func (x *examination) members(ctx context.Context) []Finding {
 	return append(out, x.configurations(ctx)...)
 }
 
+// noLeader reports that this replica knows no leader, and names the members that run and take no part.
+func (x *examination) noLeader(ctx context.Context) []Finding {
+	own := x.view.own
+	out := []Finding{wrong(own.id, "start the other replicas: a majority must run", "it runs, but knows no leader")}
+	seen, _ := client.AskAt(ctx, x.view.api, own.rpc, pb.NewMembersServiceClient, pb.MembersServiceClient.ListMembers,
+		&pb.ListMembersRequest{}) // without an answer there is nothing to add
+	for _, m := range seen.GetMembers() {
+		if wire.Abstains(m) {
+			out = append(out, wrong(m.GetId(), "see deploy/runbooks/HoldfastReplicaForgot.md", "%s", m.GetProblem()))
+		}
+	}
+	return out
+}
+
 // self checks this replica as a member.
-func (x *examination) self() []Finding {
+func (x *examination) self(ctx context.Context) []Finding {
 	own, s := x.view.own, x.view.own.status
 	switch {
 	case s == nil && x.directory.Running && x.directory.err == nil:
@@ -183,7 +198,7 @@ func (x *examination) self() []Finding {
 	}
 	var out []Finding
 	if s.GetLeader() == "" {
-		out = append(out, wrong(own.id, "start the other replicas: a majority must run", "it runs, but knows no leader"))
+		out = append(out, x.noLeader(ctx)...)
 	}
 	for _, halt := range s.GetHalts() {
 		reason, exit, _ := strings.Cut(halt, "; exit: ")

@@ -554,7 +554,7 @@ groups:
             is anchored. Ask the endpoints for their block number: either they are down or behind, or L1 has stalled.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastL1Stalled.md
       - alert: HoldfastSingleCopy
-        expr: max by (job) (holdfast_da_single_copy_batches) > 0
+        expr: max by (job) (holdfast_da_single_copy_batches) > 0 unless max by (job) (holdfast_da_archive_only) == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -563,6 +563,16 @@ groups:
             Every other provider was asked and does not return the batch's payload. What the archive lost is archived
             again by itself; what the primary lost is only in the archive. Find out why the provider lost it.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSingleCopy.md
+      - alert: HoldfastCheckpointOld
+        expr: max by (job) (holdfast_checkpoint_age_seconds and holdfast_checkpoint_due == 1)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "the newest checkpoint of {{ $labels.job }} is {{ $value | humanizeDuration }} old"
+          description: >-
+            The next one is overdue, so a recovery takes longer. `holdfast status` shows why the leader's duty
+            `checkpoint` fails.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastCheckpointOld.md
       - alert: HoldfastAnchorPending
         expr: min by (job, kind) (holdfast_anchor_pending_seconds) > 300
         for: 1m

@@ -549,12 +549,28 @@ tests:
       - {series: 'holdfast_da_single_copy_batches{job="holdfast",instance="n1"}', values: '0x8 3x80'}
       - {series: 'holdfast_da_single_copy_batches{job="holdfast",instance="n2"}', values: '0x88'}
       - {series: 'holdfast_da_single_copy_batches{job="heals",instance="n1"}', values: '0x8 1x10 0x70'}
+      - {series: 'holdfast_da_single_copy_batches{job="one provider",instance="n1"}', values: '9x88'}
+      - {series: 'holdfast_da_archive_only{job="one provider",instance="n1"}', values: '1x88'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HoldfastSingleCopy",alertstate="firing"}', eval_time: 11m, exp_samples: []}
       - expr: ALERTS{alertname="HoldfastSingleCopy",alertstate="firing"}
         eval_time: 14m
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastSingleCopy",alertstate="firing",job="holdfast",severity="warning"}', value: 1}
+
+  - name: a checkpoint that is overdue, not the old one of an idle cluster
+    interval: 1m
+    input_series:
+      - {series: 'holdfast_checkpoint_age_seconds{job="holdfast",instance="n1"}', values: '3600+60x40'}
+      - {series: 'holdfast_checkpoint_due{job="holdfast",instance="n1"}', values: '1x40'}
+      - {series: 'holdfast_checkpoint_age_seconds{job="idle",instance="n1"}', values: '90000+60x40'}
+      - {series: 'holdfast_checkpoint_due{job="idle",instance="n1"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HoldfastCheckpointOld",alertstate="firing"}', eval_time: 29m, exp_samples: []}
+      - expr: ALERTS{alertname="HoldfastCheckpointOld",alertstate="firing"}
+        eval_time: 32m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastCheckpointOld",alertstate="firing",job="holdfast",severity="warning"}', value: 1}
 
   - name: a healthy cluster is silent
     interval: 15s

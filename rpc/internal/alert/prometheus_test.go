@@ -20,7 +20,8 @@ var (
 	}
 	// needMetrics look at one moment, but at metrics that are not among the facts.
 	needMetrics = []string{
-		"AnchorPending", "CertificateExpiring", "CertificateReloadFailing", "ClockSkewed", "DepositsWaiting", "DiskSlow",
+		"AnchorPending", "CertificateExpiring", "CertificateReloadFailing", "CheckpointOld",
+		"ClockSkewed", "DepositsWaiting", "DiskSlow",
 		"DutyHangs", "ExecutionFailing", "IntakeSlowed", "L1AnotherChain", "L1BudgetLow", "L1FeeCapReached", "L1FundsLow",
 		"L1Stalled", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
 		"VerificationSlow",

@@ -4,10 +4,12 @@ package alert
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 var (
@@ -22,10 +24,16 @@ const silenceLimit = 2 * time.Second
 func silent(m *pb.Member) bool { return m.GetLastContactMs() > silenceLimit.Milliseconds() }
 
 func noLeader(f *Facts, fire fireFunc) {
-	if f.Members != nil && f.Members.GetLeader() == "" {
-		fire("", "%s reaches no leader: fewer than a majority are up, an election is running, or it is cut off; "+
-			"a new cluster waits for all its replicas", f.Status.GetId())
+	if f.Members == nil || f.Members.GetLeader() != "" {
+		return
 	}
+	why := "fewer than a majority are up, an election is running, or it is cut off; " +
+		"a new cluster waits for all its replicas"
+	if i := slices.IndexFunc(f.Members.GetMembers(), wire.Abstains); i >= 0 {
+		m := f.Members.GetMembers()[i]
+		why = m.GetId() + " " + m.GetProblem()
+	}
+	fire("", "%s reaches no leader: %s", f.Status.GetId(), why)
 }
 
 func quorumAtRisk(f *Facts, fire fireFunc) {

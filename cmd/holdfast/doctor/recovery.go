@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"context"
+	"encoding/hex"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/manager"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+const (
+	checkpointsKey = "checkpoints"
+	// checkpointDelay is how long a checkpoint may be due, as in the alert HoldfastCheckpointOld.
+	checkpointDelay = 30 * time.Minute
+)
+
+// recovery checks what a lost cluster would be recovered from.
+func (x *examination) recovery(ctx context.Context) (out []Finding) {
+	if x.cfg.ArchiveIsOnlyCopy() {
+		out = append(out, note("da.primary", "the archive has the only copy of each batch, and a copy that lacks one "+
+			"cannot restore the cluster: replicate it and set da.archive_replicated, or use a second provider "+
+			"(deploy/backups.md)"))
+	}
+	var newest *pb.StatusResponse
+	for _, m := range append([]*member{x.view.own}, x.view.others...) {
+		if m.status.GetHeads().GetSealed() > newest.GetHeads().GetSealed() {
+			newest = m.status
+		}
+	}
+	if newest == nil && x.neverStarted() {
+		return out
+	}
+	list, err := x.listCheckpoints(ctx)
+	if err != nil {
+		return append(out, note(checkpointsKey, "not examined: this needs an archive that answers"))
+	}
+	of := hex.EncodeToString(lineage(newest))
+	var m *recovery.Manifest
+	if i := slices.IndexFunc(list, func(l recovery.Listed) bool {
+		return l.Manifest != nil && (of == "" || l.Manifest.Lineage == of)
+	}); i >= 0 {
+		m = list[i].Manifest
+	}
+	policy := manager.CheckpointPolicy{Interval: x.cfg.Checkpoints.Interval, Batches: x.cfg.Checkpoints.Batches}
+	return append(out, checkpointAge(m, policy, newest, time.Now()))
+}
+
+func (x *examination) listCheckpoints(ctx context.Context) ([]recovery.Listed, error) {
+	cfg, err := node.DAConfig(x.cfg)
+	if dir := x.cfg.ArchiveDirectory(); err == nil && dir != "" {
+		_, err = da.InDirectory(ctx, dir, os.Stat) // opening the archive would create it
+	}
+	if err != nil {
+		return nil, err
+	}
+	a, err := da.OpenArchive(ctx, cfg.ArchiveURL, da.ArchiveOptions{})
+	if err != nil {
+		return nil, err
+	}
+	defer a.Close() //nolint:errcheck // read only
+	return recovery.NewCheckpoints(a).List(ctx)
+}
+
+// checkpointAge judges the newest checkpoint, nil if there is none, by the status of the replica that is furthest.
+func checkpointAge(m *recovery.Manifest, policy manager.CheckpointPolicy, s *pb.StatusResponse, now time.Time) Finding {
+	if m == nil {
+		return note(checkpointsKey, "there is none, so a recovery executes every batch; "+
+			"`holdfast checkpoint create` makes one")
+	}
+	age, sealed := now.Sub(time.UnixMilli(m.MadeMs)).Round(time.Second), s.GetHeads().GetSealed()
+	if age > checkpointDelay && policy.Due(m, sealed, now.Add(-checkpointDelay).UnixMilli()) {
+		return note(checkpointsKey, "the newest is %v old and %d batches behind, and the next is overdue: "+
+			"see deploy/runbooks/HoldfastCheckpointOld.md", age, sealed-m.Batch)
+	}
+	return good(checkpointsKey, "the newest is %v old, of batch %d", max(age, 0), m.Batch)
+}

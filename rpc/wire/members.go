@@ -1,0 +1,13 @@
+package wire
+
+import (
+	"strings"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+)
+
+// Abstains reports whether a member runs, but takes no part because its directory may be an older copy, or is one. Its
+// problem then has the reason and the remedy.
+func Abstains(m *pb.Member) bool {
+	return strings.HasPrefix(m.GetProblem(), "takes no part: ") || strings.HasPrefix(m.GetProblem(), "lost durable state: ")
+}
