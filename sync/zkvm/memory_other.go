@@ -2,7 +2,10 @@
 
 package zkvm
 
-import "runtime/debug"
+import (
+	"io/fs"
+	"runtime/debug"
+)
 
 func reserve(size uint64) ([]byte, error) { return make([]byte, size), nil }
 
@@ -15,3 +18,8 @@ func limitMemory(limit, _ int) error {
 	debug.SetMemoryLimit(int64(limit))
 	return nil
 }
+
+// freeMemory finds no limit: this system has no cgroups.
+func freeMemory(fs.FS) (free int, limited bool) { return 0, false }
+
+func limitGrowth(_, _, _ int) error { return nil }

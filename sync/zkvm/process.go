@@ -9,7 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
+	"os"
 	"os/exec"
 	"strconv"
 	"sync"
@@ -65,6 +67,7 @@ type Processes struct {
 	ids      [32]byte // of the guests that every process must run
 	log      *slog.Logger
 	patience time.Duration // basePatience, except in tests
+	root     fs.FS         // the root of the file system, except in tests
 	slots    chan struct{}
 	alone    chan struct{} // held by the execution that takes all slots
 
@@ -95,7 +98,7 @@ func OpenProcesses(command []string, config Config, log *slog.Logger) (*Processe
 	config.MemoryBytes = cmp.Or(config.MemoryBytes, DefaultProcessMemoryBytes)
 	p := &Processes{
 		command: command, config: config.withDefaults(), ids: id, log: log, patience: basePatience,
-		alone: make(chan struct{}, 1),
+		root: os.DirFS("/"), alone: make(chan struct{}, 1),
 	}
 	p.slots = make(chan struct{}, p.config.Concurrency)
 	first, err := p.start(context.Background(), p.config.MemoryBytes, true)
@@ -188,7 +191,7 @@ func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, 
 		asked, cancel = context.WithTimeout(ctx, patience)
 		defer cancel()
 	}
-	x, outcome, err := c.ask(asked, input)
+	x, outcome, err := p.askWithinCgroup(asked, c, input, memoryBytes)
 	if err == nil && memoryBytes == p.config.MemoryBytes {
 		p.giveBack(c)
 		return x, outcome, nil
@@ -197,6 +200,34 @@ func (p *Processes) runOnce(ctx context.Context, input []byte, memoryBytes int, 
 	case <-c.killAndReap():
 	case <-ctx.Done():
 	case <-time.After(reapTimeout):
+	}
+	return x, outcome, err
+}
+
+// askWithinCgroup is ask, with the process limited to its share of the memory that the container or unit has free. An
+// eighth of that is left for the replica to grow meanwhile.
+func (p *Processes) askWithinCgroup(ctx context.Context, c *process, input []byte, memoryBytes int) (*execution, error, error) {
+	free, limited := freeMemory(p.root)
+	if !limited {
+		return c.ask(ctx, input)
+	}
+	share := free - free/8
+	if memoryBytes == p.config.MemoryBytes { // others may run concurrently
+		share /= p.config.Concurrency
+	}
+	if err := limitGrowth(c.cmd.Process.Pid, share, processLimit(memoryBytes)); err != nil {
+		p.log.DebugContext(ctx, "executor keeps its own memory limit", slog.Any("error", err)) // a sandbox may refuse the call
+	}
+	x, outcome, err := c.ask(ctx, input)
+	explain := func(cause error) error {
+		return fmt.Errorf("%w (the container or unit had %d MiB free)", cause, free>>20)
+	}
+	switch {
+	case share >= processLimit(memoryBytes):
+	case err != nil:
+		err = explain(err)
+	case errors.Is(outcome, ErrMemory):
+		outcome = explain(outcome)
 	}
 	return x, outcome, err
 }
