@@ -24,7 +24,7 @@ func loggedMessages(t *testing.T) map[string]string {
 	found := map[string]string{}
 	for _, dir := range []string{
 		"cluster", "cmd/holdfast/node", "cmd/holdfast/node.go", "cmd/holdfast/supervisor.go", "cmd/holdfast/traces", "fsm",
-		"rpc/internal", "rpc/server", "sync",
+		"cmd/holdfast/hangup.go", "rpc/internal", "rpc/server", "sync",
 	} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil {

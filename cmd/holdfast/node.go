@@ -31,6 +31,7 @@ func newNode(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			defer ignoreHangups(log)()
 			logWarnings(log, level, warnings)
 			if err = os.MkdirAll(cfg.Node.DataDir, 0o750); err != nil {
 				return fmt.Errorf("make node.data_dir: %w", err)

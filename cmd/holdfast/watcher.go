@@ -54,6 +54,7 @@ func runWatcher(ctx context.Context, a *app, f *watcherFlags) error {
 	if o.Logger, _, err = newLogger(a.stderr, config.Default().Log); err != nil {
 		return err
 	}
+	defer ignoreHangups(o.Logger)()
 	var lc net.ListenConfig
 	if o.RPC, err = lc.Listen(ctx, "tcp", f.rpc); err != nil {
 		return usage("--rpc: %v; name a free host:port", err)
