@@ -95,15 +95,15 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 	r := &leaderReport{Leader: from, Address: address, From: from}
 	start, asked := time.Now(), uint64(0)
 	for {
-		st, err := leaderStatus(ctx, c)
+		st, err := client.Order(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
 		switch {
-		case err != nil: // no replica leads for a moment
-		case st.GetId() == to || to == "" && st.GetId() != from:
-			r.Leader, r.Address, r.TookMs = st.GetId(), st.GetLeaderAddress(), time.Since(start).Milliseconds()
+		case err != nil || st.GetLeaderAddress() == "": // no replica leads for a moment
+		case st.GetLeader() == to || to == "" && st.GetLeader() != from:
+			r.Leader, r.Address, r.TookMs = st.GetLeader(), st.GetLeaderAddress(), time.Since(start).Milliseconds()
 			return r, nil
 		case st.GetTerm() > asked:
 			asked = st.GetTerm()
-			if err := askTransfer(ctx, c, st.GetLeaderAddress(), to); err != nil {
+			if err := askTransfer(ctx, c, to); err != nil {
 				return nil, err
 			}
 		}
@@ -113,24 +113,10 @@ func transferLeadership(ctx context.Context, c *client.Client, to string) (*lead
 	}
 }
 
-// leaderStatus returns the status of the replica that itself says that it leads.
-func leaderStatus(ctx context.Context, c *client.Client) (*pb.StatusResponse, error) {
-	_, address, err := c.FindLeader(ctx)
-	if err != nil {
-		return nil, err
-	}
-	st, err := client.AskAt(ctx, c, address, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	if err == nil && (st.GetState() != "leader" || st.GetLeaderAddress() != address) {
-		err = fmt.Errorf("%s does not lead any more", st.GetId())
-	}
-	return st, err
-}
-
-// askTransfer asks the leader at address for a transfer. It ignores errors that only say that the leader's term has
-// ended.
-func askTransfer(ctx context.Context, c *client.Client, address, to string) error {
+// askTransfer asks the leader for a transfer. It ignores errors that only say that the leader's term has ended.
+func askTransfer(ctx context.Context, c *client.Client, to string) error {
 	req := &pb.TransferLeadershipRequest{To: to}
-	_, err := client.AskAt(ctx, c, address, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
+	_, err := client.Order(ctx, c, pb.NewAdminServiceClient, pb.AdminServiceClient.TransferLeadership, req)
 	switch wire.ErrorDetails(err).Reason { //nolint:exhaustive // the caller gets all others
 	case wire.ReasonNotLeader, wire.ReasonNotApplied, wire.ReasonUnknownOutcome:
 		return nil

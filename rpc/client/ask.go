@@ -1,10 +1,14 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"google.golang.org/grpc"
+
+	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
 )
 
 // One function calls any method with one answer, whether the call goes to some replica, to a given one or to the leader.
@@ -28,13 +32,10 @@ func AskAt[S, Q, A any](ctx context.Context, c *Client, addr string, service fun
 }
 
 // Order calls a method on the leader, once, because it must not be repeated. The error matches ErrUnknownOutcome if the method
-// may have taken effect.
+// may have taken effect. If the leader cannot be reached at its advertised address, as through a tunnel or a proxy, the
+// call goes to one of the client's endpoints. That replica forwards the methods that only a leader answers.
 func Order[S, Q, A any](ctx context.Context, c *Client, service func(grpc.ClientConnInterface) S, method Method[S, Q, A], req *Q) (*A, error) {
-	_, leader, err := c.FindLeader(ctx)
-	if err != nil {
-		return nil, err
-	}
-	conn, err := c.conn(leader)
+	conn, err := c.towardsLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -47,6 +48,30 @@ func Order[S, Q, A any](ctx context.Context, c *Client, service func(grpc.Client
 	default:
 		return nil, err
 	}
+}
+
+// leaderProbe bounds the check whether the leader answers at its advertised address.
+const leaderProbe = time.Second
+
+// towardsLeader returns a connection to the leader, or else to a replica that knows it. Outside the cluster's network the
+// advertised address may lead nowhere, or to a replica of another cluster.
+func (c *Client) towardsLeader(ctx context.Context) (grpc.ClientConnInterface, error) {
+	known, via, err := c.findLeader(ctx)
+	if err != nil || known.GetId() == known.GetLeader() {
+		return via, err
+	}
+	direct, err := c.conn(known.GetLeaderAddress())
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaderProbe)
+	defer cancel()
+	there, err := pb.NewAdminServiceClient(direct).Status(ctx, &pb.StatusRequest{})
+	if err == nil && there.GetId() == known.GetLeader() &&
+		bytes.Equal(there.GetPosition().GetLineage(), known.GetPosition().GetLineage()) {
+		return direct, nil
+	}
+	return via, nil
 }
 
 // ask calls a method through Read, At or write. With an error the answer is nil.

@@ -315,6 +315,12 @@ func (c *Client) wait(ctx context.Context, n int, err error) error {
 
 // FindLeader asks the replicas for the leader, and remembers it for writes.
 func (c *Client) FindLeader(ctx context.Context) (id, address string, err error) {
+	known, _, err := c.findLeader(ctx)
+	return known.GetLeader(), known.GetLeaderAddress(), err
+}
+
+// findLeader returns the status of a replica that knows the leader, and the connection to that replica.
+func (c *Client) findLeader(ctx context.Context) (known *pb.StatusResponse, via grpc.ClientConnInterface, err error) {
 	err = c.Read(ctx, func(ctx context.Context, conn grpc.ClientConnInterface) error {
 		r, callErr := pb.NewAdminServiceClient(conn).Status(ctx, &pb.StatusRequest{})
 		if callErr != nil {
@@ -326,16 +332,16 @@ func (c *Client) FindLeader(ctx context.Context) (id, address string, err error)
 		if r.GetLeaderAddress() == "" {
 			return status.Error(codes.Unavailable, "no leader is known")
 		}
-		id, address = r.GetLeader(), r.GetLeaderAddress()
+		known, via = r, conn
 		return nil
 	})
 	if err != nil {
-		return "", "", fmt.Errorf("find leader: %w", err)
+		return nil, nil, fmt.Errorf("find leader: %w", err)
 	}
 	c.mu.Lock()
-	c.leader = address
+	c.leader = known.GetLeaderAddress()
 	c.mu.Unlock()
-	return id, address, nil
+	return known, via, nil
 }
 
 // write is call on the leader.
