@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -59,6 +60,49 @@ func TestHTTPOrigins(t *testing.T) {
 	for _, text := range []string{"*", "trade.example", "https://trade.example/app", ""} {
 		if web.CheckOrigin(text) == nil {
 			t.Errorf("%q passes for an origin", text)
+		}
+	}
+}
+
+// What a replica needs behind a proxy that serves plain HTTP at http://book.example:8080: one allowed origin, whichever
+// Host the proxy sends, and streams that it does not buffer.
+func TestHTTPBehindAProxy(t *testing.T) {
+	const page = "http://book.example:8080"
+	g := startGroup(t, options{replicas: 1})
+	closed, open := serveHTTP(t, g.leader(), web.Options{}), serveHTTP(t, g.leader(), web.Options{Origins: []string{page}})
+	for _, c := range []struct {
+		site         *httpAPI
+		host, origin string
+		served       bool
+	}{
+		{open, "127.0.0.1:7201", page, true},
+		{open, "book.example:8080", page, true},
+		{open, "Book.example", page, true},
+		{open, "book.example:7201", "http://book.example:7201", false},
+		{open, "other.example", "", false},
+		{closed, "127.0.0.1:7201", page, false},
+		{closed, "book.example:8080", page, false},
+	} {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+			c.site.URL+"/holdfast.v1.SequencerService/WatchHeads", strings.NewReader("\x00\x00\x00\x00\x02{}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Host = c.host
+		req.Header.Set("Origin", c.origin)
+		req.Header.Set("Content-Type", "application/connect+json")
+		resp, err := c.site.Client().Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		flags := make([]byte, 1)
+		_, err = io.ReadFull(resp.Body, flags) // a refusal is the stream's last envelope, which has a flag
+		_ = resp.Body.Close()
+		if served := flags[0] == 0; err != nil || served != c.served {
+			t.Errorf("host %s, origin %q: served: %t, %v", c.host, c.origin, served, err)
+		}
+		if c.served && resp.Header.Get("X-Accel-Buffering") != "no" {
+			t.Errorf("nginx would buffer a stream with the headers %v", resp.Header)
 		}
 	}
 }

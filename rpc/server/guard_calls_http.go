@@ -95,12 +95,15 @@ func (r heldReader) Read(p []byte) (int, error) {
 }
 
 // WriteHeader tells the caller of a stream at once that the stream has begun. The transcoder would wait for the first
-// message.
+// message, and nginx until its buffer is full.
 func (x *Exchange) WriteHeader(code int) {
-	x.ResponseWriter.WriteHeader(code)
-	if x.Header().Get("Content-Length") == "" {
-		x.Flush()
+	if x.Header().Get("Content-Length") != "" {
+		x.ResponseWriter.WriteHeader(code)
+		return
 	}
+	x.Header().Set("X-Accel-Buffering", "no")
+	x.ResponseWriter.WriteHeader(code)
+	x.Flush()
 }
 
 // Write implements io.Writer.

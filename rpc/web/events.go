@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
+	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -46,24 +48,71 @@ func asStream(r *http.Request, method protoreflect.MethodDescriptor) (*http.Requ
 	return out, nil
 }
 
-// eventWriter turns a Connect stream of JSON into events.
-type eventWriter struct {
+// keepaliveInterval is well below the time after which proxies close a silent response: 60 s in nginx, 30 s in some
+// load balancers.
+const keepaliveInterval = 15 * time.Second
+
+// flushWriter is the writer of a streamed response.
+type flushWriter interface {
 	http.ResponseWriter
-	pending bytes.Buffer // the beginning of an envelope
+	http.Flusher
+}
+
+// eventWriter turns a Connect stream of JSON into events. The handler must call end before it returns.
+type eventWriter struct {
+	flushWriter
+
+	mu        sync.Mutex   // guards the fields below, and the response's body
+	pending   bytes.Buffer // the beginning of an envelope
+	keepalive *time.Timer  // nil before the header and after the end
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *eventWriter) WriteHeader(code int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	h := w.Header()
 	h.Del("Content-Length")
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
-	h.Set("X-Accel-Buffering", "no") // nginx would hold events back
-	w.ResponseWriter.WriteHeader(code)
+	w.flushWriter.WriteHeader(code)
+	w.keepalive = time.AfterFunc(keepaliveInterval, w.keepAlive)
+}
+
+// keepAlive sends a comment. No empty line follows it, because a simple reader may take each one for the end of an event.
+func (w *eventWriter) keepAlive() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.keepalive == nil {
+		return
+	}
+	if _, err := io.WriteString(w.flushWriter, ": keepalive\n"); err == nil {
+		w.flushWriter.Flush()
+		w.keepalive.Reset(keepaliveInterval)
+	}
+}
+
+// end stops the comments.
+func (w *eventWriter) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.keepalive != nil {
+		w.keepalive.Stop()
+		w.keepalive = nil
+	}
+}
+
+// Flush implements http.Flusher.
+func (w *eventWriter) Flush() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.flushWriter.Flush()
 }
 
 // Write implements io.Writer.
 func (w *eventWriter) Write(b []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.pending.Write(b)
 	for w.pending.Len() >= envelopeHead {
 		size := envelopeHead + int(binary.BigEndian.Uint32(w.pending.Bytes()[1:]))
@@ -86,15 +135,12 @@ func (w *eventWriter) event(flags byte, message []byte) error {
 	case err != nil:
 	case flags&endOfStream != 0:
 		if parts.Error != nil { // not "error": EventSource has an event of that name for lost connections
-			_, err = fmt.Fprintf(w.ResponseWriter, "event: failure\ndata: %s\n\n", parts.Error)
+			_, err = fmt.Fprintf(w.flushWriter, "event: failure\ndata: %s\n\n", parts.Error)
 		}
 	case parts.Mark != nil:
-		_, err = fmt.Fprintf(w.ResponseWriter, "id: %s\ndata: %s\n\n", parts.Mark, message)
+		_, err = fmt.Fprintf(w.flushWriter, "id: %s\ndata: %s\n\n", parts.Mark, message)
 	default:
-		_, err = fmt.Fprintf(w.ResponseWriter, "data: %s\n\n", message)
+		_, err = fmt.Fprintf(w.flushWriter, "data: %s\n\n", message)
 	}
 	return err
 }
-
-// Unwrap is for http.ResponseController.
-func (w *eventWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 
@@ -31,7 +30,7 @@ type Options struct {
 	// Closed, if set, closes the API: every caller gets this text, which gives the reason and a way out.
 	Closed string
 	// Origins are the origins of other pages that may call, in the form that CheckOrigin accepts. By default there are
-	// none.
+	// none. A request may also name one of them as its host, as it does behind a proxy.
 	Origins []string
 }
 
@@ -114,7 +113,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			h.refuse(w, r, err)
 			return
 		}
-		h.transcoder.ServeHTTP(&eventWriter{ResponseWriter: exchange}, stream)
+		events := &eventWriter{flushWriter: exchange}
+		defer events.end()
+		h.transcoder.ServeHTTP(events, stream)
 		return
 	}
 	h.transcoder.ServeHTTP(exchange, r)
@@ -128,8 +129,8 @@ func (h *Handler) admit(r *http.Request) (context.Context, error) {
 	if err := h.origins.Check(r); err != nil {
 		return nil, foreign(r)
 	}
-	if h.options.Credentials == nil && onLoopback(r) && !isLocalName(r.Host) {
-		return nil, connect.NewError(connect.CodePermissionDenied, fmt.Errorf("a web page may have made %q a name of this host: call localhost or 127.0.0.1", r.Host))
+	if err := CheckHost(r, h.options.Origins); err != nil && h.options.Credentials == nil {
+		return nil, connect.NewError(connect.CodePermissionDenied, err)
 	}
 	if h.options.Credentials == nil || r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return r.Context(), nil // with TLS, the interceptors refuse a caller without an identity
@@ -139,21 +140,6 @@ func (h *Handler) admit(r *http.Request) (context.Context, error) {
 		return nil, connect.NewError(connect.CodeUnauthenticated, err)
 	}
 	return server.WithPeer(r.Context(), p), nil
-}
-
-// onLoopback reports whether a request came to a loopback address.
-func onLoopback(r *http.Request) bool {
-	at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return ok && at.IP.IsLoopback()
-}
-
-// isLocalName reports whether a host is localhost or an IP address, and not another DNS name. A page can point its own
-// DNS name at loopback. The browser then takes the page and the replica for one origin.
-func isLocalName(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	return host == "localhost" || strings.HasSuffix(host, ".localhost") || net.ParseIP(strings.Trim(host, "[]")) != nil
 }
 
 // Content types whose messages are in envelopes of flags u8 | length u32.

@@ -175,7 +175,7 @@ type HTTP struct {
 	// Insecure allows plaintext off loopback. The API then needs raft.insecure as well.
 	Insecure bool `yaml:"insecure"`
 	// AllowOrigins are the origins, such as "https://trade.example", of other sites whose pages may call the API from a
-	// browser (CORS). Without TLS such a page may do everything.
+	// browser (CORS). Without TLS such a page may do everything. Behind a proxy, name the proxy's own origin too.
 	AllowOrigins []string `yaml:"allow_origins"`
 	// Profiles serves Go's profiles under /debug/pprof as well. A profile slows the replica down while it is taken. The
 	// profiles of waiting also cost a little all the time.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -49,6 +50,7 @@ type httpServer struct {
 	ready       readinessChecker
 	roles       authorizer
 	leader      func() (id, rpcAddr string)
+	origins     []string     // http.allow_origins
 	credentials *mtls.Store  // nil for plaintext, where every caller may do everything
 	api         *web.Handler // nil if HTTP serves no API
 }
@@ -66,6 +68,7 @@ func newHTTPServer(
 	metrics := api.LimitScrapes(promhttp.HandlerFor(registry, promhttp.HandlerOpts{Registry: registry, EnableOpenMetrics: traces}))
 	s := &httpServer{
 		profiles: cfg.HTTP.Profiles, traces: traces, metrics: metrics, machine: machine, ready: api, roles: api, leader: leader,
+		origins: cfg.HTTP.AllowOrigins,
 	}
 	if cfg.HTTP.TLS {
 		s.credentials = credentials
@@ -147,10 +150,11 @@ func (s *httpServer) mux() *http.ServeMux {
 	return mux
 }
 
-// requireRole refuses callers without a certificate that has the role. Without credentials it lets every caller through.
+// requireRole refuses callers without a certificate that has the role. Without credentials it lets every caller
+// through but foreign pages.
 func (s *httpServer) requireRole(need server.Role, next http.Handler) http.Handler {
 	if s.credentials == nil {
-		return next
+		return s.refuseForeignPages(next)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p, err := s.credentials.PeerOfState(r.TLS)
@@ -160,6 +164,19 @@ func (s *httpServer) requireRole(need server.Role, next http.Handler) http.Handl
 		}
 		if !s.roles.Permits(p, need) {
 			http.Error(w, "the role "+string(need)+" is needed", http.StatusForbidden)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// refuseForeignPages applies the API's check of the host to browsers. Scrapers may use any name: a program can send any
+// Host, so the check would only break them. Every browser sends Accept-Language, and a page cannot remove that header.
+func (s *httpServer) refuseForeignPages(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		browser := len(r.Header.Values("Accept-Language")) > 0 || strings.HasPrefix(r.UserAgent(), "Mozilla/")
+		if err := web.CheckHost(r, s.origins); err != nil && browser {
+			http.Error(w, err.Error(), http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

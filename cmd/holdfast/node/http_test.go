@@ -39,6 +39,7 @@ func startHTTP(t *testing.T, credentials *mtls.Store) (addr string) {
 		t.Fatal(err)
 	}
 	s := &httpServer{profiles: true, metrics: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), machine: healthy{}, ready: healthy{}, roles: healthy{}, credentials: credentials}
+	s.origins = []string{"http://proxy.example"}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.serve(ctx, l) }()
@@ -110,6 +111,38 @@ func TestHTTPAsksForRoles(t *testing.T) {
 		for path, want := range map[string]string{"/healthz": c.health, "/readyz": c.health, "/metrics": c.metrics, "/": c.metrics, "/debug/pprof/cmdline": c.profiles} {
 			if got := get(c.dir, path); got != want {
 				t.Errorf("%s asks for %s: %s, want %s", c.name, path, got, want)
+			}
+		}
+	}
+}
+
+// A page whose name resolves to loopback reads neither metrics nor profiles. A scraper may use any name.
+func TestHTTPRefusesForeignPages(t *testing.T) {
+	addr := startHTTP(t, nil)
+	for _, c := range []struct {
+		host, header, value string
+		want                int
+	}{
+		{"page.example", "User-Agent", "Mozilla/5.0", http.StatusForbidden},
+		{"page.example", "Accept-Language", "", http.StatusForbidden},
+		{"localhost:7201", "User-Agent", "Mozilla/5.0", http.StatusOK},
+		{"proxy.example", "User-Agent", "Mozilla/5.0", http.StatusOK},
+		{"this-machine:7201", "User-Agent", "Prometheus/2.42.0", http.StatusOK},
+	} {
+		for _, path := range []string{"/metrics", "/debug/pprof/cmdline", "/"} {
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+addr+path, http.NoBody)
+			if err != nil {
+				t.Fatal(err)
+			}
+			req.Host, req.Close = c.host, true
+			req.Header.Set(c.header, c.value)
+			resp, err := http.DefaultClient.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = resp.Body.Close()
+			if resp.StatusCode != c.want {
+				t.Errorf("%s of %+v: %d", path, c, resp.StatusCode)
 			}
 		}
 	}

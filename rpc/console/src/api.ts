@@ -1,4 +1,5 @@
 // The replica's own API, as Connect serves it: POST /holdfast.v1.Service/Method with JSON.
+// Paths are relative to the page, which a proxy may serve under a sub-path.
 // https://connectrpc.com/docs/protocol
 
 /** A failed call: the replica's code and message, or that it did not answer. */
@@ -18,7 +19,7 @@ interface Failure { code?: string, message?: string }
 async function post(method: string, type: string, body: BodyInit, signal: AbortSignal): Promise<Response> {
   let response: Response
   try {
-    response = await fetch(`/holdfast.v1.${method}`, { method: 'POST', headers: { 'Content-Type': type }, body, signal })
+    response = await fetch(`./holdfast.v1.${method}`, { method: 'POST', headers: { 'Content-Type': type }, body, signal })
   } catch (error) {
     throw new CallError(unreachable, error instanceof Error ? error.message : 'no answer')
   }

@@ -13,6 +13,7 @@ interface Message { mark?: object, more?: boolean }
 
 const paint = 250 // ms between two pictures, however many updates there are
 const again = 1000 // ms until a stream that broke off is opened again
+const settled = 5000 // ms after which a stream that breaks off is opened again at once: proxies close idle ones
 
 /**
  * Follows a stream while the page is visible, into a copy that `begin` makes. A stream that breaks off is resumed behind
@@ -51,9 +52,14 @@ export function useStream<M extends Message, T>(method: string, request: object,
 async function follow(method: string, request: object, signal: AbortSignal, take: (update: Message[]) => void, say: (error?: CallError) => void) {
   let after: object | undefined
   while (!signal.aborted) {
+    let opened = Infinity
+    const begin = () => {
+      opened = performance.now()
+      say()
+    }
     try {
       let update: Message[] = [] // a large one comes in several messages
-      for await (const message of watch<Message>(method, after ? { ...request, after } : request, signal, say)) {
+      for await (const message of watch<Message>(method, after ? { ...request, after } : request, signal, begin)) {
         update.push(message)
         if (message.more) continue
         after = message.mark
@@ -63,6 +69,7 @@ async function follow(method: string, request: object, signal: AbortSignal, take
     } catch (error) {
       const failure = error instanceof CallError ? error : new CallError(unreachable, String(error))
       if (failure.code !== unreachable) after = undefined // the replica refuses the mark
+      else if (performance.now() - opened > settled) continue // if the replica is gone, the next try says so
       say(failure)
       await new Promise(resolve => setTimeout(resolve, again))
     }
