@@ -1,8 +1,8 @@
-# Values of the Holdfast chart. Those without a default must be given; `helm install` names them.
+# Values of the Holdfast chart. Those without a default must be given; `helm install` names them. See examples/ too.
 
 # How many replicas run: 1, 3 or 5.
 replicas: 3
-# How many of them began the cluster. Leave it when you change `replicas`: later replicas wait for their invitation.
+# How many of them begin the cluster. The others wait for `holdfast members add`; raise this only after they have joined.
 initialReplicas: 3
 
 image:
@@ -17,7 +17,8 @@ archive:
   url: ""
   claim: ""
 
-# Anchoring. Without endpoints the cluster runs and anchors nothing.
+# Anchoring. Without endpoints the cluster runs and anchors nothing. Chains other than 1337 and 31337 need proofs:
+# see examples/real-chain.yaml.
 l1:
   endpoints: []
   chainId: 1
@@ -29,14 +30,26 @@ l1:
 # replica: holdfast://CLUSTER/node/FULLNAME-N. Without TLS everybody who reaches the pods may do everything.
 tls:
   enabled: true
-  # Secret of the same form for a client with the roles reader and operator: for commands in the pods, and for handing
-  # leadership over before a pod stops.
+  # Recommended. A replica sees only its own key, and neither it nor Prometheus gets the operator's. It reads a renewed
+  # certificate when its pod restarts. If false, each replica can read every replica's key and the operator's.
+  ownKeyOnly: false
+  # A volume that gives each pod its own tls.crt, tls.key and ca.crt, in place of the secrets: see
+  # examples/cert-manager.yaml. It implies ownKeyOnly, and renewals need no restart.
+  volume: {}
+  # Without ownKeyOnly: a secret of the same form for a client with the roles reader and operator, for commands in the pods.
   operatorSecret: holdfast-operator-tls
 
 # More keys of the replicas' configuration (deploy/configuration.md), over those that the chart sets.
 config: {}
 # Secrets or config maps whose variables the replicas get, such as a bucket's credentials.
 envFrom: []
+# More volumes of the pods, and where the replica sees them: for files that `config` names.
+extraVolumes: []
+extraVolumeMounts: []
+# More containers of the pods, such as an alt-DA server or a proxy.
+sidecars: []
+# An existing service account, for a bucket's workload identity (IRSA on EKS).
+serviceAccountName: ""
 
 storage:
   size: 100Gi
@@ -47,6 +60,7 @@ resources:
   limits: {memory: 16Gi}
 
 podAnnotations: {}
+podLabels: {}
 nodeSelector: {}
 tolerations: []
 # "required" never puts two replicas on one machine, "preferred" does where there is no other.
@@ -55,15 +69,20 @@ priorityClassName: ""
 
 networkPolicy:
   enabled: true
-  # Who may call the API, and who may read the metrics: lists of NetworkPolicyPeer.
+  # Who may call the API, and who may read the metrics: lists of NetworkPolicyPeer. Without TLS whoever reaches the
+  # metrics can call the API too, so a peer that selects every namespace then admits only pods labelled as Prometheus.
   clients:
     - podSelector: {matchLabels: {holdfast-client: "true"}}
   monitoring:
     - namespaceSelector: {}
 
-# For the Prometheus operator. With TLS it needs a secret with a certificate of the role reader.
+# For the Prometheus operator. With TLS it needs a secret with a certificate of the role reader, and with
+# tls.ownKeyOnly that must not be the operator's.
 serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
+  # The metrics' label job; empty for the release's name. The alert rules take one job for one cluster, so set it if
+  # releases in different namespaces have the same name.
+  job: ""
   credentialsSecret: holdfast-operator-tls

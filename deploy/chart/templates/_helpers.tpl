@@ -1,3 +1,5 @@
+{{- /* `helm upgrade --reuse-values` lacks the values that a release added, so each of those may be nil. */}}
+
 {{- define "holdfast.name" -}}
 {{ .Release.Name }}
 {{- end }}
@@ -18,21 +20,62 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ include "holdfast.name" . }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
+{{- /* Not empty if every pod gets all replicas' keys and the operator's. */}}
+{{- define "holdfast.sharedKeys" -}}
+{{- with .Values.tls }}{{ if and .enabled (not .ownKeyOnly) (not .volume) }}true{{ end }}{{ end }}
+{{- end }}
+
 {{- /* What cannot work is refused before anything is installed. */}}
 {{- define "holdfast.check" -}}
 {{- if not (has (int .Values.replicas) (list 1 3 5)) }}{{ fail "replicas must be 1, 3 or 5" }}{{ end }}
 {{- if not (has (int .Values.initialReplicas) (list 1 3 5)) }}{{ fail "initialReplicas must be 1, 3 or 5" }}{{ end }}
 {{- if eq (empty .Values.archive.url) (empty .Values.archive.claim) }}{{ fail "give either archive.url, a bucket, or archive.claim, a volume that all replicas share" }}{{ end }}
 {{- if and .Values.l1.endpoints (not .Values.l1.contract) }}{{ fail "l1.contract must be given with l1.endpoints: holdfast contract deploy makes one" }}{{ end }}
+{{- if and .Values.serviceMonitor.enabled .Values.tls.enabled (not (include "holdfast.sharedKeys" .)) (eq .Values.serviceMonitor.credentialsSecret .Values.tls.operatorSecret) }}
+{{- fail "serviceMonitor.credentialsSecret would give Prometheus the operator's key: name a secret with the role reader" }}
+{{- end }}
+{{- if not .Values.envFrom }}{{/* its variables may set any key */}}
+{{- include "holdfast.checkAnchoring" (include "holdfast.config" (dict "root" . "index" 0) | fromYaml) }}
+{{- end }}
+{{- end }}
+
+{{- /* Takes a replica's configuration. */}}
+{{- define "holdfast.checkAnchoring" -}}
+{{- $l1 := .l1 | default dict }}
+{{- $zkvm := .zkvm | default dict }}
+{{- $proofs := not (has ($zkvm.proofs | default "execution") (list "execution" "development")) }}
+{{- if and $l1.endpoints (not $proofs) (not (has (int ($l1.chain_id | default 1337)) (list 1337 31337))) }}
+{{- fail (printf "chain %d needs proofs: set config.zkvm as in examples/real-chain.yaml, or l1.chainId to a development chain" (int $l1.chain_id)) }}
+{{- end }}
+{{- if and $proofs (not (and $zkvm.keys $zkvm.program)) }}
+{{- fail "proofs need config.zkvm.keys and config.zkvm.program: see examples/real-chain.yaml" }}
+{{- end }}
+{{- if and $l1.endpoints (not (and $l1.submitter_key $l1.prover_key)) }}
+{{- fail "anchoring needs keys: set l1.keysSecret, or config.l1.submitter_key and config.l1.prover_key" }}
+{{- end }}
 {{- end }}
 
 {{- /* The configuration of one replica; takes the root as .root and the replica's number as .index. */}}
 {{- define "holdfast.config" -}}
+{{- mustMergeOverwrite (include "holdfast.ownConfig" . | fromYaml) .root.Values.config | toYaml }}
+{{- end }}
+
+{{- /* The keys that the chart sets. */}}
+{{- define "holdfast.ownConfig" -}}
 {{- $root := .root }}
 {{- $name := include "holdfast.name" $root }}
 {{- $domain := include "holdfast.domain" $root }}
 {{- $self := printf "%s-%d" $name .index }}
 {{- $tls := $root.Values.tls.enabled }}
+{{- $initial := int $root.Values.initialReplicas }}
+{{- $join := ge .index $initial }}
+{{- /*
+A cluster begins when all of a replica's peers are empty, and one that waits to join never says so. So the initial
+replicas list only each other. The exception is a single one whose cluster has grown: if it lost its volume, it must
+not begin a second cluster.
+*/}}
+{{- $peers := int $root.Values.replicas }}
+{{- if and (not $join) (lt $initial $peers) (not (and (eq $initial 1) $root.Release.IsUpgrade)) }}{{ $peers = $initial }}{{ end }}
 node:
   id: {{ $self }}
   cluster: {{ $name }}
@@ -41,9 +84,9 @@ raft:
   bind: :7001
   advertise: {{ $self }}.{{ $domain }}:7001
   insecure: {{ not $tls }}
-  join: {{ ge .index (int $root.Values.initialReplicas) }}
+  join: {{ $join }}
   peers:
-  {{- range $i := until (int $root.Values.replicas) }}
+  {{- range $i := until $peers }}
     - id: {{ $name }}-{{ $i }}
       address: {{ $name }}-{{ $i }}.{{ $domain }}:7001
       rpc_address: {{ $name }}-{{ $i }}.{{ $domain }}:7101
@@ -57,7 +100,7 @@ http:
   insecure: {{ not $tls }}
 {{- if $tls }}
 tls:
-  directory: /etc/holdfast/tls/{{ $self }}
+  directory: /etc/holdfast/tls{{ if include "holdfast.sharedKeys" $root }}/{{ $self }}{{ end }}
 {{- end }}
 da:
   archive: {{ $root.Values.archive.url | default "/var/lib/holdfast/archive" | quote }}

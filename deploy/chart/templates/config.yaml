@@ -7,5 +7,5 @@ metadata:
 data:
 {{- range $i := until (int .Values.replicas) }}
   {{ include "holdfast.name" $ }}-{{ $i }}.yaml: |
-    {{- mustMergeOverwrite (include "holdfast.config" (dict "root" $ "index" $i) | fromYaml) $.Values.config | toYaml | nindent 4 }}
+    {{- include "holdfast.config" (dict "root" $ "index" $i) | nindent 4 }}
 {{- end }}

@@ -26,10 +26,19 @@ spec:
       ports: [{port: raft}, {port: rpc}]
     {{- with .Values.networkPolicy.clients }}
     - from: {{- toYaml . | nindent 8 }}
-      ports: [{port: rpc}]
+      ports: [{port: rpc}{{ if not $.Values.tls.enabled }}, {port: http}{{ end }}]
     {{- end }}
     {{- with .Values.networkPolicy.monitoring }}
-    - from: {{- toYaml . | nindent 8 }}
+    - from:
+      {{- range . }}
+        - {{- toYaml . | nindent 10 }}
+        {{- if and (not $.Values.tls.enabled) (eq (toJson .) `{"namespaceSelector":{}}`) }}
+          # Without TLS this port serves the whole API to whoever reaches it.
+          podSelector:
+            matchExpressions:
+              - {key: app.kubernetes.io/name, operator: In, values: [prometheus, prometheus-agent]}
+        {{- end }}
+      {{- end }}
       ports: [{port: http}]
     {{- end }}
 {{- end }}
@@ -48,6 +57,10 @@ spec:
   endpoints:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
+      {{- with .Values.serviceMonitor.job }}
+      relabelings:
+        - {targetLabel: job, replacement: {{ quote . }}}
+      {{- end }}
       {{- if .Values.tls.enabled }}
       scheme: https
       tlsConfig:

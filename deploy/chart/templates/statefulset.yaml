@@ -1,4 +1,6 @@
 {{- $name := include "holdfast.name" . }}
+{{- $shared := include "holdfast.sharedKeys" . }}
+{{- $tlsFiles := list "tls.crt" "tls.key" "ca.crt" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -16,10 +18,14 @@ spec:
   template:
     metadata:
       labels: {{- include "holdfast.labels" . | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
@@ -68,7 +74,7 @@ spec:
             # For commands in the pod: they ask this replica, which forwards calls that only the leader answers.
             - name: HOLDFAST_ENDPOINTS
               value: $(POD_NAME).{{ include "holdfast.domain" . }}:7101
-            {{- if .Values.tls.enabled }}
+            {{- if $shared }}
             - name: HOLDFAST_CREDENTIALS
               value: /etc/holdfast/operator
             {{- end }}
@@ -85,10 +91,12 @@ spec:
             - {name: raft, containerPort: 7001}
             - {name: rpc, containerPort: 7101}
             - {name: http, containerPort: 7201}
+          {{- if or $shared (not .Values.tls.enabled) }}{{/* the command needs the operator's key; without it a leader hands over on SIGTERM */}}
           lifecycle:
             preStop: # a leader hands over while it still answers calls; SIGTERM comes afterwards
               exec:
                 command: [/usr/bin/holdfast, leader, transfer, --if-leader, --timeout, 20s]
+          {{- end }}
           startupProbe: # a large state takes its time to be read
             httpGet: {path: /healthz, port: http{{ if .Values.tls.enabled }}, scheme: HTTPS{{ end }}}
             periodSeconds: 5
@@ -114,10 +122,20 @@ spec:
             {{- if .Values.archive.claim }}
             - {name: archive, mountPath: /var/lib/holdfast/archive}
             {{- end }}
-            {{- if .Values.tls.enabled }}
+            {{- if $shared }}
             - {name: tls, mountPath: /etc/holdfast/tls, readOnly: true}
             - {name: operator, mountPath: /etc/holdfast/operator, readOnly: true}
+            {{- else if and .Values.tls.enabled .Values.tls.volume }}
+            - {name: tls, mountPath: /etc/holdfast/tls, readOnly: true}
+            {{- else if .Values.tls.enabled }}
+            # All pods have the same volumes, so the mounts select this pod's files. They are single files, because
+            # the kubelet would empty a mounted directory when any of the secrets changes.
+            {{- range $tlsFiles }}
+            - {name: tls, mountPath: /etc/holdfast/tls/{{ . }}, subPathExpr: $(POD_NAME)/{{ . }}, readOnly: true}
             {{- end }}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - name: config
           configMap: {name: {{ $name }}}
@@ -129,6 +147,7 @@ spec:
         {{- end }}
         {{- if .Values.tls.enabled }}
         - name: tls
+          {{- with .Values.tls.volume }}{{ toYaml . | nindent 10 }}{{ else }}
           projected:
             defaultMode: 0440
             sources:
@@ -136,13 +155,17 @@ spec:
               - secret:
                   name: {{ $name }}-{{ $i }}-tls
                   items:
-                  {{- range $file := list "tls.crt" "tls.key" "ca.crt" }}
+                  {{- range $file := $tlsFiles }}
                     - {key: {{ $file }}, path: {{ $name }}-{{ $i }}/{{ $file }}}
                   {{- end }}
             {{- end }}
+          {{- end }}
+        {{- end }}
+        {{- if $shared }}
         - name: operator
           secret: {secretName: {{ .Values.tls.operatorSecret }}, defaultMode: 0440}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data
