@@ -359,7 +359,7 @@ groups:
           description: >-
             A prover hangs or crashes, and no later batch becomes final. `holdfast proof queue` shows the job, its
             provers and its last failure.
-          runbook_url: deploy/runbooks/HoldfastProofStuck.md
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastProofStuck.md
       - alert: HoldfastProofsRefused
         expr: sum by (job) (increase(holdfast_proof_leases_total{outcome=~"invalid|malformed"}[15m])) > 3
         labels: {severity: warning}
