@@ -184,6 +184,9 @@ func flipInFirst(random *rand.Rand, dir string, paths []string, distance int) (s
 	return "", fmt.Errorf("none of %q has content", paths)
 }
 
+// uncheckedKey has no checksum by design: its damage only makes the directory count as a copy.
+const uncheckedKey = "HoldfastFile"
+
 // flipInBolt damages a value in a bucket of raft.db. bbolt has no checksums of values, so writing the changed value has the
 // same effect as a flip in its page, and cannot hit a free page instead.
 func flipInBolt(random *rand.Rand, dir, bucket string) (where string, err error) {
@@ -196,7 +199,7 @@ func flipInBolt(random *rand.Rand, dir, bucket string) (where string, err error)
 		b := tx.Bucket([]byte(bucket))
 		cursor := b.Cursor()
 		for key, value := cursor.First(); key != nil; key, value = cursor.Next() {
-			if len(value) > 0 {
+			if len(value) > 0 && string(key) != uncheckedKey {
 				keys = append(keys, key)
 			}
 		}
