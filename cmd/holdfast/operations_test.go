@@ -50,7 +50,7 @@ func TestOperationsByCommand(t *testing.T) {
 		}
 	}
 	mustRun(t, "reconcile", "--endpoints", freeAddress(t)+","+x.endpoint) // an endpoint that refuses the connection cannot have begun it
-	mustRefuse(t, exitInconsistent, "contract revert --from 1", append([]string{"reconcile", "--to", "0", "--dry-run"}, at...)...)
+	mustRefuse(t, exitInconsistent, "revert", append([]string{"reconcile", "--to", "0", "--dry-run"}, at...)...)
 	for args, says := range map[string]string{
 		"reconcile --re-anchor --accept-foreign": "one of them",
 		"reconcile --re-anchor":                  "--reason",

@@ -117,7 +117,7 @@ func (s *survey) readL1(ctx context.Context, cur *cursor.Cursor) (reconcile.L1, 
 		}
 	}
 	view := reconcile.L1{
-		Last: deep.State.LastCommitted, Block: deep.Block.Ref(),
+		Last: deep.State.LastCommitted, Block: deep.Block.Ref(), Verified: newest.State.LastVerified,
 		Same: newest.State.LastCommitted == deep.State.LastCommitted && newest.State.LastHash == deep.State.LastHash,
 	}
 	if next, serr := s.parts.Machine.SealedHeader(view.Last + 1); serr == nil {

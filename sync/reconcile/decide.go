@@ -31,6 +31,8 @@ type Held struct {
 type L1 struct {
 	Last  uint64          // newest batch that the contract holds
 	Block cursor.BlockRef // at which the contract was read
+	// Verified is the newest batch that is verified at the newest block. The contract reverts none up to it.
+	Verified uint64
 	// Same says that the newest block shows the same batches.
 	Same bool
 	// Above are L1's batches from the first one on that the local history lacks, in order; none if it lacks none.
@@ -91,14 +93,30 @@ type Decision struct {
 
 // Exits of the decisions that a duty may not make.
 const (
-	exitForeign  = "have the contract's guardian revert it (`holdfast contract revert --from %d`), or `holdfast reconcile --accept-foreign --reason WHY`"
-	exitRevert   = "have the contract's guardian revert it: `holdfast contract revert --from %d`"
+	exitAccept  = "`holdfast reconcile --accept-foreign --reason WHY`"
+	exitRecover = "stop the cluster and recover it from L1 (`holdfast recover l1`)"
+	exitRefused = "if this release lacks the batch's program, upgrade it; otherwise no cluster can continue on this contract, " +
+		"so carry the book to a new one: `holdfast book export`, then `holdfast init --book`"
 	exitPassed   = "`holdfast reconcile --to %d --reason WHY`: what was accepted since is in `holdfast reverted watch`, and goes out again when it is submitted again"
 	exitReverted = "`holdfast reconcile --re-anchor --reason WHY` sends the same batches again, `holdfast reconcile --to BATCH --reason WHY` rolls the state back to one that L1 holds or a later one"
 	exitChoose   = "`holdfast reconcile --dry-run` shows the plan, `holdfast reconcile` carries it out"
-	exitFinal    = "L1 contradicts what it had finalized: stop the cluster and recover it from L1 (`holdfast recover l1`)"
-	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server), or have the contract's guardian revert the batch: `holdfast contract revert --from %d`"
+	exitFinal    = "L1 contradicts what it had finalized: " + exitRecover
+	exitMissing  = "make the payload readable again (archive, blobs or the alt-DA server)"
 )
+
+// revertOr returns the exit for batch n on L1: the guardian's revert while the contract allows it, and the other exit.
+// It holds later too, because a halt keeps its text when L1 verifies the batch.
+func (in *Input) revertOr(n uint64, other string) string {
+	if in.verified(n) {
+		return fmt.Sprintf("L1 has verified batch %d, so it cannot be reverted; what is left: %s", n, other)
+	}
+	return fmt.Sprintf("unless L1 verifies it first, have the contract's guardian revert it "+
+		"(`holdfast contract revert --from %d`), then run `holdfast reconcile`; or else: %s", n, other)
+}
+
+func (in *Input) verified(n uint64) bool {
+	return n <= in.L1.Verified || slices.ContainsFunc(in.L1.Above, func(h Held) bool { return h.Number >= n && h.Verified })
+}
 
 // MaxAdopted is how many batches one plan adopts at most; the next plan adopts those beyond them.
 const MaxAdopted = cursor.MaxRange
@@ -134,23 +152,23 @@ func (in *Input) adopt(heads cursor.Heads) Decision {
 	case first-1 < heads.Finalized:
 		return d.stop(where+fmt.Sprintf(", and %d is finalized", heads.Finalized), exitFinal)
 	case in.Kind != batch.PayloadTransitions:
-		return d.stop(where+"; L1's data hold net diffs, which no execution can prove", fmt.Sprintf(exitRevert, first))
+		return d.stop(where+"; L1's data hold net diffs, which no execution can prove", in.revertOr(first, exitRecover))
 	case refused >= 0:
-		return d.stop(fmt.Sprintf("%s, and %v: it is never adopted", where, above[refused].Refused), fmt.Sprintf(exitRevert, above[refused].Number))
+		return d.stop(fmt.Sprintf("%s, and %v: it is never adopted", where, above[refused].Refused), in.revertOr(above[refused].Number, exitRefused))
 	case in.Order != nil && (in.Order.Reanchor || in.Order.To != nil):
-		return d.stop(where+": going back or sending again does not remove them", fmt.Sprintf(exitForeign, first))
+		return d.stop(where+": going back or sending again does not remove them", in.revertOr(first, exitAccept))
 	}
 	if foreign >= 0 {
 		if h := above[foreign]; !in.vouched(h) {
 			return d.stop(fmt.Sprintf("%s; nobody vouches for %d, header %x, which %x submitted (verified on L1: %t, by a verifier of proofs: %t, submitter allow-listed: %t)",
-				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies, slices.Contains(in.Allowed, h.Submitter)), fmt.Sprintf(exitForeign, h.Number))
+				where, h.Number, h.HeaderHash, h.Submitter, h.Verified, in.L1.Verifies, slices.Contains(in.Allowed, h.Submitter)), in.revertOr(h.Number, exitAccept))
 		}
 	}
 	if in.Order == nil && in.Strategy != consistency.L1Wins {
 		return d.stop(where, exitChoose)
 	}
 	if i := slices.IndexFunc(above, func(h Held) bool { return h.Missing != nil }); i >= 0 {
-		return d.wait(fmt.Sprintf("%s; batch %d cannot be read: %v", where, above[i].Number, above[i].Missing), fmt.Sprintf(exitMissing, above[i].Number))
+		return d.wait(fmt.Sprintf("%s; batch %d cannot be read: %v", where, above[i].Number, above[i].Missing), in.revertOr(above[i].Number, exitMissing))
 	}
 	if !in.settled() {
 		return d.unsettled(where)
@@ -204,11 +222,14 @@ func (in *Input) takenBack(heads cursor.Heads) Decision {
 // batches that this history lacks.
 func (in *Input) goBack(d Decision, heads cursor.Heads, where string) Decision {
 	to := *in.Order.To
-	switch {
+	switch verified := max(in.L1.Verified, heads.Finalized); {
+	case to < verified:
+		return d.stop(fmt.Sprintf("L1 has verified batch %d, so it cannot be reverted", verified),
+			fmt.Sprintf("name batch %d or a later one, and undo earlier transitions by new ones", verified))
 	case to < in.L1.Last:
-		return d.stop(fmt.Sprintf("L1 holds batch %d: going back to %d would leave it there alone", in.L1.Last, to), fmt.Sprintf(exitRevert, to+1))
-	case to < heads.Finalized:
-		return d.stop(fmt.Sprintf("batch %d is finalized", heads.Finalized), exitFinal)
+		return d.stop(fmt.Sprintf("L1 holds batch %d: going back to %d would leave it there alone", in.L1.Last, to),
+			fmt.Sprintf("unless L1 verifies it first, have the contract's guardian revert it "+
+				"(`holdfast contract revert --from %d`), then run this command again", to+1))
 	case to > heads.Sealed:
 		return d.stop(fmt.Sprintf("the newest batch is %d", heads.Sealed), "name a batch that exists")
 	}

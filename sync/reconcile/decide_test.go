@@ -115,7 +115,7 @@ func TestForeignBatches(t *testing.T) {
 									t.Errorf("plan %+v, steps %q", d.Plan, d.Steps)
 								case !act && (d.Verb != reconcile.Stop || d.Exit == ""):
 									t.Errorf("%s without an exit", d.Verb)
-								case !act && !vouched && (!strings.Contains(d.Exit, "contract revert --from 4") || !strings.Contains(d.Exit, "--accept-foreign")):
+								case !act && !vouched && (strings.Contains(d.Exit, "contract revert --from 4") == verified || !strings.Contains(d.Exit, "--accept-foreign")):
 									t.Errorf("exit %q", d.Exit)
 								}
 								wantHalts := command.ScopeIntake | command.ScopeAnchoring
@@ -141,10 +141,11 @@ func TestForeignBatches(t *testing.T) {
 // finalized head, or it is a net diff.
 func TestNothingIsAdoptedBlindly(t *testing.T) {
 	accept := &reconcile.Order{Who: "x", AcceptForeign: true}
+	unverified := func(h *reconcile.Held) { h.Verified = false }
 	input := func(edit func(*reconcile.Input)) reconcile.Input {
 		in := reconcile.Input{
 			Cursor: world(t, 3, 2), Kind: batch.PayloadTransitions, Strategy: consistency.L1Wins, Order: accept,
-			L1: reconcile.L1{Last: 6, Block: block(2), Same: true, Above: above(4, 6, nil), Verifies: true}, Allowed: [][20]byte{submitter},
+			L1: reconcile.L1{Last: 6, Block: block(2), Same: true, Above: above(4, 6, unverified), Verifies: true}, Allowed: [][20]byte{submitter},
 		}
 		edit(&in)
 		return in
@@ -170,7 +171,25 @@ func TestNothingIsAdoptedBlindly(t *testing.T) {
 			if d.Verb != c.verb || !strings.Contains(d.Exit, c.exit) {
 				t.Errorf("%s, exit %q: %s", d.Verb, d.Exit, d.Reason)
 			}
+			verified := input(c.edit)
+			verified.L1.Verified = 6 // in a block that is not at depth yet
+			if d = reconcile.Decide(verified); d.Verb != c.verb || strings.Contains(d.Exit, "contract revert") {
+				t.Errorf("verified: %s, exit %q", d.Verb, d.Exit)
+			}
 		})
+	}
+}
+
+// An order to go back is told to revert only the batches that the contract still reverts.
+func TestVerifiedBatchesAreNotToBeReverted(t *testing.T) {
+	for to := range uint64(4) {
+		d := reconcile.Decide(reconcile.Input{
+			Cursor: world(t, 4, 1), Kind: batch.PayloadTransitions, Order: &reconcile.Order{Who: "x", To: &to},
+			L1: reconcile.L1{Last: 4, Verified: 2, Block: block(2), Same: true},
+		})
+		if d.Verb != reconcile.Stop || strings.Contains(d.Exit, "contract revert") != (to >= 2) {
+			t.Errorf("back to %d: %s, exit %q", to, d.Verb, d.Exit)
+		}
 	}
 }
 
