@@ -54,6 +54,7 @@ func (c *Client) Finality(ctx context.Context, req *pb.FinalityRequest) (*pb.Fin
 
 // WaitFor waits until the subject of a request has reached the head, at any replica and across failovers. The error is a
 // *RevertedError, ErrRejected, ErrUnknownTransition, or that of ctx. The last answer comes with each error.
+// Without a leader nobody can tell that a submission is unknown, so WaitFor waits for one.
 func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.Head) (*pb.FinalityResponse, error) {
 	req := &pb.FinalityRequest{
 		Subject: of.GetSubject(), MinIndex: of.GetMinIndex(), WaitFor: head, WaitMs: (c.cfg.TryTimeout / 2).Milliseconds(),
@@ -64,7 +65,6 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		if err != nil {
 			return last, err
 		}
-		last = resp
 		switch resp.GetFinality().GetOutcome() {
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REACHED:
 			return resp, nil
@@ -73,28 +73,28 @@ func (c *Client) WaitFor(ctx context.Context, of *pb.FinalityRequest, head pb.He
 		case pb.FinalityOutcome_FINALITY_OUTCOME_REJECTED:
 			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrRejected)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN:
-			if req.MinIndex == 0 { // the replica may be behind the one that answered the submission
-				if req.MinIndex, err = c.commitIndex(ctx); err == nil {
+			if req.MinIndex == 0 { // a replica of 0.2.0 says so even if it is behind
+				if req.MinIndex, err = c.currentIndex(ctx); err != nil {
+					return nil, fmt.Errorf("cannot tell now what became of %s: %w", subjectText(of), err)
+				}
+				if req.MinIndex > 0 {
 					continue
 				}
 			}
 			return resp, fmt.Errorf("%s: %w", subjectText(of), ErrUnknownTransition)
 		case pb.FinalityOutcome_FINALITY_OUTCOME_PENDING, pb.FinalityOutcome_FINALITY_OUTCOME_UNSPECIFIED: // ask again
 		}
-		if ctx.Err() != nil {
+		if last = resp; ctx.Err() != nil {
 			return resp, context.Cause(ctx)
 		}
 	}
 }
 
-// commitIndex returns the leader's commit index.
-func (c *Client) commitIndex(ctx context.Context) (uint64, error) {
-	_, leader, err := c.FindLeader(ctx)
-	if err != nil {
-		return 0, err
-	}
-	now, err := AskAt(ctx, c, leader, pb.NewAdminServiceClient, pb.AdminServiceClient.Status, &pb.StatusRequest{})
-	return now.GetCommitIndex(), err
+// currentIndex returns an index that covers everything acknowledged before the call. Any linearizable read gives one.
+func (c *Client) currentIndex(ctx context.Context) (uint64, error) {
+	req := &pb.ListMarketsRequest{Limit: 1}
+	resp, err := Ask(ctx, c, pb.NewStateServiceClient, pb.StateServiceClient.ListMarkets, req)
+	return resp.GetPosition().GetIndex(), err
 }
 
 func subjectText(of *pb.FinalityRequest) string {

@@ -285,3 +285,26 @@ func TestReadsAtAHead(t *testing.T) {
 		}
 	}
 }
+
+// A replica without a leader may lack an acknowledged submission, so it never says that there is none.
+func TestFinalityWithoutALeaderCannotTell(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, options{replicas: 3})
+	left := g.follower()
+	c, of := g.client(nil, left.rpc), client.OfSubmission(7, 1)
+	if _, err := c.WaitFor(within(t, time.Minute), of, pb.Head_HEAD_APPLIED); !errors.Is(err, client.ErrUnknownTransition) {
+		t.Fatalf("with a leader: %v", err)
+	}
+	for _, r := range g.replicas {
+		if r != left {
+			g.kill(r)
+		}
+	}
+	if resp, err := c.WaitFor(within(t, 300*time.Millisecond), of, pb.Head_HEAD_APPLIED); resp != nil ||
+		!errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("WaitFor without a leader: %v, %v", resp, err)
+	}
+	if resp, err := c.Finality(within(t, 300*time.Millisecond), of); err == nil {
+		t.Errorf("Finality without a leader: %v", resp)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -63,10 +64,32 @@ func (f *finalityService) Finality(ctx context.Context, req *pb.FinalityRequest)
 	if err = f.awaitHead(ctx, s, head, fromMs(req.GetWaitMs()), resp); err != nil {
 		return nil, err
 	}
+	if resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_UNKNOWN && req.GetMinIndex() == 0 {
+		// This replica may be behind the one that answered the submission.
+		if err = f.confirmCurrent(ctx); err != nil {
+			return nil, err
+		}
+		if err = f.awaitHead(ctx, s, head, fromMs(req.GetWaitMs()), resp); err != nil {
+			return nil, err
+		}
+	}
 	if req.GetWaitMs() > 0 && resp.GetFinality().GetOutcome() == pb.FinalityOutcome_FINALITY_OUTCOME_PENDING && f.contact.isCutOff() {
 		return nil, errCutOff // another replica may know more
 	}
 	return resp, nil
+}
+
+// confirmTimeout is longer than an election takes.
+const confirmTimeout = 2 * time.Second
+
+// confirmCurrent returns when this replica has applied everything that was acknowledged before the call.
+func (f *finalityService) confirmCurrent(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, beforeDeadline(ctx, confirmTimeout))
+	defer cancel()
+	if _, err := f.cfg.Cluster.ReadBarrier(ctx); err != nil {
+		return fail(wire.ReasonStale, "cannot tell now: no leader confirms that this replica is current: %v", err)
+	}
+	return nil
 }
 
 func finalitySubject(req *pb.FinalityRequest) (*subject, error) {
@@ -218,16 +241,14 @@ func transitionFinality(r *fsm.Reader, accepted uint64) *pb.Finality {
 	if r.Status().Cut.Number != 0 {
 		f.Batch = 0 // in the batch that was cut, or in the open one
 	}
-	for n := heads.Sealed; n >= max(heads.Finalized, 1); n-- {
-		rec, ok := c.Batch(n)
-		if !ok || accepted > rec.LastSequence {
-			break
-		}
+	oldest := max(heads.Finalized, 1)
+	n := oldest + uint64(sort.Search(int(heads.Sealed+1-oldest), func(i int) bool {
+		rec, _ := c.Batch(oldest + uint64(i))
+		return accepted <= rec.LastSequence
+	}))
+	if rec, ok := c.Batch(n); ok {
 		f = finalityInBatch(r, n, accepted)
-		if accepted >= rec.FirstSequence {
-			break
-		}
-		if n == heads.Finalized { // in an older batch, whose number is not kept
+		if accepted < rec.FirstSequence && n == heads.Finalized { // in an older batch, whose number is not kept
 			f.Batch = 0
 		}
 	}
