@@ -90,6 +90,10 @@ type Config struct {
 	// 0 for no limit.
 	MaxUnexecuted, MaxUncommitted uint64
 	SlowRate                      int // default 1000
+	// MemoryBytes is the memory that this replica's state may take; 0 if unknown.
+	MemoryBytes uint64
+	// At MaxBacklogBytes of [fsm.Backlog], transitions are refused; 0 for a quarter of [Node.Memory].
+	MaxBacklogBytes uint64
 
 	MaxEntryCount int           // transitions in one entry; default 4096
 	MaxEntryBytes int           // default and maximum: raft.SuggestedMaxDataSize

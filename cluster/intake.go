@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 )
 
-// Intake never stops because another layer lags. It slows down, to a rate that is not 0, and a refused caller learns why
-// and when to try again.
+// Intake slows down while another layer lags, to a rate that is not 0. It stops only when the backlog would fill the
+// replicas' memory (backlog.go). A refused caller learns why, and when to try again.
 
 // minRetry and maxRetry bound the delay that a refused caller is told.
 const (

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -27,7 +28,8 @@ type ledger struct {
 	onSeal func(fsm.SealInfo)
 	gate   chan struct{} // if set, entries wait until it is closed
 
-	cursor atomic.Pointer[cursor.Cursor] // returned by Cursor, if set
+	cursor  atomic.Pointer[cursor.Cursor] // returned by Cursor, if set
+	backlog atomic.Pointer[fsm.Backlog]
 
 	mu      sync.Mutex
 	changed chan struct{}
@@ -66,7 +68,7 @@ func (l *ledger) Unfinalized() []fsm.SealInfo {
 func (l *ledger) Status() fsm.Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return fsm.Status{ClockMs: l.ClockMs}
+	return fsm.Status{ClockMs: l.ClockMs, Backlog: *cmp.Or(l.backlog.Load(), &fsm.Backlog{})}
 }
 
 func (l *ledger) Apply(log *raft.Log) any { return l.ApplyBatch([]*raft.Log{log})[0] }

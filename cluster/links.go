@@ -84,6 +84,7 @@ func (n *Node) followMembers() {
 		n.links.Refresh()
 		n.peers.Follow(end, n.raft.LeaderID() != "" || time.Since(n.raft.LastContact()) < n.peers.PresenceTimeout())
 		n.gate.FinishResync()
+		n.noteMemory()
 		n.peers.Save(n.logger)
 		if n.raft.ConfigCommitted() {
 			n.peers.FinishMoves(n.raft.Servers(), n.logger)

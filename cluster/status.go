@@ -50,11 +50,13 @@ type Status struct {
 	Stalled      time.Duration // how long this leader has committed none of the waiting entries
 	Clock        Clock
 	Quarantined  bool
-	Memory       string // describes lost durable state, a clone or a fork; empty if there is none
-	NoVote       bool   // it is no voter, may not vote yet, or is being resynced
-	InFlight     int64  // admitted transitions without an outcome
-	Slowed       string // why this node, which leads, slows intake; empty if it does not
-	SlowedTotal  uint64 // transitions refused for that, since the start
+	Memory       string  // describes lost durable state, a clone or a fork; empty if there is none
+	NoVote       bool    // it is no voter, may not vote yet, or is being resynced
+	InFlight     int64   // admitted transitions without an outcome
+	Slowed       string  // why this node, which leads, slows intake; empty if it does not
+	SlowedTotal  uint64  // transitions refused for that, since the start
+	BacklogFill  float64 // share of its limit that the backlog takes; from 1 on, a leader refuses transitions
+	Backlog      string  // what the backlog consists of; empty below half of its limit
 	Peers        []PeerStatus
 }
 
@@ -72,6 +74,7 @@ func (n *Node) Status() Status {
 	if s.SlowedTotal = n.commits.intake.refused.Load(); s.Accepting {
 		s.Slowed = n.commits.intake.behind(backlogOf(n.machine.Cursor()))
 	}
+	s.BacklogFill, s.Backlog = n.commits.limit.status(n.machine)
 	s.Clock.Skew, s.Clock.Lead = n.clock.Offsets()
 	s.LeaderID, s.LeaderRPC = n.Leader()
 	if at := n.raft.LastContact(); n.raft.State() != raft.Leader && !at.IsZero() {

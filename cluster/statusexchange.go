@@ -33,6 +33,7 @@ func (n *Node) ownStatus() *peerv1.NodeStatus {
 		Version:        n.cfg.Seams.Version,
 		DiskRefuses:    n.disk.Refuses(),
 		SlowestWriteUs: uint64(n.diskWatch.SlowestWrite().Microseconds()),
+		MemoryBytes:    n.cfg.MemoryBytes,
 		WallClockMs:    n.clock.WallMs(),
 	}
 	n.gate.Describe(s)

@@ -77,6 +77,7 @@ type committer struct {
 	proposer *proposer
 	intake   *intake
 	guard    atomic.Pointer[func() string] // see GuardIntake
+	limit    backlogLimit
 	clock    *logclock.Clock
 	disk     *diskwatch.Watch
 	tasks    *task.Group
@@ -181,6 +182,9 @@ func (cm *committer) admit(subs, acks int) error {
 	}
 	if why := cm.disk.Refusal(); why != "" {
 		return newDiskError(cm.cfg.NodeID, why)
+	}
+	if err := cm.limit.admit(cm.machine, subs); err != nil {
+		return err
 	}
 	if lag := cm.lag(); lag > maxLag {
 		return &OverloadError{RetryAfter: cm.proposer.retryAfter(), Reason: "the state machine lags behind the log"}

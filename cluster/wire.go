@@ -46,10 +46,11 @@ func (n *Node) wireLeader() {
 	cfg := &n.cfg
 	n.commits = &committer{
 		cfg: cfg, raft: n.raft, machine: n.machine, writes: n.writes, proposer: n.proposer, intake: newIntake(n.cfg),
-		clock: n.clock, disk: n.diskWatch, tasks: n.tasks,
+		clock: n.clock, disk: n.diskWatch, tasks: n.tasks, limit: backlogLimit{configured: cfg.MaxBacklogBytes},
 		wake: make(chan struct{}, 1), grown: make(chan struct{}, 1),
 		handedOver: make(chan *pendingEntry, maxPendingEntries),
 	}
+	n.noteMemory()
 	n.reads = readindex.New(cfg.NodeID, n.raft, n.writes, n.peers, n.tasks)
 	n.members = &membership.Manager{
 		Self: cfg.NodeID, Version: cfg.Seams.Version, Interval: cfg.ExchangeInterval,

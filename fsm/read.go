@@ -36,6 +36,7 @@ type Status struct {
 	RetainedBytes  int64    // of payloads
 	Records        uint64   // at the newest seal
 	MaxRecords     uint64   // at this number, transitions that add a record are rejected
+	Backlog        Backlog
 }
 
 // AllSealed reports whether no batch waits to be sealed. Between its cut and its seal a batch is neither open nor sealed.
@@ -82,7 +83,7 @@ func (r *replica) status() Status {
 		},
 		MinVersion: r.minVersion, ProgramVersion: r.programVersion(r.openNumber()), Activations: r.activations, ClockMs: r.clockMs,
 		IntakeHalted: r.cursor.Halted(cursor.ScopeIntake), Sessions: r.sessions.Len(), Deposits: r.store.Inbox().Next,
-		Receipts: r.sessions.Held(), Lease: r.lease,
+		Receipts: r.sessions.Held(), Lease: r.lease, Backlog: r.backlog,
 		Versions: r.keptBatches, RetainedBytes: r.retainedBytes, Records: r.leaves, MaxRecords: r.maxRecords(),
 	}
 }

@@ -9,9 +9,9 @@ import (
 // with the book, cancel and withdraw, and L1's deposits are credited. Records are counted at the newest seal, where every
 // replica has the same number. A rejected transition is in no payload, so the zkVM program knows nothing of this rule.
 
-// maxRecords returns the limit in force.
+// maxRecords returns the effective limit: an operator's, or else the one that follows the replicas' memory.
 func (r *replica) maxRecords() uint64 {
-	most, _ := r.cursor.Setting(cursor.SettingRecords, cursor.MaxRecords)
+	most, _ := r.cursor.Setting(cursor.SettingRecords, r.cursor.DefaultRecords())
 	return most
 }
 

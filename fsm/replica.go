@@ -63,6 +63,7 @@ type replica struct {
 	keptBatches   []uint64 // the batches in versions; replaced, never written
 	retainedBytes int64
 	foldedBytes   uint64
+	backlog       Backlog
 }
 
 func newReplica(config *Config) *replica {
@@ -183,6 +184,7 @@ func (r *replica) summarize() {
 	for _, b := range r.sealed {
 		r.retainedBytes += b.bytes()
 	}
+	r.backlog = r.measureBacklog()
 }
 
 // digest covers the replicated state outside the root, except the open batch, which its own header will cover. Replicas

@@ -96,6 +96,7 @@ func load(config *Config, in io.Reader) (*replica, error) {
 			return nil, &SnapshotError{Section: s.section, Err: err}
 		}
 	}
+	l.r.summarize()
 	return l.r, nil
 }
 
@@ -336,7 +337,6 @@ func (l *loader) batches() error {
 	if b := l.r.sealed.newest(); b != nil && *b.Checksums != l.sums {
 		return fmt.Errorf("checksums of batch %d: %w", b.Header.Number, errInconsistent)
 	}
-	l.r.summarize()
 	return nil
 }
 

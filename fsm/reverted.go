@@ -127,6 +127,7 @@ func (r *replica) keepReverted(batches []*RevertedBatch) error {
 func (r *replica) releaseReverted() {
 	ack := r.cursor.RevertedAcknowledged()
 	r.reverted = slices.DeleteFunc(slices.Clone(r.reverted), func(b *RevertedBatch) bool { return b.Rollback <= ack })
+	r.summarize()
 }
 
 func writeReverted(w *command.Writer, b *RevertedBatch) {

@@ -95,6 +95,7 @@ func (l sealedBatches) retained(base, committed uint64, limits command.Limits) s
 	for _, b := range l {
 		total += uint64(b.bytes())
 	}
+	owned := drop > 0
 	for i, b := range l {
 		if total <= limits.RetainedBytes || b.Header.Number > committed {
 			break
@@ -105,7 +106,9 @@ func (l sealedBatches) retained(base, committed uint64, limits command.Limits) s
 		total -= uint64(b.bytes())
 		thin := *b
 		thin.Payload, thin.Diff = nil, nil
-		l = slices.Clone(l)
+		if !owned {
+			l, owned = slices.Clone(l), true
+		}
 		l[i] = &thin
 	}
 	return l

@@ -30,6 +30,9 @@ const ProvenBatches uint32 = 3
 // (uncreditable.go).
 const ParkedDeposits uint32 = 3
 
+// TrimmedRollbacks is the minimum version from which only the newest rollbacks keep their details.
+const TrimmedRollbacks uint32 = 3
+
 // MaxReceipts is how many unacknowledged receipts, and fills and reductions in them, all sessions keep together. It
 // holds from SessionOwners on.
 const MaxReceipts = 1 << 20

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
 )
 
 // followInterval is the time between two requests of --follow.
@@ -23,14 +24,14 @@ func newAudit(a *app) *cobra.Command {
 		Use: "audit", Short: "Show the replicated audit trail: administrative calls and events of the layers", Args: noArgs,
 		Long: "Audit shows each call of an administrative method with its caller (kind operator), and then how it ended (kind\n" +
 			"outcome: done, failed or unknown). A call has no outcome if its replica died or found no leader. Audit also shows each halt, rollback,\n" +
-			"reorganization, verdict and other event that the cluster recorded. The cluster keeps the newest entries. The digest\n" +
+			"reorganization, verdict and other event that the cluster recorded. The archive keeps the older entries. The digest\n" +
 			"covers all entries ever made, and is the same on every replica. With --follow the command prints new entries until it\n" +
 			"is interrupted. As JSON these are one entry a line.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if follow {
 				return followAudit(cmd.Context(), a, after)
 			}
-			resp, err := readAudit(cmd.Context(), a.remote, after, limit)
+			resp, err := readAudit(cmd.Context(), a, after, limit)
 			if err != nil {
 				return err
 			}
@@ -47,14 +48,36 @@ func newAudit(a *app) *cobra.Command {
 	return c
 }
 
-func readAudit(ctx context.Context, rem *remote, after uint64, limit uint32) (*pb.AuditResponse, error) {
-	return ask(ctx, rem, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, &pb.AuditRequest{After: after, Limit: limit})
+// readAudit reads the trail page by page. If the archive fails, it warns and continues with what the replica keeps.
+func readAudit(ctx context.Context, a *app, after uint64, limit uint32) (*pb.AuditResponse, error) {
+	var all []*pb.AuditEntry
+	for req := (&pb.AuditRequest{After: after, Limit: limit, Archived: true}); ; {
+		resp, err := ask(ctx, a.remote, pb.NewAuditServiceClient, pb.AuditServiceClient.Audit, req)
+		if wire.ErrorDetails(err).Reason == wire.ReasonRefused && req.GetArchived() {
+			a.progress("warning: entries are left out: %v", err)
+			req.Archived = false
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		page := resp.GetEntries()
+		all = append(all, page...)
+		if len(page) == 0 || page[len(page)-1].GetNumber() == resp.GetCount() || len(all) == int(limit) {
+			resp.Entries = all
+			return resp, nil
+		}
+		req.After = page[len(page)-1].GetNumber()
+		if limit > 0 {
+			req.Limit = limit - uint32(len(all))
+		}
+	}
 }
 
 // followAudit returns nil when its context ends.
 func followAudit(ctx context.Context, a *app, after uint64) error {
 	for first := true; ; first = false {
-		resp, err := readAudit(ctx, a.remote, after, 0)
+		resp, err := readAudit(ctx, a, after, 0)
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // an interrupt is how following ends
 		}

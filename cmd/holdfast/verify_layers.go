@@ -64,7 +64,8 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 	var wait time.Duration
 	c := &cobra.Command{
 		Use: "recoverable", Short: "Check whether this history could be recovered now", Args: noArgs,
-		Long: "Recoverable asks every DA provider for the newest committed batches. Every recovery needs them, in addition to a checkpoint or L1.",
+		Long: "Recoverable has a replica read what `recover l1` would read: the newest intact checkpoint that L1 anchors, and every\n" +
+			"batch that L1 holds after it. Without an L1 it reads up to the newest published batch. It executes no batch.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			result, err := awaitResult(cmd.Context(), a, wait, (*client.Client).RecoverStatus)
 			if err != nil {
@@ -73,6 +74,10 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 			err = a.print(document(result), func(w io.Writer) {
 				row(w, "finalized on L1", result.GetFinalized())
 				row(w, "committed on L1", result.GetCommitted())
+				row(w, "begins at", cmp.Or(result.GetStart(), "-"))
+				for _, damaged := range result.GetDamaged() {
+					row(w, "damaged checkpoint", damaged)
+				}
 				row(w, "batches checked", result.GetChecked())
 				row(w, "held by no provider", batchesText(result.GetMissing()))
 				row(w, "held by one provider", batchesText(result.GetAlone()))
@@ -80,10 +85,17 @@ func newVerifyRecoverable(a *app) *cobra.Command {
 					row(w, "last reconciliation", result.GetReconciliation(), result.GetOutcome(), result.GetDetail())
 				}
 			})
-			if err == nil && len(result.GetMissing()) > 0 {
-				err = inconsistent("no provider has batches %s: put them back into the archive from the data of a replica that still keeps them", batchesText(result.GetMissing()))
+			const remedy = "restore the archive from a copy, or run `holdfast checkpoint create` and check again " +
+				"when its batch is committed"
+			switch {
+			case err != nil:
+				return err
+			case result.GetStart() == "none":
+				return inconsistent("the archive has neither the history's book nor an intact checkpoint: %s", remedy)
+			case len(result.GetMissing()) > 0:
+				return inconsistent("no provider has batches %s: %s", batchesText(result.GetMissing()), remedy)
 			}
-			return err
+			return nil
 		},
 	}
 	c.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait in all")

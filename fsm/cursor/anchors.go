@@ -215,3 +215,13 @@ func (s *anchorSet) setNextNonce(kind Kind, account Account, next uint64) {
 func compareAnchor(a *Anchor, kind Kind, account Account, nonce uint64) int {
 	return cmp.Or(cmp.Compare(a.Kind, kind), slices.Compare(a.Account[:], account[:]), cmp.Compare(a.Nonce, nonce))
 }
+
+// AnchorBytes returns the size of the anchors' signed transactions, which are kept until their blocks are final.
+func (s *anchorSet) AnchorBytes() (bytes uint64) {
+	for _, a := range s.anchors {
+		for i := range a.Attempts {
+			bytes += uint64(len(a.Attempts[i].RawTx))
+		}
+	}
+	return bytes
+}

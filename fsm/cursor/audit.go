@@ -9,7 +9,8 @@ import (
 
 // auditTrail keeps the actions of operators and reconciliations visible. Its digest also covers entries that are no longer kept.
 type auditTrail struct {
-	audit       []AuditEntry // the newest last, at most MaxAudit
+	audit       []AuditEntry // the newest last, see trimAudit for how many
+	auditHeld   uint64       // the first entry that the archive lacks; 0 until a leader has said so
 	auditCount  uint64
 	auditDigest Hash // SHA-256 chain over every entry that was ever made
 }
@@ -64,10 +65,40 @@ func (t *auditTrail) addAudit(at Context, kind AuditKind, batch uint64, subject,
 	enc := encoder(t.auditDigest[:])
 	enc.auditEntry(&e)
 	t.auditDigest = sha256.Sum256(enc.w.Buf)
-	if len(t.audit) >= MaxAudit {
-		t.audit = slices.Delete(t.audit, 0, len(t.audit)-MaxAudit+1)
-	}
 	t.audit = append(t.audit, e)
+	t.trimAudit()
+}
+
+// trimAudit keeps the newest MaxAudit entries, and up to MaxHeldAudit while the archive lacks them.
+func (t *auditTrail) trimAudit() {
+	keep := uint64(MaxAudit)
+	if t.auditHeld != 0 {
+		keep = min(max(keep, t.auditCount+1-t.auditHeld), MaxHeldAudit)
+	}
+	t.audit = slices.Delete(t.audit, 0, max(0, len(t.audit)-int(keep)))
+}
+
+// AuditHeld states that the archive lacks the audit entries from number From on, so that the cursor must keep them.
+type AuditHeld struct{ From uint64 }
+
+// AuditHeld returns the number in the newest [AuditHeld] event; 0 if there was none.
+func (t *auditTrail) AuditHeld() uint64 { return t.auditHeld }
+
+// AuditCount returns the number of the newest audit entry.
+func (t *auditTrail) AuditCount() uint64 { return t.auditCount }
+
+func (e *AuditHeld) fields(c *codec) { c.uint(&e.From) }
+
+func (e AuditHeld) apply(c *Cursor, _ Context) error {
+	switch {
+	case e.From == 0 || e.From > c.auditCount+1:
+		return ErrMalformed
+	case e.From <= c.auditHeld:
+		return errRepeat
+	}
+	c.auditHeld = e.From
+	c.trimAudit()
+	return nil
 }
 
 // Activation notes a replicated activation in the audit trail.

@@ -18,6 +18,9 @@ const (
 	MaxRange    = 1 << 10 // batches in one anchor, and so in one range
 )
 
+// MaxHeldAudit takes the place of MaxAudit while the archive lacks the entries ([AuditHeld]).
+const MaxHeldAudit = 1 << 14
+
 // Bounds of lists inside records.
 const (
 	maxMismatches = 8
@@ -71,6 +74,7 @@ type Cursor struct {
 	outflows       []outflow // sorted by asset
 	contract       Contract
 	payloadLimit   PayloadLimit
+	recordLimit    RecordLimit
 
 	shared bool // a clone shares the slices above: copy them before a write
 }

@@ -53,10 +53,10 @@
 //   - the L1 follow point with a ring of recent block hashes, and the [Inbox]: the entries of the L1 queue that no finalized
 //     batch has consumed, at most [MaxInbox];
 //   - the anchor [Epoch], the last [Verdict] for each pair of layers, halts, quarantines, and a bounded audit trail whose digest
-//     covers all entries ever made;
+//     covers all entries ever made, and which keeps those that the archive lacks ([AuditHeld]);
 //   - the newest [Reconciliation]: its plan and its last step;
 //   - the newest statement of each trading core, and which core counts (core.go);
-//   - the terms of the [Contract] and whether it is frozen, and the [PayloadLimit];
+//   - the terms of the [Contract] and whether it is frozen, the [PayloadLimit] and the [RecordLimit];
 //   - the values that operators gave to a [Setting].
 //
 // # Why not ask the layers
@@ -64,6 +64,14 @@
 // A leader could ask L1 and the providers for all of this whenever it needs it. But an endpoint that lags or lies would then
 // decide what is sent, a new leader could not know of a transaction that its predecessor sent a moment ago, and two replicas
 // would disagree about a head. The record costs one log entry for each fact.
+//
+// # Why an Intent needs no majority of reports here
+//
+// The leader anchors a batch only after a majority of the voters has stated its root (newestAgreed in sync/manager).
+// The cursor cannot repeat that check: Raft's configuration is not part of the state, so the number of voters would
+// have to come from the same leader. And a replica that received a batch in a snapshot never reports on it, so the
+// check could refuse a correct batch for ever. The cursor checks what needs no trust in the leader's state: the zkVM
+// computed the same root, and the recorded reports do not outvote it.
 //
 // # Adding an event
 //

@@ -161,7 +161,7 @@ func (c *codec) cursor(x *Cursor) {
 	list(c, &x.halts, 2, 12, (*codec).haltRecord)
 	list(c, &x.quarantines, maxReports, 12, (*codec).quarantineRecord)
 	list(c, &x.rollbacks, maxRollbacks, 16, (*codec).rollbackRecord)
-	list(c, &x.audit, MaxAudit, 14, (*codec).auditEntry)
+	list(c, &x.audit, MaxHeldAudit, 14, (*codec).auditEntry)
 	c.uint(&x.auditCount)
 	c.hash(&x.auditDigest)
 	c.inboxRecord(x)
@@ -183,6 +183,8 @@ func (c *codec) additions(x *Cursor) {
 		{func() bool { return x.payloadLimit == PayloadLimit{} }, func() { x.payloadLimit.fields(c) }},
 		{func() bool { return x.contract == Contract{} }, func() { x.contract.fields(c) }},
 		{func() bool { return len(x.ranges) == 0 }, func() { list(c, &x.ranges, maxBatches, 2, (*codec).batchRange) }},
+		{func() bool { return x.recordLimit == RecordLimit{} }, func() { x.recordLimit.fields(c) }},
+		{func() bool { return x.auditHeld == 0 }, func() { c.uint(&x.auditHeld) }},
 	}
 	if c.w != nil {
 		for len(sections) > 0 && sections[len(sections)-1].empty() {
@@ -239,7 +241,7 @@ func (c *Cursor) wellFormed() error {
 			return fmt.Errorf("ring with a gap: %w", command.ErrValue)
 		}
 	}
-	if uint64(len(c.audit)) > c.auditCount {
+	if uint64(len(c.audit)) > c.auditCount || c.auditHeld > c.auditCount+1 {
 		return fmt.Errorf("more audit entries than were made: %w", command.ErrValue)
 	}
 	return cmp.Or(c.rangesWellFormed(), c.inboxWellFormed())

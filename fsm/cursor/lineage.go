@@ -62,7 +62,7 @@ type Standing struct {
 // Renew moves the cursor to a new lineage. The audit trail, halts, quarantines,
 // rollbacks, settings, withdrawal limits and the records of cores and of the
 // contract stay. Anchors, verdicts, the follow point, recorded deposits, the
-// payload limit, the ranges and the reconciliation are removed; a dispute with
+// limits of payloads and records, the ranges and the reconciliation are removed; a dispute with
 // the trading core is the one verdict that stays.
 func (c *Cursor) Renew(s Standing, at Context) error {
 	if s.Lineage == ([16]byte{}) || s.Lineage == c.epoch.Lineage {

@@ -21,7 +21,7 @@ var pairRows = [...]pairRow{
 	LocalDA:   {name: "local_da", since: always, divergence: haltsAnchoring},
 	LocalL1:   {name: "local_l1", since: always, divergence: haltsAnchoring},
 	L1DA:      {name: "l1_da", since: always, divergence: haltsAnchoring},
-	// The majority continues (invariant 1), and without one the cursor refuses the intent. A minority's report stays
+	// The majority continues (invariant 1), and without one the leader makes no intent. A minority's report stays
 	// until its batch is final, so a halt would never end.
 	Replicas: {name: "replicas", since: always, divergence: blocksBatch},
 	// One replica's endpoint must not stop the others.

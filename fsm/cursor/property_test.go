@@ -392,6 +392,8 @@ func events() []cursor.Event {
 		cursor.Queued{Entries: []cursor.Deposit{deposit(7, hash(1), block(3, 0)), exitRequest(8, hash(2), block(4, 0))}},
 		cursor.Contract{Version: 2, Rollup: true, ExitDelayMs: 9, Frozen: true, Verified: 3},
 		cursor.PayloadLimit{Bytes: 1 << 16},
+		cursor.RecordLimit{Records: 1 << 20},
+		cursor.AuditHeld{From: 129},
 		closed(2, 3),
 		cursor.RangeProved{First: 2, Proved: cursor.Proved{Batch: 3, System: cursor.ProofSP1, Prover: "p", Proof: []byte{1}}},
 	}

@@ -1,11 +1,15 @@
 package cursor
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 )
 
-// RollbackRecord describes a rollback. It is kept for ever, because it explains every REVERTED answer.
+// DetailedRollbacks is how many of the newest rollbacks keep their RemovedHashes and Evidence.
+const DetailedRollbacks = 64
+
+// RollbackRecord describes a rollback. Its numbers are kept for ever, because they explain every REVERTED answer.
 type RollbackRecord struct {
 	Number        uint64 // from 1
 	To, From      uint64 // newest batch after the rollback and before it
@@ -21,6 +25,15 @@ type RollbackRecord struct {
 // Rollbacks returns every rollback of this history.
 func (c *Cursor) Rollbacks() []RollbackRecord { return slices.Clone(c.rollbacks) }
 
+// TrimRollbacks removes the hashes and the evidence of all but the newest rollbacks. Each may take megabytes, which
+// every snapshot and digest would cover. If L1 shows a batch that so old a rollback removed, it counts as foreign.
+func (c *Cursor) TrimRollbacks() {
+	c.unshare()
+	for i := range len(c.rollbacks) - DetailedRollbacks {
+		c.rollbacks[i].RemovedHashes, c.rollbacks[i].Evidence = nil, nil
+	}
+}
+
 // Owns reports whether a header belongs to this history although another one was sealed under its number. This is so if an
 // anchor in flight carries the batch, or a rollback removed it.
 func (c *Cursor) Owns(header Hash) bool {
@@ -28,13 +41,17 @@ func (c *Cursor) Owns(header Hash) bool {
 		slices.ContainsFunc(c.rollbacks, func(r RollbackRecord) bool { return slices.Contains(r.RemovedHashes, header) })
 }
 
-// CanRollBackTo refuses a rollback to a batch below the finalized head or above the sealed one.
+var errTooManyRollbacks = errors.New("the history has its most rollbacks")
+
+// CanRollBackTo refuses a rollback to a batch below the finalized head or above the sealed one, and any after a million.
 func (c *Cursor) CanRollBackTo(n uint64) error {
 	switch {
 	case n < c.heads.Finalized:
 		return c.refuse("rollback", n, fmt.Errorf("finalized is %d: %w", c.heads.Finalized, ErrFinalized))
 	case n > c.heads.Sealed:
 		return c.refuse("rollback", n, ErrUnknownBatch)
+	case len(c.rollbacks) >= maxRollbacks: // a snapshot cannot hold more
+		return c.refuse("rollback", n, errTooManyRollbacks)
 	}
 	return nil
 }

@@ -34,8 +34,26 @@ const (
 	SettingReviewedBlock
 )
 
-// MaxRecords is SettingRecords unless an operator gives a lower value. The rest of a tree's slots are for its older versions.
+// MaxRecords is the highest value of SettingRecords. The rest of a tree's slots are for its older versions.
 const MaxRecords = 1_000_000_000
+
+// RecordLimit states how many records the replicas' memory holds, as the leader sees it. It is the default of
+// SettingRecords. It comes through the log because all replicas must reject the same transitions, whatever memory each
+// of them has.
+type RecordLimit struct{ Records uint64 }
+
+// DefaultRecords returns the value of SettingRecords unless an operator gives one.
+func (c *Cursor) DefaultRecords() uint64 { return cmp.Or(c.recordLimit.Records, MaxRecords) }
+
+func (e *RecordLimit) fields(c *codec) { c.uint(&e.Records) }
+
+func (e RecordLimit) apply(c *Cursor, _ Context) error {
+	if e.Records == 0 || e.Records > MaxRecords {
+		return ErrMalformed
+	}
+	c.recordLimit = e
+	return nil
+}
 
 // settingRules declares the settings. The package comment says how to add one.
 var settingRules = [...]struct {

@@ -386,6 +386,17 @@ func operatorIncidents() []incident {
 			return func() { w.operate("config unset state.max_records") }
 		},
 	}, {
+		name: "backlog grows", fires: []string{"HoldfastBacklogFilling"},
+		options: options{env: []string{"HOLDFAST_INTAKE_MAX_BACKLOG_BYTES=400KiB"}},
+		cause:   (*watched).stopFinality,
+	}, {
+		name: "backlog reaches its limit", fires: []string{"HoldfastBacklogFull"},
+		options: options{env: []string{"HOLDFAST_INTAKE_MAX_BACKLOG_BYTES=200KiB"}},
+		cause:   (*watched).stopFinality,
+	}, {
+		name: "memory is short", fires: []string{"HoldfastMemoryHigh"},
+		cause: func(w *watched) func() { return w.restart("GOMEMLIMIT=260MiB") },
+	}, {
 		name: "withdrawals reach their limit", fires: []string{"HoldfastWithdrawalsHigh"},
 		cause: func(w *watched) func() {
 			w.operate("config set risk.daily_withdrawals.1 10")

@@ -486,7 +486,7 @@ func tryUnreadReceipts(t *testing.T, n int) (answer string) {
 // row takes much memory.
 func TestLimits(t *testing.T) {
 	const allocated = 512 << 20
-	rows := slices.Concat(limitsOf(t), streamLimits(), workLimits(), nameLimits())
+	rows := slices.Concat(limitsOf(t), streamLimits(), workLimits(), backlogLimits(), nameLimits())
 	for _, row := range httpLimitsOf(t) {
 		row.what = "HTTP: " + row.what
 		rows = append(rows, row)
@@ -523,6 +523,8 @@ func TestLimitsPage(t *testing.T) {
 	writeRows(&page, streamLimits())
 	page.WriteString(workHead)
 	writeRows(&page, workLimits())
+	page.WriteString(backlogHead)
+	writeRows(&page, backlogLimits())
 	page.WriteString(namesHead)
 	writeRows(&page, nameLimits())
 	page.WriteString(httpHead)

@@ -36,6 +36,59 @@ func workLimits() []limitRow {
 	}
 }
 
+const backlogHead = `
+## While a layer is away
+
+Until a batch is final, every replica keeps it in memory and in its snapshots. So do the batches that a rollback removed, until the
+sequencer acknowledges them. The leader refuses transitions with ` + "`OVERLOADED`" + ` while these take ` + "`intake.max_backlog_bytes`" + `,
+by default a quarter of the smallest member's heap, or are too many. An alert fires at a half of either limit.
+[Figures](../jepsen/FIGURES.md#while-a-layer-is-away) has what a week takes.
+
+` + tableHead
+
+func backlogLimits() []limitRow {
+	return []limitRow{
+		{"Batches that are not final", fsm.MaxUnfinalized, "", "", false, "OVERLOADED", false, func(_ *testing.T, n int) string {
+			return answerIf("OVERLOADED", errorIf(fsm.Backlog{Batches: uint64(n - 1)}.Fill(0) >= 1)) // before the last one
+		}},
+		{"Audit entries that wait for the archive", cursor.MaxHeldAudit, "", "", true, "the oldest go", false, tryHeldAudit},
+		{"Rollbacks that keep their header hashes and evidence", cursor.DetailedRollbacks, "", "", true, "the oldest go", false, tryRollbacks},
+	}
+}
+
+func tryHeldAudit(t *testing.T, n int) string {
+	t.Helper()
+	c := cursor.New()
+	if err := c.Apply(cursor.AuditHeld{From: 1}, cursor.Context{}); err != nil {
+		t.Fatal(err)
+	}
+	for range n {
+		c.Lease("core", "taken", cursor.Context{})
+	}
+	restored, err := cursor.Decode(c.Append(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, _, _ := restored.Audit()
+	return answerIf("the oldest go", errorIf(len(entries) < n))
+}
+
+func tryRollbacks(t *testing.T, n int) string {
+	t.Helper()
+	d := newSoloSequencer(t)
+	for range n {
+		back := command.Rollback{Reason: "test", Evidence: []byte{1}, TimeMs: 1}
+		if _, err := propose(t.Context(), d.cfg.Cluster, command.TypeRollback, back.Append(nil)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all := d.cfg.Machine.Cursor().Rollbacks()
+	if len(all) != n {
+		t.Fatalf("%d records of %d rollbacks", len(all), n)
+	}
+	return answerIf("the oldest go", errorIf(all[0].Evidence == nil))
+}
+
 const namesHead = `
 ## Names
 

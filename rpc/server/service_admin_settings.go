@@ -62,7 +62,7 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	value, ofGenesis := GenesisSetting(genesis.Limits, s)
 	switch {
 	case s == cursor.SettingRecords:
-		value, source = cursor.MaxRecords, "default"
+		value, source = c.DefaultRecords(), "default"
 	case s == cursor.SettingDepositDepth:
 		value = uint64(genesis.DepositDepth)
 	case s == cursor.SettingReviewedBlock:

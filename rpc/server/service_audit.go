@@ -3,9 +3,12 @@ package server
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	pb "github.com/holdfast-rollup/holdfast/rpc/proto/holdfast/v1"
+	"github.com/holdfast-rollup/holdfast/rpc/wire"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
 )
 
 // auditService serves the audit trail.
@@ -39,11 +42,30 @@ func (a *auditService) RecordOutcome(ctx context.Context, req *pb.RecordOutcomeR
 	return &pb.RecordOutcomeResponse{}, nil
 }
 
-func (a *auditService) Audit(_ context.Context, req *pb.AuditRequest) (*pb.AuditResponse, error) {
-	entries, count, digest := a.cfg.Machine.Cursor().Audit()
+// Audit answers from the cursor, or with one block from the archive if the request asks for older entries too.
+func (a *auditService) Audit(ctx context.Context, req *pb.AuditRequest) (*pb.AuditResponse, error) {
+	cur := a.cfg.Machine.Cursor()
+	entries, count, digest := cur.Audit()
 	resp := &pb.AuditResponse{Count: count, Digest: hashBytes(digest)}
 	if len(entries) > 0 {
 		resp.Oldest = entries[0].Number
+	}
+	if req.GetArchived() {
+		entries = slices.DeleteFunc(entries, func(e cursor.AuditEntry) bool { return e.Number <= req.GetAfter() })
+		entries = entries[:min(len(entries), cursor.MaxAudit)]
+	} else {
+		entries = entries[max(0, len(entries)-cursor.MaxAudit):] // more might not fit into a response
+	}
+	if req.GetArchived() && a.cfg.History != nil && req.GetAfter() < max(resp.GetOldest(), 1)-1 {
+		reading, cancel := context.WithTimeout(ctx, beforeDeadline(ctx, a.cfg.CallTimeout))
+		defer cancel()
+		older, err := recovery.ReadAudit(reading, a.cfg.History, cur.Epoch().Lineage, req.GetAfter())
+		if err != nil {
+			return nil, fail(wire.ReasonRefused, "the audit trail before entry %d: %v", resp.GetOldest(), err)
+		}
+		if len(older) > 0 && older[0].Number < resp.GetOldest() {
+			entries = older
+		}
 	}
 	for i := range entries {
 		e := &entries[i]

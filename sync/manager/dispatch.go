@@ -58,7 +58,7 @@ func (x *dispatcher) step(ctx context.Context) (progress bool, err error) {
 	}
 	cur := x.parts.Machine.Cursor()
 	heads := cur.Heads()
-	for n := heads.Executed + 1; n <= heads.Sealed && len(x.running) < maxExecutions; n++ {
+	for n := heads.Executed + 1; n <= min(heads.Sealed, heads.Executed+window) && len(x.running) < maxExecutions; n++ {
 		record, ok := cur.Batch(n)
 		if !ok || record.Execution != nil || x.running[n] || givenUp(cur, record) {
 			continue
@@ -80,8 +80,8 @@ func (x *dispatcher) wait() { x.jobs.Wait() }
 
 // executors returns the replicas that may execute batch n, in the order in which the leader asks them. The followers come first,
 // in turn by the batch's number, because the leader has more to do. A replica that was late with an execution comes after those
-// that were not. A replica that stated a different result for an unfinalized batch comes last, so that batch is executed again
-// elsewhere, if there is another replica.
+// that were not. A replica that stated a different result for a nearby unfinalized batch comes last, so that batch is executed
+// again elsewhere, if there is another replica.
 func executors(self string, others []string, cur *cursor.Cursor, n uint64, late func(id string) bool) []string {
 	others = slices.DeleteFunc(slices.Clone(others), func(id string) bool { return id == self || cur.Quarantined(id) })
 	var order []string
@@ -91,7 +91,7 @@ func executors(self string, others []string, cur *cursor.Cursor, n uint64, late 
 	}
 	order = append(order, self)
 	suspects := map[string]int{}
-	for i := cur.Heads().Finalized + 1; i <= cur.Heads().Sealed; i++ {
+	for i := max(cur.Heads().Finalized, n-min(n, window)) + 1; i <= min(cur.Heads().Sealed, n+window); i++ {
 		record, _ := cur.Batch(i)
 		for _, wrong := range record.Mismatches {
 			suspects[wrong.Node] = max(suspects[wrong.Node], 1)

@@ -111,5 +111,5 @@
 // without executing. A batch is anchored only when the zkVM layer stated the same root, a provider gave the payload back, and a
 // majority of the replicas reported the same root. The cursor refuses an intent without the first two. Only the duty waits for
 // the majority (newestAgreed): the cursor accepts a batch without reports, and refuses one only if at least half of its reports
-// differ.
+// differ. The cursor's package comment says why.
 package manager

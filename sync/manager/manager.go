@@ -99,7 +99,10 @@ type Parts struct {
 	// Snapshots takes the snapshots that become checkpoints. If it is nil, this replica makes no checkpoints and writes no
 	// marks.
 	Snapshots Snapshots
-	Logger    *slog.Logger
+	// Memory returns the bytes of memory that the smallest member has, or 0 if that is unknown. The default limit of
+	// records follows it. If it is nil, that limit stays as it is.
+	Memory func() uint64
+	Logger *slog.Logger
 	// Failpoint is called between any two steps of every duty; nil in production.
 	Failpoint Failpoint
 }
@@ -195,6 +198,10 @@ func (m *Manager) duties() []duty.Loop {
 		return ds[:1]
 	}
 	ds = append(ds, m.publisher.publishDuties()...)
+	ds = append(ds, duty.Loop{Name: "trail", Idle: 100 * time.Millisecond, Step: (&trail{replica: m.replica}).step})
+	if m.parts.Memory != nil {
+		ds = append(ds, duty.Loop{Name: "records", Idle: time.Second, Step: m.recordLimitStep})
+	}
 	if m.config.ExecutorPaused {
 		ds = slices.DeleteFunc(ds, func(d duty.Loop) bool { return d.Name == "execute" })
 	}

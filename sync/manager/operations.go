@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
 	"github.com/holdfast-rollup/holdfast/sync/consistency"
-	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/manager/internal/duty"
 	"github.com/holdfast-rollup/holdfast/sync/reconcile"
 )
@@ -225,55 +224,4 @@ func (m *Manager) awaitPlan(ctx context.Context, plan cursor.Plan, progress Prog
 			return r, context.Cause(ctx)
 		}
 	}
-}
-
-// Recoverable says which of the newest committed batches the DA providers could give back.
-type Recoverable struct {
-	Finalized, Committed uint64   // as L1 holds this history
-	Checked              uint64   // how many of the newest committed batches every provider was asked for
-	Missing              []uint64 // those that no provider has
-	Alone                []uint64 // those that only one provider has
-	Reconciliation       *cursor.Reconciliation
-}
-
-// recoverWindow is how many of the newest committed batches RecoverStatus asks for.
-const recoverWindow = 64
-
-// RecoverStatus asks the DA providers for the newest committed batches. Without them no recovery from older data can be
-// completed.
-func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recoverable, error) {
-	cur := m.parts.Machine.Cursor()
-	heads := cur.ValidHeads()
-	out := Recoverable{Finalized: heads.Finalized, Committed: heads.Committed}
-	if r, ok := cur.Reconciliation(); ok {
-		out.Reconciliation = &r
-	}
-	first := heads.Committed - min(heads.Committed, recoverWindow) + 1
-	for n := first; n <= heads.Committed; n++ {
-		sealed, err := m.parts.Machine.SealedHeader(n)
-		if err != nil {
-			continue // this replica does not keep it any more
-		}
-		refs := []cursor.Ref{da.ArchiveRef(sealed.Header)}
-		if m.l1 != nil {
-			if refs, err = m.l1.places(ctx, sealed.Header); err != nil {
-				return out, fmt.Errorf("batch %d: %w", n, err)
-			}
-		}
-		census := m.parts.DA.Reader.Census(ctx, sealed.Header, refs)
-		if err = ctx.Err(); err != nil {
-			return out, err
-		}
-		out.Checked++
-		switch err = census.Err(); {
-		case errors.Is(err, da.ErrAbsent):
-			out.Missing = append(out.Missing, n)
-		case err != nil:
-			return out, fmt.Errorf("batch %d: %w", n, err)
-		case census.Alone():
-			out.Alone = append(out.Alone, n)
-		}
-		progress.tell("recover_status", n-first+1, heads.Committed-first+1, "batch %d is held by %d providers", n, len(census.Holders))
-	}
-	return out, nil
 }

@@ -24,12 +24,16 @@ func (r *replica) reportedRoots(n uint64) (roots map[string]cluster.Root, sealed
 	return roots, b.Hash
 }
 
-// reportStep records the roots that replicas reported for the batches that are not committed yet.
+// window is how many batches a duty looks at in one poll, however many wait.
+const window = 1024
+
+// reportStep records the roots that replicas reported for the newest batches that are not committed yet. Older ones
+// need no reports (see newestAgreed), and the cluster has forgotten them.
 func (r *replica) reportStep(ctx context.Context) (bool, error) {
 	cur := r.parts.Machine.Cursor()
 	heads := cur.Heads()
 	progress := false
-	for n := heads.Committed + 1; n <= heads.Sealed; n++ {
+	for n := max(heads.Committed, heads.Sealed-min(heads.Sealed, window)) + 1; n <= heads.Sealed; n++ {
 		batch, ok := cur.Batch(n)
 		if !ok {
 			continue
@@ -51,7 +55,8 @@ func (r *replica) reportStep(ctx context.Context) (bool, error) {
 
 // newestAgreed returns the newest batch whose root here a majority of the replicas reported too. That covers the earlier
 // batches: a root commits to the whole state, and headers are chained. They may lack a majority of their own, because a replica
-// does not report on batches that it received in a snapshot.
+// does not report on batches that it received in a snapshot. The cursor does not repeat this check for an Intent; its
+// package comment says why.
 func (r *replica) newestAgreed(cur *cursor.Cursor) uint64 {
 	heads := cur.Heads()
 	for n := heads.Sealed; n > heads.Committed; n-- {

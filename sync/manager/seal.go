@@ -25,7 +25,7 @@ type SealPolicy struct {
 const manyUnfinalized = 2048
 
 // age returns how old the open batch may become. At each seal every replica goes through all batches that are not final, and
-// its record has capacity for a million of them. So batches become fewer and larger while L1 is away.
+// intake stops at fsm.MaxUnfinalized of them. So batches become fewer and larger while L1 is away.
 func (p SealPolicy) age(heads cursor.Heads) time.Duration {
 	return p.MaxAge * time.Duration(1+(heads.Sealed-heads.Finalized)/manyUnfinalized)
 }

@@ -61,6 +61,7 @@
 //
 //	checkpoints/<lineage>-<batch, 16 hex digits>-<index, 16 hex digits>.json
 //	chunks/<first byte>/<SHA-256>
+//	audit/<lineage>/<number of the last entry, 20 digits>.jsonl
 //	marks/<lineage>/<term, 16 hex digits>
 //	pins/<name of a checkpoint>
 //	pruned/<batch, 20 digits>-<header hash>

@@ -132,7 +132,7 @@ type RPC struct {
 	MaxByteRate int `yaml:"max_byte_rate"`
 }
 
-// Intake slows the intake down, but never stops it, while another layer is too far behind.
+// Intake slows the intake down while another layer is too far behind, and stops it before the memory is full.
 type Intake struct {
 	// MaxUnexecuted is how many transitions may wait for their execution before intake slows down; 0 for no limit.
 	MaxUnexecuted uint64 `yaml:"max_unexecuted"`
@@ -141,6 +141,9 @@ type Intake struct {
 	MaxUncommitted uint64 `yaml:"max_uncommitted"`
 	// SlowRate is how many transitions per second the cluster takes while intake is slowed.
 	SlowRate int `yaml:"slow_rate"`
+	// MaxBacklogBytes is how much memory the batches that are not final may take before transitions are refused; 0 for a
+	// quarter of the smallest member's memory.
+	MaxBacklogBytes uint64 `yaml:"max_backlog_bytes,omitempty"`
 }
 
 // Checkpoints says when the leader writes a checkpoint to the archive: at whichever limit comes first.

@@ -28,6 +28,7 @@ func clusterConfig(cfg *config.Config, s *sockets, credentials *mtls.Store, feed
 		StallLimit: cfg.Raft.StallLimit, TransferIdleLimit: cfg.Raft.TransferIdleLimit,
 		CloseTimeout: cfg.Node.ShutdownTimeout / 2, Seals: feed, OnFatal: fatal,
 		Genesis: Genesis(cfg), SlowRate: cfg.Intake.SlowRate,
+		MemoryBytes: stateMemory(), MaxBacklogBytes: cfg.Intake.MaxBacklogBytes,
 	}
 	if cfg.ZKVM.Executor == config.ExecutorRun {
 		c.MaxUnexecuted = cfg.Intake.MaxUnexecuted

@@ -4,6 +4,7 @@ import (
 	"math"
 	"os"
 	"runtime/debug"
+	runtimemetrics "runtime/metrics"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -32,4 +33,24 @@ func LimitHeap() {
 // heapWithin leaves a tenth to a quarter of a limit to executors and the kernel.
 func heapWithin(most uint64) uint64 {
 	return most - min(most/4, max(most/10, executorMemory)) + heapFloor
+}
+
+// leastMemory is assumed if GOMEMLIMIT leaves less.
+const leastMemory = 16 << 20
+
+// stateMemory returns how large the heap may become, without heapFloor; 0 if the collector has no limit.
+func stateMemory() uint64 {
+	limit := debug.SetMemoryLimit(-1) // which only reads it
+	if limit == math.MaxInt64 {
+		return 0
+	}
+	return uint64(max(limit-heapFloor, leastMemory))
+}
+
+// liveMemory returns the heap that the last garbage collection could not free, without heapFloor. The resident size
+// says less: garbage may fill it up to the limit at any time.
+func liveMemory() uint64 {
+	live := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	runtimemetrics.Read(live)
+	return max(live[0].Value.Uint64(), heapFloor) - heapFloor
 }

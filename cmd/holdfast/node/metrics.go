@@ -210,6 +210,10 @@ func (w writer) raft(s cluster.Status) {
 	w.gauge("raft_in_flight", "Admitted transitions without an outcome.", float64(s.InFlight))
 	w.flag("intake_slowed", "Whether intake is slowed because the zkVM layer or L1 is too far behind.", s.Slowed != "")
 	w.counter("intake_slowed_refusals_total", "Transitions that this replica refused as leader because intake is slowed; clients send them again.", s.SlowedTotal)
+	w.gauge("backlog_fill", "Share of its limit that the backlog of batches takes. At 1, transitions are refused.",
+		s.BacklogFill)
+	w.gauge("memory_live_bytes", "Heap that the last garbage collection could not free.", float64(liveMemory()))
+	w.gauge("memory_limit_bytes", "Size that the heap may reach; 0 if no limit is known.", float64(stateMemory()))
 	w.flag("quarantined", "Whether this replica quarantined itself.", s.Quarantined)
 	w.flag("promises_in_doubt", "Whether replicas disagree about a promise that this one gave or was given.", s.Memory != "")
 	voters, reachable := 1, 1 // this one
@@ -264,6 +268,7 @@ func (w writer) machine(s fsm.Status, t fsm.Stats) {
 	w.gauge("records_limit", "Most records of the state. At this number, transitions that add one are rejected.", float64(s.MaxRecords))
 	w.gauge("versions_kept", "Batches whose state is kept.", float64(len(s.Versions)))
 	w.gauge("retained_bytes", "Bytes of retained payloads.", float64(s.RetainedBytes))
+	w.gauge("backlog_bytes", "Estimated memory of the batches that are not final.", float64(s.Backlog.Bytes))
 	w.gauge("open_batch_transitions", "Transitions in the open batch.", float64(s.Open.Transitions))
 	w.flag("intake_halted", "Whether intake is halted.", s.IntakeHalted)
 	w.gauge("lease_epoch", "Epoch of the sequencer's lease: how often it was taken.", float64(s.Lease.Epoch))

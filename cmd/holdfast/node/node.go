@@ -197,7 +197,7 @@ func startManager(o Options, l *layers, metrics *metrics, machine *fsm.Machine, 
 	mgr, err := manager.New(managerConfig(o.Config, l, metrics), manager.Parts{
 		Machine: machine, Cluster: raft, Executor: l.executor, DA: l.da, Snapshots: raft, Logger: log,
 		Evidence: evidence.NewStore(o.Config.EvidenceDir(), evidence.Limits{}), Failpoint: o.Failpoint,
-		Attempts: filepath.Join(o.Config.Node.DataDir, "executions.json"),
+		Attempts: filepath.Join(o.Config.Node.DataDir, "executions.json"), Memory: raft.Memory,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make manager: %w", err)

@@ -261,6 +261,35 @@ groups:
             intake.max_uncommitted allows. Orders beyond intake.slow_rate are refused as overload until it has caught
             up. `holdfast status` shows which head lags.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastIntakeSlowed.md
+      - alert: HoldfastBacklogFilling
+        expr: max by (job) (holdfast_backlog_fill) >= 0.5 and max by (job) (holdfast_backlog_fill) < 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backlog of {{ $labels.job }} is at {{ $value | humanizePercentage }} of its limit"
+          description: >-
+            Batches that are not final stay in every replica's memory, and execution, L1 or the provers are far behind.
+            At 100 % all orders are refused. `holdfast status` shows which head lags.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFilling.md
+      - alert: HoldfastBacklogFull
+        expr: max by (job) (holdfast_backlog_fill) >= 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} refuses all orders: its backlog is full"
+          description: >-
+            The batches that are not final have reached their limit. Orders are taken again as soon as the head that
+            lags moves. `holdfast status` shows which one it is.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastBacklogFull.md
+      - alert: HoldfastMemoryHigh
+        expr: holdfast_memory_live_bytes / (holdfast_memory_limit_bytes > 0) > 0.75
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} needs {{ $value | humanizePercentage }} of its memory"
+          description: >-
+            That much of the heap is in use after a garbage collection. Near 100 % the replica slows down, and then the
+            kernel kills it. The other replicas hold the same state.
+          runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastMemoryHigh.md
       - alert: HoldfastSealStalled
         # The window is longer than batches.max_age, which is seconds. Prometheus must have watched for the whole of it.
         expr: >-

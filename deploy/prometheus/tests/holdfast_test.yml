@@ -323,6 +323,27 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastIntakeSlowed",alertstate="firing",job="holdfast-a",severity="warning"}', value: 1}
 
+  - name: a backlog warns before it is full, and memory is watched where it has a limit
+    interval: 15s
+    input_series:
+      - {series: 'holdfast_backlog_fill{job="calm",instance="n1"}', values: '0.49x40'}
+      - {series: 'holdfast_backlog_fill{job="filling",instance="n1"}', values: '0.5x40'}
+      - {series: 'holdfast_backlog_fill{job="full",instance="n1"}', values: '1x40'}
+      - {series: 'holdfast_backlog_fill{job="full",instance="n2"}', values: '0.9x40'}
+      - {series: 'holdfast_memory_live_bytes{job="calm",instance="n1"}', values: '75x40'}
+      - {series: 'holdfast_memory_limit_bytes{job="calm",instance="n1"}', values: '100x40'}
+      - {series: 'holdfast_memory_live_bytes{job="full",instance="n1"}', values: '76x40'}
+      - {series: 'holdfast_memory_limit_bytes{job="full",instance="n1"}', values: '100x40'}
+      - {series: 'holdfast_memory_live_bytes{job="full",instance="n2"}', values: '76x40'}
+      - {series: 'holdfast_memory_limit_bytes{job="full",instance="n2"}', values: '0x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"HoldfastBacklog.*|HoldfastMemoryHigh",alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastBacklogFilling",alertstate="firing",job="filling",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastBacklogFull",alertstate="firing",job="full",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastMemoryHigh",alertstate="firing",job="full",instance="n1",severity="warning"}', value: 1}
+
   - name: a duty that fails on the leader, not what a former leader remembers
     interval: 15s
     input_series:

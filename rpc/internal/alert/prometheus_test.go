@@ -23,7 +23,7 @@ var (
 		"AnchorPending", "CertificateExpiring", "CertificateReloadFailing", "CheckpointOld",
 		"ClockSkewed", "DepositsWaiting", "DiskSlow",
 		"DutyHangs", "ExecutionFailing", "IntakeSlowed", "L1AnotherChain", "L1BudgetLow", "L1FeeCapReached", "L1FundsLow",
-		"L1Stalled", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
+		"L1Stalled", "MemoryHigh", "ProofStuck", "ProofsWaiting", "ReplicaForgot", "ReplicaQuarantined", "SessionsFull", "SingleCopy", "StateFilling",
 		"VerificationSlow",
 	}
 )

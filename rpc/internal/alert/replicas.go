@@ -16,6 +16,10 @@ var (
 	severalVoters = threshold{"holdfast_raft_voters", ">", 1}
 	replicaLag    = threshold{"holdfast_raft_peer_lag_entries", ">", 5000}
 	dutyFailures  = threshold{"holdfast_duty_failures", ">=", 5}
+
+	backlogHalf    = threshold{"holdfast_backlog_fill", ">=", 0.5}
+	backlogNotFull = threshold{"holdfast_backlog_fill", "<", 1}
+	backlogFull    = threshold{"holdfast_backlog_fill", ">=", 1}
 )
 
 // silenceLimit is the time without contact after which a member counts as down.
@@ -71,6 +75,16 @@ func replicaBehind(f *Facts, fire fireFunc) {
 func diskFull(f *Facts, fire fireFunc) {
 	if why := f.Status.GetDisk().GetRefuses(); why != "" {
 		fire(f.Status.GetId(), "%s: %s", f.Status.GetId(), why)
+	}
+}
+
+// backlogBetween returns the check for a backlog that crosses all of the thresholds.
+func backlogBetween(all ...threshold) func(*Facts, fireFunc) {
+	return func(f *Facts, fire fireFunc) {
+		percent := f.Status.GetBacklogPercent()
+		if !slices.ContainsFunc(all, func(t threshold) bool { return !t.crossedBy(float64(percent) / 100) }) {
+			fire("", "the backlog is at %d %%, and orders are refused from 100 %%: %s", percent, f.Status.GetBacklog())
+		}
 	}
 }
 

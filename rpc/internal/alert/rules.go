@@ -17,10 +17,15 @@ var rules = []rule{
 	{name: "HoldfastLeaseEnded", check: leaseEnded},
 	{name: "HoldfastCoreMissing", check: coreMissing, thresholds: []threshold{requiredCoreLag}},
 	{name: "HoldfastDiskFull", check: diskFull, local: true},
+	{name: "HoldfastBacklogFull", check: backlogBetween(backlogFull), thresholds: []threshold{backlogFull}},
 	{name: "HoldfastQuorumAtRisk", check: quorumAtRisk, thresholds: []threshold{severalVoters}},
 	{name: "HoldfastReplicaDown", check: replicaDown},
 	{name: "HoldfastReplicaBehind", check: replicaBehind, thresholds: []threshold{replicaLag}},
 	{name: "HoldfastDutyFailing", check: dutyFailing, local: true, thresholds: []threshold{dutyFailures}},
+	{
+		name: "HoldfastBacklogFilling", check: backlogBetween(backlogHalf, backlogNotFull),
+		thresholds: []threshold{backlogHalf, backlogNotFull},
+	},
 	{name: "HoldfastLayerUnreadable", check: layerUnreadable},
 	{name: "HoldfastSolvencyUnknown", check: solvencyUnknown},
 	{

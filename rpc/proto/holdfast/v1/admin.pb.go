@@ -369,7 +369,12 @@ type StatusResponse struct {
 	// The contract on L1. Not set before the cluster has followed L1, or without an L1.
 	Contract *ContractStatus `protobuf:"bytes,24,opt,name=contract,proto3" json:"contract,omitempty"`
 	// Id of the L1 chain that the history belongs to; 0 until the history has begun.
-	ChainId       uint64 `protobuf:"varint,30,opt,name=chain_id,json=chainId,proto3" json:"chain_id,omitempty"`
+	ChainId uint64 `protobuf:"varint,30,opt,name=chain_id,json=chainId,proto3" json:"chain_id,omitempty"`
+	// How much of its limit the backlog of batches that are not final takes, in percent. From 100 on, the leader refuses
+	// transitions.
+	BacklogPercent uint32 `protobuf:"varint,40,opt,name=backlog_percent,json=backlogPercent,proto3" json:"backlog_percent,omitempty"`
+	// What the backlog consists of, in words; empty below half of the limit.
+	Backlog       string `protobuf:"bytes,41,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -577,6 +582,20 @@ func (x *StatusResponse) GetChainId() uint64 {
 		return x.ChainId
 	}
 	return 0
+}
+
+func (x *StatusResponse) GetBacklogPercent() uint32 {
+	if x != nil {
+		return x.BacklogPercent
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetBacklog() string {
+	if x != nil {
+		return x.Backlog
+	}
+	return ""
 }
 
 // ContractStatus describes the contract as the leader has read it. Version 1 has no other field.
@@ -2682,7 +2701,7 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\x05voter\x18\x04 \x01(\bR\x05voter\x12&\n" +
 	"\x0flast_contact_ms\x18\x05 \x01(\x03R\rlastContactMs\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xe7\x06\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\"\xaa\a\n" +
 	"\x0eStatusResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -2711,7 +2730,9 @@ const file_holdfast_v1_admin_proto_rawDesc = "" +
 	"\rconfig_digest\x18\x16 \x01(\fR\fconfigDigest\x12(\n" +
 	"\x05lease\x18\x17 \x01(\v2\x12.holdfast.v1.LeaseR\x05lease\x127\n" +
 	"\bcontract\x18\x18 \x01(\v2\x1b.holdfast.v1.ContractStatusR\bcontract\x12\x19\n" +
-	"\bchain_id\x18\x1e \x01(\x04R\achainId\"\xdd\x02\n" +
+	"\bchain_id\x18\x1e \x01(\x04R\achainId\x12'\n" +
+	"\x0fbacklog_percent\x18( \x01(\rR\x0ebacklogPercent\x12\x18\n" +
+	"\abacklog\x18) \x01(\tR\abacklog\"\xdd\x02\n" +
 	"\x0eContractStatus\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06rollup\x18\x02 \x01(\bR\x06rollup\x12\x16\n" +

@@ -27,7 +27,10 @@ type AuditRequest struct {
 	// Entries after this number; 0 for all that are kept.
 	After uint64 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
 	// At most so many, the oldest first; 0 for all that are kept.
-	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Also read the entries that only the archive has. The response may then end early: ask again, after its last entry,
+	// until that is the newest.
+	Archived      bool `protobuf:"varint,3,opt,name=archived,proto3" json:"archived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -74,6 +77,13 @@ func (x *AuditRequest) GetLimit() uint32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *AuditRequest) GetArchived() bool {
+	if x != nil {
+		return x.Archived
+	}
+	return false
 }
 
 // AuditEntry is one line of the trail.
@@ -182,11 +192,11 @@ type AuditResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Oldest first.
 	Entries []*AuditEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Number of entries ever made. Entries before oldest survive only in the digest.
+	// Number of entries ever made. Entries before oldest are in the archive.
 	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// SHA-256 chain over every entry ever made, 32 bytes. Replicas with the same count have the same digest.
 	Digest []byte `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
-	// Number of the oldest entry that is kept; 0 if there is none.
+	// Number of the oldest entry that the replica keeps; 0 if there is none.
 	Oldest        uint64 `protobuf:"varint,4,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -456,10 +466,11 @@ var File_holdfast_v1_audit_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x17holdfast/v1/audit.proto\x12\vholdfast.v1\":\n" +
+	"\x17holdfast/v1/audit.proto\x12\vholdfast.v1\"V\n" +
 	"\fAuditRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\rR\x05limit\"\xaf\x01\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1a\n" +
+	"\barchived\x18\x03 \x01(\bR\barchived\"\xaf\x01\n" +
 	"\n" +
 	"AuditEntry\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +

@@ -958,18 +958,23 @@ type RecoverStatusResult struct {
 	Finalized uint64 `protobuf:"varint,1,opt,name=finalized,proto3" json:"finalized,omitempty"`
 	// Newest batch that is committed on L1 at depth.
 	Committed uint64 `protobuf:"varint,2,opt,name=committed,proto3" json:"committed,omitempty"`
-	// Number of batches that the replica requested from every DA provider; these are the newest committed ones.
+	// Number of batches that the replica fetched: all that a recovery would need after its start.
 	Checked uint64 `protobuf:"varint,3,opt,name=checked,proto3" json:"checked,omitempty"`
-	// Checked batches that no provider has.
+	// Checked batches that no provider has; the first 1,000 of them.
 	Missing []uint64 `protobuf:"varint,4,rep,packed,name=missing,proto3" json:"missing,omitempty"`
-	// Checked batches that only one provider has.
+	// Those of the newest 64 checked batches that only one provider has.
 	Alone []uint64 `protobuf:"varint,5,rep,packed,name=alone,proto3" json:"alone,omitempty"`
 	// Number of the newest reconciliation; 0 if there never was one.
 	Reconciliation uint64 `protobuf:"varint,6,opt,name=reconciliation,proto3" json:"reconciliation,omitempty"`
 	// Status of that reconciliation: "under_way", "done" or "stopped".
 	Outcome string `protobuf:"bytes,7,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// Its last step, or why it stopped.
-	Detail        string `protobuf:"bytes,8,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,8,opt,name=detail,proto3" json:"detail,omitempty"`
+	// Where a recovery would begin: "genesis", or "checkpoint" and its name. The checkpoint was read and is intact.
+	// It is "none" if the history began with a book and the archive has no intact checkpoint.
+	Start string `protobuf:"bytes,9,opt,name=start,proto3" json:"start,omitempty"`
+	// Newer checkpoints that cannot be used because they are damaged, each with the cause.
+	Damaged       []string `protobuf:"bytes,10,rep,name=damaged,proto3" json:"damaged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1060,6 +1065,20 @@ func (x *RecoverStatusResult) GetDetail() string {
 	return ""
 }
 
+func (x *RecoverStatusResult) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *RecoverStatusResult) GetDamaged() []string {
+	if x != nil {
+		return x.Damaged
+	}
+	return nil
+}
+
 var File_holdfast_v1_operations_proto protoreflect.FileDescriptor
 
 const file_holdfast_v1_operations_proto_rawDesc = "" +
@@ -1127,7 +1146,7 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x14RecoverStatusRequest\"\x84\x01\n" +
 	"\x15RecoverStatusResponse\x121\n" +
 	"\bprogress\x18\x01 \x01(\v2\x15.holdfast.v1.ProgressR\bprogress\x128\n" +
-	"\x06result\x18\x02 \x01(\v2 .holdfast.v1.RecoverStatusResultR\x06result\"\xf5\x01\n" +
+	"\x06result\x18\x02 \x01(\v2 .holdfast.v1.RecoverStatusResultR\x06result\"\xa5\x02\n" +
 	"\x13RecoverStatusResult\x12\x1c\n" +
 	"\tfinalized\x18\x01 \x01(\x04R\tfinalized\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x04R\tcommitted\x12\x18\n" +
@@ -1136,7 +1155,10 @@ const file_holdfast_v1_operations_proto_rawDesc = "" +
 	"\x05alone\x18\x05 \x03(\x04R\x05alone\x12&\n" +
 	"\x0ereconciliation\x18\x06 \x01(\x04R\x0ereconciliation\x12\x18\n" +
 	"\aoutcome\x18\a \x01(\tR\aoutcome\x12\x16\n" +
-	"\x06detail\x18\b \x01(\tR\x06detail*\x95\x01\n" +
+	"\x06detail\x18\b \x01(\tR\x06detail\x12\x14\n" +
+	"\x05start\x18\t \x01(\tR\x05start\x12\x18\n" +
+	"\adamaged\x18\n" +
+	" \x03(\tR\adamaged*\x95\x01\n" +
 	"\rReconcileVerb\x12\x1e\n" +
 	"\x1aRECONCILE_VERB_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16RECONCILE_VERB_NOTHING\x10\x01\x12\x17\n" +

@@ -592,6 +592,8 @@ type NodeStatus struct {
 	MemoryProblem string `protobuf:"bytes,23,opt,name=memory_problem,json=memoryProblem,proto3" json:"memory_problem,omitempty"`
 	// The newest terms of its committed entries, oldest first.
 	History []*Span `protobuf:"bytes,30,rep,name=history,proto3" json:"history,omitempty"`
+	// Bytes of memory that its process may take; 0 if unknown.
+	MemoryBytes uint64 `protobuf:"varint,31,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
 	// The last entry of its log; absent while it knows a leader.
 	LogEnd *LogPoint `protobuf:"bytes,32,opt,name=log_end,json=logEnd,proto3" json:"log_end,omitempty"`
 	// The newest entry that it knows another replica to have held; absent while it knows a leader.
@@ -800,6 +802,13 @@ func (x *NodeStatus) GetHistory() []*Span {
 		return x.History
 	}
 	return nil
+}
+
+func (x *NodeStatus) GetMemoryBytes() uint64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
 }
 
 func (x *NodeStatus) GetLogEnd() *LogPoint {
@@ -1881,7 +1890,7 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\x12LeaderGoneResponse\x12\x12\n" +
 	"\x04gone\x18\x01 \x01(\bR\x04gone\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\xee\a\n" +
+	"last_index\x18\x02 \x01(\x04R\tlastIndex\"\x91\b\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
@@ -1913,7 +1922,8 @@ const file_holdfast_peer_v1_peer_proto_rawDesc = "" +
 	"\bunproven\x18\x15 \x01(\bR\bunproven\x129\n" +
 	"\tbiography\x18\x16 \x01(\v2\x1b.holdfast.peer.v1.BiographyR\tbiography\x12%\n" +
 	"\x0ememory_problem\x18\x17 \x01(\tR\rmemoryProblem\x120\n" +
-	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x123\n" +
+	"\ahistory\x18\x1e \x03(\v2\x16.holdfast.peer.v1.SpanR\ahistory\x12!\n" +
+	"\fmemory_bytes\x18\x1f \x01(\x04R\vmemoryBytes\x123\n" +
 	"\alog_end\x18  \x01(\v2\x1a.holdfast.peer.v1.LogPointR\x06logEnd\x126\n" +
 	"\brecorded\x18! \x01(\v2\x1a.holdfast.peer.v1.LogPointR\brecorded\x12\x1b\n" +
 	"\tlast_term\x18( \x01(\x04R\blastTerm\x122\n" +

@@ -1,0 +1,120 @@
+package manager
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/recovery"
+)
+
+// Recoverable says whether a recovery would find all that it needs.
+type Recoverable struct {
+	Finalized, Committed uint64   // as L1 holds this history
+	Start                string   // at which a recovery would begin; empty if there is none
+	Damaged              []string // checkpoints that it would have to skip, each with the cause
+	Checked              uint64   // how many batches follow the start; each was fetched
+	Missing              []uint64 // the first of those that no provider has
+	Alone                []uint64 // those of the newest that only one provider has
+	Reconciliation       *cursor.Reconciliation
+}
+
+const (
+	// aloneWindow is for how many of the newest batches RecoverStatus asks every provider.
+	aloneWindow = 64
+	// maxMissing bounds the list of missing batches.
+	maxMissing = 1000
+)
+
+// RecoverStatus reads what a recovery of the newest batch on L1 would read: the newest intact checkpoint, and every
+// batch after it. Without an L1 it does so for the newest published batch.
+func (m *Manager) RecoverStatus(ctx context.Context, progress Progress) (Recoverable, error) {
+	cur := m.parts.Machine.Cursor()
+	heads := cur.ValidHeads()
+	out := Recoverable{Finalized: heads.Finalized, Committed: heads.Committed}
+	if r, ok := cur.Reconciliation(); ok {
+		out.Reconciliation = &r
+	}
+	probe, err := m.newProbe(ctx, cur)
+	if err != nil {
+		return out, err
+	}
+	progress.tell("recover_status", 0, 0, "reading the newest checkpoint")
+	start, err := probe.Start(ctx)
+	if err != nil {
+		return out, err
+	}
+	out.Start, out.Damaged = start.Name, start.Damaged
+	total := uint64(len(start.Needed))
+	err = probe.Fetch(ctx, start.Needed, func(w recovery.Wanted, header *batch.Header) {
+		out.Checked++
+		newest := total-out.Checked < aloneWindow
+		switch {
+		case header == nil && len(out.Missing) < maxMissing:
+			out.Missing = append(out.Missing, w.Number)
+		case header != nil && newest && m.parts.DA.Reader.Census(ctx, *header, withArchive(*header, w.Ref)).Alone():
+			out.Alone = append(out.Alone, w.Number)
+		}
+		if newest || out.Checked%aloneWindow == 0 {
+			progress.tell("recover_status", out.Checked, total, "batch %d", w.Number)
+		}
+	})
+	return out, err
+}
+
+// newProbe returns a probe of the history as L1 holds it.
+func (r *replica) newProbe(ctx context.Context, cur *cursor.Cursor) (recovery.Probe, error) {
+	if r.l1 == nil {
+		return r.newLocalProbe(ctx, cur), nil
+	}
+	contract := r.l1.contract
+	seen, err := contract.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return recovery.Probe{}, err
+	}
+	probe := recovery.Probe{Set: r.parts.DA, Contract: contract, Last: seen.State.LastCommitted}
+	probe.After = func(n uint64) ([]recovery.Wanted, error) {
+		commits, failed := contract.CommitsAfter(ctx, seen, n, cur.Follow().Finalized.Number)
+		wanted := make([]recovery.Wanted, len(commits))
+		for i, e := range commits {
+			wanted[i] = recovery.Wanted{Number: e.Number, HeaderHash: e.HeaderHash, Ref: e.Ref, TxHash: e.TxHash}
+		}
+		return wanted, failed
+	}
+	probe.Genesis, err = contract.GenesisRoot(ctx, seen.Block)
+	return probe, err
+}
+
+// newLocalProbe returns a probe of the published batches. Without an L1 none becomes final, so the cursor has them all,
+// except those before a recovery. The archive's headers lead to those.
+func (r *replica) newLocalProbe(ctx context.Context, cur *cursor.Cursor) recovery.Probe {
+	probe := recovery.Probe{Set: r.parts.DA, Last: cur.Heads().Published}
+	if status := r.parts.Machine.Status(); status.Batch == 0 {
+		probe.Genesis = status.Root
+	} else if first, err := r.parts.Machine.SealedHeader(1); err == nil {
+		probe.Genesis = first.Header.PreRoot
+	}
+	probe.After = func(n uint64) ([]recovery.Wanted, error) {
+		wanted := make([]recovery.Wanted, probe.Last-n)
+		var hash cursor.Hash
+		for k := probe.Last; k > n; k-- {
+			if record, ok := cur.Batch(k); ok {
+				hash = record.HeaderHash
+			} else {
+				child, err := r.parts.DA.Archive().Header(ctx, hash)
+				if err != nil {
+					return nil, fmt.Errorf("batch %d: %w", k+1, err)
+				}
+				hash = child.ParentHash
+			}
+			wanted[k-n-1] = recovery.Wanted{
+				Number: k, HeaderHash: hash, Ref: cursor.Ref{Provider: uint8(da.ProviderArchive)},
+			}
+		}
+		return wanted, nil
+	}
+	return probe
+}

@@ -1,0 +1,101 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/holdfast-rollup/holdfast/fsm/batch"
+	"github.com/holdfast-rollup/holdfast/sync/da"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// Probe reads what a recovery would read, and is meant for a running replica. Unlike [Plan.Check] it loads no state,
+// and asks for no commit before its start, so it takes little memory however large and old the history is.
+type Probe struct {
+	Set      *da.Set
+	Contract *layer1.Contract // nil without an L1
+	Last     uint64           // the batch to recover
+	Genesis  [32]byte         // the root before batch 1: zero, or a book's
+	// After returns the batches from n+1 to Last.
+	After func(n uint64) ([]Wanted, error)
+}
+
+// ProbedStart is the start that a recovery would choose.
+type ProbedStart struct {
+	Name    string   // as in [Report.From]; empty if the history began with a book and no checkpoint is intact
+	Needed  []Wanted // the batches after it
+	Damaged []string // the checkpoints that it would try first, each with the cause
+}
+
+// Start finds the newest intact checkpoint of this history, or else the empty state.
+func (p Probe) Start(ctx context.Context) (s ProbedStart, err error) {
+	checkpoints := NewCheckpoints(p.Set.Archive())
+	list, err := checkpoints.List(ctx)
+	if err != nil {
+		return s, fmt.Errorf("recovery: list the checkpoints: %w", err)
+	}
+	for _, l := range list {
+		m := l.Manifest
+		if m == nil {
+			s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, l.Err))
+			continue
+		}
+		if m.Batch > p.Last {
+			continue
+		}
+		chain := headerChain{unknown: max(m.Batch, 1) - 1, genesis: p.Genesis}
+		if chain.wanted, err = p.After(chain.unknown); err != nil {
+			return s, err
+		}
+		if chain.checkStart(l) != nil {
+			continue // of another history
+		}
+		switch err = checkpoints.readThrough(ctx, m); {
+		case err == nil:
+			s.Name, s.Needed = "checkpoint "+l.Name, chain.after(m.Batch)
+			return s, nil
+		case errors.Is(err, ErrDamaged):
+			s.Damaged = append(s.Damaged, fmt.Sprintf("%s: %v", l.Name, err))
+		case !errors.Is(err, ErrNoCheckpoint): // unless it was pruned meanwhile
+			return s, err
+		}
+	}
+	if p.Genesis != ([32]byte{}) {
+		return s, nil
+	}
+	s.Name = "genesis"
+	s.Needed, err = p.After(0)
+	return s, err
+}
+
+// readThrough checks every chunk of a checkpoint against its hash.
+func (c *Checkpoints) readThrough(ctx context.Context, m *Manifest) error {
+	in, err := c.Open(ctx, m)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, in)
+	return errors.Join(err, in.Close())
+}
+
+// Fetch fetches batches as a recovery does, and calls fn for each in turn. The header is nil if every source answered
+// that it lacks the batch. A source that does not answer is an error.
+func (p Probe) Fetch(ctx context.Context, needed []Wanted, fn func(Wanted, *batch.Header)) error {
+	f := &fetcher{set: p.Set, contract: p.Contract, refused: func(string, error) {}}
+	next := 0
+	return f.each(ctx, needed, func(got Fetched) error {
+		w := needed[next]
+		next++
+		switch {
+		case got.err == nil:
+			fn(w, &got.Header)
+		case unanswered(got.err):
+			return got.err
+		default:
+			fn(w, nil)
+		}
+		return nil
+	})
+}
