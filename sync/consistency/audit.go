@@ -47,6 +47,7 @@ type Auditor struct {
 	local Local
 	view  View
 	seen  map[cursor.BlockRef]bool // blocks of inclusions that were found canonical
+	swept uint64                   // the last batch of the last window; 0 to begin with the oldest
 	since map[Record]suspicion
 	epoch uint64 // of the leader whose records since is about
 	turn  int
@@ -148,10 +149,14 @@ func (a *Auditor) finalized(ctx context.Context, cur *cursor.Cursor, tip, final 
 const inclusionsPerAudit = 2
 
 // inclusions compares the blocks that anchors stand in. It asks for every block once, and then for a few again in turn.
+// If more than a window of batches is not final, audits take the windows in turn, and stay with one that differs.
 func (a *Auditor) inclusions(ctx context.Context, cur *cursor.Cursor, tip cursor.BlockRef) (d *Disagreement, certain bool, err error) {
 	live := map[cursor.BlockRef]uint64{} // the first batch of each block
 	var known []cursor.BlockRef
-	for n := cur.Heads().Finalized + 1; n <= cur.Heads().Sealed; n++ {
+	heads := cur.Heads()
+	first := max(heads.Finalized, a.swept) + 1
+	last := min(heads.Sealed, first+window-1)
+	for n := first; n <= last; n++ {
 		record, _ := cur.Batch(n)
 		for _, in := range []*cursor.Inclusion{record.Commit, record.Verify} {
 			if in == nil || in.Block.Number > tip.Number {
@@ -168,13 +173,20 @@ func (a *Auditor) inclusions(ctx context.Context, cur *cursor.Cursor, tip cursor
 			}
 		}
 	}
-	maps.DeleteFunc(a.seen, func(block cursor.BlockRef, _ bool) bool { return live[block] == 0 })
+	if first == heads.Finalized+1 && last == heads.Sealed {
+		maps.DeleteFunc(a.seen, func(block cursor.BlockRef, _ bool) bool { return live[block] == 0 })
+	} else if final, _ := cur.Batch(heads.Finalized); a.swept == 0 && final.Commit != nil {
+		maps.DeleteFunc(a.seen, func(block cursor.BlockRef, _ bool) bool { return block.Number < final.Commit.Block.Number })
+	}
 	for range min(inclusionsPerAudit, len(known)) {
 		a.turn++
 		block := known[a.turn%len(known)]
 		if d, err = a.included(ctx, live[block], block); d != nil || err != nil {
 			return d, false, err
 		}
+	}
+	if a.swept = last; last == heads.Sealed {
+		a.swept = 0
 	}
 	return nil, false, nil
 }

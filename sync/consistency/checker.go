@@ -90,6 +90,9 @@ type Checker struct {
 	blocks uint64                // L1 blocks so far, the measure of time for moved
 	began  time.Time
 	old    sample
+
+	readTo, namedTo frontier  // of read and of named
+	forgotten       [2]uint64 // the finalized head and the number of rollbacks at the last forget
 }
 
 type headRun struct {
@@ -141,7 +144,7 @@ func (c *Checker) Check(ctx context.Context) Report {
 // checkZKVM compares local headers with the zkVM's statements, which the cursor holds.
 func (c *Checker) checkZKVM(cur *cursor.Cursor) cursor.Verdict {
 	heads := cur.Heads()
-	for n := heads.Finalized + 1; n <= heads.Sealed; n++ {
+	for n := heads.Executed + 1; n <= min(heads.Sealed, heads.Executed+window); n++ { // no later one is executed yet
 		record, ok := cur.Batch(n)
 		if !ok || record.Execution != nil {
 			continue // a statement that agrees came after those that did not
@@ -173,10 +176,11 @@ func (c *Checker) checkCore(cur *cursor.Cursor) cursor.Verdict {
 
 var errNoCore = errors.New("a trading core is required, but none holds the lease and core.name names none")
 
-// checkReplicas compares the roots that the replicas reported with the recorded ones.
+// checkReplicas compares the roots that the replicas reported with the recorded ones. A root commits to the whole
+// state, so the newest batches suffice.
 func (c *Checker) checkReplicas(cur *cursor.Cursor) cursor.Verdict {
 	heads := cur.Heads()
-	for n := max(heads.Finalized, 1); n <= heads.Sealed; n++ {
+	for n := max(heads.Finalized, heads.Sealed-min(heads.Sealed, window), 1); n <= heads.Sealed; n++ {
 		record, ok := cur.Batch(n)
 		if !ok {
 			continue

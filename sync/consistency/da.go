@@ -45,6 +45,11 @@ func placeOf(header cursor.Hash, ref cursor.Ref) place {
 
 // forget drops the records of batches that are finalized or rolled back.
 func (c *Checker) forget(cur *cursor.Cursor) {
+	now := [2]uint64{cur.Heads().Finalized, uint64(len(cur.Rollbacks()))}
+	if now == c.forgotten {
+		return
+	}
+	c.forgotten = now
 	live := map[cursor.Hash]bool{}
 	for n := cur.Heads().Finalized + 1; n <= cur.Heads().Sealed; n++ {
 		record, _ := cur.Batch(n)
@@ -58,9 +63,10 @@ func (c *Checker) forget(cur *cursor.Cursor) {
 func (c *Checker) checkDA(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
 	heads := cur.Heads()
 	budget := fetchesPerCheck
-	for n := heads.Finalized + 1; n <= heads.Published && budget > 0; n++ {
+	for n := c.readTo.next(cur); n <= heads.Published && budget > 0; n++ {
 		record, ok := cur.Batch(n)
 		if !ok || len(record.Refs) == 0 || c.readAny(record) {
+			c.readTo.pass(&record, cursor.Hash{})
 			continue
 		}
 		sealed, err := c.config.Local.SealedHeader(n)
@@ -105,9 +111,9 @@ func unreadable(pair cursor.Pair, n uint64, err error) cursor.Verdict {
 func (c *Checker) checkL1DA(ctx context.Context, cur *cursor.Cursor) cursor.Verdict {
 	heads := cur.Heads()
 	budget := fetchesPerCheck
-	newest := heads.Finalized
+	newest := c.namedTo.next(cur) - 1
 	byBlock := map[uint64][]Committed{}
-	for n := heads.Finalized + 1; n <= heads.Sealed && budget > 0; n++ {
+	for n := newest + 1; n <= heads.Sealed && budget > 0; n++ {
 		record, ok := cur.Batch(n)
 		if !ok || record.Commit == nil {
 			break
@@ -116,6 +122,7 @@ func (c *Checker) checkL1DA(ctx context.Context, cur *cursor.Cursor) cursor.Verd
 		if p, known := c.named[record.HeaderHash]; known && p.block == record.Commit.Block.Hash {
 			p.block = cursor.Hash{}
 			if c.read[p] {
+				c.namedTo.pass(&record, record.Commit.Block.Hash)
 				continue
 			}
 		}
