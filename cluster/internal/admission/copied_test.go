@@ -16,3 +16,10 @@ func TestMissingVoters(t *testing.T) {
 		}
 	}
 }
+
+// Files of different ages can have a log of a later term than the stable store's.
+func TestTheTermIsRaisedToTheLog(t *testing.T) {
+	if got, _ := newReplica(AwaitIfCopied).store.GetUint64([]byte("CurrentTerm")); got != term {
+		t.Errorf("Raft starts in term %d, on a log of term %d", got, term)
+	}
+}
