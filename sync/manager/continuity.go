@@ -33,7 +33,7 @@ const (
 	olderCopy     = "the replicas run on older copies of their data"
 	olderCopyExit = "stop all replicas, and put back newer data directories, or catch up with `holdfast restore` or " +
 		"`holdfast recover l1`; to continue from this state instead, run `holdfast reconcile --accept-foreign " +
-		"--reason WHY` and then `holdfast resume` (deploy/backups.md)"
+		"--reason WHY` and then `holdfast resume --scope all --reason WHY` (deploy/backups.md)"
 	behindL1Exit = "`holdfast reconcile --dry-run` says what can be done"
 )
 

@@ -253,6 +253,8 @@ func (r *RestorePlan) chooseStart(ctx context.Context) error {
 		}
 	}
 	p.describe(ctx)
+	p.Report.Next = append(p.Report.Next, "once the cluster runs, repeat any `holdfast config set`, such as "+
+		"withdrawal limits: batches do not hold these values")
 	return nil
 }
 
