@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/holdfast-rollup/holdfast/cluster/proto/holdfast/peer/v1"
@@ -101,7 +102,9 @@ func TestAFlippedBitInEachFile(t *testing.T) {
 			})
 			count, term, lineage := r.ledger.count(), r.node.Term(), r.node.dir.Lineage()
 			g.crash(r)
-			whole := readImage(t, r.cfg.DataDir)
+			whole, written := readImage(t, r.cfg.DataDir), records(t, r.cfg.DataDir)
+			refused, salvaged := 0, 0
+			defer func() { t.Logf("%d starts were refused; a recovery reads the whole log of %d", refused, salvaged) }()
 			if !verifies(t, r.cfg.DataDir) {
 				t.Fatal("an intact directory does not pass")
 			}
@@ -117,6 +120,8 @@ func TestAFlippedBitInEachFile(t *testing.T) {
 					r.log = &logBuffer{}
 					if err := g.tryOpen(r); err != nil {
 						checkRefusal(t, r, flipped, what, err)
+						salvaged += salvages(t, r.cfg.DataDir, written, what)
+						refused++
 					} else if g.leader(); r.ledger.count() != count || r.node.Term() <= term ||
 						r.node.dir.Lineage() != lineage || r.node.ownStatus().GetBiography().GetRuns() < 2 {
 						t.Errorf("%s: %d of %d transitions, and %v", what, r.ledger.count(), count, r.node.ownStatus())
@@ -129,6 +134,26 @@ func TestAFlippedBitInEachFile(t *testing.T) {
 			}
 		})
 	}
+}
+
+// salvages returns 1 if a recovery can read the newest records, and 0 if not. It must never read a wrong one.
+func salvages(t *testing.T, dir string, written []*raft.Log, what string) int {
+	t.Helper()
+	o, err := storage.OpenOffline(dir)
+	if err != nil {
+		return 0
+	}
+	defer o.Close() //nolint:errcheck // read only
+	for _, want := range written[len(written)-2:] {
+		got, err := o.Salvage(want.Index)
+		if err != nil {
+			return 0
+		}
+		if got.Term != want.Term || got.Type != want.Type || !bytes.Equal(got.Data, want.Data) {
+			t.Errorf("%s: record %d is read as %+v", what, want.Index, got)
+		}
+	}
+	return 1
 }
 
 func checkRefusal(t *testing.T, r *replica, before image, what string, err error) {
@@ -186,6 +211,49 @@ func TestAFlippedRecordOfTheLeaderCostsNoMajority(t *testing.T) {
 		t.Error(problems)
 	}
 	glob(t, filepath.Join(holder.cfg.DataDir, damagedDir, stableFile+"-*"))
+}
+
+// damageEntry flips a bit in the checksum of a record in the bbolt log of a replica that is down.
+func damageEntry(t *testing.T, r *replica, index int) {
+	t.Helper()
+	flipIn(t, filepath.Join(r.cfg.DataDir, stableFile), records(t, r.cfg.DataDir)[index].Extensions, 1)
+}
+
+// Invariants 6 and 11: replicas with damaged logs elect one that has all their entries, and no other.
+func TestTwoDamagedLogsElectOnlyAWholeOne(t *testing.T) {
+	t.Parallel()
+	g := newTCP(t, 3, func(c *Config) { steady(c); c.LogStore = storage.StoreBoltDB })
+	whole := g.healthyLeader(t)
+	first, second := g.followers(whole)[0], g.followers(whole)[1]
+	f := g.startLoad(t)
+	f.awaitProgress(t)
+	f.stop()
+	g.awaitEqual()
+	count, term, end := whole.ledger.count(), whole.node.Term(), first.node.stores.End()
+	for _, r := range g.replicas {
+		g.crash(r)
+	}
+	for i, r := range []*replica{first, second} {
+		damageEntry(t, r, 5+i)
+		g.open(r)
+		g.restart(r) // what it held is on its disk
+		glob(t, filepath.Join(r.cfg.DataDir, damagedDir, "refill-1", stableFile))
+		eventually(t, r.id+" to take part", func() bool { return !r.node.gate.Excluded() })
+		if s := r.node.Status(); !s.NoVote || s.Term != term || !strings.Contains(s.Memory, "damage") {
+			t.Errorf("%s is at term %d of %d, and %q", r.id, s.Term, term, s.Memory)
+		}
+	}
+	short := storage.LogPoint{Index: end.Index - 1, Term: end.Term}
+	if first.node.gate.MayTake(term+1, &short) == nil || first.node.gate.MayTake(term+1, &end) != nil {
+		t.Error("its vote does not depend on the end of its lost log")
+	}
+	g.restartBusy(whole)
+	g.awaitRefilled(t, first)
+	g.awaitRefilled(t, second)
+	g.awaitEqual()
+	if got := first.ledger.count(); got != count {
+		t.Errorf("%d of %d transitions", got, count)
+	}
 }
 
 // A snapshot and the records that it covers are copies of each other. Only damage to both stops a single replica.

@@ -216,14 +216,16 @@ func (n *Node) replayLog(cause error, raftLog *raftLogger) error {
 
 // startOver quarantines the stores because of cause, and opens Raft with empty ones.
 func (n *Node) startOver(cause error, raftLog *raftLogger) error {
+	var end *storage.LogPoint
 	if n.stores != nil {
+		end = n.stores.IntactEnd()
 		err := n.stores.Close()
 		n.stores = nil
 		if err != nil {
 			return errors.Join(cause, err)
 		}
 	}
-	aside, err := n.gate.DiscardStores(cause)
+	aside, err := n.gate.DiscardStores(cause, end)
 	if err != nil {
 		return err
 	}

@@ -163,7 +163,7 @@ func TestADamagedReplicaIsFilledByItsPeers(t *testing.T) {
 	leader := g.leader().ledger
 	leader.mu.Lock()
 	defer leader.mu.Unlock()
-	if leader.Actions < 4 {
+	if leader.Actions < 3 {
 		t.Errorf("%d refills in the audit trail", leader.Actions)
 	}
 }

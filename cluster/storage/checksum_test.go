@@ -110,3 +110,48 @@ func TestNoSegmentIsDeletedOnAnUncheckedList(t *testing.T) {
 		}
 	}
 }
+
+func TestSalvageCorrectsEachBitOfARecord(t *testing.T) {
+	want, store := raft.Log{Index: 1, Term: 3, Data: []byte("an order")}, raft.NewInmemStore()
+	o := &Offline{log: &checksumLog{store}}
+	for bit := range 64 + 8 + 8*len(want.Data) {
+		var e raft.Log
+		must(t, o.log.StoreLog(&want), store.GetLog(1, &e))
+		switch e.Data = bytes.Clone(e.Data); {
+		case bit < 64:
+			e.Term ^= 1 << bit
+		case bit < 72:
+			e.Type ^= 1 << (bit % 8)
+		default:
+			e.Data[bit/8-9] ^= 1 << (bit % 8)
+		}
+		must(t, store.StoreLog(&e))
+		got, err := o.Salvage(1)
+		if err != nil || got.Term != want.Term || got.Type != want.Type || !bytes.Equal(got.Data, want.Data) {
+			t.Fatalf("bit %d: %+v, %v", bit, got, err)
+		}
+	}
+}
+
+// Whichever file of the wal store is damaged, a recovery reads the log from its segments.
+func TestARecoveryReadsTheSegmentsAlone(t *testing.T) {
+	for file, text := range map[string][2]string{
+		stableFile: {stableBucket, "lost"}, segmentListName: {metadb.MetaBucket, "wal-lost"},
+		filepath.Join(walDir, "00000000000000000001-0000000000000000.wal"): {"an order", "an ordes"},
+	} {
+		d := &Directory{Path: t.TempDir(), record: versionRecord{Layout: layoutVersion, LogStore: StoreWAL}}
+		bolt, dir := makeBolt(t, filepath.Join(d.Path, stableFile)), filepath.Join(d.Path, walDir)
+		must(t, bolt.SetUint64(keyTerm, 3), bolt.SetUint64(logMarkKey, 1), bolt.Close(), d.write(), os.Mkdir(dir, 0o750))
+		log, err := raftwal.Open(dir, raftwal.WithSegmentSize(4096))
+		must(t, err)
+		must(t, (&checksumLog{log}).StoreLog(&raft.Log{Index: 1, Term: 3, Data: []byte("an order")}), log.Close())
+		replaceIn(t, filepath.Join(d.Path, file), text[0], text[1])
+		o, err := OpenOffline(d.Path)
+		must(t, err)
+		got, err := o.Salvage(1)
+		if err != nil || string(got.Data) != "an order" || o.Vote().Term != 3 || len(o.in.found) != 1 {
+			t.Errorf("%s: %+v, %v, found %q", file, got, err, o.in.found)
+		}
+		must(t, o.Close())
+	}
+}

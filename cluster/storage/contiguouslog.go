@@ -17,11 +17,6 @@ import (
 // LogPoint is the index and the term of an entry.
 type LogPoint struct{ Index, Term uint64 }
 
-// Before reports whether a log that ends at p is less up to date than one that ends at q, as Raft compares them.
-func (p LogPoint) Before(q LogPoint) bool {
-	return p.Term < q.Term || p.Term == q.Term && p.Index < q.Index
-}
-
 // contiguousLog removes entries that do not continue to the newest snapshot, before the next entry is written.
 type contiguousLog struct {
 	raft.LogStore

@@ -10,7 +10,8 @@
 //
 //   - Start a replica in this order: [OpenDirectory], [Open], [Stores.CheckLog], [Stores.Gate], Raft, [Stores.Started].
 //   - End the process in OnFatal. After a [StoreError] the stores take nothing more.
-//   - After [ErrDamagedLog] or [ErrDamagedSnapshot], give no vote until other replicas have filled this one.
+//   - After [ErrDamagedLog] or [ErrDamagedSnapshot], give no vote until other replicas have filled this one, or
+//     only to a log that reaches [Stores.IntactEnd].
 //
 // # The way of an entry to the disk
 //

@@ -22,13 +22,16 @@ func MoveLog(path, to string) (err error) {
 	if to != StoreBoltDB && to != StoreWAL {
 		return fmt.Errorf("cluster: log store %q is neither %q nor %q", to, StoreBoltDB, StoreWAL)
 	}
-	o, err := OpenOffline(path) // refuses a directory that is damaged or in use
+	o, err := OpenOffline(path) // refuses a directory that is in use
 	if err != nil {
 		return err
 	}
 	owner := Config{DataDir: path, NodeID: o.NodeID, Cluster: o.Cluster}
 	if err = o.Close(); err != nil || o.LogStore == to {
 		return err
+	}
+	if len(o.in.found) > 0 {
+		return fmt.Errorf("%w: %s; start the replica first, which repairs what it can", ErrDamagedLog, o.in.found[0])
 	}
 	d, err := OpenDirectory(owner)
 	if err != nil {

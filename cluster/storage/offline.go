@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -27,15 +28,15 @@ type Offline struct {
 	Lineage                   [16]byte // zero while it is not known
 
 	in     *inspection
-	log    raft.LogStore // checks every record
+	log    *checksumLog
 	stable raft.StableStore
 	files  *snapshotFiles
 	closers
 }
 
 // OpenOffline opens the directory of a node that does not run. Errors: fs.ErrNotExist (there is no
-// such directory, or it is no node's), ErrLocked, ErrDamagedLog. It reads raft-wal's log from a
-// copy, because opening the log repairs its tail.
+// such directory, or it is no node's), ErrLocked, ErrDamagedLog if the log cannot be read at all; Damage
+// reports the rest. It reads raft-wal's log from a copy, because opening the log repairs its tail.
 func OpenOffline(path string) (_ *Offline, err error) {
 	o := &Offline{Path: path, in: &inspection{dir: path, readOnly: true}}
 	raw, err := readVersionFile(path)
@@ -68,12 +69,31 @@ func OpenOffline(path string) (_ *Offline, err error) {
 }
 
 func (o *Offline) openStores() error {
-	stable := filepath.Join(o.Path, stableFile)
+	err := o.openBolt()
+	if o.LogStore == StoreWAL {
+		if errors.Is(err, ErrDamagedLog) { // the log is in other files
+			o.in.found, o.stable, err = append(o.in.found, err.Error()), raft.NewInmemStore(), nil
+		}
+		if err == nil {
+			err = o.openLog()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if _, err = os.Stat(filepath.Join(o.Path, snapshotsDir)); err != nil {
+		return nil //nolint:nilerr // none was ever taken, and none is made
+	}
+	o.files, err = openSnapshotFiles(o.Path, math.MaxInt, hclog.NewNullLogger())
+	return err
+}
+
+func (o *Offline) openBolt() error {
 	if err := o.in.stable(true); err != nil {
 		return err
 	}
 	bolt, err := raftboltdb.New(raftboltdb.Options{
-		Path: stable, MsgpackUseNewTimeFormat: true,
+		Path: filepath.Join(o.Path, stableFile), MsgpackUseNewTimeFormat: true,
 		BoltOptions: &bbolt.Options{Timeout: time.Second, ReadOnly: true},
 	})
 	if err != nil {
@@ -81,16 +101,32 @@ func (o *Offline) openStores() error {
 	}
 	o.closers = append(o.closers, bolt.Close)
 	o.stable, o.log = checksumStable{store: bolt}, &checksumLog{bolt}
-	if o.LogStore == StoreWAL {
-		if err = o.openWAL(); err != nil {
-			return err
-		}
+	return nil
+}
+
+// openLog opens raft-wal's log. If raft-wal refuses it or drops committed entries, it reads the segments by themselves.
+func (o *Offline) openLog() error {
+	var last uint64
+	damage := o.openWAL()
+	if damage == nil {
+		_, last, damage = o.Range()
 	}
-	if _, err = os.Stat(filepath.Join(o.Path, snapshotsDir)); err != nil {
-		return nil //nolint:nilerr // none was ever taken, and none is made
+	if damage != nil && !errors.Is(damage, ErrDamagedLog) {
+		return damage
 	}
-	o.files, err = openSnapshotFiles(o.Path, math.MaxInt, hclog.NewNullLogger())
-	return err
+	if mark, _ := o.stable.GetUint64(logMarkKey); damage == nil && last >= mark {
+		return nil
+	}
+	log, err := readSegments(filepath.Join(o.Path, walDir))
+	if err != nil {
+		return errors.Join(damage, err)
+	}
+	if end, _ := log.LastIndex(); end <= last { // a snapshot may reach the mark; Damage tells
+		return damage
+	}
+	damage = cmp.Or(damage, fmt.Errorf("%w: the write after entry %d: %w", ErrDamagedLog, last, ErrChecksum))
+	o.in.found, o.log = append(o.in.found, damage.Error()), &checksumLog{log}
+	return nil
 }
 
 func (o *Offline) openWAL() error {
@@ -162,8 +198,7 @@ type Vote struct {
 // Vote reads the stable store.
 func (o *Offline) Vote() Vote {
 	var v Vote
-	var err error
-	if v.Term, err = o.stable.GetUint64(keyTerm); err != nil { // it is damaged: take the newest term that has an entry
+	if v.Term, _ = o.stable.GetUint64(keyTerm); v.Term == 0 { // it is damaged: take the newest term that has an entry
 		if list, _ := o.Snapshots(); len(list) > 0 {
 			v.Term = list[0].Term
 		}

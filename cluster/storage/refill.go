@@ -35,6 +35,9 @@ type RefillRecord struct {
 	// Forgot says that the stores are whole, but older than the replica's promises (admission/verify.go). It ends once the log
 	// holds the entries that were committed at Since.
 	Forgot bool `json:"forgot,omitempty"`
+	// Held is where the quarantined log ended, if the replica has kept its term and its vote (keepvote.go). The file
+	// then has Forgot as well, so that an earlier release waits for an invitation.
+	Held *LogPoint `json:"held,omitempty"`
 }
 
 // WantsVote reports whether the leader is to give a vote back.
@@ -54,7 +57,7 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 	if err != nil {
 		return d.SetAside(fmt.Errorf("%s cannot be read: %w", refillFile, err))
 	}
-	if !r.Moved {
+	if r.Forgot = r.Forgot && r.Held == nil; !r.Moved {
 		return r, d.moveStores(r)
 	}
 	return r, nil
@@ -62,7 +65,9 @@ func (d *Directory) Refill() (*RefillRecord, error) {
 
 // WriteRefill replaces the record of a refill.
 func (d *Directory) WriteRefill(r *RefillRecord) error {
-	if err := WriteChecked(filepath.Join(d.Path, refillFile), r); err != nil {
+	stored := *r
+	stored.Forgot = r.Forgot || r.Held != nil
+	if err := WriteChecked(filepath.Join(d.Path, refillFile), stored); err != nil {
 		return fmt.Errorf("cluster: write %s: %w", refillFile, err)
 	}
 	return nil

@@ -56,7 +56,7 @@ func loadNode(ctx context.Context, dir string, config fsm.Config) (_ *fsm.Machin
 			machine.Close()
 			return nil, Held{}, fmt.Errorf("read the log: %w", context.Cause(ctx))
 		}
-		record, err := o.Record(index)
+		record, err := o.Salvage(index)
 		if err != nil {
 			machine.Close()
 			return nil, Held{}, err

@@ -346,7 +346,7 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 		}
 	}
 	w.check(o.Close())
-	flipRecord(t, filepath.Join(dir, "raft.db"), target)
+	flipRecord(t, filepath.Join(dir, "raft.db"), target, 1)
 	o, err = storage.OpenOffline(dir)
 	w.check(err)
 	var bad *storage.RecordError
@@ -359,17 +359,21 @@ func TestEvidenceAndDamagedRecord(t *testing.T) {
 	if _, err = recovery.ReadEvidence(ended, dir, fsm.Config{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("reading evidence after the end of its context: %v", err)
 	}
-	if _, err = recovery.ReadEvidence(t.Context(), dir, fsm.Config{}); !errors.As(err, &bad) {
-		t.Errorf("evidence: %v", err)
+	if held, failed := recovery.ReadEvidence(t.Context(), dir, fsm.Config{}); failed != nil || held.Index != last {
+		t.Errorf("evidence with one flipped bit: %+v, %v", held, failed)
 	}
 	_, err = startOn(dir)
 	if !errors.As(err, &bad) || bad.Index != target {
 		t.Errorf("a node with a damaged record starts: %v", err)
 	}
+	flipRecord(t, filepath.Join(dir, "raft.db"), target, 2)
+	if _, err = recovery.ReadEvidence(t.Context(), dir, fsm.Config{}); !errors.As(err, &bad) {
+		t.Errorf("evidence with two: %v", err)
+	}
 }
 
 // flipRecord flips a bit of a record's data on disk, below whatever checks it.
-func flipRecord(t *testing.T, path string, index uint64) {
+func flipRecord(t *testing.T, path string, index uint64, bit byte) {
 	t.Helper()
 	store, err := raftboltdb.New(raftboltdb.Options{Path: path, MsgpackUseNewTimeFormat: true})
 	if err != nil {
@@ -379,7 +383,7 @@ func flipRecord(t *testing.T, path string, index uint64) {
 	if err = store.GetLog(index, &record); err != nil {
 		t.Fatal(err)
 	}
-	record.Data[len(record.Data)/2] ^= 1
+	record.Data[len(record.Data)/2] ^= bit
 	if err = errors.Join(store.StoreLog(&record), store.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -28,6 +28,16 @@
 // number. A replica that finds all others empty in two rounds, under the same numbers, knows of such an instant between
 // the rounds (a double collect; Afek et al., 1993). It bootstraps, and tells the others which directories it saw.
 //
+// # Damaged logs
+//
+// A replica whose log or snapshots are damaged may still have its term, its vote and the last entry of its log. It then
+// discards the log but keeps its vote, and gives that only to a candidate whose log is as up to date as the lost one,
+// itself included (damaged.go). Raft relies on an ack in one way alone: the replica will not elect a log that lacks the
+// entry. That still holds, because the replica refuses every candidate that its whole log would have refused. The rule
+// ends when its own log is as up to date again: it then has the lost end, or an entry of a later leader, who has every
+// committed one. So damage on two of three replicas stops nothing, provided that the third has their entries. If term,
+// vote or last entry is damaged, the replica counts as empty.
+//
 // # Older copies
 //
 // Nothing on a restored disk shows that it is old. But every promise has a receiver, so each replica records the

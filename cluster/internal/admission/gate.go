@@ -167,8 +167,8 @@ func (g *Gate) inspect(bootstrap func() error) (intact bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if reach == 0 { // it was invited, and stopped before its first entry
-		return !g.cfg.Join && resync == nil, nil
+	if reach == 0 { // it kept its vote, or it was invited and stopped before its first entry
+		return g.held().Index != 0 || !g.cfg.Join && resync == nil, nil
 	}
 	return resync == nil || !resync.Forgot || resync.Since != 0, dir.SetInitialized()
 }
@@ -205,6 +205,8 @@ func (g *Gate) MayVote() error {
 		return nil
 	case r.Forgot:
 		return errResyncing
+	case r.Held != nil:
+		return g.mayVoteAlone()
 	}
 	if reach, err := g.stores.Reach(); err != nil || reach < r.Since {
 		return errors.Join(errResyncing, err)
@@ -272,6 +274,9 @@ func (g *Gate) Problem() string {
 			return "lost durable state: " + r.Reason + "; " + *remedy
 		}
 		return "lost durable state: " + r.Reason
+	case r != nil && r.Held != nil && awaited == nil:
+		return fmt.Sprintf("lost its log to damage: until it is resynced, it votes only for a log with entry %d of term %d",
+			r.Held.Index, r.Held.Term)
 	case awaited != nil:
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited +
 			"; start all voters, or see " + runbook

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-rollup/holdfast/cluster/internal/peers"
@@ -83,7 +84,8 @@ func (d *deadlock) remedy() string {
 // describeLog adds what findDeadlock needs to the status of a replica that knows no leader.
 func (g *Gate) describeLog(s *peerv1.NodeStatus) {
 	if g.raft.LeaderID() == "" {
-		s.LogEnd, s.Recorded = protoOf(g.stores.End()), protoOf(g.record.newestEntry())
+		recorded := slices.MaxFunc([]storage.LogPoint{g.record.newestEntry(), g.held()}, storage.LogPoint.Compare)
+		s.LogEnd, s.Recorded = protoOf(g.stores.End()), protoOf(recorded)
 	}
 }
 
@@ -133,8 +135,8 @@ func (g *Gate) forked() (forked bool) {
 // the end of the log that the message asks a vote for, and nil for a leader's message.
 func (g *Gate) MayTake(term uint64, candidate *storage.LogPoint) error {
 	f := g.record.floor()
-	if f == nil {
-		return nil
+	if err := g.mayElect(candidate); err != nil || f == nil {
+		return err
 	}
 	if term < f.GetTerm() || candidate != nil && (term == f.GetTerm() || candidate.Compare(pointOf(f.GetLog())) < 0) {
 		return errBelowFloor

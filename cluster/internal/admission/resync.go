@@ -3,7 +3,6 @@ package admission
 import (
 	"errors"
 	"log/slog"
-	"path/filepath"
 
 	"github.com/hashicorp/raft"
 
@@ -12,17 +11,6 @@ import (
 
 // This file has the replica's side of a resync. Its state is a storage.RefillRecord, which lasts from the discovery of
 // the loss until the replica has its vote back.
-
-// DiscardStores moves damaged stores out of the way, so that the replica restarts empty and is resynced. The stores
-// must be closed. It returns their new path.
-func (g *Gate) DiscardStores(damage error) (path string, err error) {
-	r, err := g.cfg.Dir.SetAside(damage)
-	if err != nil {
-		return "", err
-	}
-	g.resync.Store(r)
-	return filepath.Join(g.cfg.Dir.Path, r.Aside), nil
-}
 
 // currentResync returns a copy of the record of the resync in progress, or a new record with this reason.
 func (g *Gate) currentResync(reason string) *storage.RefillRecord {
@@ -50,7 +38,7 @@ func (g *Gate) requestResync(reason string) {
 		return
 	}
 	r := g.currentResync(reason)
-	r.Reason, r.Moved, r.Forgot, r.Since = reason, true, true, 0
+	r.Reason, r.Moved, r.Forgot, r.Since, r.Held = reason, true, true, 0, nil
 	g.resync.Store(r)
 	g.cfg.Logger.Error("this replica has forgotten something that it voted for or acknowledged: "+
 		"it takes no part until it is resynced; if no leader is elected, put back the newest copies of the "+
@@ -96,7 +84,7 @@ func (g *Gate) acceptInvitation(committed uint64) error {
 // the vote that the leader has taken since.
 func (g *Gate) FinishResync() {
 	r := g.resync.Load()
-	if r == nil || g.uninvited.Load() {
+	if r == nil || g.uninvited.Load() || g.stores.End().Compare(g.held()) < 0 {
 		return
 	}
 	if r.Forgot && g.raft.CommitIndex() >= r.Since {

@@ -67,7 +67,7 @@ func (g *Gate) lost(p *peerv1.Promise) string {
 		return lost
 	}
 	for {
-		term, last, voted := g.raft.CurrentTerm(), g.raft.LastIndex(), g.stores.VotedIn()
+		term, last, voted := g.raft.CurrentTerm(), max(g.held().Index, g.raft.LastIndex()), g.stores.VotedIn()
 		switch {
 		case g.raft.CurrentTerm() != term: // a new leader may have truncated the log between the two reads
 			continue

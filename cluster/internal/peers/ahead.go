@@ -24,7 +24,7 @@ func (b *Book) Describe(s *peerv1.NodeStatus) {
 // include a replica or an address that is new here, it calls beforeNews before anybody can look that up.
 func (b *Book) Learn(s *peerv1.NodeStatus, own storage.LogPoint, beforeNews func()) {
 	end := storage.LogPoint{Index: s.GetLastIndex(), Term: s.GetLastTerm()}
-	if !own.Before(end) || len(s.GetMembers()) == 0 {
+	if own.Compare(end) >= 0 || len(s.GetMembers()) == 0 {
 		return
 	}
 	var servers []raft.Server
@@ -39,7 +39,7 @@ func (b *Book) Learn(s *peerv1.NodeStatus, own storage.LogPoint, beforeNews func
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if end.Before(b.aheadAt) {
+	if end.Compare(b.aheadAt) < 0 {
 		return
 	}
 	if news {
@@ -54,7 +54,7 @@ func (b *Book) Follow(own storage.LogPoint, led bool) {
 	b.led.Store(led)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !own.Before(b.aheadAt) {
+	if own.Compare(b.aheadAt) >= 0 {
 		b.ahead, b.aheadAt = nil, storage.LogPoint{}
 	}
 }
