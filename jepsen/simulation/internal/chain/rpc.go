@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -82,6 +83,8 @@ func (n node) serve(q Request) (any, error) {
 		return n.logs(Param[filter](q, 0))
 	case "eth_getTransactionCount", "eth_getBalance", "eth_call":
 		return n.readState(q)
+	case "eth_estimateGas":
+		return n.estimateGas(q)
 	case "eth_sendRawTransaction":
 		tx, err := Decode(Param[hexutil.Bytes](q, 0))
 		if err != nil {
@@ -214,15 +217,32 @@ func (n node) readState(q Request) (any, error) {
 	case q.Method == "eth_getBalance":
 		return (*hexutil.Big)(b.state.GetBalance(Param[common.Address](q, 0)).ToBig()), nil
 	}
+	return n.execute(b, q, 0)
+}
+
+// estimateGas overestimates by at most a factor of two. It fails as the call does with all the gas there is.
+func (n node) estimateGas(q Request) (any, error) {
+	b, gas := n.block("latest"), uint64(1<<24)
+	if _, err := n.execute(b, q, gas); err != nil {
+		return nil, err
+	}
+	for ; gas > 1<<15; gas /= 2 {
+		if _, err := n.execute(b, q, gas/2); err != nil {
+			break
+		}
+	}
+	return hexutil.Uint64(gas), nil
+}
+
+// execute runs the call in a request's first parameter. gas limits it if the call has no limit of its own.
+func (n node) execute(b *Block, q Request, gas uint64) (any, error) {
 	args := Param[struct {
 		From, To common.Address
 		Input    hexutil.Bytes
 		Gas      hexutil.Uint64
 	}](q, 0)
 	msg := freeMessage(args.From, &args.To, args.Input)
-	if args.Gas != 0 {
-		msg.GasLimit = uint64(args.Gas)
-	}
+	msg.GasLimit = cmp.Or(uint64(args.Gas), gas, msg.GasLimit)
 	out, err := n.call(b, msg)
 	if errors.Is(err, ErrReverted) {
 		return nil, &Error{Code: 3, Message: err.Error(), Data: out}
