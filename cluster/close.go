@@ -46,7 +46,11 @@ func (n *Node) stop(ctx context.Context) error {
 		n.abortCalls()
 	}
 	raftDown := make(chan error, 1)
-	go func() { raftDown <- n.raft.Shutdown().Error() }()
+	go func() {
+		err := n.raft.Shutdown().Error()
+		_ = n.stores.AwaitDurable(n.raft.LastIndex()) // a failure has been reported as fatal
+		raftDown <- err
+	}()
 	var err error
 	select {
 	case err = <-raftDown:

@@ -30,6 +30,7 @@ type ledger struct {
 
 	cursor  atomic.Pointer[cursor.Cursor] // returned by Cursor, if set
 	backlog atomic.Pointer[fsm.Backlog]
+	version atomic.Uint32 // the minimum version; 0 for the newest
 
 	mu      sync.Mutex
 	changed chan struct{}
@@ -68,7 +69,10 @@ func (l *ledger) Unfinalized() []fsm.SealInfo {
 func (l *ledger) Status() fsm.Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return fsm.Status{ClockMs: l.ClockMs, Backlog: *cmp.Or(l.backlog.Load(), &fsm.Backlog{})}
+	return fsm.Status{
+		ClockMs: l.ClockMs, MinVersion: cmp.Or(l.version.Load(), fsm.Version),
+		Backlog: *cmp.Or(l.backlog.Load(), &fsm.Backlog{}),
+	}
 }
 
 func (l *ledger) Apply(log *raft.Log) any { return l.ApplyBatch([]*raft.Log{log})[0] }

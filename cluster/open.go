@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/internal/task"
 	"github.com/holdfast-rollup/holdfast/cluster/internal/transport"
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
+	"github.com/holdfast-rollup/holdfast/fsm"
 )
 
 // A node opens its directory, then its listener, then its stores, and starts Raft on them. It takes no Raft message
@@ -168,7 +169,8 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 		return err
 	}
 	n.damaged = append(n.damaged, aside...)
-	n.network.Attach(r, n.stores.Config)
+	n.network.Attach(r, n.stores.Config, n.stores.AwaitDurable)
+	n.stores.WriteInBackground(n.mayWriteInBackground)
 	n.peers.Configure(n.raft.Servers())
 	for _, path := range n.damaged {
 		n.logger.Error("snapshot could not be restored, it is quarantined and an older one is used",
@@ -191,6 +193,13 @@ func isDamage(err error) bool {
 		}
 	}
 	return true
+}
+
+// mayWriteInBackground reports whether this replica leads and needs a follower for every commit. Followers of earlier
+// releases take each entry that they receive for a promise of the leader's disk.
+func (n *Node) mayWriteInBackground() bool {
+	return n.raft.Leads() && n.raft.ConfigCommitted() && len(n.raft.Voters()) > 1 &&
+		n.machine.Status().MinVersion >= fsm.BackgroundWrites
 }
 
 // repairable reports whether an error of openRaft is damage that the other replicas can repair.

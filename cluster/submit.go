@@ -19,11 +19,10 @@ import (
 )
 
 // Group commit: one dispatcher (committer.run) takes the waiting calls, in order of arrival, and hands them to Raft as
-// one entry. While Raft syncs its log the dispatcher is blocked and the next group grows, so the size of a group
-// follows the disk. Several entries are in flight at once; none is handed over out of order. A second goroutine
+// one entry. The entries that arrive during a sync share the next one, on the leader and on followers. Several entries are in flight at once; none is handed over out of order. A second goroutine
 // (committer.settle) waits for the result of each entry, and gives its calls their receipts.
 //
-// However small it is, an entry costs every replica a message and a sync. So a group waits until EntryGap has passed
+// However small it is, an entry costs every replica CPU time, and on an idle disk a sync. So a group waits until EntryGap has passed
 // since the entry before. It goes earlier if it fills an entry. It also goes earlier if no entry is in flight and as
 // many callers wait as were in the largest recent group: more callers are unlikely to come. Thus a single caller never
 // waits, callers that wait for each other's answers go together as soon as they are complete, and calls that come at

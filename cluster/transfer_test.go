@@ -10,8 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/holdfast-rollup/holdfast/fsm/command"
 )
 
@@ -135,7 +133,7 @@ func TestATransferWaitsForTheEntryBeingWritten(t *testing.T) {
 func TestHealthOutlastsThePauseBetweenHeartbeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newMeshGroup(t, 3, func(c *Config) {
-			c.HeartbeatTimeout, c.Seams.Transport = 20*time.Second, pipelined{c.Seams.Transport}
+			c.HeartbeatTimeout = 20 * time.Second
 		})
 		l := g.leader()
 		for range 40 {
@@ -145,11 +143,4 @@ func TestHealthOutlastsThePauseBetweenHeartbeats(t *testing.T) {
 			}
 		}
 	})
-}
-
-// pipelined sends entries in a pipeline, as TCP does. Then only the answers to heartbeats tell how a member follows.
-type pipelined struct{ Wire }
-
-func (p pipelined) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress) (raft.AppendPipeline, error) {
-	return p.Wire.(*meshTransport).InmemTransport.AppendEntriesPipeline(id, a)
 }

@@ -17,11 +17,12 @@
 //
 //	contiguouslog.go  removes entries that do not continue to the newest snapshot
 //	disklog.go        refuses the entry if the disk is nearly full (disk.go); nothing is written then
+//	backgroundlog.go  lets a leader replicate the entry while the layers below write it
 //	watchdog.go       notices a write that hangs
 //	failstop.go       exits if the write fails, because it may still take effect
 //	checksumlog.go    adds a checksum
 //
-// After a crash at any point the log has the whole entry or none of it, and Raft has acknowledged it only if it is synced.
+// After a crash at any point the log has the whole entry or none of it, and it is committed or acknowledged only if it is synced.
 // votes.go does the same for a vote, which Raft writes as two records.
 //
 // # Why not the stores as they come

@@ -31,7 +31,10 @@ type Stores struct {
 	Writes    *WriteWatch
 	Config    *ConfigWatch
 	guard     *DiskGuard
-	whole     bool // the log has every entry from the first on, so it needs no snapshot
+
+	background  *backgroundLog
+	synchronous bool // the log is never written in the background
+	whole       bool // the log has every entry from the first on, so it needs no snapshot
 	closers
 }
 
@@ -76,8 +79,9 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 	if err != nil {
 		return nil, fmt.Errorf("cluster: log cache: %w", err)
 	}
-	s.Log, s.guard = &contiguousLog{LogStore: &guardedLog{LogStore: cache, guard: guard, keep: keep}, snapshots: s.Config}, guard
-	s.Stable = &voteStore{StableStore: &watchedStable{StableStore: s.Stable, watch: s.Writes}, stop: stop, terms: terms}
+	s.background, s.synchronous = newBackgroundLog(cache, stop), !wal && cfg.Seams.LogStore == nil
+	s.Log, s.guard = &contiguousLog{LogStore: &guardedLog{LogStore: s.background, guard: guard, keep: keep}, snapshots: s.Config}, guard
+	s.Stable = &voteStore{StableStore: &watchedStable{StableStore: s.Stable, watch: s.Writes}, stop: stop, terms: terms, log: s.background}
 	return s, nil
 }
 

@@ -27,6 +27,7 @@ type voteStore struct {
 	raft.StableStore
 	stop  *failStop
 	terms *TermFence
+	log   *backgroundLog
 
 	mu          sync.Mutex // guards the fields below
 	pendingTerm uint64     // term of a vote whose candidate is not written yet
@@ -52,6 +53,7 @@ func (p *voteStore) SetUint64(key []byte, value uint64) error {
 	switch string(key) {
 	case string(keyTerm):
 		if p.terms.Raise(value) {
+			_ = p.log.drain() // after a failure the write below is refused
 			// Raft panics on an error. After one this replica gives no vote and acknowledges nothing, so no other
 			// replica relies on its term.
 			_ = p.write("the term", func() error { return p.StableStore.SetUint64(key, value) })

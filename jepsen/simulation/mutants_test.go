@@ -135,6 +135,31 @@ var coreMutants = []coreMutant{
 	},
 }
 
+// writerMutants each lack a safeguard of the leader's background writes, and must fail a test.
+func writerMutants() []coreMutant {
+	const log, one, others = "storage/backgroundlog.go", "TestCommitWaitsForOneSync", "TestOtherWritesWaitForPendingEntries"
+	const failed = "TestFailedBackgroundWriteIsFinal"
+	m := func(what, file, old, replacement, pkg, test string) coreMutant {
+		return coreMutant{mutant{what, file, map[string]string{old: replacement}}, pkg, test}
+	}
+	return []coreMutant{
+		m("acks do not wait for the leader's disk", "internal/transport/guarded.go",
+			"return n.durable(lastCompared(q))", "return nil", "jepsen/simulation", "TestSeeds"),
+		m("a single voter writes in the background", "open.go", "len(n.raft.Voters()) > 1", "true", "cluster", one),
+		m("the minimum version is ignored", "open.go", ">= fsm.BackgroundWrites", "<= fsm.BackgroundWrites", "cluster", one),
+		m("a follower writes in the background", "open.go", "n.raft.Leads() && n.raft.ConfigCommitted()", "true", "cluster", one),
+		m("a configuration is written in the background", log, "|| !commands", "|| !commands && false", "cluster/storage", others),
+		m("a term does not wait", "storage/votes.go", "_ = p.log.drain()", "", "cluster/storage", others),
+		m("a truncation does not wait", log, "last uint64) error {\n\tif err := l.drain();", "last uint64) error {\n\tif err := error(nil);",
+			"cluster/storage", others),
+		m("acks pass after a failed write", log, "\t\t\treturn l.failed", "return nil", "cluster/storage", failed),
+		m("lost entries can be read", log, "\tif l.failed != nil {\n\t\treturn l.failed\n\t}\n\t*entry", "*entry", "cluster/storage", failed),
+		m("a full disk does not end the process", log, "if err != nil { // whatever", "if false { //", "cluster/storage", failed),
+		m("a sent entry is the leader's promise", "internal/transport/guarded.go", "q.Term, q.LeaderCommitIndex)",
+			"q.Term, lastCompared(q))", "cluster/internal/transport", "TestGuardsSeeEveryMessage"),
+	}
+}
+
 // overlay returns the mutant as a file for the go command's flag -overlay.
 func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
@@ -191,7 +216,7 @@ func TestEditsMatchTheSource(t *testing.T) {
 	for _, m := range mutants {
 		m.overlay(t)
 	}
-	for _, m := range coreMutants {
+	for _, m := range append(writerMutants(), coreMutants...) {
 		m.overlay(t)
 	}
 	for _, m := range anchorMutants() {
@@ -213,12 +238,15 @@ func TestMutants(t *testing.T) {
 			rows, highest = append(rows, fmt.Sprintf("| %d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
 		})
 	}
-	for i, m := range coreMutants {
-		t.Run(fmt.Sprint("core-", i+1), func(t *testing.T) {
-			seed, finding := m.hunt(t)
-			t.Logf("seed %d: %s", seed, finding)
-			rows, highest = append(rows, fmt.Sprintf("| core-%d | %s | %d | %s |", i+1, m.what, seed, finding)), max(highest, seed)
-		})
+	for group, list := range [][]coreMutant{coreMutants, writerMutants()} {
+		for i, m := range list {
+			name := fmt.Sprint([]string{"core-", "writer-"}[group], i+1)
+			t.Run(name, func(t *testing.T) {
+				seed, finding := m.hunt(t)
+				t.Logf("seed %d: %s", seed, finding)
+				rows, highest = append(rows, fmt.Sprintf("| %s | %s | %d | %s |", name, m.what, seed, finding)), max(highest, seed)
+			})
+		}
 	}
 	for i, m := range anchorMutants() {
 		t.Run(fmt.Sprint("anchor-", i+1), func(t *testing.T) {

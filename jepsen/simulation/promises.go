@@ -26,8 +26,12 @@ type vote struct {
 // entry is the term of an applied entry, and the index that was applied before it.
 type entry struct{ term, after uint64 }
 
-// applies checks that all state machines get the same entries, and that none skips or repeats one.
+// applies checks that all state machines get the same entries, and that none skips or repeats one, or gets one that
+// its own disk lacks.
 func (p *process) applies(entries []*raft.Log) {
+	if durable, _ := p.mount.end(); durable < entries[len(entries)-1].Index {
+		p.sim.checks.fail("%s applies entry %d while its disk ends at %d", p.replica.id, entries[len(entries)-1].Index, durable)
+	}
 	after := p.machine.AppliedIndex()
 	for _, e := range entries {
 		known, _ := p.sim.promises.applied.LoadOrStore(e.Index, entry{e.Term, after})

@@ -80,6 +80,10 @@ func (t *transport) AppendEntries(_ raft.ServerID, a raft.ServerAddress, q *raft
 	return call(t, a, *q, p, nil)
 }
 
+func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
 func (t *transport) RequestVote(_ raft.ServerID, a raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse) error {
 	return call(t, a, *q, p, nil)
 }

@@ -41,7 +41,7 @@
 // # Older copies
 //
 // Nothing on a restored disk shows that it is old. But every promise has a receiver, so each replica records the
-// others' promises (record.go): a leader the acks of its followers, a follower how far each leader's log went, a
+// others' promises (record.go): a leader the acks of its followers, a follower each leader's commit index, a
 // candidate its votes. Each replica also numbers the runs of its process, gives each a random id, and counts its writes
 // of the record, at least one per second. A copy lacks the later writes, and its later runs have other ids. The record
 // is one small key in the stable store; no entry waits for it.
@@ -97,6 +97,9 @@
 // acks is lost; and the third one has been down since the copy was made, or since at most a second later. When the
 // replica with the entry returns, it refuses to delete committed entries or to follow a leader that lacks them, and
 // reports the fork (history.go).
+//
+// A leader sends entries before they are on its own disk, so followers record only its commit index, which they learn
+// within 100 ms. They cannot notice that it lost later entries, unless it lost a write of its record too.
 //
 // A clone, a second process on a copy of a running member's directory, would vote twice under one id. A starting
 // process therefore calls its own member address, and stays excluded while another process answers there (clone.go). A

@@ -4,7 +4,7 @@
 //	guarded := transport.NewGuarded(listener.RaftWire(ctx, cfg), gate, maxAppendEntries)
 //	replication := transport.NewReplication(guarded, lastIndex, resolve, timeout)
 //	r, err := raft.NewRaft(config, machine, log, stable, snapshots, replication)
-//	guarded.Attach(r, stores.Config)
+//	guarded.Attach(r, stores.Config, stores.AwaitDurable)
 //
 // The stores must use [Guarded.Terms] and [Guarded.Retention], and stay open until the transport is closed. The
 // package's example shows a message that is corrected.
@@ -22,9 +22,8 @@
 //     Both ends apply this limit, because the other end may run an older release.
 //   - A heartbeat takes Raft's fast path only while it cannot change the term or the state (storage.TermFence), and not
 //     after Close. Otherwise a term could go back, and Raft's shutdown does not wait for the fast path.
-//   - A sender never blocks for ever in a pipeline. Raft stops reading a follower's responses at the first failure, and
-//     the pipeline takes no request while responses are unread. The leader would keep its heartbeats, replicate nothing
-//     to that follower, and never close (hashicorp/raft #612).
+//   - A follower's ack is held back until the leader's own disk has the same entries, which the leader may write in the
+//     background (storage/backgroundlog.go). Every ack takes one path, because no request is pipelined.
 //   - Rewrite: entries that directly follow the follower's snapshot skip the log check. Index and term of the snapshot
 //     match the leader's, and a snapshot holds only committed entries; the log may have a stale entry at that index.
 //   - Rewrite: every candidate is presented as a voter of this replica's configuration, so that its log decides.

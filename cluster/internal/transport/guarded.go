@@ -57,6 +57,7 @@ type localRaft struct {
 	followsIn func(term uint64) bool
 	servers   func() []raft.Server // of the latest configuration
 	snapshots *storage.ConfigWatch
+	durable   func(index uint64) error
 }
 
 // NewGuarded consumes the messages that arrive on wire, until Close. full is Raft's MaxAppendEntries.
@@ -66,11 +67,12 @@ func NewGuarded(wire Wire, guard Guard, full int) *Guarded {
 	return t
 }
 
-// Attach connects the transport to the Raft that has started on it. Until then, nothing takes the fast path.
-func (t *Guarded) Attach(r *raft.Raft, snapshots *storage.ConfigWatch) {
+// Attach connects the transport to the Raft that has started on it. Until then, nothing takes the fast path,
+// and the log must be written synchronously. durable waits until the log is on the disk up to an index.
+func (t *Guarded) Attach(r *raft.Raft, snapshots *storage.ConfigWatch, durable func(index uint64) error) {
 	in := func(term uint64) bool { return r.CurrentTerm() == term && r.State() == raft.Follower }
 	servers := func() []raft.Server { return r.GetConfiguration().Configuration().Servers }
-	t.node.Store(&localRaft{in, servers, snapshots})
+	t.node.Store(&localRaft{in, servers, snapshots, durable})
 }
 
 func (t *Guarded) receive() {
@@ -95,8 +97,8 @@ func (t *Guarded) deliver(rpc raft.RPC) {
 	}
 	switch q := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
-		if q.PrevLogEntry > 0 { // not a heartbeat; a leader writes entries to its own log before it sends them
-			t.guard.NoteLogEnd(string(q.ID), q.Term, lastCompared(q))
+		if q.PrevLogEntry > 0 { // not a heartbeat; a leader may send entries before they are on its own disk
+			t.guard.NoteLogEnd(string(q.ID), q.Term, q.LeaderCommitIndex)
 		}
 		rpc.Command = t.sanitize(q)
 	case *raft.RequestPreVoteRequest:
@@ -228,10 +230,22 @@ func (t *Guarded) AppendEntries(
 	}
 	limitCommit(q)
 	err := t.Wire.AppendEntries(id, target, q, p)
-	if err == nil && p.Success && q.PrevLogEntry > 0 { // not a heartbeat
-		t.noteFollowerLog(id, q)
+	if err != nil || !p.Success || q.PrevLogEntry == 0 && len(q.Entries) == 0 { // a heartbeat says nothing about logs
+		return err
 	}
-	return err
+	t.Retention.Confirmed(id, q, t.full)
+	t.guard.NoteLogEnd(string(id), q.Term, lastCompared(q))
+	if n := t.node.Load(); n != nil {
+		return n.durable(lastCompared(q))
+	}
+	return nil
+}
+
+// AppendEntriesPipeline implements raft.Transport. There is no pipeline: a follower syncs each request on its own, so
+// entries commit sooner if all that arrived during one sync form the next request. Raft's pipeline can also block its
+// sender for ever (hashicorp/raft #612).
+func (t *Guarded) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
 // InstallSnapshot implements raft.Transport. It returns when the member has restored the snapshot.
@@ -252,12 +266,6 @@ func limitCommit(q *raft.AppendEntriesRequest) {
 	if last := lastCompared(q); q.LeaderCommitIndex > last {
 		q.LeaderCommitIndex = last
 	}
-}
-
-// noteFollowerLog records that a member has acknowledged the log up to the end of a request.
-func (t *Guarded) noteFollowerLog(id raft.ServerID, q *raft.AppendEntriesRequest) {
-	t.Retention.Confirmed(id, q, t.full)
-	t.guard.NoteLogEnd(string(id), q.Term, lastCompared(q))
 }
 
 // RequestPreVote implements raft.WithPreVote.

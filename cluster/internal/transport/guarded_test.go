@@ -16,65 +16,6 @@ import (
 	"github.com/holdfast-rollup/holdfast/cluster/storage"
 )
 
-// A sender does not hang in a pipeline whose reader has left. Raft's reader leaves at the first answer that is no
-// success, and the sender notices that only between two requests.
-func TestSenderLeavesAPipelineWhoseReaderHasGone(t *testing.T) {
-	t.Parallel()
-	server, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = server.Close() }()
-	go func() {
-		for rpc := range server.Consumer() {
-			rpc.Respond(&raft.AppendEntriesResponse{Success: false}, nil)
-		}
-	}()
-	client, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = client.Close() }()
-	pipeline, err := NewGuarded(client, &fakeGuard{}, 1).AppendEntriesPipeline("b", server.LocalAddr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	const sent = 20
-	send := make(chan error, 1)
-	go func() {
-		for i := range uint64(sent) {
-			q := &raft.AppendEntriesRequest{PrevLogEntry: i + 1}
-			if _, err := pipeline.AppendEntries(q, &raft.AppendEntriesResponse{}); err != nil {
-				send <- err
-				return
-			}
-		}
-		send <- nil
-	}()
-	if first := <-pipeline.Consumer(); first.Request().PrevLogEntry != 1 || first.Response().Success {
-		t.Errorf("the first answer is to %d", first.Request().PrevLogEntry)
-	}
-	select { // the answers stay unread meanwhile
-	case err := <-send:
-		if err != nil {
-			t.Fatal(err)
-		}
-	case <-time.After(time.Minute):
-		t.Fatal("the sender hangs")
-	}
-	for i := range uint64(sent - 1) { // nothing is lost, and the order is kept
-		if f := <-pipeline.Consumer(); f.Request().PrevLogEntry != i+2 || f.Error() != nil {
-			t.Fatalf("answer to %d (%v) after %d", f.Request().PrevLogEntry, f.Error(), i+1)
-		}
-	}
-	if err := pipeline.Close(); err != nil {
-		t.Error(err)
-	}
-	if err := pipeline.Close(); err != nil {
-		t.Error(err)
-	}
-}
-
 // The stores are closed after the transport: no heartbeat may be at work on them by then, or come later.
 func TestNoHeartbeatIsAtWorkOnAClosedTransport(t *testing.T) {
 	t.Parallel()
@@ -142,13 +83,11 @@ func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.Close() }()
-	named := make(chan uint64, 2)
+	named := make(chan uint64, 1)
 	go func() {
-		for range 2 {
-			rpc := <-server.Consumer()
-			named <- rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex
-			rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
-		}
+		rpc := <-server.Consumer()
+		named <- rpc.Command.(*raft.AppendEntriesRequest).LeaderCommitIndex
+		rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
 	}()
 	inner, err := raft.NewTCPTransport("127.0.0.1:0", nil, 1, time.Minute, io.Discard)
 	if err != nil {
@@ -164,18 +103,8 @@ func TestALeaderNamesNoCommitIndexBeyondItsMessage(t *testing.T) {
 	if err = client.AppendEntries("b", server.LocalAddr(), request(), &raft.AppendEntriesResponse{}); err != nil {
 		t.Fatal(err)
 	}
-	pipeline, err := client.AppendEntriesPipeline("b", server.LocalAddr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = pipeline.Close() }()
-	if _, err = pipeline.AppendEntries(request(), &raft.AppendEntriesResponse{}); err != nil {
-		t.Fatal(err)
-	}
-	for _, way := range []string{"a call", "a pipeline"} {
-		if got := <-named; got != 6 {
-			t.Errorf("%s names commit index %d, want 6", way, got)
-		}
+	if got := <-named; got != 6 {
+		t.Errorf("the request names commit index %d, want 6", got)
 	}
 }
 
@@ -252,19 +181,19 @@ func TestGuardsSeeEveryMessage(t *testing.T) {
 		want string
 	}{
 		"open": {
-			&fakeGuard{}, &fakeGuard{}, "[entries prevote snapshot vote] [[log b 2 6] [vote b 2]] [[log a 2 6]]",
+			&fakeGuard{}, &fakeGuard{}, "[entries prevote snapshot vote] [[log b 2 6] [vote b 2]] [[log a 2 4]]",
 		},
 		"sender excluded":      {&fakeGuard{excluded: true}, &fakeGuard{}, "[] [] []"},
 		"receiver excluded":    {&fakeGuard{}, &fakeGuard{excluded: true}, "[] [] []"},
-		"may not vote":         {&fakeGuard{vote: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
+		"may not vote":         {&fakeGuard{vote: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 4]]"},
 		"receiver has a floor": {&fakeGuard{}, &fakeGuard{take: no}, "[] [] []"},
-		"sender has a floor":   {&fakeGuard{take: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 6]]"},
+		"sender has a floor":   {&fakeGuard{take: no}, &fakeGuard{}, "[entries snapshot] [[log b 2 6]] [[log a 2 4]]"},
 		"may not follow":       {&fakeGuard{}, &fakeGuard{follow: no}, "[prevote vote] [[vote b 2]] []"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := pair(c.a, c.b)
 			defer func() { _ = errors.Join(a.Close(), b.Close()) }()
-			entries := &raft.AppendEntriesRequest{RPCHeader: from, Term: 2, PrevLogEntry: 5, Entries: []*raft.Log{{}}}
+			entries := &raft.AppendEntriesRequest{RPCHeader: from, Term: 2, PrevLogEntry: 5, Entries: []*raft.Log{{}}, LeaderCommitIndex: 4}
 			snapshot := &raft.InstallSnapshotRequest{}
 			results := map[string]error{
 				"entries":  a.AppendEntries("b", "b", entries, &raft.AppendEntriesResponse{}),

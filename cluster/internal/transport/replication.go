@@ -43,8 +43,7 @@ type progress struct {
 var errMuted = errors.New("cluster: this replica's disk does not respond, so it no longer leads")
 
 // NewReplication wraps wire. lastIndex returns the end of this replica's log. timeout is how long a member may be
-// silent or behind. It must span several heartbeats, because only their responses are seen while entries go through a
-// pipeline.
+// silent or behind. It must span several heartbeats, because an idle leader sends little else.
 func NewReplication(wire Wire, lastIndex func() uint64, resolve Resolver, timeout time.Duration) *Replication {
 	return &Replication{
 		Wire: wire, lastIndex: lastIndex, resolve: resolve, timeout: timeout, members: map[raft.ServerID]*progress{},
@@ -107,34 +106,6 @@ func (r *Replication) KeepsUp(id string) bool {
 	defer r.mu.Unlock()
 	f := r.members[raft.ServerID(id)]
 	return f != nil && time.Since(f.keptUp) < r.timeout
-}
-
-// AppendEntriesPipeline implements raft.Transport.
-func (r *Replication) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
-	if r.muted.Load() {
-		return nil, errMuted
-	}
-	p, err := r.Wire.AppendEntriesPipeline(id, r.resolve(id, target))
-	if err != nil {
-		return nil, err
-	}
-	return &mutedPipeline{AppendPipeline: p, muted: &r.muted}, nil
-}
-
-// mutedPipeline sends nothing any more once its replica is muted.
-type mutedPipeline struct {
-	raft.AppendPipeline
-	muted *atomic.Bool
-}
-
-// AppendEntries implements raft.AppendPipeline.
-func (p *mutedPipeline) AppendEntries(
-	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
-) (raft.AppendFuture, error) {
-	if p.muted.Load() {
-		return nil, errMuted
-	}
-	return p.AppendPipeline.AppendEntries(args, resp)
 }
 
 // RequestPreVote implements raft.WithPreVote.
