@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/develop"
@@ -57,42 +58,10 @@ func (f *termsFlags) apply(p *layer1.DeployParams) error {
 	return nil
 }
 
-// deploymentWarnings returns the risks of a deployment that is valid.
-func deploymentWarnings(given layer1.DeployParams, chainID uint64) []string {
-	var warnings []string
-	p := given.WithDefaults(chainID)
-	hot := func(account [20]byte) bool { return account == p.Submitter || account == p.Prover }
-	if hot(p.Owner) {
-		warnings = append(warnings, "the owner is a key that the replicas hold, so whoever breaks into one can take all funds: "+
-			"name a cold key or a multisig with --owner")
-	}
-	if p.Owner == p.Guardian {
-		warnings = append(warnings, "one account is owner and guardian, so the key that must be at hand for a pause can also "+
-			"take all funds: name another with --guardian")
-	}
-	if p.ContractVersion == layer1.ContractVersion1 {
-		return warnings
-	}
-	if hot(p.Treasury) {
-		warnings = append(warnings, "the treasury is a key that the replicas hold, and cannot be changed: name another with --treasury")
-	}
-	development := layer1.IsDevelopmentChain(chainID)
-	// By default a development chain has no delay, so that a test can change programs at once.
-	if p.ProgramDelay <= p.ExitDeadline+layer1.ClaimsHold && (!development || given.ProgramDelay != 0) {
-		warnings = append(warnings, fmt.Sprintf("users have no exit window before a new verifier decides about payments: "+
-			"the program delay of %s does not exceed the exit deadline of %s and a pause's hold on claims of %s together",
-			p.ProgramDelay, p.ExitDeadline, layer1.ClaimsHold))
-	}
-	if !development && p.ExitDeadline < layer1.ClaimsHold {
-		warnings = append(warnings, fmt.Sprintf("after an outage or a pause of %s, the exit deadline, anybody can freeze "+
-			"the contract for good", p.ExitDeadline))
-	}
-	return warnings
-}
-
+// warnOfDeployment warns of the risks of a deployment that is valid.
 func warnOfDeployment(out *output, p layer1.DeployParams, chainID uint64) {
-	for _, warning := range deploymentWarnings(p, chainID) {
-		out.progress("warning: %s", warning)
+	for _, lack := range production.TermLacks(p, chainID) {
+		out.progress("warning: %s", lack)
 	}
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/layer1/embedded"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/proof/specimen"
@@ -145,8 +147,8 @@ func TestDeploymentWarnings(t *testing.T) {
 	} {
 		p := params{Owner: [20]byte{1}, Guardian: [20]byte{2}, Submitter: [20]byte{3}, Prover: [20]byte{4}, ContractVersion: 2}
 		c.edit(&p)
-		got := deploymentWarnings(p, c.chain)
-		if len(got) != min(len(c.want), 1) || !strings.Contains(strings.Join(got, ""), c.want) {
+		got := production.TermLacks(p, c.chain)
+		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -17,6 +17,7 @@ type doctorReport struct {
 
 func newDoctor(a *app) *cobra.Command {
 	var flags configFlags
+	var production bool
 	c := &cobra.Command{
 		Use: "doctor", Short: "Check a replica's machine, configuration and peers, and say what to fix first", Args: noArgs,
 		Long: `Doctor checks everything that a replica's configuration names, before the replica starts
@@ -24,6 +25,9 @@ or while it runs: disk, ports, certificate, L1 endpoints, contract, accounts, ar
 providers, the other members, their clocks, and differences between configurations.
 It exits with status 0 only if all is well. It lists faults in the order in which to fix
 them. --timeout bounds each part.
+
+It probes the contract's verifiers. Outside development chains it also notes what the
+cluster lacks by the rules of ` + "`holdfast init --production`" + `.
 
 It writes a small file to the data directory, unless a replica uses that, and an object
 to the archive, and removes both. It asks the members with the replica's own certificate,
@@ -37,7 +41,8 @@ or with --credentials.`,
 			if err != nil {
 				return err
 			}
-			r := doctorReport{Findings: doctor.Run(cmd.Context(), doctor.Options{Config: cfg, Credentials: dial, Limit: a.timeout})}
+			o := doctor.Options{Config: cfg, Credentials: dial, Limit: a.timeout, Production: production}
+			r := doctorReport{Findings: doctor.Run(cmd.Context(), o)}
 			faults := 0
 			for _, f := range r.Findings {
 				if f.State == doctor.Wrong {
@@ -52,6 +57,7 @@ or with --credentials.`,
 		},
 	}
 	flags.add(c)
+	c.Flags().BoolVar(&production, "production", false, "count what is lacking for a real chain as a fault, on any chain")
 	return c
 }
 

@@ -16,7 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/rpc/server"
+	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -35,11 +37,15 @@ type initFlags struct {
 	contract string
 	owner    string    // address; by default the submitter's
 	guardian string    // address; by default the owner's
-	keys     [2]string // existing key files: submitter, prover
+	keys     [2]string // as keyReference reads them: submitter, prover
+	beacon   string    // URL
 	book     string    // file
 	tls      bool
 	proofs   policyFlags
 	terms    termsFlags
+
+	production bool
+	offChain   bool // the explicit opposite of --rollup
 }
 
 func newInit(a *app) *cobra.Command {
@@ -69,14 +75,32 @@ each proof with the same key and program before they send it.
 
 --program 2 begins with program version 2, on version 2 of the contract: users can then get
 their money out without the operator. With --rollup that contract refuses batches whose
-data is not on L1, and the replicas publish in call data; da.primary: blob is cheaper.
+data is not on L1, and the replicas publish in call data, or with --beacon in cheaper blobs.
 
 With --book the cluster begins with an existing order book, in the form that
 ` + "`holdfast book check --help`" + ` describes. Init writes the book to each replica's data directory
 and creates the contract with its root. The archive keeps the book as the checkpoint of
-batch 0. Without this checkpoint a cluster cannot be recovered from L1.`,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runInit(cmd.Context(), a, f) },
+batch 0. Without this checkpoint a cluster cannot be recovered from L1.
+
+--production makes --tls, --proofs sp1 and --program 2 the defaults, closes imports, and
+writes ranges, batches, confirmations and tolerances for 12-second blocks. It needs --owner,
+--guardian, signers other than plain keys, and --rollup or --off-chain-data. It lists what
+is unsafe, and then deploys nothing. deploy/production.md leads through it.`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if f.production {
+				f.takeProductionDefaults(cmd)
+			}
+			return runInit(cmd.Context(), a, f)
+		},
 	}
+	f.add(c)
+	return c
+}
+
+func (f *initFlags) add(c *cobra.Command) {
+	c.Flags().BoolVar(&f.production, "production", false, "write what a real chain needs, and refuse what is unsafe there")
+	c.Flags().BoolVar(&f.offChain, "off-chain-data", false, "with --production, instead of --rollup: the contract does not demand the data on L1")
+	c.Flags().StringVar(&f.beacon, "beacon", "", "Beacon API of a consensus client (URL, env:NAME or file:PATH); the replicas then publish in blobs")
 	c.Flags().StringVar(&f.dir, "dir", "holdfast", "directory to write to; must not hold a cluster yet")
 	c.Flags().IntVar(&f.replicas, "replicas", 3, "number of replicas: 1, 3 or 5")
 	c.Flags().StringVar(&f.host, "host", "127.0.0.1", "name or address of all replicas, or one for each, separated by commas, with the ports of replica 1")
@@ -93,9 +117,9 @@ batch 0. Without this checkpoint a cluster cannot be recovered from L1.`,
 	c.Flags().StringVar(&f.book, "book", "", "file with the order book to begin with (default: none, the cluster begins empty)")
 	c.Flags().StringVar(&f.owner, "owner", "", "owner of the new contract (default: the submitter, whose account the cluster sends from too)")
 	c.Flags().StringVar(&f.guardian, "guardian", "", "guardian of the new contract (default: the owner)")
-	c.Flags().StringVar(&f.keys[0], "submitter-key", "", "file with the development key that signs commits, or env:NAME for a variable that every replica has too (default: a new key)")
+	c.Flags().StringVar(&f.keys[0], "submitter-key", "", "signer of commits: "+signerForms+
+		", or a development key's file, or env:NAME for a variable that every replica has too (default: a new key)")
 	c.Flags().StringVar(&f.keys[1], "prover-key", "", "the same for the key that signs verifications")
-	return c
 }
 
 // initReport lists the files and contracts that init made.
@@ -122,8 +146,13 @@ func (f *initFlags) validate() error {
 	if err := f.validateHosts(); err != nil {
 		return err
 	}
-	if err := errors.Join(checkNotAKey("--submitter-key", f.keys[0]), checkNotAKey("--prover-key", f.keys[1])); err != nil {
+	_, submitter := keyReference("--submitter-key", f.keys[0])
+	_, prover := keyReference("--prover-key", f.keys[1])
+	if err := errors.Join(submitter, prover, f.validateProduction()); err != nil {
 		return err
+	}
+	if f.beacon != "" && f.l1 == "" {
+		return usage("--beacon needs --l1")
 	}
 	if f.l1 == "" && (f.contract != "" || f.keys != [2]string{}) {
 		return usage("--contract, --submitter-key and --prover-key need --l1")
@@ -170,40 +199,57 @@ func runInit(ctx context.Context, a *app, f initFlags) error {
 	if err = os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("make --dir: %w", err)
 	}
-	base := config.Default()
-	if err = f.proofs.configure(&base.ZKVM, f.chainID); err != nil {
-		return err
-	}
-	locksMoney := f.contract == "" && !layer1.IsDevelopmentChain(f.chainID)
-	if err = f.proofs.checkProver(a.output, f.chainID, locksMoney); err != nil {
-		return err
-	}
-	base.Raft.Peers = f.peers()
-	if base.DA.Archive, err = f.sharedArchive(dir); err != nil {
+	base, err := f.configuration(a.output, dir)
+	if err != nil {
 		return err
 	}
 	if f.l1 != "" {
-		deployCtx, cancel := context.WithTimeout(ctx, max(a.timeout, initTimeout)+f.wait)
+		deployCtx, cancel := context.WithTimeout(ctx, f.l1Timeout(a.timeout))
 		defer cancel()
-		if err := initL1(deployCtx, a.output, f, dir, begin, &base, report); err != nil {
+		if err = initL1(deployCtx, a.output, f, dir, begin, &base, report); err != nil {
 			return err
 		}
 	}
+	here, err := os.Getwd()
+	if err != nil {
+		return fmt.Errorf("resolve the flags' paths: %w", err)
+	}
+	base.Rebase(here)
 	if f.tls {
-		base.TLS.Directory = tlsDirectoryName
-		if err := f.initTLS(dir, base.Node.Cluster, report); err != nil {
+		if err = f.initTLS(dir, base.Node.Cluster, report); err != nil {
 			return err
 		}
 	}
 	if begin != nil {
-		if err := f.writeBook(ctx, dir, begin, &base); err != nil {
+		if err = f.writeBook(ctx, dir, begin, &base); err != nil {
 			return err
 		}
 	}
-	if err := f.writeConfigs(dir, base, report); err != nil {
+	if err = f.writeConfigs(dir, base, report); err != nil {
 		return err
 	}
 	return printInit(a.output, f, dir, report)
+}
+
+// configuration returns what all replicas' configurations share, as far as it is known before L1 is asked.
+func (f *initFlags) configuration(out *output, dir string) (base config.Config, err error) {
+	base = config.Default()
+	if f.production {
+		production.Configure(&base)
+	}
+	if err = f.proofs.configure(&base.ZKVM, f.chainID); err != nil {
+		return base, err
+	}
+	locksMoney := f.contract == "" && !layer1.IsDevelopmentChain(f.chainID)
+	if err = f.proofs.checkProver(out, f.chainID, locksMoney || f.production); err != nil {
+		return base, err
+	}
+	if f.beacon != "" {
+		base.DA.Primary, base.DA.Beacon = da.ProviderBlob.String(), []config.Endpoint{config.Endpoint(f.beacon)}
+	}
+	base.Raft.Peers = f.peers()
+	base.DA.Archive, err = f.sharedArchive(dir)
+	return base, err
 }
 
 // foreignFile returns the name of a file in dir that init did not write, or "" if there is none.
@@ -259,14 +305,23 @@ func nodeName(i int) string { return "node" + strconv.Itoa(i+1) }
 // dataDir is the name of a replica's data directory, beside its configuration.
 const dataDir = "data"
 
+// replicaConfig returns the configuration of replica i.
+func (f *initFlags) replicaConfig(base *config.Config, i int) *config.Config {
+	c := *base
+	c.Node.ID, c.Node.DataDir = base.Raft.Peers[i].ID, dataDir
+	f.bind(&c, i)
+	if f.tls {
+		c.TLS.Directory = tlsDirectoryName
+	}
+	ip := net.ParseIP(f.hostOf(i))
+	open := f.hostOf(i) != "localhost" && (ip == nil || !ip.IsLoopback())
+	c.Raft.Insecure, c.HTTP.Insecure, c.HTTP.TLS = open && !f.tls, open && !f.tls, open && f.tls
+	return &c
+}
+
 func (f *initFlags) writeConfigs(dir string, base config.Config, report *initReport) error {
 	for i := range f.replicas {
-		c := base
-		c.Node.ID, c.Node.DataDir = base.Raft.Peers[i].ID, dataDir
-		f.bind(&c, i)
-		ip := net.ParseIP(f.hostOf(i))
-		open := f.hostOf(i) != "localhost" && (ip == nil || !ip.IsLoopback())
-		c.Raft.Insecure, c.HTTP.Insecure, c.HTTP.TLS = open && !f.tls, open && !f.tls, open && f.tls
+		c := f.replicaConfig(&base, i)
 		if err := c.Validate(); err != nil {
 			return err
 		}

@@ -24,15 +24,20 @@ type initialBook struct {
 	imported fsm.Imported
 }
 
-// readInitialBook reads --book. Init calls it before it writes or sends anything.
+// readInitialBook reads --book. Init calls it before it writes or sends anything. Under --production the default is the
+// empty book, after which imports are closed.
 func readInitialBook(out *output, f *initFlags, dir string, report *initReport) (*initialBook, error) {
-	if f.book == "" {
+	if f.book == "" && !f.production {
 		return nil, nil
 	}
 	for i := range f.replicas {
 		if err := storage.Vacant(f.dataPath(dir, i)); err != nil {
 			return nil, usage("%w: choose another --dir, or remove that directory if no replica ever ran on it", err)
 		}
+	}
+	if f.book == "" {
+		state, imported, err := recovery.EmptyBook(machineConfig())
+		return &initialBook{state, imported}, err
 	}
 	state, imported, err := readBook(out, f.book)
 	if err != nil {
@@ -82,15 +87,20 @@ func (f *initFlags) writeBook(ctx context.Context, dir string, b *initialBook, b
 	return err
 }
 
-// write puts the book into the configuration's archive, and makes each replica's data directory from it.
-func (b *initialBook) write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
+// makeArchive opens a configuration's archive. If that is a directory, it makes it first.
+func makeArchive(ctx context.Context, base *config.Config) (*da.Set, error) {
 	if dir := base.ArchiveDirectory(); dir != "" {
 		create := func(dir string) (any, error) { return nil, os.MkdirAll(dir, 0o750) }
-		if _, err = da.InDirectory(ctx, dir, create); err != nil {
-			return fmt.Errorf("make the archive: %w", err)
+		if _, err := da.InDirectory(ctx, dir, create); err != nil {
+			return nil, fmt.Errorf("make the archive: %w", err)
 		}
 	}
-	set, err := openArchive(ctx, base)
+	return openArchive(ctx, base)
+}
+
+// write puts the book into the configuration's archive, and makes each replica's data directory from it.
+func (b *initialBook) write(ctx context.Context, base *config.Config, dataDirs []string) (err error) {
+	set, err := makeArchive(ctx, base)
 	if err != nil {
 		return err
 	}

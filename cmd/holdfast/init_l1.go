@@ -2,24 +2,33 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
-	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/internal/production"
 	"github.com/holdfast-rollup/holdfast/fsm/state"
 	"github.com/holdfast-rollup/holdfast/sync/da"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 )
 
-// initTimeout bounds the deployment: a few blocks of a slow development chain.
-const initTimeout = 2 * time.Minute
+// Bounds of the deployment: a few blocks of a slow development chain, or seven transactions on a busy real one.
+const (
+	initTimeout          = 2 * time.Minute
+	realChainInitTimeout = 20 * time.Minute
+)
+
+// l1Timeout bounds everything that init does on L1. least is --timeout.
+func (f *initFlags) l1Timeout(least time.Duration) time.Duration {
+	if f.production || !layer1.IsDevelopmentChain(f.chainID) {
+		least = max(least, realChainInitTimeout)
+	}
+	return max(least, initTimeout) + f.wait
+}
 
 // initL1 reads or makes the keys, reads or deploys the contract, and writes both into base.
 func initL1(
@@ -39,11 +48,11 @@ func initL1(
 		return fmt.Errorf("ask the L1 for its chain: %w", err)
 	}
 	base.L1.Endpoints, base.L1.ChainID = []config.Endpoint{endpoint}, f.chainID
-	submitter, err := takeKey(f.keys[0], filepath.Join(dir, "submitter.key"), &base.L1.SubmitterKey)
+	submitter, err := takeKey("--submitter-key", f.keys[0], filepath.Join(dir, "submitter.key"), &base.L1.SubmitterKey)
 	if err != nil {
 		return err
 	}
-	prover, err := takeKey(f.keys[1], filepath.Join(dir, "prover.key"), &base.L1.ProverKey)
+	prover, err := takeKey("--prover-key", f.keys[1], filepath.Join(dir, "prover.key"), &base.L1.ProverKey)
 	if err != nil {
 		return err
 	}
@@ -55,22 +64,24 @@ func initL1(
 		return err
 	}
 	if f.contract == "" {
-		err = initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
-	} else {
-		base.L1.Contract = f.contract
-		err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address())
+		if f.terms.rollup && f.beacon == "" {
+			base.DA.Primary = da.ProviderCalldata.String()
+		}
+		return initContract(ctx, out, &f, client, begin, base, submitter, prover.Address(), report)
 	}
+	base.L1.Contract, report.Contract = f.contract, f.contract
+	if err = joinContract(ctx, out, client, begin, base, submitter.Address(), prover.Address()); err != nil {
+		return err
+	}
+	err = followTerms(ctx, layer1.NewContract(client, base.ContractAddress()), &f.proofs, base)
+	if err != nil || !f.production {
+		return err
+	}
+	d, err := production.Read(ctx, client, f.replicaConfig(base, 0))
 	if err != nil {
 		return err
 	}
-	report.Contract = base.L1.Contract
-	if f.contract != "" {
-		return followTerms(ctx, layer1.NewContract(client, base.ContractAddress()), &f.proofs, base)
-	}
-	if f.terms.rollup {
-		base.DA.Primary = da.ProviderCalldata.String()
-	}
-	return nil
+	return refuseLacks(out, d)
 }
 
 // awaitChain repeats the request until the L1 answers, for at most limit.
@@ -116,6 +127,10 @@ func (f *initFlags) deployParams(submitter, prover [20]byte) (layer1.DeployParam
 		return p, err
 	}
 	err := f.terms.apply(&p)
+	if f.production { // a rehearsal on a development chain gets the same delay and deadline
+		const mainnet = 1
+		p = p.WithDefaults(mainnet)
+	}
 	return p, err
 }
 
@@ -127,7 +142,17 @@ func initContract(ctx context.Context, out *output, f *initFlags, client *layer1
 	if err != nil {
 		return err
 	}
-	warnOfDeployment(out, p, f.chainID)
+	p.GenesisRoot = begin.root()
+	if err = f.checkPlanned(ctx, out, client, base, p); err != nil {
+		return err
+	}
+	if begin != nil { // an archive that cannot take the book is found before the contract is paid for
+		set, failed := makeArchive(ctx, base)
+		if failed != nil {
+			return failed
+		}
+		_ = set.Close() // nothing was written
+	}
 	out.progress("deploying the contract on chain %d from %s", f.chainID, report.Submitter)
 	if report.Verifier, p.Verifier, err = f.proofs.deploy(ctx, out, client, submitter); err != nil {
 		return err
@@ -135,9 +160,9 @@ func initContract(ctx context.Context, out *output, f *initFlags, client *layer1
 	if p.Spare, err = f.proofs.deploySpare(ctx, out, client, submitter, report.Verifier); err != nil {
 		return err
 	}
-	p.GenesisRoot = begin.root()
 	d, err := layer1.Deploy(ctx, client, submitter, p)
 	base.L1.Contract = addressText(d.Contract)
+	report.Contract = base.L1.Contract
 	return err
 }
 
@@ -150,7 +175,7 @@ func followTerms(ctx context.Context, contract *layer1.Contract, policy *policyF
 	if terms.Frozen {
 		return usage("--contract is frozen for good: no cluster can anchor on it")
 	}
-	if terms.Rollup {
+	if terms.Rollup && len(base.DA.Beacon) == 0 {
 		base.DA.Primary = da.ProviderCalldata.String()
 	}
 	if !policy.versionNamed {
@@ -214,28 +239,4 @@ func probeContract(ctx context.Context, out *output, contract *layer1.Contract, 
 		return usage("--contract has no usable verifier for a program of this build: deploy another contract")
 	}
 	return nil
-}
-
-// takeKey reads the key of a file or a variable, or makes a new one. A second run of init finds the new key in
-// the file made.
-func takeKey(given, made string, into *config.Key) (layer1.Signer, error) {
-	if name, ok := strings.CutPrefix(given, "env:"); ok {
-		into.Env = name
-		return node.Signer(*into)
-	}
-	path := given
-	if path == "" {
-		path = made
-		var key [32]byte
-		rand.Read(key[:])
-		if err := layer1.WriteRawKey(path, key); err != nil && !errors.Is(err, fs.ErrExist) {
-			return nil, fmt.Errorf("write a new key: %w", err)
-		}
-	}
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return nil, err
-	}
-	into.File = path
-	return node.Signer(*into)
 }

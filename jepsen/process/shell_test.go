@@ -31,7 +31,7 @@ func commandBlocks(t *testing.T, page string) [][]string {
 			continue
 		}
 		var commands []string
-		for line := range strings.Lines(part) {
+		for line := range strings.Lines(strings.ReplaceAll(part, "\\\n", "")) {
 			if line = strings.TrimSpace(line); runnable.MatchString(line) {
 				commands = append(commands, line)
 			}

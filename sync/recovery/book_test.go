@@ -49,7 +49,12 @@ func aBook(t *testing.T, bids int) []byte {
 // newBookWorld is a world whose history began with a book, which the contract was created with.
 func newBookWorld(t *testing.T, primary da.ProviderID, kind batch.PayloadKind) (*world, fsm.Imported) {
 	t.Helper()
-	p, what, err := fsm.ImportBook(fsm.Config{}, bytes.NewReader(aBook(t, 100)))
+	return newWorldOf(t, aBook(t, 100), primary, kind)
+}
+
+func newWorldOf(t *testing.T, text []byte, primary da.ProviderID, kind batch.PayloadKind) (*world, fsm.Imported) {
+	t.Helper()
+	p, what, err := fsm.ImportBook(fsm.Config{}, bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,5 +190,26 @@ func TestTheBookIsNeeded(t *testing.T) {
 	_, _, err = w.run("latest", "genesis", nil)
 	if !errors.Is(err, recovery.ErrNoBook) || !strings.Contains(err.Error(), "holdfast book archive") {
 		t.Errorf("without the book: %v", err)
+	}
+}
+
+// A history that began with the empty book has no imports. A recovery and a watcher need only L1 for it.
+func TestTheEmptyBookNeedsNoCheckpoint(t *testing.T) {
+	t.Parallel()
+	w, _ := newWorldOf(t, []byte("holdfast book 1\nend,0\n"), da.ProviderCalldata, batch.PayloadTransitions)
+	w.submit(setup()[:3]...) // the assets and the market
+	sealed := w.batch(0)
+	w.anchor(1)
+	list, err := recovery.NewCheckpoints(w.set.Archive()).List(t.Context())
+	w.check(err)
+	w.check(w.set.Archive().Remove(t.Context(), "checkpoints/"+list[0].Name+".json"))
+	r, _, err := w.run("latest", "", func(c *recovery.Config) { c.TakeOver = nil })
+	w.check(err)
+	if r.From != "genesis" || r.Root != hex.EncodeToString(sealed.Header.PostRoot[:]) {
+		t.Errorf("recovered: %+v", r)
+	}
+	f := w.follow(t.TempDir(), "")
+	if f.reaches(1, 0); f.Machine().Position().Root != sealed.Header.PostRoot {
+		t.Errorf("the watcher has root %x, want %x", f.Machine().Position().Root, sealed.Header.PostRoot)
 	}
 }

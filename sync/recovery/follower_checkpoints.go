@@ -39,9 +39,12 @@ func (f *Follower) load(ctx context.Context) error {
 		}
 	}
 	switch {
-	case genesis == [32]byte{}:
-		f.begin(ctx, fsm.NewReplayer(f.config.Machine), "the empty state")
-		return nil
+	case !needsBook(genesis):
+		state, failed := genesisState(f.config.Machine, genesis)
+		if failed == nil {
+			f.begin(ctx, state, "the empty state")
+		}
+		return failed
 	case f.config.Book != nil:
 		return f.loadBook(ctx, genesis)
 	}

@@ -57,7 +57,8 @@ func (p *Plan) chooseStarts(ctx context.Context, from string) error {
 			p.starts = append(p.starts, start{name: "checkpoint " + l.Name, batch: l.Manifest.Batch, manifest: l.Manifest})
 		}
 	}
-	if !named && !book {
+	// Without a batch, only the book's checkpoint says with which program the history began.
+	if !named && (!book || !needsBook(p.chain.genesis) && len(p.chain.wanted) > 0) {
 		p.starts = append(p.starts, start{name: "genesis"})
 	}
 	slices.SortStableFunc(p.starts, func(a, b start) int { return cmp.Compare(b.batch, a.batch) }) // a checkpoint may be nearer than the saved state
@@ -93,7 +94,11 @@ func (p *Plan) firstIntact(ctx context.Context) (start, *fsm.Replayer, error) {
 // loadStart loads the state at which a replay begins, and compares it with L1.
 func (p *Plan) loadStart(ctx context.Context, s start) (*fsm.Replayer, error) {
 	if s.batch == 0 && s.manifest == nil {
-		return p.keeping(fsm.NewReplayer(p.config.Machine)), nil
+		state, err := genesisState(p.config.Machine, p.chain.genesis)
+		if err != nil {
+			return nil, err
+		}
+		return p.keeping(state), nil
 	}
 	p.config.Progress(Progress{Stage: StageCheckpoint})
 	in, err := s.open(ctx, p.config.Set.Archive())

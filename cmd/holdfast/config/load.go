@@ -77,7 +77,7 @@ func Load(src Sources) (*Config, error) {
 	d.flags(src.Set)
 	d.warnOfUnknownVariables(src)
 	d.warnOfTipCap()
-	c.rebase(dir)
+	c.Rebase(dir)
 	faults := d.faults
 	if invalid, ok := errors.AsType[*FaultsError](c.Validate()); ok {
 		faults = append(faults, withoutRepeats(invalid.Faults, faults)...)

@@ -45,8 +45,8 @@ func (c *Config) eachPath(change func(path string) string) {
 	}
 }
 
-// rebase makes relative paths relative to dir.
-func (c *Config) rebase(dir string) {
+// Rebase makes relative paths relative to dir.
+func (c *Config) Rebase(dir string) {
 	c.eachPath(func(path string) string { return absolute(dir, path) })
 }
 

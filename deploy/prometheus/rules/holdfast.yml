@@ -187,6 +187,8 @@ groups:
   - name: holdfast-heads
     rules:
       - alert: HoldfastHeadStalled
+        # Where finality needs proofs, commits wait for more batches and for cheap blobs (5 minutes), a range stays open (10
+        # more), and its proof may take two hours. A recorded proof has five minutes to reach L1.
         expr: >-
           (
             min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
@@ -197,19 +199,31 @@ groups:
             min by (job, head) (holdfast_head_lag_seconds{head="committed"}) > 180
             and max by (job, head) (changes(holdfast_head_batch{head="committed"}[5m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
+            unless (
+              min by (job, head) (holdfast_head_lag_seconds{head="committed"}) <= 600
+              and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+            )
           )
           or
           (
             min by (job, head) (holdfast_head_lag_seconds{head="proven"}) > 180
             and max by (job, head) (changes(holdfast_head_batch{head="proven"}[5m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
-            unless on (job) max by (job) (holdfast_proof_queue_batches) > 0
+            unless on (job) max by (job) (max_over_time(holdfast_proof_queue_batches[5m])) > 0
+            unless (
+              min by (job, head) (holdfast_head_lag_seconds{head="proven"}) <= 1200
+              and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+            )
           )
           or
           (
             min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) > 3600
             and max by (job, head) (changes(holdfast_head_batch{head="finalized"}[30m])) == 0
             and on (job) max by (job) (holdfast_anchoring) == 1
+            unless (
+              min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) <= 9000
+              and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+            )
           )
         for: 1m
         labels: {severity: critical}
@@ -306,6 +320,7 @@ groups:
             sealed. The leader's log says why the duty seal fails; hand over leadership if it does not.
           runbook_url: https://github.com/holdfast-rollup/holdfast/blob/main/deploy/runbooks/HoldfastSealStalled.md
       - alert: HoldfastHeadLagging
+        # With proofs it allows the same waits as HoldfastHeadStalled, and leaves the proven head to HoldfastProofsWaiting.
         expr: >-
           min by (job, head) (holdfast_head_lag_seconds{head=~"executed|published"}) > 30
           or
@@ -317,17 +332,25 @@ groups:
           (
             min by (job, head) (holdfast_head_lag_seconds{head="committed"}) > 180
             and on (job) max by (job) (holdfast_anchoring) == 1
+            unless (
+              min by (job, head) (holdfast_head_lag_seconds{head="committed"}) <= 600
+              and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+            )
           )
           or
           (
             min by (job, head) (holdfast_head_lag_seconds{head="proven"}) > 180
             and on (job) max by (job) (holdfast_anchoring) == 1
-            unless on (job) max by (job) (holdfast_proof_queue_batches) > 0
+            unless on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
           )
           or
           (
             min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) > 3600
             and on (job) max by (job) (holdfast_anchoring) == 1
+            unless (
+              min by (job, head) (holdfast_head_lag_seconds{head="finalized"}) <= 9000
+              and on (job) max by (job) (holdfast_proof_policy{policy!="execution"}) == 1
+            )
           )
         for: 5m
         labels: {severity: warning}

@@ -673,6 +673,7 @@ tests:
       - {series: 'holdfast_proof_queue_age_seconds{job="holdfast-a",instance="n1"}', values: '0+60x130'}
       - {series: 'holdfast_proof_queue_age_seconds{job="holdfast-a",instance="n2"}', values: '0x130'}
       - {series: 'holdfast_proof_queue_age_seconds{job="holdfast-b",instance="n1"}', values: '3000x130'}
+      - {series: 'holdfast_proof_policy{job="holdfast-b",instance="n1",policy="sp1"}', values: '1x130'}
       - {series: 'holdfast_proof_queue_batches{job="holdfast-b",instance="n1"}', values: '5x130'}
       - {series: 'holdfast_proof_queue_batches{job="holdfast-b",instance="n2"}', values: '0x130'}
       - {series: 'holdfast_head_batch{job="holdfast-b",instance="n1",head="proven"}', values: '7x130'}
@@ -684,6 +685,37 @@ tests:
         eval_time: 125m
         exp_samples:
           - {labels: 'ALERTS{alertname="HoldfastProofsWaiting",alertstate="firing",job="holdfast-a",severity="warning"}', value: 1}
+
+  - name: the production pace is quiet, with one batch whose proof takes 100 minutes; a commit or a verification that never lands is not
+    interval: 1m
+    input_series:
+      # committed after 6 minutes, its range closed after 16, proved after 116, verified after 119, final after 139
+      - {series: 'holdfast_anchoring{job="quiet",instance="n1"}', values: '1x180'}
+      - {series: 'holdfast_proof_policy{job="quiet",instance="n1",policy="sp1"}', values: '1x180'}
+      - {series: 'holdfast_proof_queue_batches{job="quiet",instance="n1"}', values: '0x16 1x99 0x63'}
+      - {series: 'holdfast_head_lag_seconds{job="quiet",instance="n1",head="committed"}', values: '0+60x6 0x173'}
+      - {series: 'holdfast_head_batch{job="quiet",instance="n1",head="committed"}', values: '0x6 1x173'}
+      - {series: 'holdfast_head_lag_seconds{job="quiet",instance="n1",head="proven"}', values: '0+60x119 0x60'}
+      - {series: 'holdfast_head_batch{job="quiet",instance="n1",head="proven"}', values: '0x119 1x60'}
+      - {series: 'holdfast_head_lag_seconds{job="quiet",instance="n1",head="finalized"}', values: '0+60x139 0x40'}
+      - {series: 'holdfast_head_batch{job="quiet",instance="n1",head="finalized"}', values: '0x139 1x40'}
+      - {series: 'holdfast_anchoring{job="no-commit",instance="n1"}', values: '1x180'}
+      - {series: 'holdfast_proof_policy{job="no-commit",instance="n1",policy="sp1"}', values: '1x180'}
+      - {series: 'holdfast_proof_queue_batches{job="no-commit",instance="n1"}', values: '0x180'}
+      - {series: 'holdfast_head_lag_seconds{job="no-commit",instance="n1",head="committed"}', values: '0+60x180'}
+      - {series: 'holdfast_head_batch{job="no-commit",instance="n1",head="committed"}', values: '0x180'}
+      - {series: 'holdfast_anchoring{job="no-verification",instance="n1"}', values: '1x180'}
+      - {series: 'holdfast_proof_policy{job="no-verification",instance="n1",policy="sp1"}', values: '1x180'}
+      - {series: 'holdfast_proof_queue_batches{job="no-verification",instance="n1"}', values: '0x16 1x9 0x153'}
+      - {series: 'holdfast_head_lag_seconds{job="no-verification",instance="n1",head="proven"}', values: '0+60x180'}
+      - {series: 'holdfast_head_batch{job="no-verification",instance="n1",head="proven"}', values: '0x180'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{job="quiet"}[3h])', eval_time: 3h, exp_samples: []}
+      - expr: ALERTS{alertname="HoldfastHeadStalled",alertstate="firing"}
+        eval_time: 35m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="HoldfastHeadStalled",alertstate="firing",head="committed",job="no-commit",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="HoldfastHeadStalled",alertstate="firing",head="proven",job="no-verification",severity="critical"}', value: 1}
 
   - name: the proven head stalls, and no batch waits for a prover
     interval: 1m

@@ -153,7 +153,11 @@ func TestEvaluate(t *testing.T) {
 		{"", all(withoutL1, lagging(pb.Head_HEAD_COMMITTED, time.Hour))},
 		{"HeadLagging/proven", lagging(pb.Head_HEAD_PROVEN, 181*time.Second)},
 		{"", lagging(pb.Head_HEAD_PROVEN, 180*time.Second)},
-		{"", all(lagging(pb.Head_HEAD_PROVEN, time.Hour), func(f *Facts) { f.Layers.ProofPolicy = "sp1" })},
+		{"", all(lagging(pb.Head_HEAD_PROVEN, time.Hour), withProofs)},
+		{"", all(lagging(pb.Head_HEAD_COMMITTED, 600*time.Second), withProofs)},
+		{"HeadLagging/committed", all(lagging(pb.Head_HEAD_COMMITTED, 601*time.Second), withProofs)},
+		{"", all(lagging(pb.Head_HEAD_FINALIZED, 9000*time.Second), withProofs)},
+		{"HeadLagging/finalized", all(lagging(pb.Head_HEAD_FINALIZED, 9001*time.Second), withProofs)},
 		{"HeadLagging/finalized", lagging(pb.Head_HEAD_FINALIZED, 3601*time.Second)},
 		{"", lagging(pb.Head_HEAD_FINALIZED, time.Hour)},
 	} {
@@ -185,3 +189,5 @@ func TestThresholdComparesAsPrometheusDoes(t *testing.T) {
 		}
 	}
 }
+
+func withProofs(f *Facts) { f.Layers.ProofPolicy = "sp1" }

@@ -18,6 +18,10 @@ var (
 	committedLag    = threshold{`holdfast_head_lag_seconds{head="committed"}`, ">", 180}
 	provenLag       = threshold{`holdfast_head_lag_seconds{head="proven"}`, ">", 180}
 	finalizedLag    = threshold{`holdfast_head_lag_seconds{head="finalized"}`, ">", 3600}
+
+	// Where finality needs proofs, commits and ranges wait for more batches. These lags are then in order.
+	committedPace = threshold{committedLag.series, "<=", 600}
+	finalizedPace = threshold{finalizedLag.series, "<=", 9000}
 )
 
 // verdicts returns the verdicts of these kinds.
@@ -95,7 +99,7 @@ func coreMissing(f *Facts, fire fireFunc) {
 
 func headLagging(f *Facts, fire fireFunc) {
 	for _, lag := range f.Layers.GetLags() {
-		if limit, applies := lagLimit(f.Layers, lag.GetHead()); applies && limit.crossedBy(age(lag).Seconds()) {
+		if tooLate(f.Layers, lag.GetHead(), age(lag).Seconds()) {
 			head := shortName(lag.GetHead(), "HEAD_")
 			fire(head, "%s is %d batches behind, the oldest for %v",
 				head, lag.GetBatches(), age(lag).Round(time.Second))
@@ -103,19 +107,20 @@ func headLagging(f *Facts, fire fireFunc) {
 	}
 }
 
-// lagLimit returns the threshold of a head, and whether it applies to this cluster.
-func lagLimit(l *pb.LayersResponse, head pb.Head) (limit threshold, applies bool) {
+// tooLate reports whether the lag of a head, in seconds, is beyond its threshold in this cluster.
+func tooLate(l *pb.LayersResponse, head pb.Head, lag float64) bool {
 	anchors := l.GetL1Configured() || l.GetL1Latest().GetNumber() > 0 // release 0.1.0 reports only the block
+	proofs := l.GetProofPolicy() != "execution"
 	switch head {
 	case pb.Head_HEAD_ATTESTED:
-		return attestedLag, !l.GetCores().GetRequired() // otherwise coreMissing watches it
+		return !l.GetCores().GetRequired() && attestedLag.crossedBy(lag) // otherwise coreMissing watches it
 	case pb.Head_HEAD_COMMITTED:
-		return committedLag, anchors
+		return anchors && committedLag.crossedBy(lag) && (!proofs || !committedPace.crossedBy(lag))
 	case pb.Head_HEAD_PROVEN:
-		return provenLag, anchors && l.GetProofPolicy() == "execution" // a proof may take an hour
+		return anchors && provenLag.crossedBy(lag) && !proofs // a proof may take an hour
 	case pb.Head_HEAD_FINALIZED:
-		return finalizedLag, anchors
+		return anchors && finalizedLag.crossedBy(lag) && (!proofs || !finalizedPace.crossedBy(lag))
 	default:
-		return localLag, true
+		return localLag.crossedBy(lag)
 	}
 }

@@ -30,6 +30,6 @@ var rules = []rule{
 	{name: "HoldfastSolvencyUnknown", check: solvencyUnknown},
 	{
 		name: "HoldfastHeadLagging", check: headLagging,
-		thresholds: []threshold{localLag, attestedLag, committedLag, provenLag, finalizedLag},
+		thresholds: []threshold{localLag, attestedLag, committedLag, provenLag, finalizedLag, committedPace, finalizedPace},
 	},
 }

@@ -1,0 +1,73 @@
+package production
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+	"github.com/holdfast-rollup/holdfast/sync/zkvm"
+)
+
+// Deployment has the facts about a cluster and its contract, planned or existing, that the rules judge.
+type Deployment struct {
+	Config   *config.Config
+	Contract layer1.DeployParams // roles and terms, with the defaults filled in
+
+	ImportsOpen bool
+	NoSpare     bool // a program version depends on one verifier, which somebody can withdraw
+	OwnerIsKey  bool // the owner's account has no code, so it is no multisig
+}
+
+// Read reads the deployment of a configuration's contract. It takes imports to be open unless the history began with a
+// book: only a replica knows whether they were closed later.
+func Read(ctx context.Context, client *layer1.Client, cfg *config.Config) (*Deployment, error) {
+	c := layer1.NewContract(client, cfg.ContractAddress())
+	seen, err := c.Inspect(ctx, 0, layer1.Latest)
+	if err != nil {
+		return nil, err
+	}
+	terms, err := c.Terms(ctx, layer1.Latest)
+	if err != nil {
+		return nil, err
+	}
+	genesis, err := c.GenesisRoot(ctx, seen.Block)
+	if err != nil {
+		return nil, err
+	}
+	s := seen.State
+	d, err := Planned(ctx, client, cfg, layer1.DeployParams{
+		Owner: s.Owner, Submitter: s.Submitter, Prover: s.Prover, Guardian: s.Guardian, GenesisRoot: genesis,
+		ContractVersion: terms.Version, ProgramDelay: terms.ProgramDelay, ExitDeadline: terms.ExitDeadline,
+		Treasury: terms.Treasury, Rollup: terms.Rollup,
+	})
+	if err == nil {
+		d.NoSpare, err = lacksSpare(ctx, c)
+	}
+	return d, err
+}
+
+// Planned returns the deployment that a contract with these parameters would be, with a spare for a gateway.
+func Planned(ctx context.Context, client *layer1.Client, cfg *config.Config, p layer1.DeployParams) (*Deployment, error) {
+	multisig, err := client.HasCode(ctx, p.Owner, layer1.Latest)
+	if err != nil {
+		return nil, fmt.Errorf("look at the owner's account: %w", err)
+	}
+	return &Deployment{Config: cfg, Contract: p, ImportsOpen: p.GenesisRoot == [32]byte{}, OwnerIsKey: !multisig}, nil
+}
+
+func lacksSpare(ctx context.Context, c *layer1.Contract) (bool, error) {
+	for _, version := range zkvm.Versions() {
+		adapters, _, err := c.Adapters(ctx, version)
+		if err != nil {
+			return false, err
+		}
+		if len(adapters) != 1 {
+			continue
+		}
+		if alone, failed := c.Withdrawable(ctx, adapters[0]); alone || failed != nil {
+			return alone, failed
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,140 @@
+package production
+
+import (
+	"net"
+	"slices"
+	"time"
+
+	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
+	"github.com/holdfast-rollup/holdfast/sync/layer1"
+)
+
+// Lack is a rule that a deployment breaks.
+type Lack struct {
+	Key    string // a key of the configuration, or a part of the contract
+	Found  string
+	Remedy string
+	// Advice is set if the lack can be a deliberate choice, or is fixed after init. Nothing is refused for it.
+	Advice bool
+}
+
+func (l Lack) String() string { return l.Found + ": " + l.Remedy }
+
+// rule is a lack, and whether a deployment has it.
+type rule struct {
+	Lack
+	broken bool
+}
+
+func required(key string, broken bool, found, remedy string) rule {
+	return rule{Lack{Key: key, Found: found, Remedy: remedy}, broken}
+}
+
+func advised(key string, broken bool, found, remedy string) rule {
+	return rule{Lack{Key: key, Found: found, Remedy: remedy, Advice: true}, broken}
+}
+
+func lacks(rules []rule) (out []Lack) {
+	for _, r := range rules {
+		if r.broken {
+			out = append(out, r.Lack)
+		}
+	}
+	return out
+}
+
+// Lacks returns everything that the deployment lacks for a real chain.
+func (d *Deployment) Lacks() []Lack {
+	return lacks(slices.Concat(termRules(&d.Contract, false), d.contractRules(), configRules(d.Config)))
+}
+
+// TermLacks returns the lacks in a new contract's roles and terms. Every deployment warns of them.
+func TermLacks(given layer1.DeployParams, chainID uint64) []Lack {
+	p := given.WithDefaults(chainID)
+	return lacks(termRules(&p, layer1.IsDevelopmentChain(chainID)))
+}
+
+// termRules allows a development chain its defaults: no program delay, and a short exit deadline.
+func termRules(p *layer1.DeployParams, development bool) []rule {
+	hot := func(account [20]byte) bool { return account == p.Submitter || account == p.Prover }
+	exits := p.ContractVersion >= layer1.ContractVersion2
+	const orRoles = ", or with `holdfast contract roles`"
+	return []rule{
+		required("owner", hot(p.Owner),
+			"the owner is a key that the replicas hold, so whoever breaks into one can take all funds",
+			"name a cold key or a multisig with --owner"+orRoles),
+		required("guardian", p.Owner == p.Guardian,
+			"one account is owner and guardian, so the key that must be at hand for a pause can also take all funds",
+			"name another with --guardian"+orRoles),
+		required("guardian", p.Owner != p.Guardian && hot(p.Guardian),
+			"the guardian is a key that the replicas hold, so whoever breaks into one can also pause and revert",
+			"name another with --guardian"+orRoles),
+		required("treasury", exits && hot(p.Treasury),
+			"the treasury is a key that the replicas hold, and cannot be changed", "name another with --treasury"),
+		required("program delay",
+			exits && p.ProgramDelay <= p.ExitDeadline+layer1.ClaimsHold && (!development || p.ProgramDelay != 0),
+			"users have no exit window before a new verifier decides about payments",
+			"the program delay of "+p.ProgramDelay.String()+" must exceed the exit deadline of "+p.ExitDeadline.String()+
+				" and a pause's hold on claims of "+layer1.ClaimsHold.String()+" together"),
+		required("exit deadline", exits && !development && p.ExitDeadline < layer1.ClaimsHold,
+			"after an outage or a pause of "+p.ExitDeadline.String()+", the exit deadline, anybody can freeze the contract for good",
+			"name at least "+layer1.ClaimsHold.String()+" with --exit-deadline"),
+	}
+}
+
+func (d *Deployment) contractRules() []rule {
+	exits := d.Contract.ContractVersion >= layer1.ContractVersion2
+	return []rule{
+		required("contract version", !exits,
+			"contract 1 has no exits, spare verifiers or proofs of ranges",
+			"deploy with --program 2; a running cluster moves by deploy/runbooks/contract-migration.md"),
+		required("spare verifier", d.NoSpare,
+			"a program version has one verifier, which its makers can withdraw",
+			"schedule a spare with `holdfast contract verifier --schedule`"),
+		required("imports", d.ImportsOpen,
+			"imports are open, so a client can create balances that nobody deposited",
+			"the first deposit or order closes them, and so does the transition end_import"),
+		advised("owner", d.OwnerIsKey,
+			"the owner is a single key, and its thief can take all funds at once", "use a multisig with a delay"),
+		advised("data", exits && !d.Contract.Rollup,
+			"the contract accepts batches whose data is off chain, and an exit needs that data",
+			"replicate the archive (deploy/backups.md), and have somebody independent run `holdfast watcher`"),
+	}
+}
+
+func configRules(c *config.Config) []rule {
+	plain := func(k config.Key) bool { return k.File != "" || k.Env != "" }
+	const unencrypted, useSigner = "the key is not encrypted", "use a keystore or an external signer"
+	tolerance, wait := c.Consistency.ToleranceThreshold, c.ZKVM.RangeAge+proofTime
+	return []rule{
+		required("tls.directory", !c.TLS.Given(),
+			"without TLS every caller has every role", "use --tls, or issue certificates with `holdfast tls`"),
+		required("http.insecure", c.HTTP.Insecure && !c.HTTP.TLS, "HTTP may be plaintext off loopback", "set http.tls instead"),
+		required("zkvm.proofs", config.Caveat(c.ZKVM.Proofs) != "" || c.ZKVM.Rehearsal,
+			"L1 verifies no real proof", "name a proof system, such as --proofs sp1"),
+		required("zkvm.range_age", c.ZKVM.RangeAge == 0,
+			"every batch needs a proof and a verification of its own", "set it to 10m, on contract 2"),
+		required("l1.submitter_key", plain(c.L1.SubmitterKey), unencrypted, useSigner),
+		required("l1.prover_key", plain(c.L1.ProverKey), unencrypted, useSigner),
+		required("batches.max_age", c.Batches.MaxAge < blockTime,
+			"even a quiet exchange pays for several batches in each L1 block", "set it to 1m"),
+		required("l1.confirmations", c.L1.Confirmations < confirmations,
+			"an ordinary reorg moves the committed and proven heads back", "set it to 3 or more"),
+		required("consistency.tolerance_threshold",
+			time.Duration(tolerance.Blocks)*blockTime < wait || tolerance.Batches < uint64(wait/max(c.Batches.MaxAge, 1)),
+			"the usual wait for a proof counts as lag", "allow the batches and the blocks of zkvm.range_age and an hour"),
+		advised("raft.peers", countHosts(c.Raft.Peers) < 3,
+			"the loss of one machine stops the cluster", "give each of three or five replicas its own host"),
+		advised("l1.quorum", c.L1.Quorum < 2,
+			"the replicas trust one L1 endpoint about deposits", "name three providers in l1.endpoints, and set l1.quorum to 2"),
+	}
+}
+
+func countHosts(peers []config.Peer) int {
+	hosts := map[string]bool{}
+	for _, p := range peers {
+		host, _, _ := net.SplitHostPort(p.Address) // a valid configuration has no other form
+		hosts[host] = true
+	}
+	return len(hosts)
+}
