@@ -89,7 +89,7 @@ func checkNotFrozen(ctx context.Context, a *app, chain *chainFlags, snapshot str
 	}
 	a.progress("warning: anybody can still freeze the old contract, which then pays these balances out; " +
 		"run `holdfast contract sweep` before a new contract gets funds for them")
-	if chain.config == "" && len(chain.urls) == 0 {
+	if !chain.named() {
 		return usage("L1 must confirm that the snapshot's contract is not frozen: give --config, or --l1 and --contract")
 	}
 	return chain.withChain(ctx, a, true, func(ctx context.Context, _ *layer1.Client, c *layer1.Contract) error {
@@ -107,7 +107,7 @@ func checkNotFrozen(ctx context.Context, a *app, chain *chainFlags, snapshot str
 // warnOfUnclaimed says what stays behind in the old contract. The book is written, so a failure is a warning too.
 func warnOfUnclaimed(ctx context.Context, a *app, chain *chainFlags, imported fsm.Imported) {
 	const advice = "only the old contract pays them: run `holdfast contract sweep`, or keep the old archive for their proofs"
-	if chain.config == "" && len(chain.urls) == 0 {
+	if !chain.named() {
 		a.progress("warning: unclaimed withdrawals are not in the book, and %s; with --config, L1 is asked for them", advice)
 		return
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/config"
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/node"
-	"github.com/holdfast-rollup/holdfast/fsm/batch"
 	"github.com/holdfast-rollup/holdfast/sync/layer1"
 )
 
@@ -40,6 +39,9 @@ func (f *chainFlags) addNames(c *cobra.Command, contract bool) {
 	}
 }
 
+// named reports whether the flags name an L1.
+func (f *chainFlags) named() bool { return f.config != "" || len(f.urls) > 0 }
+
 // load returns a configuration whose section l1 names the L1, and the contract if needContract is set.
 func (f *chainFlags) load(a *app, needContract bool) (*config.Config, error) {
 	cfg := &config.Config{}
@@ -54,7 +56,7 @@ func (f *chainFlags) load(a *app, needContract bool) (*config.Config, error) {
 		if !cfg.Anchoring() {
 			return nil, usage("%s names no L1: set l1.endpoints there, or use --l1 instead of --config", f.config)
 		}
-	case len(f.urls) == 0:
+	case !f.named():
 		return nil, usage("name the L1: --config FILE of a replica, or --l1 URL")
 	default:
 		for _, u := range f.urls {
@@ -193,23 +195,4 @@ func (f *walletFlags) run(ctx context.Context, a *app, fn func(ctx context.Conte
 		}
 		return fn(ctx, x)
 	})
-}
-
-// headerOf reads the header of a batch from the call data of its commit on L1, so it needs no replica.
-func headerOf(ctx context.Context, c *layer1.Contract, n uint64) (batch.Header, error) {
-	seen, err := c.Inspect(ctx, n, layer1.Latest)
-	if err != nil {
-		return batch.Header{}, err
-	}
-	if !seen.Committed() {
-		return batch.Header{}, notFound("L1 holds no batch %d: its last is %d", n, seen.State.LastCommitted)
-	}
-	held, err := c.Committal(ctx, seen)
-	if err != nil {
-		return batch.Header{}, err
-	}
-	if held.Header == nil {
-		return batch.Header{}, notFound("the call data of the commit of batch %d has no header: another contract sent it", n)
-	}
-	return *held.Header, nil
 }

@@ -38,7 +38,7 @@ func proveWithdrawal(
 		})
 	}
 	switch {
-	case chain.config == "" && len(chain.urls) == 0:
+	case !chain.named():
 		err = ask(a.remote)
 		return claim, err
 	case number == 0:

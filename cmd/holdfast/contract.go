@@ -145,7 +145,7 @@ until an operator says how to continue. The command needs L1 alone: no replica h
 				if from == 1 {
 					return x.contract.RevertOrder(1, nil), nil
 				}
-				parent, err := headerOf(ctx, x.contract, from-1)
+				parent, err := x.contract.HeaderOf(ctx, from-1)
 				if err != nil {
 					return layer1.Order{}, err
 				}

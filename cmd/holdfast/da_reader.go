@@ -100,7 +100,7 @@ func (h *daReader) committed(ctx context.Context, n uint64) (batch.Header, layer
 	if err == nil {
 		return object.Header, event, nil
 	}
-	header, l1Err := headerOf(ctx, h.contract, n)
+	header, l1Err := h.contract.HeaderOf(ctx, n)
 	if l1Err != nil {
 		return header, event, fmt.Errorf("the header of batch %d is neither in the archive (%w) nor on L1: %w", n, err, l1Err)
 	}

@@ -91,7 +91,8 @@ func exitCode(err error) int {
 		return exitInconsistent
 	case errors.Is(err, client.ErrNoL1), is[*layer1.WrongChainError](err), is[*wire.FieldError](err):
 		return exitUsage
-	case errors.Is(err, anchor.ErrNotAnchored), errors.Is(err, layer1.ErrNoContract), errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, anchor.ErrNotAnchored), errors.Is(err, layer1.ErrNoContract), errors.Is(err, fs.ErrNotExist),
+		errors.Is(err, layer1.ErrNoHeader):
 		return exitNotFound
 	case errors.Is(err, context.Canceled):
 		return exitFailed

@@ -71,7 +71,7 @@ func newWithdrawalsProve(a *app) *cobra.Command {
 				return err
 			}
 			claim, err := proveWithdrawal(cmd.Context(), a, &history, &chain, index, batch)
-			if err == nil && (chain.config != "" || len(chain.urls) > 0) {
+			if err == nil && chain.named() {
 				err = checkAgainstL1(cmd.Context(), a, &chain, &claim)
 			}
 			if err != nil {

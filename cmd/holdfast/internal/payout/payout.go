@@ -89,18 +89,8 @@ func (r *Reading) inboxVerified(ctx context.Context) (uint64, error) {
 	case s.LastVerified == s.LastCommitted:
 		return s.InboxConsumed, nil
 	}
-	seen, err := r.contract.Inspect(ctx, r.State.LastVerified, layer1.Latest)
-	if err != nil {
-		return 0, err
-	}
-	commit, err := r.contract.Committal(ctx, seen)
-	if err != nil {
-		return 0, err
-	}
-	if commit.Header == nil {
-		return 0, fmt.Errorf("the call data of the commit of batch %d has no header", seen.Number)
-	}
-	return commit.Header.InboxTo, nil
+	header, err := r.contract.HeaderOf(ctx, r.State.LastVerified)
+	return header.InboxTo, err
 }
 
 // Queue returns the deposits and exit requests that no verified batch has consumed.
