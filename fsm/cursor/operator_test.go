@@ -155,3 +155,24 @@ func TestSettingsAreReplicated(t *testing.T) {
 		}
 	}
 }
+
+// Only a fee cap has a fraction. It needs minimum version 3, and survives a snapshot.
+func TestFractionOfAFeeCap(t *testing.T) {
+	c, half := cursor.New(), cursor.Configured{Setting: cursor.SettingMaxTip, Wei: 500_000_000}
+	if err := errors.Join(c.Genesis([16]byte{1}, cursor.Context{}), c.Apply(half, cursor.Context{})); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := cursor.Decode(c.Append(nil))
+	if err != nil || restored.Fraction(half.Setting) != half.Wei || cursor.Since(half) != 3 {
+		t.Errorf("a fraction needs version %d, and is restored as %v, %v", cursor.Since(half), restored, err)
+	}
+	for _, e := range []cursor.Configured{
+		{Setting: cursor.SettingSessions, Value: 1, Wei: 1},
+		{Setting: cursor.SettingMaxTip, Wei: 1_000_000_000},
+		{Setting: cursor.SettingMaxTip, Wei: 1, Unset: true},
+	} {
+		if err = c.Apply(e, cursor.Context{}); !errors.Is(err, cursor.ErrMalformed) {
+			t.Errorf("%+v: %v", e, err)
+		}
+	}
+}

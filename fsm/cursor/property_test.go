@@ -382,6 +382,7 @@ func events() []cursor.Event {
 		cursor.Planned{Plan: adoption(3)},
 		cursor.Stepped{Digest: adoption(3).Digest(), Step: "rolled_back", Outcome: cursor.UnderWay, Detail: "x"},
 		cursor.Configured{Setting: cursor.SettingMaxFee, Value: 300},
+		cursor.Configured{Setting: cursor.SettingMaxTip, Wei: 5},
 		cursor.Concluded{Index: 9, Outcome: "done"},
 		cursor.Attested{
 			Core: "a", Batch: 3, Sealed: hash(3),

@@ -98,6 +98,11 @@ func (s Setting) Key() string { return settingRules[s].key }
 // isText reports whether the setting's value is a text, not a number.
 func (s Setting) isText() bool { return s == SettingCoreName }
 
+// IsFeeCap reports whether the setting is a price in gwei, which may have a fraction.
+func (s Setting) IsFeeCap() bool {
+	return s == SettingMaxFee || s == SettingMaxTip || s == SettingMaxBlobFee
+}
+
 // Bounds returns the setting's smallest and largest value; for a text, its length in bytes.
 func (s Setting) Bounds() (least, most uint64) { return settingRules[s].least, settingRules[s].most }
 
@@ -107,14 +112,36 @@ type Configured struct {
 	Value   uint64 // 0 with Unset
 	Unset   bool
 	Text    string // in place of Value if the setting is a text; empty with Unset
+	Wei     uint64 // a fee cap's fraction of a gwei; with it Value may be 0
 }
 
+const (
+	weiPerGwei = 1_000_000_000
+	// withFraction is set in the byte of the setting if Wei follows, so that values without one keep their encoding.
+	withFraction   = 0x80
+	fractionsSince = 3 // minimum version
+)
+
 func (e *Configured) fields(c *codec) {
-	enum(c, &e.Setting, lastSetting)
+	tag := e.Setting
+	if e.Wei > 0 {
+		tag |= withFraction
+	}
+	enum(c, &tag, lastSetting|withFraction)
+	if c.r != nil {
+		e.Setting = tag &^ withFraction
+	}
 	c.uint(&e.Value)
 	c.flag(&e.Unset)
 	if e.Setting.isText() {
 		c.text(&e.Text)
+	}
+	if tag&withFraction != 0 {
+		c.uint(&e.Wei)
+	}
+	known := e.Setting != 0 && e.Setting <= lastSetting && (tag&withFraction != 0) == (e.Wei > 0)
+	if c.r != nil && c.r.Err() == nil && !known {
+		c.r.Fail(command.ErrValue)
 	}
 }
 
@@ -122,12 +149,18 @@ func (e Configured) since() uint32 {
 	if e.Setting > lastSetting {
 		return always // no version takes it
 	}
+	if e.Wei > 0 {
+		return fractionsSince
+	}
 	return settingRules[e.Setting].since
 }
 
 func (e Configured) valid() bool {
 	if e.Setting == 0 || e.Setting > lastSetting {
 		return false
+	}
+	if e.Wei > 0 {
+		return e.Setting.IsFeeCap() && e.Wei < weiPerGwei && !e.Unset && e.Text == ""
 	}
 	if e.Unset {
 		return e.Value == 0 && e.Text == ""
@@ -161,6 +194,14 @@ func (c *Cursor) Setting(s Setting, otherwise uint64) (value uint64, given bool)
 		}
 	}
 	return otherwise, false
+}
+
+// Fraction returns the wei that an operator's value of a fee cap has above its whole gwei.
+func (c *Cursor) Fraction(s Setting) uint64 {
+	if i := slices.IndexFunc(c.settings, func(e Configured) bool { return e.Setting == s }); i >= 0 {
+		return c.settings[i].Wei
+	}
+	return 0
 }
 
 // TextSetting is [Cursor.Setting] for a setting whose value is a text.

@@ -77,7 +77,7 @@ func (a *adminService) setting(s cursor.Setting) *pb.Setting {
 	if given {
 		source = "operator"
 	}
-	text := SettingText(s, value)
+	text := SettingText(s, value) + FractionText(c.Fraction(s))
 	if !given {
 		text = cmp.Or(a.cfg.Fractions[s.Key()], text)
 	}
@@ -107,6 +107,24 @@ func SettingText(s cursor.Setting, value uint64) string {
 		return strconv.FormatBool(value == 1)
 	}
 	return strconv.FormatUint(value, 10)
+}
+
+// FractionText returns the point and the digits that so many wei add to a number of gwei; nothing for 0.
+func FractionText(wei uint64) string {
+	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf(".%09d", wei), "0"), ".")
+}
+
+// cutFraction splits a number of gwei at its point. It leaves any other text whole.
+func cutFraction(text string) (whole string, wei uint64) {
+	whole, digits, _ := strings.Cut(text, ".")
+	if digits == "" || len(digits) > 9 {
+		return text, 0
+	}
+	wei, err := strconv.ParseUint(digits+strings.Repeat("0", 9-len(digits)), 10, 64)
+	if err != nil {
+		return text, 0
+	}
+	return whole, wei
 }
 
 // settingValue is the inverse of SettingText. It does not check the setting's bounds.
@@ -142,8 +160,12 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 	if s == cursor.SettingCoreName {
 		return cursor.Configured{Setting: s, Text: req.GetValue()}, checkCoreName("value", req.GetValue())
 	}
-	value, ok := settingValue(s, req.GetValue())
-	if least, most := s.Bounds(); !ok || value < least || value > most {
+	whole, wei := req.GetValue(), uint64(0)
+	if s.IsFeeCap() {
+		whole, wei = cutFraction(whole)
+	}
+	value, ok := settingValue(s, whole)
+	if least, most := s.Bounds(); !ok || value < least && wei == 0 || value > most {
 		want := SettingText(s, least) + " to " + SettingText(s, most)
 		switch s { //nolint:exhaustive // the others are ranges
 		case cursor.SettingLogLevel:
@@ -151,9 +173,9 @@ func parseSettingChange(req *pb.ChangeSettingRequest) (cursor.Configured, error)
 		case cursor.SettingCoreRequired:
 			want = "true or false"
 		case cursor.SettingMaxFee, cursor.SettingMaxTip, cursor.SettingMaxBlobFee:
-			want += ", in whole gwei"
+			want = "a number of gwei above 0, with at most nine digits after the point"
 		}
 		return cursor.Configured{}, &wire.FieldError{Field: "value", Problem: fmt.Sprintf("is %q; %s must be %s", req.GetValue(), s.Key(), want)}
 	}
-	return cursor.Configured{Setting: s, Value: value}, nil
+	return cursor.Configured{Setting: s, Value: value, Wei: wei}, nil
 }

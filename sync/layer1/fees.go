@@ -146,7 +146,8 @@ func Cap(c *cursor.Cursor, s cursor.Setting, configured *big.Int) *big.Int {
 	if !given {
 		return configured
 	}
-	return new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(params.GWei))
+	wei := new(big.Int).Mul(new(big.Int).SetUint64(gwei), big.NewInt(params.GWei))
+	return wei.Add(wei, new(big.Int).SetUint64(c.Fraction(s)))
 }
 
 // leastFees returns the smallest fees with which pools let content replace earlier attempts.

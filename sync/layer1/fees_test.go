@@ -59,6 +59,15 @@ func TestFeeCap(t *testing.T) {
 	r.mustCommit(2, 2) // an operator's cap overrides the configured one
 }
 
+func TestAnOperatorsCapMayHaveAFraction(t *testing.T) {
+	c := cursor.New()
+	fraction := cursor.Configured{Setting: cursor.SettingMaxTip, Value: 1, Wei: 5}
+	err := errors.Join(c.Genesis([16]byte{1}, cursor.Context{}), c.Apply(fraction, cursor.Context{}))
+	if got := layer1.Cap(c, cursor.SettingMaxTip, big.NewInt(7)); err != nil || got.Int64() != 1_000_000_005 {
+		t.Errorf("the cap is %v wei, %v", got, err)
+	}
+}
+
 // spike multiplies the base fees. It leaves the tips, because the client does not believe a suggested tip far above recent
 // ones.
 func spike(p *quirk.Endpoint, times int64) {

@@ -161,7 +161,7 @@ func TestTipCapBelowAChosenFeeCapGivesAWarning(t *testing.T) {
 // A setting reaches every replica at once, and nobody would see a warning about it.
 func TestSettingsTakeNoFormOfTheFirstRelease(t *testing.T) {
 	for _, text := range []string{"0100", "100.5"} {
-		if got, err := config.PlainValue("l1.max_fee_gwei", text); err == nil {
+		if got, err := config.PlainValue("l1.daily_budget_gwei", text); err == nil {
 			t.Errorf("%s is taken as %s", text, got)
 		}
 	}

@@ -284,8 +284,7 @@ type L1 struct {
 	Confirmations uint64 `yaml:"confirmations"`
 	// PollInterval is the time between two requests for new blocks.
 	PollInterval time.Duration `yaml:"poll_interval"`
-	// MaxFeeGwei caps the fee per gas. The caps on fees, tips and blob fees may have a fraction, such as 0.5, except in
-	// `holdfast config set`.
+	// MaxFeeGwei caps the fee per gas. The caps on fees, tips and blob fees may have a fraction, such as 0.5.
 	MaxFeeGwei uint64 `yaml:"max_fee_gwei"`
 	// MaxTipGwei caps the tip per gas, even if the endpoints suggest more.
 	MaxTipGwei uint64 `yaml:"max_tip_gwei"`

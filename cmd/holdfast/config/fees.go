@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/holdfast-rollup/holdfast/fsm/cursor"
+	"github.com/holdfast-rollup/holdfast/rpc/server"
 )
 
 const weiPerGwei = 1_000_000_000
@@ -20,7 +21,7 @@ type Gwei struct{ Whole, Wei uint64 }
 
 // String returns the amount as a decimal number.
 func (g Gwei) String() string {
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%d.%09d", g.Whole, g.Wei), "0"), ".")
+	return fmt.Sprint(g.Whole) + server.FractionText(g.Wei)
 }
 
 // MarshalYAML writes the amount as a number.

@@ -83,7 +83,7 @@ func TestFaultsOfFeeCaps(t *testing.T) {
 		}
 	}
 	got, err := config.PlainValue("l1.max_tip_gwei", "1.5")
-	if err == nil || !strings.Contains(err.Error(), "whole gwei") {
+	if err != nil || got != "1.5" {
 		t.Errorf("config set takes 1.5 as %q, %v", got, err)
 	}
 }

@@ -94,9 +94,8 @@ func PlainValue(key, text string) (string, error) {
 	if d.override("", key, text); len(d.faults) > 0 {
 		return "", fmt.Errorf("%s %s", key, d.faults[0].Problem)
 	}
-	if c.Fractions()[key] != "" {
-		return "", fmt.Errorf("%s is %s; a running cluster takes only whole gwei: put a fraction into each replica's "+
-			"configuration, and restart the replicas one by one", key, text)
+	if exact := c.Fractions()[key]; exact != "" {
+		return exact, nil
 	}
 	return fmt.Sprint(valueAt(&c, key).Interface()), nil
 }

@@ -71,7 +71,7 @@ func compareLimits(m *fsm.Machine, cfg *config.Config, log *slog.Logger) {
 		inForce, given := m.Cursor().Setting(s, begun)
 		own := cmp.Or(cfg.Fractions()[s.Key()], server.SettingText(s, configured[s]))
 		if given && own != server.SettingText(s, defaults[s]) || !given && ofGenesis {
-			differs(s.Key(), own, server.SettingText(s, inForce))
+			differs(s.Key(), own, server.SettingText(s, inForce)+server.FractionText(m.Cursor().Fraction(s)))
 		}
 	}
 }
