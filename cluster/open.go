@@ -179,8 +179,8 @@ func (n *Node) openRaft(raftLog *raftLogger) (err error) {
 	return nil
 }
 
-// isDamage reports whether an error of openRaft is damage. A disk that is full, or that this process may not use, is not
-// damaged.
+// isDamage reports whether an error of openRaft is damage. A disk that is full, or that this process may not use, is
+// not damaged.
 func isDamage(err error) bool {
 	if !errors.Is(err, storage.ErrDamagedLog) && !errors.Is(err, storage.ErrDamagedSnapshot) {
 		return false

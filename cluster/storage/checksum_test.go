@@ -141,7 +141,8 @@ func TestARecoveryReadsTheSegmentsAlone(t *testing.T) {
 	} {
 		d := &Directory{Path: t.TempDir(), record: versionRecord{Layout: layoutVersion, LogStore: StoreWAL}}
 		bolt, dir := makeBolt(t, filepath.Join(d.Path, stableFile)), filepath.Join(d.Path, walDir)
-		must(t, bolt.SetUint64(keyTerm, 3), bolt.SetUint64(logMarkKey, 1), bolt.Close(), d.write(), os.Mkdir(dir, 0o750))
+		must(t, bolt.SetUint64(keyTerm, 3), bolt.SetUint64(logMarkKey, 1), bolt.Close())
+		must(t, d.write(), os.Mkdir(dir, 0o750))
 		log, err := raftwal.Open(dir, raftwal.WithSegmentSize(4096))
 		must(t, err)
 		must(t, (&checksumLog{log}).StoreLog(&raft.Log{Index: 1, Term: 3, Data: []byte("an order")}), log.Close())

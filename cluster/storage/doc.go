@@ -48,7 +48,8 @@
 //
 // Left-over *.tmp here and among the snapshots are removed at open.
 //
-// [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a recovered cluster begins with.
+// [OpenOffline] reads a directory without its node, and [Seed] makes the directory that a recovered cluster begins
+// with.
 //
 // # Damage
 //

@@ -74,7 +74,8 @@ func Open(cfg Config, dir *Directory, guard *DiskGuard, keep *Keeper, terms *Ter
 	}
 	stop := &failStop{fatal: cfg.OnFatal}
 	s.records = &checksumLog{s.Log}
-	s.Log = &failStopLog{LogStore: &coveredLog{LogStore: s.records, snapshots: s.Config}, stop: stop, transactional: !wal}
+	s.Log = &coveredLog{LogStore: s.records, snapshots: s.Config}
+	s.Log = &failStopLog{LogStore: s.Log, stop: stop, transactional: !wal}
 	cache, err := raft.NewLogCache(logCacheEntries, &watchedLog{LogStore: s.Log, watch: s.Writes, config: s.Config})
 	if err != nil {
 		return nil, fmt.Errorf("cluster: log cache: %w", err)

@@ -118,8 +118,8 @@ func printLog(out *output, dir string, from, to uint64, entries bool) error {
 		}
 	})
 	if len(doc.Damaged) > 0 {
-		return errors.Join(err, inconsistent("%d records are damaged, the first: %s; see deploy/runbooks/corrupted-node.md",
-			len(doc.Damaged), doc.Damaged[0]))
+		return errors.Join(err, inconsistent("%d records are damaged, the first: %s; "+
+			"see deploy/runbooks/corrupted-node.md", len(doc.Damaged), doc.Damaged[0]))
 	}
 	return err
 }

@@ -217,8 +217,9 @@ func recoveryError(err error) error {
 	case errors.Is(err, recovery.ErrNotOnL1), errors.Is(err, recovery.ErrNoCheckpoint), errors.Is(err, recovery.ErrNoRoot),
 		errors.Is(err, recovery.ErrEmptySpan), errors.Is(err, recovery.ErrNothing), errors.Is(err, recovery.ErrNoBook):
 		return &exitError{exitNotFound, err}
-	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged), errors.Is(err, storage.ErrChecksum),
-		errors.Is(err, storage.ErrDamagedLog), errors.Is(err, storage.ErrDamagedSnapshot):
+	case errors.Is(err, recovery.ErrUnanchored), errors.Is(err, recovery.ErrDamaged),
+		errors.Is(err, storage.ErrChecksum), errors.Is(err, storage.ErrDamagedLog),
+		errors.Is(err, storage.ErrDamagedSnapshot):
 		return &exitError{exitInconsistent, err}
 	case errors.Is(err, recovery.ErrTarget), errors.Is(err, storage.ErrNotEmpty):
 		return &exitError{exitUsage, err}

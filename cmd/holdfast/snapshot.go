@@ -126,7 +126,8 @@ func (f *snapshotFlags) command(
 				}
 			})
 			if damaged != nil {
-				return errors.Join(err, inconsistent("%w; use another snapshot, or see deploy/runbooks/corrupted-node.md", damaged))
+				return errors.Join(err,
+					inconsistent("%w; use another snapshot, or see deploy/runbooks/corrupted-node.md", damaged))
 			}
 			return err
 		},

@@ -138,7 +138,8 @@ func TestReadyMeansThatTheReplicaVotes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replica := &partitionableCluster{}
 		r := &readiness{
-			cluster: replica, machine: newBareMachine(t).machine, contact: newLeaderContact(), health: health.NewServer(),
+			cluster: replica, machine: newBareMachine(t).machine, contact: newLeaderContact(),
+			health: health.NewServer(),
 		}
 		go func() { _ = r.run(t.Context()) }()
 		for _, noVote := range []bool{true, false, true} {

@@ -275,8 +275,8 @@ func (g *Gate) Problem() string {
 		}
 		return "lost durable state: " + r.Reason
 	case r != nil && r.Held != nil && awaited == nil:
-		return fmt.Sprintf("lost its log to damage: until it is resynced, it votes only for a log with entry %d of term %d",
-			r.Held.Index, r.Held.Term)
+		return fmt.Sprintf("lost its log to damage: until it is resynced, "+
+			"it votes only for a log with entry %d of term %d", r.Held.Index, r.Held.Term)
 	case awaited != nil:
 		return "takes no part: its directory may be an older copy, and it waits for " + *awaited +
 			"; start all voters, or see " + runbook
