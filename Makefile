@@ -23,7 +23,7 @@ export CGO_ENABLED ?= 0
 # Property tests draw the same cases in every run, so a red run is about the change. `make properties` draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build devnet test test-full test-web test-ethrex prover test-prover test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
+.PHONY: build devnet test test-full test-web test-ethrex prover test-prover prove-range prove-groth16 test-profiles release image test-deploy test-alerts soak-deploy runbooks properties soak mutants jepsen jepsen-mutants bench bench-compare peers gas lint generate fuzz clean
 
 build: ## bin/holdfast, a static binary
 	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/holdfast ./cmd/holdfast
@@ -50,6 +50,17 @@ prover: ## bin/prover-sp1, which proves batches with SP1; needs Rust and protoc 
 
 test-prover: ## the program in SP1 itself: its key, its executor, real proofs; installs what it needs
 	.ci/test-prover
+
+PROOF_DIR    ?= bin/range-proof
+PROVER_FLAGS ?= --memory 20
+PROVE_RANGE   = HOLDFAST_PROVER_SP1=$(abspath bin/prover-sp1) HOLDFAST_PROOF_DIR=$(abspath $(PROOF_DIR)) \
+	HOLDFAST_PROVER_FLAGS='$(PROVER_FLAGS)' $(GO) test -count 1 -v -timeout 0 ./cmd/prover-sp1 -run
+
+prove-range: ## proves two batches with SP1 up to the Groth16 circuit's witness; takes hours, and resumes in PROOF_DIR; needs `make prover`
+	$(PROVE_RANGE) '^TestProveRange$$'
+
+prove-groth16: ## the same, then the Groth16 proof, which the contract must accept; needs SP1's proving key
+	HOLDFAST_GROTH16=1 $(PROVE_RANGE) '^TestProveRange$$'
 
 test-profiles: ## the suite of sync/layer1 through the profile of each L1 client and provider, or through PROFILES=
 	@.ci/test-profiles $(PROFILES)

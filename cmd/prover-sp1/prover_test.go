@@ -7,21 +7,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
-	"google.golang.org/grpc"
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/types/known/emptypb"
-
 	"github.com/holdfast-rollup/holdfast/cmd/holdfast/figures"
-	"github.com/holdfast-rollup/holdfast/jepsen/loopback"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm"
 	"github.com/holdfast-rollup/holdfast/sync/zkvm/guest"
 )
@@ -33,12 +26,46 @@ type rig struct {
 	batches []figures.ProveBatch
 }
 
+func proverPath(t *testing.T) string {
+	t.Helper()
+	path := os.Getenv("HOLDFAST_PROVER_SP1")
+	if path == "" {
+		t.Skip("run `make test-prover`")
+	}
+	return path
+}
+
+// built returns a file that `make prover` puts next to prover-sp1.
+func built(t *testing.T, name string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(filepath.Dir(proverPath(t)), name))
+	must(t, err)
+	return content
+}
+
+// programRig has a version of the program, and no batches.
+func programRig(t *testing.T, version uint32) *rig {
+	t.Helper()
+	proverPath(t)
+	r := &rig{t: t, dir: t.TempDir()}
+	program, _, err := zkvm.SP1Program(version)
+	must(t, err)
+	r.write("sp1.elf", program)
+	return r
+}
+
+// write writes an executable file into the rig's directory, which is the prover's PATH, and returns its path.
+func (r *rig) write(name string, content []byte) string {
+	r.t.Helper()
+	path := filepath.Join(r.dir, name)
+	must(r.t, os.WriteFile(path, content, 0o700))
+	return path
+}
+
 // newRig makes one batch for each number of submitted transitions.
 func newRig(t *testing.T, sizes ...int) *rig {
 	t.Helper()
-	if os.Getenv("HOLDFAST_PROVER_SP1") == "" {
-		t.Skip("run `make test-prover`")
-	}
+	proverPath(t)
 	o := figures.DefaultProve()
 	o.Batches, o.Out = sizes, t.TempDir()
 	report, err := figures.Prove(t.Context(), o, func(string, ...any) {})
@@ -98,9 +125,11 @@ func (r *rig) refuses(line string, stdin []byte, why string) {
 }
 
 func TestCommittedKeyIsSP1s(t *testing.T) {
-	got := strings.TrimSpace(string(newRig(t, 1).output("key", nil)))
-	if want, err := zkvm.SP1Key(zkvm.ProgramVersion); err != nil || got != want {
-		t.Errorf("SP1 derives %s, committed is %q (%v)", got, want, err)
+	for _, version := range zkvm.Versions() {
+		got := strings.TrimSpace(string(programRig(t, version).output("key", nil)))
+		if want, err := zkvm.SP1Key(version); err != nil || got != want {
+			t.Errorf("SP1 derives %s for version %d, committed is %q (%v)", got, version, want, err)
+		}
 	}
 }
 
@@ -137,44 +166,14 @@ func TestRefusals(t *testing.T) {
 	r.refuses("core HOLDFAST_SYSTEM=risc0", input, "the job wants risc0")
 	r.refuses("groth16 SP1_PROVER=mock", input, "must be cpu or network")
 	r.refuses("groth16", input, "needs Docker")
+	r.refuses("groth16 SP1_PROVER=cuda", input, "needs a GPU")
+	r.refuses("groth16 SP1_PROVER=reserved --max-cost 1", input, "has no price")
 	r.refuses("verify", input, "no proof of SP1")
-}
-
-// The prover tells a proof's highest cost, and orders no proof above --max-cost. The network is a server of the test that
-// knows only its prices: a base fee of 2 PROVE and 1 wei for a unit of gas.
-func TestNetworkCostComesFirst(t *testing.T) {
-	r := newRig(t, 1)
-	input, _ := r.batch(1)
-	var mu sync.Mutex // guards calls
-	var calls []string
-	server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
-		method, _ := grpc.MethodFromServerStream(stream)
-		mu.Lock()
-		calls = append(calls, filepath.Base(method))
-		mu.Unlock()
-		fields := protowire.AppendString(protowire.AppendTag(nil, 5, protowire.BytesType), "1")
-		fields = protowire.AppendString(protowire.AppendTag(fields, 6, protowire.BytesType), "2000000000000000000")
-		prices := &emptypb.Empty{}
-		prices.ProtoReflect().SetUnknown(fields)
-		return stream.SendMsg(prices)
-	}))
-	port, release, err := loopback.Block()
-	must(t, err)
-	defer func() { must(t, release()) }()
-	listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+1))
-	must(t, err)
-	go func() { _ = server.Serve(listener) }()
-	defer server.Stop()
-
-	network := "groth16 SP1_PROVER=network NETWORK_RPC_URL=http://" + listener.Addr().String()
-	r.refuses(network, input, "give --max-cost")
-	r.refuses(network+" --max-cost 1.5", input, "needs NETWORK_PRIVATE_KEY")
-	r.refuses(network+" --max-cost 1.5 NETWORK_PRIVATE_KEY="+strings.Repeat("11", 32), input, "may cost 2.0000 PROVE, and --max-cost is 1.5")
-	mu.Lock()
-	defer mu.Unlock()
-	if !slices.Equal(calls, []string{"GetProofRequestParams"}) {
-		t.Errorf("the network was called for %v", calls)
-	}
+	r.refuses("wrap", input, "no proof of SP1")
+	r.refuses("witness", input, "no wrap proof")
+	r.refuses("finish", input, "no witness")
+	// The circuit files come before all other work, or this input would be refused. They cannot be put below a file.
+	r.refuses("groth16 SP1_GROTH16_CIRCUIT_PATH="+r.write("docker", []byte("#!/bin/sh\n")), nil, "install SP1's circuit files")
 }
 
 // SP1 proves a batch with a trade. Its verifier accepts the proof for the native journal, and refuses changed copies.

@@ -5,7 +5,7 @@ use sp1_core_executor::SP1CoreOpts;
 use std::{env, fs};
 
 /// SP1 holds the keys of its recursion from its start on, whatever it proves.
-const FIXED_GIB: u64 = 7;
+pub const FIXED_GIB: u64 = 7;
 
 /// The smallest limit. Below it, the tables that every shard has leave too little room for instructions.
 pub const LEAST_GIB: u64 = FIXED_GIB + 2;

@@ -5,15 +5,16 @@
 //! function returns a box, because a plain future would be compiled in the caller's crate.
 
 use sp1_core_executor::{ExecutionError, SP1CoreOpts};
-use sp1_sdk::{CpuProver, Elf, ExecutionReport, LightProver, Prover, SP1ProvingKey, SP1PublicValues, SP1Stdin};
+use sp1_prover::worker::{SP1LocalNode, SP1LocalNodeBuilder, cpu_worker_builder};
+use sp1_sdk::{Elf, ExecutionReport, LightProver, Prover, SP1ProvingKey, SP1PublicValues, SP1Stdin};
 use std::pin::Pin;
 
 type Work<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// Starts the prover that runs on this machine's processor.
 #[inline(never)]
-pub fn start(options: SP1CoreOpts) -> Work<'static, CpuProver> {
-    Box::pin(CpuProver::new_with_opts(Some(options)))
+pub fn start(options: SP1CoreOpts) -> Work<'static, anyhow::Result<SP1LocalNode>> {
+    Box::pin(SP1LocalNodeBuilder::from_worker_client_builder(cpu_worker_builder().with_core_opts(options)).build())
 }
 
 /// Derives the keys of a program.
