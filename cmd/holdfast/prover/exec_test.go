@@ -33,19 +33,18 @@ func TestExecKeepsAProof(t *testing.T) {
 	want, err := develop.Prove(proof.Statement{Public: []byte("public")})
 	must(t, err)
 	job := prover.Job{System: "development", MaxProofBytes: 4096, Input: want}
-	for name, script := range map[string]string{
-		"fails afterwards":      "cat; exit 3",
-		"crashes afterwards":    "cat; kill -KILL $$",
-		"hangs afterwards":      "cat; trap '' TERM; sleep 600",
-		"leaves a child behind": "cat; sleep 600 &",
-		"logs around it":        "yes starting | head -c 100000; cat; echo done",
-		"writes it in pieces":   "dd bs=1",
-	} {
-		got, failed := shell(script).ProveWithDelay(t.Context(), job, 100*time.Millisecond)
-		if failed != nil || !bytes.Equal(got, want) {
-			t.Errorf("a program that %s gives %x, %v", name, got, failed)
+	keeps := func(does, script string, delay time.Duration) {
+		if got, failed := shell(script).ProveWithDelay(t.Context(), job, delay); failed != nil || !bytes.Equal(got, want) {
+			t.Errorf("a program that %s gives %x, %v", does, got, failed)
 		}
 	}
+	keeps("fails afterwards", "cat; exit 3", time.Minute)
+	keeps("crashes afterwards", "cat; kill -KILL $$", time.Minute)
+	keeps("logs around it", "yes starting | head -c 100000; cat; echo done", time.Minute)
+	keeps("writes it in pieces", "dd bs=1", time.Minute)
+	keeps("hangs afterwards", "cat; trap '' TERM; sleep 600", 20*time.Millisecond)
+	// The zeros overfill the pipe, so the proof has been read before the program exits, however short the delay is.
+	keeps("leaves a child behind", "cat; head -c 200000 /dev/zero; sleep 600 &", 50*time.Millisecond)
 	for name, script := range map[string]string{
 		"crashes in the middle": "head -c 200; exit 3",
 		"writes a broken proof": "head -c 200; head -c 60 /dev/zero; exit 3",
